@@ -16,6 +16,7 @@ final class LmdbReader implements Engine.Snapshot {
   private final LmdbEngine engine;
   private final ByteBuffer keyRoom = LmdbFile.keyRoom();
   private final RowChecksum checksum;
+  private final WalkedPages walked = new WalkedPages();
   private final LmdbFile lmdb;
   private final Txn<ByteBuffer> txn;
   private long id;
@@ -203,7 +204,10 @@ final class LmdbReader implements Engine.Snapshot {
       if (at == null) {
         throw new IllegalStateException("the cursor is at the end");
       }
-      return checksum.copy(bucket, at, cursor.val());
+      ByteBuffer lent = cursor.val();
+      byte[] value = checksum.copy(bucket, at, lent);
+      walked.read(lent);
+      return value;
     }
 
     @Override

@@ -1,0 +1,80 @@
+package dev.etcdj.mvcc.backend;
+
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
+import java.nio.ByteBuffer;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/// Gives back pages of the mapped file behind a walk over many rows. Whoever reads all rows, to
+/// compact them or to rebuild the index, would otherwise make the process as large as the store.
+/// The pages stay in the system's cache, and whoever still reads them finds them there.
+///
+/// One thread at a time. Does something on Linux only.
+final class WalkedPages {
+  /// Read before anything is given back. What lies between the first and the last row goes with it.
+  private static final long BATCH_BYTES = 64 << 20;
+
+  /// A multiple of every system's page size.
+  private static final long ALIGNMENT = 64 << 10;
+
+  private static final int MADV_DONTNEED = 4;
+
+  private long bytes;
+  private long noted;
+  private long low = Long.MAX_VALUE;
+  private long high;
+
+  /// Takes note of a value that was read where it lies in the map. Of neighbours one is enough.
+  void read(ByteBuffer lent) {
+    bytes += lent.remaining();
+    if (bytes - noted < ALIGNMENT) {
+      return;
+    }
+    long address = MemorySegment.ofBuffer(lent).address();
+    low = Math.min(low, address);
+    high = Math.max(high, address + lent.remaining());
+    noted = bytes;
+    if (bytes >= BATCH_BYTES) {
+      giveBack();
+    }
+  }
+
+  private void giveBack() {
+    long from = (low + ALIGNMENT - 1) & -ALIGNMENT;
+    long length = (high & -ALIGNMENT) - from;
+    if (length > 0 && CLibrary.ADVISE != null) {
+      try {
+        int ignored = (int) CLibrary.ADVISE.invokeExact(from, length, MADV_DONTNEED);
+      } catch (Throwable e) {
+        throw new IllegalStateException("madvise", e);
+      }
+    }
+    bytes = 0;
+    noted = 0;
+    low = Long.MAX_VALUE;
+    high = 0;
+  }
+
+  /// Loaded by the first long walk only.
+  private static final class CLibrary {
+    static final @Nullable MethodHandle ADVISE = load();
+
+    private static @Nullable MethodHandle load() {
+      if (!System.getProperty("os.name", "").toLowerCase(Locale.ROOT).contains("linux")) {
+        return null;
+      }
+      Linker linker = Linker.nativeLinker();
+      return linker.downcallHandle(
+          linker.defaultLookup().findOrThrow("madvise"),
+          FunctionDescriptor.of(
+              ValueLayout.JAVA_INT,
+              ValueLayout.JAVA_LONG,
+              ValueLayout.JAVA_LONG,
+              ValueLayout.JAVA_INT));
+    }
+  }
+}
