@@ -314,6 +314,7 @@ class CompactionTest {
       batch.publish();
     }
     assertFalse(fixture.store.doWork());
+    assertTrue(fixture.store.nanosUntilDue() > 0, "asks again without a pause");
     fixture.backend.stall(false);
     fixture.finishCompaction();
     assertEquals(1, rows());

@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 /// removes all that the earlier would have, and only a compaction whose predecessor had finished
 /// leaves a hash (KV-114), so nothing is lost. A client that compacts in a loop queues nothing.
 public final class Compactor {
+  /// Pause before a backend without room is asked again.
+  private static final long ROOM_NANOS = 10_000_000;
+
   private final Backend backend;
   private final Supplier<IndexView> index;
   private final Listener listener;
@@ -168,7 +171,11 @@ public final class Compactor {
       running = run;
     }
     long began = nanoClock.getAsLong();
-    if (began - dueNanos < 0 || !backend.hasRoom()) {
+    if (began - dueNanos < 0) {
+      return false;
+    }
+    if (!backend.hasRoom()) {
+      dueNanos = began + ROOM_NANOS; // nobody tells when there is room again
       return false;
     }
     boolean more = run.slice(index.get(), batchLimit);
