@@ -147,6 +147,35 @@ func bigLists(b *Bench) (Sample, error) {
 	return s, err
 }
 
+// unreadList: 4 clients list everything, first alone and then beside one that never reads its answer.
+func unreadList(b *Bench) (Sample, error) {
+	const keys, size, clients = 10_000, 10_000, 4
+	if err := b.Fill("big", keys, size); err != nil {
+		return Sample{}, err
+	}
+	load := Load{Clients: clients, Conns: clients, ReplyBytes: keys * size, Source: func(int) Source { return listSource("big", 0) }}
+	alone, err := b.MeasureLoad(load, b.Warmup, b.Seconds)
+	if err != nil {
+		return alone, err
+	}
+	stuck, err := DialH2(b.Endpoints[0], smallWindow)
+	if err != nil {
+		return alone, err
+	}
+	defer stuck.Close()
+	method, request := listSource("big", 0).Next()
+	stuck.Open(&H2Stream{}, method, request, true)
+	if err := stuck.Flush(); err != nil {
+		return alone, err
+	}
+	s, err := b.MeasureLoad(load, 0, b.Seconds)
+	before, beside := inMillis(alone.Latency.Quantile(0.5)), inMillis(s.Latency.Quantile(0.5))
+	s.Extras = append(s.Extras,
+		Extra{Name: "list median alone", Unit: "ms", Value: before},
+		Extra{Name: "list median beside it by alone", Unit: "times", Value: per(beside, before)})
+	return s, err
+}
+
 // lateWatchers: 100 watchers of a folder ask for everything since 200,000 revisions ago.
 func lateWatchers(b *Bench) (Sample, error) {
 	from, err := b.Revision()

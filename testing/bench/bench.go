@@ -11,6 +11,7 @@ type Bench struct {
 	Endpoints []string
 	Warmup    time.Duration
 	Seconds   time.Duration
+	Failovers int    // how often the leader fails in each way
 	Profile   string // file name without suffix; empty for none
 	filled    map[string]bool
 }

@@ -95,15 +95,26 @@ var cases = []Case{
 	{Name: "tls", About: "put by TLS, 100 clients", Run: tlsPuts, Fresh: true, Secure: true, MaxCost: 1},
 	{Name: "handshake", About: "TLS handshake, 4 clients", Run: handshakes, Fresh: true, Secure: true, MaxCost: 1},
 	{Name: "lists", About: "bad day: 8 clients list 10,000 keys of 10 KB", Run: bigLists, Fresh: true, Wanted: map[string]Bound{
-		"RSS growth at peak": {Max: 512}, "list longest by median": {Max: 20}}},
+		"RSS growth at peak": {Max: 512}, "list longest by median": {Max: 20}, "server CPU per list": {1, true}}},
+	{Name: "unread", About: "bad day: one client never reads a list of 100 MB, 4 do", Run: unreadList, Fresh: true, Wanted: map[string]Bound{
+		"list median beside it by alone": {Max: 1.2}}},
 	{Name: "late", About: "bad day: 100 watchers start 200,000 revisions behind", Run: lateWatchers, Fresh: true, Wanted: map[string]Bound{
 		"until all have caught up": {0.2, true}, "put p99 during by idle": {Max: 3}}},
 	{Name: "snapshot", About: "bad day: somebody saves 2 GB", Run: bigSnapshot, Fresh: true, Wanted: map[string]Bound{
 		"put p99 during by idle": {Max: 1.5}, "restored in": {1, true}}},
+	{Name: "compact", About: "bad day: 500,000 revisions are compacted", Run: compactAll, Fresh: true, Wanted: map[string]Bound{
+		"put p99 during by idle": {Max: 1.5}, "put longest during": {Max: 20}, "RSS growth at peak": {Max: 128}}},
+	{Name: "defrag", About: "bad day: 2 GB are defragmented", Run: defragment, Fresh: true, Wanted: map[string]Bound{
+		"put longest during": {Max: 50}}},
+	{Name: "expiry", About: "bad day: 50,000 leases end", Run: expireAll, Fresh: true, Wanted: map[string]Bound{
+		"last one gone after its time": {Max: 1}, "server CPU": {0.25, true}, "put p99 during by idle": {Max: 2}}},
 	{Name: "stalled", About: "bad day: 1,000 watchers that never read", Run: stalledWatchers, Fresh: true, Wanted: map[string]Bound{
 		"RSS growth at peak": {Max: 50}, "CPU after the puts by without watchers": {Max: 1.2}}},
-	{Name: "failover", About: "the leader of three ends, 5 times each way", Run: failover, Fresh: true, Wanted: map[string]Bound{
-		"no put after SIGTERM, median": {Max: 100}, "no put after SIGKILL, median": {1, true}, "no put after SIGSTOP, median": {1, true}}},
+	{Name: "failover", About: "the leader of three fails, in four ways", Run: failover, Fresh: true, Wanted: map[string]Bound{
+		"no put after SIGTERM, median": {Max: 100}, "no put after SIGKILL, median": {1, true}, "no put after SIGSTOP, median": {1, true},
+		"no put after a stalled disk, median": {1, true}}},
+	{Name: "idle", About: "a start, and a minute without clients", Run: idle, Fresh: true, Wanted: map[string]Bound{
+		"ready after": {1.2, true}, "CPU until ready, per member": {Max: 1}, "idle CPU, per member": {Max: 0.6}}},
 	{Name: "million", About: "1 million keys (40 B key, 256 B value)", Run: million, Fresh: true, Wanted: map[string]Bound{
 		"RSS after the load, per member": {1, true}, "restart after SIGKILL until healthy": {1, true}}},
 }

@@ -3,8 +3,13 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
+	"os/exec"
 	"slices"
+	"strconv"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -12,14 +17,50 @@ import (
 )
 
 const (
-	failoverRounds = 5
-	failoverWatch  = 5 * time.Second
 	failoverPutGap = 10 * time.Millisecond
 	failoverPutFor = 2 * time.Second
+	// failoverSteady is how long puts have to be acknowledged again for a round to be over.
+	failoverSteady = 300 * time.Millisecond
+	failoverLimit  = 10 * time.Second
+	diskStall      = 2500 * time.Millisecond
 )
 
-// failover ends the leader of a running cluster in three ways, again and again, and takes the longest
-// time without an acknowledged put around each end. Puts go to every member, in time and not in turn,
+// fault befalls a leader. It returns what brings the member back.
+type fault func(leader *Member) (heal func() error, err error)
+
+func ended(by syscall.Signal) fault {
+	return func(m *Member) (func() error, error) {
+		return func() error {
+			<-m.ended
+			return m.Start()
+		}, m.process.Process.Signal(by)
+	}
+}
+
+func paused(m *Member) (func() error, error) {
+	return func() error { return m.process.Process.Signal(syscall.SIGCONT) }, m.process.Process.Signal(syscall.SIGSTOP)
+}
+
+// stalledDisk has strace hold up each fdatasync. It returns when the stall is over.
+func stalledDisk(m *Member) (func() error, error) {
+	strace := exec.Command("strace", "-f", "-p", strconv.Itoa(m.PID()), "-e", "trace=fdatasync", "-e", "signal=none",
+		"-e", fmt.Sprintf("inject=fdatasync:delay_enter=%d", diskStall.Microseconds()))
+	var said strings.Builder
+	strace.Stderr = &said
+	if err := strace.Start(); err != nil {
+		return nil, err
+	}
+	time.Sleep(diskStall)
+	strace.Process.Kill()
+	strace.Wait()
+	if !strings.Contains(said.String(), "fdatasync(") {
+		return nil, fmt.Errorf("no sync was held up: %s", &said)
+	}
+	return func() error { return nil }, nil
+}
+
+// failover makes the leader of a running cluster fail in four ways, again and again, and takes the longest
+// time without an acknowledged put around each failure. Puts go to every member, in time and not in turn,
 // so that one that hangs holds up no other.
 func failover(b *Bench) (Sample, error) {
 	if len(b.Cluster.Members) < 3 {
@@ -35,65 +76,69 @@ func failover(b *Bench) (Sample, error) {
 	for _, m := range b.Cluster.Members {
 		go acks.putTo(ctx, m)
 	}
+	time.Sleep(failoverPutFor) // the first puts of new connections belong to no round
 	var extras []Extra
 	for _, way := range []struct {
-		name   string
-		signal syscall.Signal
-	}{{"SIGTERM", syscall.SIGTERM}, {"SIGKILL", syscall.SIGKILL}, {"SIGSTOP", syscall.SIGSTOP}} {
+		name  string
+		fault fault
+	}{{"SIGTERM", ended(syscall.SIGTERM)}, {"SIGKILL", ended(syscall.SIGKILL)}, {"SIGSTOP", paused}, {"a stalled disk", stalledDisk}} {
 		var gaps []time.Duration
-		for range failoverRounds {
-			gap, err := b.loseLeader(way.signal, acks)
+		failedBefore := acks.failed.Load()
+		for range b.Failovers {
+			gap, err := b.loseLeader(way.fault, acks)
 			if err != nil {
 				return Sample{}, err
 			}
 			gaps = append(gaps, gap)
 		}
+		time.Sleep(failoverPutFor)
 		slices.Sort(gaps)
 		extras = append(extras,
 			Extra{"no put after " + way.name + ", median", "ms", inMillis(gaps[len(gaps)/2])},
-			Extra{"no put after " + way.name + ", worst", "ms", inMillis(gaps[len(gaps)-1])})
+			Extra{"no put after " + way.name + ", worst", "ms", inMillis(gaps[len(gaps)-1])},
+			Extra{"puts failed at the other members after " + way.name, "a round", float64(acks.failed.Load()-failedBefore) / float64(len(gaps))})
 	}
 	s, err := meter.Stop()
 	s.Extras = extras
 	return s, err
 }
 
-// loseLeader sends the leader a signal, watches the puts, and brings the member back.
-func (b *Bench) loseLeader(signal syscall.Signal, acks *acknowledged) (time.Duration, error) {
+// loseLeader has the fault befall the leader, watches the puts, and brings the member back.
+func (b *Bench) loseLeader(befall fault, acks *acknowledged) (time.Duration, error) {
 	endpoints, err := b.Cluster.Endpoints()
 	if err != nil {
 		return 0, err
 	}
 	at := slices.IndexFunc(b.Cluster.Members, func(m *Member) bool { return hostPort(m.ClientURL) == endpoints[0] })
 	leader := b.Cluster.Members[at]
+	acks.victim.Store(leader)
 	acks.take()
-	if err := leader.process.Process.Signal(signal); err != nil {
+	heal, err := befall(leader)
+	if err != nil {
 		return 0, err
 	}
-	time.Sleep(failoverWatch)
+	err = acks.awaitSteady()
 	gap := acks.take()
-	if signal == syscall.SIGSTOP {
-		err = leader.process.Process.Signal(syscall.SIGCONT)
-	} else {
-		<-leader.ended
-		err = leader.Start()
-	}
-	if err != nil {
+	if err := errors.Join(err, heal()); err != nil {
 		return 0, err
 	}
 	if err := b.Cluster.AwaitReady(time.Minute); err != nil {
 		return 0, err
 	}
 	// Elections that the return may cause belong to no round.
-	time.Sleep(2 * time.Second)
+	time.Sleep(time.Second)
 	return gap, nil
 }
 
 // acknowledged keeps the longest time between two acknowledged puts of anybody.
 type acknowledged struct {
+	victim atomic.Pointer[Member] // of the last round
+	failed atomic.Int64           // puts that were sent to others
+
 	sync.Mutex
 	last    time.Time
 	longest time.Duration
+	count   int
 }
 
 func (a *acknowledged) now() {
@@ -101,6 +146,24 @@ func (a *acknowledged) now() {
 	defer a.Unlock()
 	a.longest = max(a.longest, time.Since(a.last))
 	a.last = time.Now()
+	a.count++
+}
+
+// awaitSteady returns when as many more puts were acknowledged as two members get in failoverSteady.
+func (a *acknowledged) awaitSteady() error {
+	count := func() int {
+		a.Lock()
+		defer a.Unlock()
+		return a.count
+	}
+	wanted := count() + 2*int(failoverSteady/failoverPutGap)
+	for began := time.Now(); count() < wanted; time.Sleep(failoverPutGap) {
+		if time.Since(began) > failoverLimit {
+			return fmt.Errorf("no writes %v after the leader's failure", failoverLimit)
+		}
+	}
+	time.Sleep(failoverSteady)
+	return nil
 }
 
 func (a *acknowledged) take() time.Duration {
@@ -121,10 +184,13 @@ func (a *acknowledged) putTo(ctx context.Context, m *Member) {
 	put := &pb.PutRequest{Key: key("failover", 0), Value: value(valueBytes, seeded(0))}
 	for ctx.Err() == nil {
 		go func() {
+			spared := a.victim.Load() != m
 			call, cancel := context.WithTimeout(ctx, failoverPutFor)
 			defer cancel()
 			if _, err := kv.Put(call, put); err == nil {
 				a.now()
+			} else if spared && a.victim.Load() != m {
+				a.failed.Add(1)
 			}
 		}()
 		time.Sleep(failoverPutGap)

@@ -90,3 +90,26 @@ func freshFanOut(b *Bench) (Sample, error) {
 		return s, err
 	})
 }
+
+// idle: what a start takes, and what servers without clients take a minute later.
+func idle(b *Bench) (Sample, error) {
+	start, err := b.Cluster.Usage()
+	if err != nil {
+		return Sample{}, err
+	}
+	time.Sleep(time.Minute)
+	meter, err := b.StartMeter()
+	if err != nil {
+		return Sample{}, err
+	}
+	time.Sleep(30 * time.Second)
+	s, err := meter.Stop()
+	members := float64(len(b.Cluster.Members))
+	s.Extras = []Extra{
+		{"ready after", "s", b.Cluster.Startup.Seconds()},
+		{"CPU until ready, per member", "s", start.CPU.Seconds() / members},
+		{"idle CPU, per member", "%", 100 * per(s.Usage.CPU.Seconds(), s.Elapsed.Seconds()) / members},
+		{"idle RSS, per member", "MiB", float64(b.Cluster.RSS()) / mib / members},
+	}
+	return s, err
+}

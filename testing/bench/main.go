@@ -24,17 +24,18 @@ const (
 
 // options are the command line.
 type options struct {
-	cases    []Case
-	members  []int
-	rounds   int
-	warmup   time.Duration
-	seconds  time.Duration
-	sides    []Side
-	folder   string
-	basePort int
-	markdown string
-	profile  string
-	keep     bool
+	cases     []Case
+	members   []int
+	rounds    int
+	failovers int
+	warmup    time.Duration
+	seconds   time.Duration
+	sides     []Side
+	folder    string
+	basePort  int
+	markdown  string
+	profile   string
+	keep      bool
 }
 
 func main() {
@@ -66,6 +67,7 @@ func parse() (o options, err error) {
 	warmup := flag.Float64("warmup", 10, "seconds of load before a case is measured")
 	seconds := flag.Float64("seconds", 10, "seconds measured per case and round")
 	flag.IntVar(&o.rounds, "rounds", 3, "how often each side is started and measured")
+	flag.IntVar(&o.failovers, "failovers", 30, "how often the leader fails in each way, in the case failover")
 	flag.StringVar(&o.folder, "folder", "", "where both sides keep their data; must be on a real disk")
 	flag.IntVar(&o.basePort, "base-port", 26000, "first of the ports used, two per member, three with TLS")
 	flag.StringVar(&o.markdown, "markdown", "", "`file` to write the tables to as Markdown")
@@ -246,7 +248,7 @@ func newBench(o options, side Side, members int, secure bool) (*Bench, error) {
 		cluster.Stop()
 		return nil, err
 	}
-	return &Bench{Cluster: cluster, Endpoints: endpoints, Warmup: o.warmup, Seconds: o.seconds, filled: map[string]bool{}}, nil
+	return &Bench{Cluster: cluster, Endpoints: endpoints, Warmup: o.warmup, Seconds: o.seconds, Failovers: o.failovers, filled: map[string]bool{}}, nil
 }
 
 func loadAverage() string {

@@ -15,6 +15,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/credentials/insecure"
 )
 
@@ -32,6 +33,7 @@ type Cluster struct {
 	Dir     string
 	Keep    bool // leave the data when stopped, to look at
 	Members []*Member
+	Startup time.Duration // until all members were healthy
 }
 
 // Member is one server process.
@@ -67,6 +69,7 @@ func StartCluster(side Side, members, basePort int, dir string) (*Cluster, error
 			SecureURL: fmt.Sprintf("https://127.0.0.1:%d", basePort+2*members+i),
 		})
 	}
+	began := time.Now()
 	for _, m := range c.Members {
 		if err := m.Start(); err != nil {
 			c.Stop()
@@ -77,6 +80,7 @@ func StartCluster(side Side, members, basePort int, dir string) (*Cluster, error
 		c.Stop()
 		return nil, err
 	}
+	c.Startup = time.Since(began)
 	return c, nil
 }
 
@@ -226,5 +230,8 @@ func (m *Member) Dial() (*grpc.ClientConn, error) { return dial(hostPort(m.Clien
 
 func dial(endpoint string) (*grpc.ClientConn, error) {
 	return grpc.NewClient(endpoint, grpc.WithTransportCredentials(insecure.NewCredentials()),
+		// A member that was down is used again as soon as it is back.
+		grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: 20 * time.Second,
+			Backoff: backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1, MaxDelay: 100 * time.Millisecond}}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1<<30)))
 }
