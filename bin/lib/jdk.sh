@@ -1,4 +1,5 @@
 # Shared by the launchers: sourced, never run. Needs bash and the usual POSIX tools, nothing else.
+# Results are left in variables: each `$(…)` is a process, and a short command would pay for it.
 
 # is_jdk25 HOME: whether HOME holds a JDK 25. Reads its `release` file, because starting java to ask
 # it would cost more than the whole launcher.
@@ -11,41 +12,44 @@ is_jdk25() {
   return 1
 }
 
-# find_jdk25: prints the home of a JDK 25; else one line on stderr and status 1.
+# take_jdk25: sets $JDK to the home of a JDK 25; else one line on stderr and status 1.
 # Order: $JAVA_HOME, the system's folders, sdkman, Maven's toolchains, then java on PATH.
-find_jdk25() {
+take_jdk25() {
   local home java
   for home in ${JAVA_HOME:+"$JAVA_HOME"} /usr/lib/jvm/*25* /usr/java/*25* /opt/*jdk*25* \
     "${HOME:-/nonexistent}"/.sdkman/candidates/java/25* "${HOME:-/nonexistent}"/.jdks/*25* \
     "${HOME:-/nonexistent}"/.m2/jdks/*25* /Library/Java/JavaVirtualMachines/*25*/Contents/Home; do
-    if is_jdk25 "$home"; then printf '%s\n' "$home"; return 0; fi
+    if is_jdk25 "$home"; then JDK=$home; return 0; fi
   done
   if [ -r "${HOME:-/nonexistent}/.m2/toolchains.xml" ]; then
     while IFS= read -r home; do
-      if is_jdk25 "$home"; then printf '%s\n' "$home"; return 0; fi
+      if is_jdk25 "$home"; then JDK=$home; return 0; fi
     done < <(sed -n 's:.*<jdkHome>\(.*\)</jdkHome>.*:\1:p' "$HOME/.m2/toolchains.xml")
   fi
   if java=$(command -v java); then
     java=$(readlink -f "$java")
     home=${java%/bin/java}
-    if is_jdk25 "$home"; then printf '%s\n' "$home"; return 0; fi
+    if is_jdk25 "$home"; then JDK=$home; return 0; fi
   fi
   echo "JDK 25 not found: install one, such as Temurin from adoptium.net, or point JAVA_HOME at it" >&2
   return 1
 }
 
+# find_jdk25: prints it instead.
+find_jdk25() { take_jdk25 && printf '%s\n' "$JDK"; }
+
 # is_release: whether $ROOT was made by bin/dist. There is nothing to build in a release: its jars are in
 # lib, where MODULE.jars lists a module's class path, a name a line.
 is_release() { [ -r "$ROOT/lib/server.jars" ]; }
 
-# classpath MODULE: prints the module's run-time class path, its own jar first. Status 1 when the
+# take_classpath MODULE: sets $classpath to the module's jars, its own first. Status 1 when the
 # module is not built. The build writes target/classpath.txt; a path in it that has gone counts as
 # not built. $ROOT is the project's root, or a release.
-classpath() {
+take_classpath() {
   local target=$ROOT/$1/target jar own='' list='' entry
   if is_release; then
     while IFS= read -r jar; do list+=:$ROOT/lib/$jar; done <"$ROOT/lib/$1.jars"
-    printf '%s\n' "${list#:}"
+    classpath=${list#:}
     return
   fi
   [ -r "$target/classpath.txt" ] || return 1
@@ -56,7 +60,7 @@ classpath() {
   list=$(<"$target/classpath.txt")
   local IFS=:
   for entry in $list; do [ -e "$entry" ] || return 1; done
-  printf '%s\n' "$own:$list"
+  classpath=$own:$list
 }
 
 # stale MODULE…: whether a source or pom of the modules is newer than the first one's class path.
@@ -64,55 +68,56 @@ stale() {
   local stamp=$ROOT/$1/target/classpath.txt module sources=()
   [ -r "$stamp" ] || return 0
   for module in "$@"; do sources+=("$ROOT/$module/src/main" "$ROOT/$module/pom.xml"); done
-  [ -n "$(find "${sources[@]}" -newer "$stamp" -print -quit)" ]
+  [ -n "$(exec find "${sources[@]}" -newer "$stamp" -print -quit)" ]
 }
 
 # build MODULE [UPSTREAM…]: packages the module and the modules it needs, without tests and checks, when
 # something is missing or a source of one of the named modules is newer. Maven's words go to stderr.
 # Concurrent launchers build once: the others wait for the lock, then find nothing left to do.
-# $JDK is the JDK's home.
+# $JDK is the JDK's home. Sets $classpath.
 build() {
-  if is_release || { classpath "$1" >/dev/null && ! stale "$@"; }; then return 0; fi
+  if take_classpath "$1" && { is_release || ! stale "$@"; }; then return 0; fi
   command -v mvn >/dev/null || { echo "Maven not found: install maven (3.8 or newer)" >&2; return 1; }
   (
     mkdir -p "$ROOT/target"
     if command -v flock >/dev/null; then exec 9>"$ROOT/target/build.lock"; flock 9; fi
-    if classpath "$1" >/dev/null && ! stale "$@"; then exit 0; fi
+    if take_classpath "$1" && ! stale "$@"; then exit 0; fi
     echo "building $1" >&2
     # Maven's own libraries do what a JVM of today warns of.
     cd "$ROOT" && JAVA_HOME=$JDK MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}" \
       mvn -q -B -Dmaven.test.skip=true -Dspotless.check.skip -DskipErrorProne -pl "$1" -am package >&2 </dev/null
-  )
+  ) || return 1
+  take_classpath "$1" || { echo "the build left no class path for $1" >&2; return 1; }
 }
 
-# with_aot_cache MODULE CLASSPATH MAIN ARGUMENT…: adds to the array `flags` the one that makes the JVM
-# start from the module's ahead-of-time cache. Where no cache fits, one is made by running MAIN with
+# with_aot_cache MODULE NAME MAIN ARGUMENT…: adds to the array `flags` the one that makes the JVM
+# start from the ahead-of-time cache NAME. Where no cache fits, one is made by running MAIN with
 # the flags so far (a training run). It is made under another name and then renamed, so that nobody
-# sees half a file; where it cannot be made, an empty file keeps later runs from trying again.
+# sees half a file; where it cannot be made, an empty file keeps runs of the next hour from trying.
 # Concurrent launchers make it once. $JDK is the JDK's home; $training_directives, when set, a file of
 # directives for the compilers of the training run, which later runs follow by what the cache recorded.
 # One that does not come to an end is ended: nobody waits for ever for a faster start.
 with_aot_cache() {
-  local target cache path=$2 fresh key training=() limit=()
+  local target cache fresh key training=() limit=()
   target=$ROOT/$1/target
   if is_release; then target=$ROOT/lib; fi
-  cache=$target/$1.aot
+  cache=$target/$2.aot
   shift 2
-  key="$JDK ${flags[*]} $path"
+  key="$JDK ${flags[*]}"
   if [ -n "${training_directives:-}" ]; then
     training=(-XX:+UnlockDiagnosticVMOptions "-XX:CompilerDirectivesFile=$training_directives")
     key+=" $(<"$training_directives")"
   fi
-  if ! aot_cache_fits "$cache" "$key" "$path"; then
+  if ! aot_cache_fits "$cache" "$key"; then
     [ -w "$target" ] || return 0 # a read-only installation starts more slowly
     # In the foreground, so that Ctrl-C still reaches the JVM.
     if timeout --foreground 5 true 2>/dev/null; then limit=(timeout --foreground -k 5 180); fi
     (
       if command -v flock >/dev/null; then exec 9>"$target/aot.lock"; flock 9; fi
-      if aot_cache_fits "$cache" "$key" "$path"; then exit 0; fi
+      if aot_cache_fits "$cache" "$key"; then exit 0; fi
       rm -f "$cache.key"
       fresh=$cache.$$
-      if ${limit[@]+"${limit[@]}"} "$JDK/bin/java" "${flags[@]}" ${training[@]+"${training[@]}"} -XX:AOTCacheOutput="$fresh" -cp "$path" "$@" \
+      if ${limit[@]+"${limit[@]}"} "$JDK/bin/java" "${flags[@]}" ${training[@]+"${training[@]}"} -XX:AOTCacheOutput="$fresh" "$@" \
         >/dev/null 2>&1 </dev/null 9>&-; then
         mv -f "$fresh" "$cache"
       else
@@ -125,14 +130,15 @@ with_aot_cache() {
   if [ -s "$cache" ]; then flags+=(-XX:AOTCache="$cache"); fi
 }
 
-# aot_cache_fits CACHE KEY CLASSPATH: whether the cache was made by this JDK with these flags from
-# these jars. A jar that another module's build has written again is newer than the cache, and the
+# aot_cache_fits CACHE KEY: whether the cache was made by this JDK with these flags from
+# $classpath. A jar that another module's build has written again is newer than the cache, and the
 # JVM would refuse it.
 aot_cache_fits() {
-  local cache=$1 key=$2 path=$3 jar
+  local cache=$1 key=$2 jar
   [ -e "$cache" ] && [ -r "$cache.key" ] && [ "$(<"$cache.key")" = "$key" ] || return 1
+  [ -s "$cache" ] || [ -n "$(find "$cache" -mmin -60)" ] || return 1
   local IFS=:
-  for jar in $path; do [ ! "$jar" -nt "$cache" ] || return 1; done
+  for jar in $classpath; do [ ! "$jar" -nt "$cache" ] || return 1; done
 }
 
 # take_jvm_environment: moves the options that a JVM would find in its environment into the array

@@ -29,9 +29,18 @@ import java.util.stream.Stream;
 /// Runs the common commands once against made-up answers on a loopback port, so that the JVM can
 /// record which classes a start needs (its ahead-of-time cache). Run by the launcher after a build.
 final class CtlAotTraining {
+  /// A build may keep the machine busy, and a rehearsal that is late would leave no cache.
+  private static final Map<String, String> PATIENT =
+      Map.of(
+          "ETCDCTL_COMMAND_TIMEOUT", "2m",
+          "ETCDCTL_DIAL_TIMEOUT", "2m",
+          "ETCDCTL_KEEPALIVE_TIMEOUT", "2m");
+
   private CtlAotTraining() {}
 
+  /// With the argument `tls`, also a command over TLS.
   public static void main(String[] args) throws Exception {
+    System.getenv().forEach((_, _) -> {}); // as every command does; the rehearsals have their own
     try (ServerSocket listening = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
       Thread.ofPlatform().daemon().start(() -> serve(listening));
       String endpoint = "--endpoints=127.0.0.1:" + listening.getLocalPort();
@@ -42,6 +51,12 @@ final class CtlAotTraining {
       run(List.of("del", "key", endpoint));
       run(List.of("version"));
     }
+    if (List.of(args).contains("tls")) {
+      trainTls();
+    }
+  }
+
+  private static void trainTls() throws Exception {
     Path folder = Files.createTempDirectory("etcdctl-j-aot-training");
     try {
       TrainingCertificate certificate = TrainingCertificate.make(folder);
@@ -67,7 +82,7 @@ final class CtlAotTraining {
             InputStream.nullInputStream(),
             OutputStream.nullOutputStream(),
             OutputStream.nullOutputStream(),
-            Map.of());
+            PATIENT);
     int exit = Etcdctl.run(args, console);
     if (exit != 0) {
       throw new IllegalStateException("rehearsal of " + args + " ended with " + exit);

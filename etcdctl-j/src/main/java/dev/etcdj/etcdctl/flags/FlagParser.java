@@ -20,16 +20,20 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /// flags before, between and behind arguments, the last one wins, `--` ends them, nothing is
 /// expanded, and a flag takes whatever follows it as its value.
 ///
-/// The model is built by hand for the one command at hand: reading annotations of all commands
+/// The model is built by hand, of the flags that the command line may name: a model of all of them
 /// would cost more than the request.
 public final class FlagParser {
   private final Map<String, Flag> flags = new LinkedHashMap<>();
-  private final CommandLine parser;
 
   /// For a command that takes these flags.
   public FlagParser(List<Flag> accepted) {
     accepted.forEach(flag -> flags.put(flag.name(), flag));
-    CommandSpec spec = spec(accepted);
+  }
+
+  private CommandLine parser(List<String> args) {
+    List<Flag> named = new ArrayList<>(flags.values());
+    named.removeIf(flag -> !mayBeNamed(flag, args));
+    CommandSpec spec = spec(named);
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0..*")
@@ -37,14 +41,24 @@ public final class FlagParser {
             .type(List.class)
             .auxiliaryTypes(String.class)
             .build());
-    parser = new CommandLine(spec);
-    parser
+    return new CommandLine(spec)
         .setExpandAtFiles(false)
         .setInterpolateVariables(false)
         .setOverwrittenOptionsAllowed(true)
         .setAllowOptionsAsOptionParameters(true)
         .setTrimQuotes(false)
         .setToggleBooleanFlags(false);
+  }
+
+  private static boolean mayBeNamed(Flag flag, List<String> args) {
+    for (String arg : args) {
+      if (arg.startsWith("--")
+          ? arg.startsWith(flag.name(), 2)
+          : arg.startsWith("-") && arg.indexOf(flag.letter()) > 0) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /// What picocli has to know of a command with these flags.
@@ -75,7 +89,7 @@ public final class FlagParser {
     List<String> plain = takeAssignedSwitches(args, given);
     ParseResult result;
     try {
-      result = parser.parseArgs(plain.toArray(String[]::new));
+      result = parser(plain).parseArgs(plain.toArray(String[]::new));
     } catch (UnmatchedArgumentException e) {
       throw unknown(e.getUnmatched().getFirst());
     } catch (MissingParameterException e) {
