@@ -331,6 +331,9 @@
           <compilerArgs>
             <arg>-Xlint:all,-try,-dangling-doc-comments,-missing-explicit-ctor,-processing,-classfile,-serial,-requires-automatic,-requires-transitive-automatic,-exports,-restricted,-options,-path</arg>
             <arg>-Werror</arg>
+            <!-- The compiler's own JVM ends before optimised code has paid for itself. -->
+            <arg>-J-XX:TieredStopAtLevel=1</arg>
+            <arg>-J-XX:+UseSerialGC</arg>
           </compilerArgs>
         </configuration>
       </plugin>
