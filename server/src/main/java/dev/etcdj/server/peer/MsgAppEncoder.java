@@ -23,26 +23,16 @@ final class MsgAppEncoder implements StreamEncoder {
 
   @Override
   public void write(Message.Remote message, ByteBuf out) {
-    switch (message) {
-      case Message.Append append -> write(append, out);
-      case Message.CommitIndex news -> {
-        out.writeByte(MESSAGE);
-        MessageEncoder.writePrefixed(news, out);
-        term = news.term();
-        index = news.prevIndex();
-      }
-      case Message.Response _,
-          Message.InstallSnapshot _,
-          Message.Heartbeat _,
-          Message.Propose _,
-          Message.Vote _,
-          Message.PreVote _,
-          Message.TransferLeader _,
-          Message.TimeoutNow _,
-          Message.ReadIndex _,
-          Message.ForgetLeader _ ->
-          throw new IllegalArgumentException(
-              "not an append: " + message.getClass().getSimpleName());
+    // No switch: a new leader would have to link it before its first append.
+    if (message instanceof Message.Append append) {
+      write(append, out);
+    } else if (message instanceof Message.CommitIndex news) {
+      out.writeByte(MESSAGE);
+      MessageEncoder.writePrefixed(news, out);
+      term = news.term();
+      index = news.prevIndex();
+    } else {
+      throw new IllegalArgumentException("not an append: " + message.getClass().getSimpleName());
     }
   }
 

@@ -329,9 +329,12 @@ public final class RaftLoop implements Agent, RaftHandle {
         }
       }
       case Input.Campaign() -> {
-        // A candidate that begins anew would lose the votes it has.
+        // A candidate that begins anew would lose the votes it has. A pre-candidate whose own
+        // waits for the disk would only fill the log with its attempts.
         SoftState now = node.status().softState();
-        if (now.role() != Role.CANDIDATE && now.leader() == 0) {
+        boolean underWay =
+            now.role() == Role.CANDIDATE || (now.role() == Role.PRE_CANDIDATE && !pump.isDurable());
+        if (!underWay && now.leader() == 0) {
           node.campaign();
         }
       }

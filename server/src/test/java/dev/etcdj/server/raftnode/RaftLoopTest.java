@@ -39,6 +39,19 @@ class RaftLoopTest {
     assertFalse(votes.getFirst().reject());
   }
 
+  /// A first start asks every few milliseconds, however slow the disk is.
+  @Test
+  void aCampaignThatWaitsForTheDiskIsNotBegunAgain() {
+    LoopHarness node = new LoopHarness(1L, 2L, 3L);
+    node.loop.step(new Message.Vote(2, 1, 5, 0, 0, Bytes.EMPTY));
+    node.settle();
+    for (int i = 0; i < 5; i++) {
+      node.loop.campaign();
+      node.settle();
+    }
+    assertEquals(2, of(Message.PreVote.class, node.sent).size());
+  }
+
   @Test
   void noAppendResponseLeavesBeforeItsEntriesAreDurable() {
     LoopHarness node = new LoopHarness(1L, 2L, 3L);
