@@ -9,11 +9,16 @@ import java.util.function.LongSupplier;
 ///
 /// Up to 70 % of the heap may be free by the JVM's own setting. Under load that saves collections;
 /// afterwards it is memory that nobody uses. The collector looks at the ratio whenever it has
-/// marked, and an idle process does that every few seconds (`bin/etcd-j`). What an operator has set
-/// is left alone.
+/// marked, and an idle process does that every few seconds (`bin/etcd-j`). Once the heap has shrunk
+/// that would only cost, so it stops until there is work again. Ratios that an operator has
+/// set are left alone.
 final class IdleHeap {
   private static final String LEAST = "MinHeapFreeRatio";
   private static final String MOST = "MaxHeapFreeRatio";
+  private static final String INTERVAL = "G1PeriodicGCInterval";
+
+  /// Looks at a process that rests within which the collector has marked twice.
+  static final int SHRINKING_LOOKS = 4;
 
   /// What a member allocates between two looks when it has little to do.
   private static final long IDLE_BYTES = 16L << 20;
@@ -29,8 +34,9 @@ final class IdleHeap {
   private final boolean ours =
       jvm.getVMOption(LEAST).getOrigin() == Origin.DEFAULT
           && jvm.getVMOption(MOST).getOrigin() == Origin.DEFAULT;
+  private final String interval = jvm.getVMOption(INTERVAL).getValue();
   private long allocatedBefore;
-  private boolean idle;
+  private long restingLooks;
 
   /// @param allocatedBytes all that was ever allocated on the heap
   IdleHeap(LongSupplier allocatedBytes) {
@@ -50,10 +56,12 @@ final class IdleHeap {
     long allocated = allocatedBytes.getAsLong();
     boolean rests = allocated - allocatedBefore < IDLE_BYTES;
     allocatedBefore = allocated;
-    if (!ours || rests == idle) {
+    boolean rested = restingLooks > 0;
+    restingLooks = rests ? restingLooks + 1 : 0;
+    jvm.setVMOption(INTERVAL, restingLooks > SHRINKING_LOOKS ? "0" : interval);
+    if (!ours || rests == rested) {
       return;
     }
-    idle = rests;
     // At no time may the least be above the most.
     if (rests) {
       jvm.setVMOption(LEAST, IDLE_LEAST);

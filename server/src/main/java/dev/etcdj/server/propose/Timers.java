@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// tasks here stays small.
 public final class Timers implements Agent {
   private static final int TASKS_PER_TURN = 64;
+  private static final long FREQUENT_NANOS = 1_000_000_000L;
 
   private final LongSupplier nanoClock;
   private final Runnable wake;
@@ -34,7 +35,8 @@ public final class Timers implements Agent {
     return add(delayNanos, 0, task);
   }
 
-  /// Runs `task` every `periodNanos`, first a period from now. Any thread.
+  /// Runs `task` every `periodNanos`, first a period from now. With a period of up to a second, a
+  /// later pause may be as short as half a period. Any thread.
   public Handle every(long periodNanos, Runnable task) {
     return add(periodNanos, periodNanos, task);
   }
@@ -81,12 +83,21 @@ public final class Timers implements Agent {
       }
       tasks.poll();
       if (head.periodNanos > 0) {
-        // From now, not from when it was due: after a pause one run is enough.
-        head.dueNanos = now + head.periodNanos;
+        head.dueNanos = nextRun(now, head.periodNanos);
         tasks.add(head);
       }
       return head;
     }
+  }
+
+  /// From now, not from when it was due: after a pause one run is enough. Frequent tasks go to the
+  /// next multiple of their period, where they share one wake-up: those are most of what an idle
+  /// member costs.
+  private static long nextRun(long now, long periodNanos) {
+    if (periodNanos > FREQUENT_NANOS) {
+      return now + periodNanos;
+    }
+    return now + Math.max(periodNanos - Math.floorMod(now, periodNanos), periodNanos / 2);
   }
 
   @Override

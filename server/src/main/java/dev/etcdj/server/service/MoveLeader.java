@@ -6,8 +6,7 @@ import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.auth.Permission;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.raftnode.RaftView;
-import java.util.Queue;
-import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /// `Maintenance.MoveLeader` (CLUS-105..107): hands leadership to the member that the caller names,
@@ -19,9 +18,7 @@ final class MoveLeader extends UnaryOperation<MoveLeaderRequest> {
   private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(7);
 
   private final ServiceContext context;
-  private final Queue<Waiting> waiting = new ArrayBlockingQueue<>(MAX_WAITING);
-
-  private record Waiting(UnaryCall<MoveLeaderRequest> call, long target, long[] nanosLeft) {}
+  private final Semaphore places = new Semaphore(MAX_WAITING);
 
   MoveLeader(ServiceContext context) {
     super(
@@ -29,8 +26,6 @@ final class MoveLeader extends UnaryOperation<MoveLeaderRequest> {
         MoveLeaderRequest.getDefaultInstance(),
         LearnerPolicy.REFUSED);
     this.context = context;
-    long period = context.limits().electionTimeoutNanos() / 20;
-    var _ = context.timers().every(period, () -> look(period));
   }
 
   @Override
@@ -56,31 +51,25 @@ final class MoveLeader extends UnaryOperation<MoveLeaderRequest> {
     }
     if (target == view.self()) {
       call.reply(MoveLeaderResponse.getDefaultInstance());
-    } else if (waiting.offer(new Waiting(call, target, new long[] {LIMIT_NANOS}))) {
+    } else if (places.tryAcquire()) {
       context.raft().transferLeader(target);
+      await(call, target, LIMIT_NANOS);
     } else {
       throw CallErrors.overloaded();
     }
   }
 
-  /// On the timers' thread.
-  private void look(long passedNanos) {
-    if (!waiting.isEmpty()) {
-      long leader = context.raft().view().leader();
-      waiting.removeIf(one -> isOver(one, leader, passedNanos));
+  /// Looks again and again, from the timers' thread.
+  private void await(UnaryCall<MoveLeaderRequest> call, long target, long nanosLeft) {
+    if (context.raft().view().leader() == target) {
+      places.release();
+      call.loop().execute(() -> call.reply(MoveLeaderResponse.getDefaultInstance()));
+    } else if (nanosLeft <= 0) {
+      places.release();
+      call.failed(RpcError.LEADER_TRANSFER_TIMEOUT.exception());
+    } else {
+      long pause = context.limits().electionTimeoutNanos() / 20;
+      var _ = context.timers().after(pause, () -> await(call, target, nanosLeft - pause));
     }
-  }
-
-  private static boolean isOver(Waiting one, long leader, long passedNanos) {
-    one.nanosLeft[0] -= passedNanos;
-    if (leader == one.target) {
-      one.call.loop().execute(() -> one.call.reply(MoveLeaderResponse.getDefaultInstance()));
-      return true;
-    }
-    if (one.nanosLeft[0] <= 0) {
-      one.call.failed(RpcError.LEADER_TRANSFER_TIMEOUT.exception());
-      return true;
-    }
-    return false;
   }
 }

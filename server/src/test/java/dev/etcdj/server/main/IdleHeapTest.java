@@ -21,6 +21,9 @@ class IdleHeapTest {
   @Test
   void freeHeapIsKeptForWorkAlone() {
     String before = free();
+    HotSpotDiagnosticMXBean jvm =
+        ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+    jvm.setVMOption("G1PeriodicGCInterval", "15000");
     AtomicLong allocated = new AtomicLong();
     IdleHeap heap = new IdleHeap(allocated::get);
     allocated.addAndGet(1L << 30);
@@ -29,8 +32,14 @@ class IdleHeapTest {
     allocated.addAndGet(1L << 20);
     heap.look();
     assertEquals("10 to 20", free());
+    for (int i = 0; i < IdleHeap.SHRINKING_LOOKS; i++) {
+      assertEquals("15000", jvm.getVMOption("G1PeriodicGCInterval").getValue());
+      heap.look();
+    }
+    assertEquals("0", jvm.getVMOption("G1PeriodicGCInterval").getValue());
     allocated.addAndGet(1L << 30);
     heap.look();
+    assertEquals("15000", jvm.getVMOption("G1PeriodicGCInterval").getValue());
     assertEquals(before, free());
   }
 }
