@@ -195,16 +195,17 @@ public final class KvStore implements AutoCloseable {
   ///
   /// @throws dev.etcdj.proto.status.EtcdException FUTURE_REV, COMPACTED
   public RangeView openRange(RangeQuery query) {
-    return timed(() -> open(query));
+    return timed(() -> openView(txn -> RangeReader.open(txn, query)));
   }
 
-  private RangeView open(RangeQuery query) {
+  /// @param reader makes what closes the transaction
+  private <T> T openView(Function<SnapshotReadTxn, T> reader) {
     while (true) {
       StoreState now = state;
       SnapshotReadTxn txn = new SnapshotReadTxn(now, backend);
       boolean whole = false;
       try {
-        RangeView answer = RangeReader.open(txn, query);
+        T answer = reader.apply(txn);
         whole = !txn.rowsGone();
         if (whole) {
           return answer;
@@ -238,17 +239,36 @@ public final class KvStore implements AutoCloseable {
     return read(
         txn -> {
           TxnPlan plan = TxnPlan.of(txn, request);
-          WriteChecks.check(txn, leases, plan.ops());
-          List<OpResult> responses = new ArrayList<>(plan.ops().size());
-          counted(plan.ops());
-          for (TxnOp op : plan.ops()) {
-            if (!(op instanceof TxnOp.Range range)) {
-              throw new InvariantViolation("a read-only transaction holds " + op.getClass());
-            }
-            responses.add(new OpResult.Range(RangeReader.read(txn, range.query())));
-          }
+          List<OpResult> responses =
+              ranges(txn, plan, query -> new OpResult.Range(RangeReader.read(txn, query)));
           return new OpResult.Nested(txn.revision(), plan.succeeded(), responses);
         });
+  }
+
+  /// The same answer as [#readOnlyTxn] gives, its values left where they are. For large ones; to be
+  /// closed soon. Any thread.
+  ///
+  /// @throws dev.etcdj.proto.status.EtcdException FUTURE_REV, COMPACTED
+  public TxnView openTxn(Txn request) {
+    return openView(
+        txn -> {
+          TxnPlan plan = TxnPlan.of(txn, request);
+          return new TxnView(
+              txn, plan.succeeded(), ranges(txn, plan, query -> RangeReader.open(txn, query)));
+        });
+  }
+
+  private <T> List<T> ranges(ReadTxn txn, TxnPlan plan, Function<RangeQuery, T> reader) {
+    WriteChecks.check(txn, leases, plan.ops());
+    counted(plan.ops());
+    List<T> answers = new ArrayList<>(plan.ops().size());
+    for (TxnOp op : plan.ops()) {
+      if (!(op instanceof TxnOp.Range range)) {
+        throw new InvariantViolation("a read-only transaction holds " + op.getClass());
+      }
+      answers.add(reader.apply(range.query()));
+    }
+    return answers;
   }
 
   /// Counts an executed transaction and its ranges.

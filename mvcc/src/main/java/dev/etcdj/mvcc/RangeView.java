@@ -12,7 +12,6 @@ public final class RangeView implements AutoCloseable {
   private final SnapshotReadTxn reading;
   private final RangeReader.Totals totals;
   private final PinnedValues kvs;
-  private boolean closed;
 
   RangeView(SnapshotReadTxn reading, RangeReader.Totals totals, PinnedValues kvs) {
     this.reading = reading;
@@ -47,7 +46,7 @@ public final class RangeView implements AutoCloseable {
 
   /// Wire-form `mvccpb.KeyValue` `at`, in place: read only, and only until [#close].
   public ByteBuffer keyValue(int at) {
-    if (closed) {
+    if (reading.isClosed()) {
       throw new IllegalStateException("range is closed");
     }
     return kvs.get(at);
@@ -55,7 +54,6 @@ public final class RangeView implements AutoCloseable {
 
   @Override
   public void close() {
-    closed = true;
     reading.close();
   }
 }

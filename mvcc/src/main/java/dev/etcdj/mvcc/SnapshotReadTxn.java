@@ -18,6 +18,7 @@ final class SnapshotReadTxn implements ReadTxn, AutoCloseable {
   private final Backend backend;
   private @Nullable ReadView view;
   private boolean rowsGone;
+  private boolean closed;
 
   SnapshotReadTxn(StoreState state, Backend backend) {
     this.state = state;
@@ -70,8 +71,13 @@ final class SnapshotReadTxn implements ReadTxn, AutoCloseable {
     return rowsGone;
   }
 
+  boolean isClosed() {
+    return closed;
+  }
+
   @Override
   public void close() {
+    closed = true;
     if (view != null) {
       view.close();
     }

@@ -7,7 +7,8 @@ import java.util.concurrent.TimeUnit;
 /// @param auto what the leader compacts by itself
 /// @param batchLimit entries removed per step
 /// @param sleepNanos pause between steps
-public record CompactionConfig(Auto auto, int batchLimit, long sleepNanos) {
+/// @param autoDefrag whether the member gives the space that this frees back by itself
+public record CompactionConfig(Auto auto, int batchLimit, long sleepNanos, boolean autoDefrag) {
   /// How much history the leader leaves when it compacts by itself.
   public sealed interface Auto {
     /// Nothing is compacted unless a client asks for it.
@@ -26,6 +27,7 @@ public record CompactionConfig(Auto auto, int batchLimit, long sleepNanos) {
     private String autoRetention = "0";
     private int batchLimit = 1_000;
     private long sleepNanos = TimeUnit.MILLISECONDS.toNanos(10);
+    private boolean autoDefrag;
 
     Builder() {}
 
@@ -51,6 +53,11 @@ public record CompactionConfig(Auto auto, int batchLimit, long sleepNanos) {
       return this;
     }
 
+    public Builder autoDefrag(boolean value) {
+      autoDefrag = value;
+      return this;
+    }
+
     /// What is checked before anything starts; the rest is by [#build].
     void requireMode() throws ConfigException {
       ConfigException.require(!autoMode.isEmpty(), () -> "undefined auto-compaction-mode");
@@ -60,7 +67,7 @@ public record CompactionConfig(Auto auto, int batchLimit, long sleepNanos) {
     }
 
     CompactionConfig build() throws ConfigException {
-      return new CompactionConfig(auto(), batchLimit, sleepNanos);
+      return new CompactionConfig(auto(), batchLimit, sleepNanos, autoDefrag);
     }
 
     private Auto auto() throws ConfigException {

@@ -12,7 +12,8 @@ public enum Feature {
   COMPACT_HASH_CHECK("CompactHashCheck", Stage.ALPHA, false, "compact-hash-check-enabled", ""),
   FAST_LEASE_KEEP_ALIVE("FastLeaseKeepAlive", Stage.BETA, true, "", ""),
   INITIAL_CORRUPT_CHECK("InitialCorruptCheck", Stage.ALPHA, false, "initial-corrupt-check", ""),
-  LEASE_CHECKPOINT("LeaseCheckpoint", Stage.ALPHA, false, "enable-lease-checkpoint", ""),
+  /// Off in etcd, where each change of leader therefore renews all leases (LEASE-80).
+  LEASE_CHECKPOINT("LeaseCheckpoint", Stage.ALPHA, true, "enable-lease-checkpoint", ""),
   /// Checkpoints are stored without it, too (LEASE-83).
   LEASE_CHECKPOINT_PERSIST(
       "LeaseCheckpointPersist", Stage.ALPHA, false, "enable-lease-checkpoint-persist", ""),

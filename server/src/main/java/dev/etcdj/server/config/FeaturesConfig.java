@@ -30,7 +30,7 @@ public record FeaturesConfig(Set<Feature> enabled) {
     return has(feature) && (feature.reason().isEmpty() || feature.byDefault());
   }
 
-  /// Default: what etcd has switched on.
+  /// Default: see [Feature#byDefault].
   public static final class Builder {
     private final Map<Feature, Boolean> given = new EnumMap<>(Feature.class);
 

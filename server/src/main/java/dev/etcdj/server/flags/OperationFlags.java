@@ -155,6 +155,12 @@ final class OperationFlags {
               "Defragment at the start when that much can be freed; 0: never.",
               (all, v) -> all.storage(c -> c.defragThresholdBytes((long) v << 20))),
           Setting.of(
+              "auto-defrag",
+              BOOL,
+              "false",
+              "Defragment while serving when compaction has freed more than half of the store's file.",
+              (all, v) -> all.compaction(c -> c.autoDefrag(v))),
+          Setting.of(
               "max-learners",
               INT,
               "1",

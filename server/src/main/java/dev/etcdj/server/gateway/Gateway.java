@@ -66,7 +66,7 @@ public final class Gateway {
           ? refuse(exchange, RpcError.Code.UNIMPLEMENTED, "unknown method")
           : refuse(exchange, RpcError.Code.NOT_FOUND, "Not Found");
     }
-    GatewayOrigin origin = new GatewayOrigin(head.headers(), exchange.client());
+    GatewayOrigin origin = new GatewayOrigin(head.headers(), exchange);
     // A third for base64, and room for names and white space.
     JsonBody body = new JsonBody(2 * maxMessageBytes, bodies);
     return method.open(pipeline, exchange, origin, body);

@@ -2,12 +2,12 @@ package dev.etcdj.server.gateway;
 
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.eventloop.CallLoop;
+import dev.etcdj.server.http.Route;
 import dev.etcdj.server.service.CallOrigin;
 import dev.etcdj.server.service.Caller;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.ScheduledFuture;
-import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -20,13 +20,13 @@ final class GatewayOrigin implements CallOrigin {
   private static final String METADATA = "Grpc-Metadata-";
 
   private final HttpHeaders headers;
-  private final SocketAddress client;
+  private final Route.Exchange exchange;
   private final CallLoop loop = CallLoop.current();
   private @Nullable ScheduledFuture<?> deadline;
 
-  GatewayOrigin(HttpHeaders headers, SocketAddress client) {
+  GatewayOrigin(HttpHeaders headers, Route.Exchange exchange) {
     this.headers = headers;
-    this.client = client;
+    this.exchange = exchange;
   }
 
   /// Runs `tooLate` when the caller does not wait any longer, if he has said how long he does.
@@ -73,7 +73,7 @@ final class GatewayOrigin implements CallOrigin {
     if (token == null) {
       token = headers.get(METADATA + "authorization");
     }
-    return new Caller(token, null, client);
+    return new Caller(token, null, exchange.client());
   }
 
   @Override
@@ -94,8 +94,13 @@ final class GatewayOrigin implements CallOrigin {
   }
 
   @Override
+  public void disconnect() {
+    exchange.disconnect();
+  }
+
+  @Override
   public Object connection() {
-    return client;
+    return exchange.client();
   }
 
   @Override

@@ -1,5 +1,7 @@
 package dev.etcdj.server.gateway;
 
+import dev.etcdj.server.http.ConnectionCounts;
+import dev.etcdj.server.http.ConnectionLimit;
 import dev.etcdj.server.http.HttpReply;
 import dev.etcdj.server.http.Route;
 import io.netty.buffer.ByteBuf;
@@ -202,6 +204,11 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
   @Override
   public void awaitEnd() {
     read();
+  }
+
+  @Override
+  public void disconnect() {
+    ConnectionLimit.end(http.channel(), ConnectionCounts.End.UNREAD);
   }
 
   @Override

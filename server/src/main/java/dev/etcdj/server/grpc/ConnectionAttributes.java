@@ -17,11 +17,23 @@ public final class ConnectionAttributes {
   private static final Attributes.Key<ConnectionCalls> CALLS =
       Attributes.Key.create("connection-calls");
 
+  private static final Attributes.Key<Runnable> DISCONNECT = Attributes.Key.create("disconnect");
+
   private ConnectionAttributes() {}
 
   /// What one connection has, beside what all have.
-  public static Attributes.Builder ofOne(Attributes all) {
-    return all.toBuilder().set(CALLS, new ConnectionCalls());
+  ///
+  /// @param disconnect closes it, from any thread
+  public static Attributes.Builder ofOne(Attributes all, Runnable disconnect) {
+    return all.toBuilder().set(CALLS, new ConnectionCalls()).set(DISCONNECT, disconnect);
+  }
+
+  /// Closes the connection of `call`.
+  static void disconnect(ServerCall<?, ?> call) {
+    Runnable disconnect = call.getAttributes().get(DISCONNECT);
+    if (disconnect != null) {
+      disconnect.run();
+    }
   }
 
   /// The calls that are open beside `call`.

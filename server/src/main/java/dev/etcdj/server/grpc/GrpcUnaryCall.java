@@ -157,6 +157,11 @@ final class GrpcUnaryCall<Q extends MessageLite> extends ServerCall.Listener<Inc
   }
 
   @Override
+  public void disconnect() {
+    ConnectionAttributes.disconnect(call);
+  }
+
+  @Override
   public Object connection() {
     return GrpcMethod.connection(call);
   }

@@ -21,7 +21,9 @@ public interface ConnectionCounts {
     /// What it owed did not come in time, such as its first bytes.
     SILENT,
     /// It sent more frames than it may that carry no request.
-    FLOOD
+    FLOOD,
+    /// It left a long answer unread whose memory others were waiting for.
+    UNREAD
   }
 
   /// So many more are open.

@@ -290,6 +290,11 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
   }
 
   @Override
+  public void disconnect() {
+    ConnectionLimit.end(ctx.channel(), ConnectionCounts.End.UNREAD);
+  }
+
+  @Override
   public SocketAddress client() {
     return ctx.channel().remoteAddress();
   }

@@ -73,6 +73,9 @@ public sealed interface Route {
     /// answers that take their time. Event loop only.
     void awaitEnd();
 
+    /// Closes the connection of a client that does not read. Any thread.
+    void disconnect();
+
     /// The address at the other end.
     SocketAddress client();
 

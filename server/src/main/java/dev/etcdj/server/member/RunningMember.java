@@ -35,6 +35,7 @@ import dev.etcdj.server.peer.PeerIdentity;
 import dev.etcdj.server.peer.PeerServer;
 import dev.etcdj.server.peer.PeerTimeouts;
 import dev.etcdj.server.port.PortMemory;
+import dev.etcdj.server.raftnode.HandoverRehearsal;
 import dev.etcdj.server.raftnode.RaftTraceLog;
 import dev.etcdj.server.replica.Limits;
 import dev.etcdj.server.replica.Replica;
@@ -46,11 +47,11 @@ import dev.etcdj.server.service.StatusReporter;
 import dev.etcdj.server.service.TokenAuthenticator;
 import dev.etcdj.server.snapshot.SnapshotFiles;
 import dev.etcdj.server.snapshot.SnapshotSource;
-import dev.etcdj.server.space.Defragmentation;
 import dev.etcdj.server.state.ClusterMembership;
 import dev.etcdj.server.tracing.RequestTracing;
 import dev.etcdj.server.version.Version;
 import dev.etcdj.server.version.VersionMonitor;
+import dev.etcdj.server.wire.RaftpbConfChangeCodec;
 import dev.etcdj.server.wire.ResponseHeaders;
 import java.io.IOException;
 import java.io.InputStream;
@@ -304,11 +305,7 @@ public final class RunningMember implements AutoCloseable {
             membership,
             replica.applier(),
             replica.space(),
-            new Defragmentation(
-                replica.state().backend(),
-                DataDir.of(config.storage()).db(),
-                nanoClock,
-                new DefragmentationListener())),
+            Defragmentations.of(config, replica, metrics, this::setServing, nanoClock)),
         new ServiceContext.Consensus(
             replica.raft(),
             replica.proposer(),
@@ -321,11 +318,17 @@ public final class RunningMember implements AutoCloseable {
         new ResponseHeaders(
             membership.clusterId(), membership.self(), replica.applier()::headerTerm),
         new BigReads(
-            new BigReads.Limits(10_000, memory.bigAnswerBytes(), memory.longestAnswerBytes()),
-            slowWork.bigReads()),
+            new BigReads.Limits(
+                SlowWork.READERS, 10_000, memory.bigAnswerBytes(), memory.longestAnswerBytes()),
+            slowWork.bigReads(),
+            replica.timers()),
         new ByteCount(memory.transactionBytes()),
         this::openSnapshot,
         new WatchClock(metrics.storage(), nanoClock));
+  }
+
+  private void setServing(boolean serving) {
+    services.setServing(serving && !closed.get());
   }
 
   /// Major and minor of the cluster version, empty until it is decided.
@@ -385,6 +388,9 @@ public final class RunningMember implements AutoCloseable {
                 clients.listen();
                 services.setServing(true);
                 ready.complete(null);
+                if (replica.membership().members().size() > 1) {
+                  var _ = HandoverRehearsal.play(new RaftpbConfChangeCodec());
+                }
               } catch (IOException e) {
                 fail(e);
               }
@@ -565,26 +571,6 @@ public final class RunningMember implements AutoCloseable {
       if (replica != null) {
         replica.spaceChanged();
       }
-    }
-  }
-
-  /// Probes may be told that clients are better served elsewhere meanwhile (MAINT-7).
-  private final class DefragmentationListener implements Defragmentation.Listener {
-    private final boolean tellProbes = config.features().has(Feature.STOP_GRPC_SERVICE_ON_DEFRAG);
-
-    @Override
-    public void began() {
-      services.setServing(!tellProbes);
-    }
-
-    @Override
-    public void ended() {
-      services.setServing(!closed.get());
-    }
-
-    @Override
-    public void took(long nanos) {
-      metrics.storage().diskBackendDefragDuration.observe(nanos);
     }
   }
 }

@@ -11,10 +11,13 @@ final class SlowWork implements AutoCloseable {
   private static final int PASSWORD_THREADS =
       Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
 
+  /// Big reads at once. Their budget has room for four whose length is not known yet.
+  static final int READERS = Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 2, 4);
+
   private static final int MAX_WAITING_PASSWORDS = 256;
   private static final int MAX_WAITING_READS = 16;
 
-  private final ThreadPoolExecutor bigReads = pool("big-reads-", 1, MAX_WAITING_READS);
+  private final ThreadPoolExecutor bigReads = pool("big-reads-", READERS, MAX_WAITING_READS);
   private final ThreadPoolExecutor passwords =
       pool("passwords-", PASSWORD_THREADS, MAX_WAITING_PASSWORDS);
 
@@ -31,7 +34,7 @@ final class SlowWork implements AutoCloseable {
     return pool;
   }
 
-  /// Runs reads of large ranges, one after the other.
+  /// Runs reads of large ranges.
   Executor bigReads() {
     return bigReads;
   }

@@ -13,7 +13,7 @@ package dev.etcdj.server.memory;
 /// @param memtableBytes changes of the store that wait for one commit; there are two of them
 /// @param watchBytes recent events for watchers; as much again for history
 /// @param answerBytes long answers that are on their way
-/// @param bigAnswerBytes answers of big reads on their way, above which no further read begins
+/// @param bigAnswerBytes answers of big reads that are being made or are on their way
 /// @param longestAnswerBytes longest answer that can be given
 /// @param indexBytes keys and their changes, above which nothing is added to them
 /// @param mostIndexBytes the same, above which a member does not start
@@ -50,7 +50,7 @@ public record MemoryBudget(
         Math.clamp(heap / 32, few, Math.max(64 * MEBIBYTE, few)),
         Math.clamp(heap / 32, 4 * MEBIBYTE, 32 * MEBIBYTE),
         Math.max(direct / 6, few),
-        Math.clamp(direct / 6, few, Math.max(64 * MEBIBYTE, few)),
+        Math.min(direct / 3, 400 * MEBIBYTE),
         direct / 3,
         heap / 5 * 2,
         heap / 4 * 3,

@@ -179,7 +179,8 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
     /// Where the connection is from tells its calls from those of others: connections take turns.
     private Attributes attributes(ChannelHandlerContext ctx) {
       Attributes.Builder all =
-          ConnectionAttributes.ofOne(attributes)
+          ConnectionAttributes.ofOne(
+                  attributes, () -> ConnectionLimit.end(ctx.channel(), ConnectionCounts.End.UNREAD))
               .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, ctx.channel().remoteAddress())
               .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, ctx.channel().localAddress());
       String name = tls == null ? null : tls.identity(ctx.pipeline());

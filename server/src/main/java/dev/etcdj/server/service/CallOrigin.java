@@ -20,6 +20,10 @@ public interface CallOrigin {
   /// Whose turn it is among calls that share a connection.
   Object connection();
 
+  /// Closes the connection of a caller that does not read its answer, which frees the answer's
+  /// memory. Nothing happens where there is no connection. Any thread.
+  default void disconnect() {}
+
   /// Where the call lives. Any thread.
   CallExecutor loop();
 }

@@ -102,6 +102,11 @@ public final class InProcessCall<Q extends MessageLite> implements UnaryCall<Q>,
   }
 
   @Override
+  public void disconnect() {
+    origin.disconnect();
+  }
+
+  @Override
   public Object connection() {
     return origin.connection();
   }

@@ -2,9 +2,9 @@ package dev.etcdj.server.service;
 
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.RangeView;
+import dev.etcdj.mvcc.TxnView;
 import dev.etcdj.mvcc.txn.OpResult;
 import dev.etcdj.mvcc.txn.RangeQuery;
-import dev.etcdj.mvcc.txn.TxnOp;
 import dev.etcdj.proto.etcdserverpb.CompactionRequest;
 import dev.etcdj.proto.etcdserverpb.CompactionResponse;
 import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
@@ -259,10 +259,11 @@ final class KvOperations {
     @Override
     void read(UnaryCall<TxnRequest> call, AuthInfo who) {
       var txn = Commands.convert(call.request());
-      if (isSmall(txn.success()) && isSmall(txn.failure())) {
+      KvStore kv = context.stores().kv();
+      if (ReadSize.isSmall(kv, txn.success()) && ReadSize.isSmall(kv, txn.failure())) {
         call.reply(read(txn, who));
       } else {
-        context.bigReads().submit(call, send -> send.accept(read(txn, who)));
+        context.bigReads().submit(call, send -> readInPlace(txn, who, send));
       }
     }
 
@@ -272,14 +273,11 @@ final class KvOperations {
       return new Replies.Txn(context.headers().encode(result.revision()), result);
     }
 
-    private boolean isSmall(List<TxnOp> ops) {
-      KvStore kv = context.stores().kv();
-      for (TxnOp op : ops) {
-        if (!(op instanceof TxnOp.Range range) || !ReadSize.isSmall(kv, range.query())) {
-          return false;
-        }
+    private void readInPlace(dev.etcdj.mvcc.txn.Txn txn, AuthInfo who, Consumer<WireMessage> send) {
+      try (TxnView result = context.stores().kv().openTxn(txn)) {
+        Access.requireCurrent(who, context.stores());
+        send.accept(new Replies.Txn(context.headers().encode(result.revision()), result));
       }
-      return true;
     }
 
     /// KV-94.

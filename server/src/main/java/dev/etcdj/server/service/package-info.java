@@ -16,7 +16,7 @@
 /// | a call's own loop | everything that a call and its operation do            | nothing      |
 /// | apply-loop        | calls back what waits for a proposal or an index       | nothing      |
 /// | timers            | finds streams that have lost the leader                | nothing      |
-/// | big-reads         | reads large ranges, one after the other                | the store    |
+/// | big-reads         | reads large ranges, a few at once                      | the store    |
 /// | hash-kv           | virtual threads that hash the store, a few at a time   | the store    |
 ///
 /// Invariants: a call is answered once; its state is touched on its own loop only; identity is a

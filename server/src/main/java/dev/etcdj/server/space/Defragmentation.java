@@ -61,6 +61,15 @@ public final class Defragmentation {
     }
   }
 
+  /// As [#run], where nobody waits for the outcome: a failure is only logged.
+  public void attempt() {
+    try {
+      var _ = run();
+    } catch (StorageException logged) {
+      // If the store cannot be used any more, its next use says so.
+    }
+  }
+
   private void rewrite() {
     long began = nanoClock.getAsLong();
     long before = backend.sizeBytes();
@@ -89,11 +98,7 @@ public final class Defragmentation {
       return;
     }
     if (backend.sizeBytes() - backend.sizeInUseBytes() >= thresholdBytes) {
-      try {
-        var _ = run();
-      } catch (StorageException logged) {
-        // If the store cannot be used any more, its next use says so.
-      }
+      attempt();
       return;
     }
     LOG.atInfo()

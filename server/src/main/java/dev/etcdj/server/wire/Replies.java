@@ -3,6 +3,7 @@ package dev.etcdj.server.wire;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
 import dev.etcdj.mvcc.RangeView;
+import dev.etcdj.mvcc.TxnView;
 import dev.etcdj.mvcc.txn.OpResult;
 import dev.etcdj.mvcc.txn.RangeResult;
 import dev.etcdj.proto.etcdserverpb.DeleteRangeResponse;
@@ -164,8 +165,19 @@ public final class Replies {
       this(header, result.succeeded(), wrap(result.responses()));
     }
 
+    /// Of what is still in the store: written while `txn` is open.
+    public Txn(byte[] header, TxnView txn) {
+      this(header, txn.succeeded(), txn.ranges().stream().map(Txn::inPlace).toList());
+    }
+
     private Txn(byte[] header, boolean succeeded, List<Wrapped> responses) {
       this(header, succeeded, responses, size(header, succeeded, responses));
+    }
+
+    private static Wrapped inPlace(RangeView range) {
+      return new Wrapped(
+          ResponseOp.RESPONSE_RANGE_FIELD_NUMBER,
+          new RangeInPlace(ResponseHeaders.revisionOnly(range.revision()), range));
     }
 
     private static List<Wrapped> wrap(List<OpResult> results) {
@@ -243,9 +255,10 @@ public final class Replies {
   }
 
   private static int nestedSize(int field, int length) {
-    return CodedOutputStream.computeTagSize(field)
-        + CodedOutputStream.computeUInt32SizeNoTag(length)
-        + length;
+    return capped(
+        CodedOutputStream.computeTagSize(field)
+            + CodedOutputStream.computeUInt32SizeNoTag(length)
+            + (long) length);
   }
 
   private static void writeNested(CodedOutputStream out, int field, WireMessage message)

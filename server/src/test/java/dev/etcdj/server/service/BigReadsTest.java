@@ -7,6 +7,7 @@ import com.google.protobuf.CodedOutputStream;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.propose.Timers;
 import dev.etcdj.server.wire.WireMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,7 +19,10 @@ import org.junit.jupiter.api.Test;
 class BigReadsTest {
   private final Queue<Runnable> tasks = new ArrayDeque<>();
   private final List<String> order = new ArrayList<>();
-  private final BigReads reads = new BigReads(new BigReads.Limits(10, 100, 1_000), tasks::add);
+  private long nanos;
+  private final Timers timers = new Timers(() -> nanos, () -> {});
+  private final BigReads reads =
+      new BigReads(new BigReads.Limits(2, 10, 100, 1_000), tasks::add, timers);
 
   private final List<WireMessage> sent = new ArrayList<>();
 
@@ -56,29 +60,69 @@ class BigReadsTest {
     }
     var _ = submit("modest", 2, 1);
     var _ = submit("other", 3, 1);
-    assertEquals(1, tasks.size(), "one at a time");
+    assertEquals(2, tasks.size(), "one for each reader");
     runAll();
-    assertEquals(List.of("greedy1", "greedy2", "modest", "other", "greedy3", "greedy4"), order);
+    assertEquals(List.of("greedy1", "modest", "greedy2", "other", "greedy3", "greedy4"), order);
     assertEquals(0, reads.waiting());
   }
 
   @Test
-  void nothingIsReadWhileTooMuchIsUnderWay() {
+  void anAnswerThatDoesNotFitIsReadAgainBeforeAllOthers() {
     var first = submit("a", 1, 60);
     var second = submit("b", 2, 60);
-    var _ = submit("c", 3, 60);
     runAll();
-    assertEquals(List.of("a", "b"), order);
+    var _ = submit("c", 3, 1);
+    runAll();
+    assertEquals(List.of(new Sized(60)), sent);
     first.end();
     runAll();
-    assertEquals(List.of("a", "b", "c"), order);
+    assertEquals(List.of("a", "b", "b", "c"), order);
+    assertEquals(3, sent.size());
     // A client that goes away gives back, too; only once.
     second.end();
     second.end();
     var _ = submit("d", 1, 100);
-    var _ = submit("e", 1, 1);
     runAll();
-    assertEquals(List.of("a", "b", "c", "d"), order);
+    assertEquals(3, sent.size());
+  }
+
+  @Test
+  void aConnectionThatReadsNothingHoldsUpOnlyItself() {
+    var stuck = submit("stuck", 1, 25);
+    var _ = submit("behind it", 1, 25);
+    for (int i = 0; i < 5; i++) {
+      var other = submit("other", 2, 25);
+      runAll();
+      other.end();
+    }
+    assertEquals(6, sent.size());
+    pass(10 * BigReads.PATIENCE_SECONDS);
+    assertEquals(List.of(), stuck.errors, "nobody needs its room");
+    stuck.end();
+    runAll();
+    assertEquals("behind it", order.getLast());
+  }
+
+  @Test
+  void anUnreadAnswerMakesRoomWhenItsTimeIsOver() {
+    var oldest = submit("a", 1, 40);
+    var younger = submit("b", 2, 40);
+    runAll();
+    var _ = submit("c", 3, 40);
+    pass(BigReads.PATIENCE_SECONDS);
+    assertEquals(2, sent.size());
+    pass(3);
+    assertEquals(3, sent.size());
+    assertEquals(List.of("disconnected"), oldest.errors);
+    assertEquals(List.of(), younger.errors);
+  }
+
+  private void pass(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      nanos += 1_000_000_000L;
+      timers.doWork();
+      runAll();
+    }
   }
 
   @Test

@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.LeaseAttachments;
 import dev.etcdj.mvcc.RangeView;
+import dev.etcdj.mvcc.TxnView;
 import dev.etcdj.mvcc.WriteTxn;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.Bucket;
@@ -17,14 +18,17 @@ import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.mvcc.schema.RevisionKey;
 import dev.etcdj.mvcc.txn.RangeQuery;
+import dev.etcdj.mvcc.txn.Txn;
 import dev.etcdj.mvcc.txn.TxnOp;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.server.grpc.GrpcBytes;
+import dev.etcdj.server.propose.Timers;
 import dev.etcdj.server.wire.Replies;
 import dev.etcdj.server.wire.WireMessage;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.Random;
@@ -133,6 +137,34 @@ class RangeInPlaceTest {
   }
 
   @Test
+  void soAreThoseOfATransaction() {
+    put(300, 20_000, new Random(6));
+    sync();
+    put(30, 20_000, new Random(7));
+    List<TxnOp> ranges =
+        List.of(
+            new TxnOp.Range(query(0)),
+            new TxnOp.Range(query(3).withRevision(100)),
+            new TxnOp.Range(query(0).withKeysOnly(true)));
+    Txn txn = new Txn(List.of(), ranges, List.of());
+    byte[] expected = GrpcBytes.drain(new Replies.Txn(HEADER, store.readOnlyTxn(txn)));
+    TxnView view = store.openTxn(txn);
+    try (view) {
+      assertArrayEquals(expected, GrpcBytes.drain(new Replies.Txn(HEADER, view)));
+    }
+    assertFalse(isReadable(view.ranges().getFirst()));
+    assertEquals(0, backend.openViews());
+  }
+
+  @Test
+  void manySmallRangesMakeABigTransaction() {
+    put(300, 100, new Random(8));
+    TxnOp page = new TxnOp.Range(query(100));
+    assertTrue(ReadSize.isSmall(store, List.of(page, page)));
+    assertFalse(ReadSize.isSmall(store, Collections.nCopies(20, page)));
+  }
+
+  @Test
   void anotherStoreTakesOverBetweenReadingAndWriting() {
     put(200, 20_000, new Random(4));
     sync();
@@ -158,7 +190,9 @@ class RangeInPlaceTest {
     put(50, 1_000, new Random(5));
     sync();
     Queue<Runnable> tasks = new ArrayDeque<>();
-    BigReads reads = new BigReads(new BigReads.Limits(10, 1, 1 << 30), tasks::add);
+    BigReads reads =
+        new BigReads(
+            new BigReads.Limits(1, 10, 1, 1 << 30), tasks::add, new Timers(() -> 0, () -> {}));
     for (int i = 0; i < 20 * MAX_READERS; i++) {
       boolean cancelsWhileRead = i % 2 == 0;
       List<WireMessage> sent = new ArrayList<>();

@@ -95,6 +95,12 @@ final class RecordingCall<Q extends MessageLite> implements UnaryCall<Q> {
   }
 
   @Override
+  public void disconnect() {
+    errors.add("disconnected");
+    end();
+  }
+
+  @Override
   public Object connection() {
     return connection;
   }

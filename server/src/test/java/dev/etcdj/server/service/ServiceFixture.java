@@ -87,7 +87,8 @@ final class ServiceFixture {
             watches,
             machine.timers,
             new ResponseHeaders(0xc1, ScriptedRaft.SELF, machine.applier::headerTerm),
-            new BigReads(new BigReads.Limits(100, 64 << 20, 1 << 30), Runnable::run),
+            new BigReads(
+                new BigReads.Limits(1, 100, 64 << 20, 1 << 30), Runnable::run, machine.timers),
             longRequests,
             () -> CompletableFuture.failedFuture(new IllegalStateException("no files here")),
             WatchTimes.NONE);

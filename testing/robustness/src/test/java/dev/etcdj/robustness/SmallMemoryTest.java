@@ -1,5 +1,9 @@
 package dev.etcdj.robustness;
 
+import java.net.URI;
+import dev.etcdj.testkit.RawHttp2;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -73,6 +77,34 @@ class SmallMemoryTest {
       put(channel, "after", VALUE_BYTES);
       assertEquals(3, count(channel, "alone"));
       assertTrue(count(channel, "crowd") >= taken);
+    }
+  }
+
+  /// Big reads have 21 MiB here, so the second list needs the room of the first.
+  @Test
+  void aListThatNobodyReadsMakesRoomForOthers(@TempDir Path folder) throws Exception {
+    try (ProcessCluster cluster = new ProcessCluster(folder, 1)) {
+      cluster.member(0).jvmOptions("-Xmx128m", "-XX:MaxDirectMemorySize=64m");
+      cluster.start();
+      ManagedChannel channel = cluster.channel(0);
+      for (int i = 0; i < 15; i++) {
+        put(channel, "listed" + i, VALUE_BYTES);
+      }
+      ByteString zero = ByteString.copyFrom(new byte[1]);
+      RangeRequest all = RangeRequest.newBuilder().setKey(zero).setRangeEnd(zero).build();
+      try (RawHttp2 stuck = new RawHttp2(URI.create("//" + channel.authority()).getPort())) {
+        stuck.call(1, "etcdserverpb.KV/Range");
+        stuck.message(1, all.toByteArray(), true);
+        stuck.flush();
+        assertNotNull(stuck.await(RawHttp2.DATA));
+        KVGrpc.KVBlockingStub kv =
+            KVGrpc.newBlockingStub(channel)
+                .withMaxInboundMessageSize(Integer.MAX_VALUE)
+                .withDeadlineAfter(60, TimeUnit.SECONDS);
+        assertEquals(15, kv.range(all).getKvsCount());
+        assertNull(stuck.await(RawHttp2.RST_STREAM), "it sees the end of its connection");
+      }
+      assertTrue(cluster.member(0).get("/metrics").contains("reason=\"unread\"} 1"));
     }
   }
 

@@ -1,0 +1,58 @@
+package dev.etcdj.server.embed;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.proto.etcdserverpb.CompactionRequest;
+import dev.etcdj.proto.etcdserverpb.KVGrpc;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
+import java.io.File;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Guarantee: with `--auto-defrag` the file system gets back what a compaction has freed.
+class AutoDefragTest {
+  private static final ByteString KEY = ByteString.copyFromUtf8("k");
+  private static final ByteString VALUE = ByteString.copyFrom(new byte[1 << 20]);
+
+  @Test
+  void theFileShrinksAfterACompaction(@TempDir Path folder) throws Exception {
+    MovableClock clock = new MovableClock();
+    try (EtcdServer server =
+        EtcdServer.builder()
+            .dataDir(folder)
+            .clock(clock)
+            .settings(all -> all.compaction(compaction -> compaction.autoDefrag(true)))
+            .start()) {
+      ManagedChannel channel =
+          NettyChannelBuilder.forAddress(server.clientAddresses().getFirst())
+              .usePlaintext()
+              .build();
+      try {
+        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
+        for (int i = 0; i < 24; i++) {
+          kv.put(PutRequest.newBuilder().setKey(KEY).setValue(VALUE).build());
+        }
+        File store = folder.resolve("member/snap/db").toFile();
+        TestMember.await(() -> store.length() > 24 << 20);
+        kv.compact(CompactionRequest.newBuilder().setRevision(25).setPhysical(true).build());
+        TestMember.await(
+            () -> {
+              clock.advance(Duration.ofSeconds(10));
+              return store.length() < 2 << 20;
+            });
+        assertTrue(store.exists());
+        assertEquals(
+            VALUE, kv.range(RangeRequest.newBuilder().setKey(KEY).build()).getKvs(0).getValue());
+      } finally {
+        channel.shutdownNow();
+      }
+    }
+  }
+}
