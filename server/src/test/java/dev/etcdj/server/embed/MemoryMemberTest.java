@@ -61,6 +61,8 @@ class MemoryMemberTest {
                 .map(Thread::getName)
                 // Netty's own: it comes and goes with what it has to do.
                 .filter(name -> !name.startsWith("globalEventExecutor"))
+                // So do the threads that gRPC shares among this test's clients, and the JDK's own.
+                .filter(name -> !name.matches("grpc-.*|ForkJoinPool.*|process reaper"))
                 .collect(Collectors.toSet()),
             system.getOpenFileDescriptorCount(),
             PlatformDependent.usedDirectMemory(),
@@ -74,12 +76,18 @@ class MemoryMemberTest {
 
   @Test
   void aHundredMembersLeaveNothingBehind() throws Exception {
-    openAndClose(3);
-    Holdings before = Holdings.now();
-    int port = openAndClose(MEMBERS);
-    assertEquals(before, Holdings.now());
-    assertEquals(Set.of(), before.folders);
-    assertThrows(ConnectException.class, () -> new Socket("127.0.0.1", port).close());
+    // gRPC closes its event loops, and their files, after a second without any channel.
+    ManagedChannel idle = channel("http://127.0.0.1:1");
+    try {
+      openAndClose(3);
+      Holdings before = Holdings.now();
+      int port = openAndClose(MEMBERS);
+      assertEquals(before, Holdings.now());
+      assertEquals(Set.of(), before.folders);
+      assertThrows(ConnectException.class, () -> new Socket("127.0.0.1", port).close());
+    } finally {
+      idle.shutdownNow();
+    }
     // The others had to wait for the machine.
     assertTrue(fastestNanos < TimeUnit.MILLISECONDS.toNanos(100), fastestNanos + " ns");
   }
