@@ -12,6 +12,11 @@ import org.jspecify.annotations.Nullable;
 /// @param sharedPorts other processes that ask for it may listen on the same ports
 public record ListenConfig(List<URI> urls, TlsConfig tls, boolean sharedPorts) {
 
+  /// Whether connections come from this JVM, without sockets.
+  public boolean isLocal() {
+    return urls.stream().anyMatch(Urls::isLocal);
+  }
+
   /// Default: etcd's port on localhost.
   public static final class Builder {
     private final URI byDefault;
@@ -59,6 +64,7 @@ public record ListenConfig(List<URI> urls, TlsConfig tls, boolean sharedPorts) {
       String host = Urls.host(url);
       ConfigException.require(
           url.getScheme().startsWith("unix")
+              || Urls.isLocal(url)
               || host.equals("localhost")
               || host.contains(":")
               || host.matches("[0-9]+(\\.[0-9]+){3}"),

@@ -74,6 +74,12 @@ public final class Urls {
     return address.matches() ? Integer.parseInt(address.group("port")) : otherwise;
   }
 
+  /// Whether `url` is `local://name`: an address inside this JVM, reached without a socket. Only
+  /// embedded members have such URLs; flags and requests cannot name them.
+  public static boolean isLocal(URI url) {
+    return "local".equals(url.getScheme());
+  }
+
   /// The URLs as text, in their order.
   public static List<String> texts(List<URI> urls) {
     return urls.stream().map(URI::toString).toList();

@@ -2,6 +2,7 @@ package dev.etcdj.server.embed;
 
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.config.Urls;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.MemoryDisk;
 import dev.etcdj.server.durable.StartException;
@@ -14,38 +15,46 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// What the members of a cluster need and keep whether they run or not: ports, folders, data in
 /// memory and settings. Members are numbered from 0.
 final class ClusterHome implements AutoCloseable {
+  private static final AtomicLong LOCAL_NAMES = new AtomicLong();
+
   private final MovableClock clock;
-  private final List<ReservedPort> clientPorts = new ArrayList<>();
-  private final List<ReservedPort> peerPorts = new ArrayList<>();
+  private final boolean sockets;
+  private final List<ReservedPort> ports = new ArrayList<>();
+  private final List<URI> clientUrls = new ArrayList<>();
+  private final List<URI> peerUrls = new ArrayList<>();
   private final List<ServerConfig> configs = new ArrayList<>();
   private final List<StorageOpener> storages = new ArrayList<>();
   private final List<MemoryDisk> disks = new ArrayList<>();
 
-  private ClusterHome(MovableClock clock) {
+  private ClusterHome(MovableClock clock, boolean sockets) {
+    this.sockets = sockets;
     this.clock = clock;
   }
 
+  /// @param sockets false: addresses inside this JVM in place of ports
   /// @param clientPort of the first member; 0: any ports
   /// @param dataDir null: data is kept in memory
   /// @throws StartException when a port is taken, or a setting refused
   static ClusterHome of(
       int size,
+      boolean sockets,
       int clientPort,
       @Nullable Path dataDir,
       MovableClock clock,
       Consumer<ServerConfig.Builder> settings)
       throws StartException {
-    ClusterHome home = new ClusterHome(clock);
+    ClusterHome home = new ClusterHome(clock, sockets);
     try {
       for (int i = 0; i < size; i++) {
-        home.clientPorts.add(ReservedPort.of(clientPort == 0 ? 0 : clientPort + i));
-        home.peerPorts.add(ReservedPort.of(0));
+        home.clientUrls.add(home.reserve(clientPort == 0 ? 0 : clientPort + i));
+        home.peerUrls.add(home.reserve(0));
       }
       for (int i = 0; i < size; i++) {
         Path folder;
@@ -70,14 +79,22 @@ final class ClusterHome implements AutoCloseable {
     }
   }
 
+  private URI reserve(int port) throws IOException {
+    if (!sockets) {
+      return URI.create("local://etcd-j-" + LOCAL_NAMES.incrementAndGet());
+    }
+    ports.add(ReservedPort.of(port));
+    return ports.getLast().url();
+  }
+
   private ServerConfig config(int member, Path folder, Consumer<ServerConfig.Builder> settings)
       throws ConfigException {
     SequencedMap<String, List<URI>> peers = new LinkedHashMap<>();
-    for (int i = 0; i < peerPorts.size(); i++) {
-      peers.put(name(i), List.of(peerPorts.get(i).url()));
+    for (int i = 0; i < peerUrls.size(); i++) {
+      peers.put(name(i), List.of(peerUrls.get(i)));
     }
-    List<URI> client = List.of(clientPorts.get(member).url());
-    List<URI> peer = List.of(peerPorts.get(member).url());
+    List<URI> client = List.of(clientUrls.get(member));
+    List<URI> peer = List.of(peerUrls.get(member));
     ServerConfig.Builder config =
         ServerConfig.builder()
             .identity(
@@ -85,8 +102,8 @@ final class ClusterHome implements AutoCloseable {
                     identity.name(name(member)).advertiseClientUrls(client).advertisePeerUrls(peer))
             .cluster(cluster -> cluster.initialMembers(peers))
             .storage(storage -> storage.dataDir(folder))
-            .clients(clients -> clients.urls(client).sharedPorts(true))
-            .peers(listen -> listen.urls(peer).sharedPorts(true));
+            .clients(clients -> clients.urls(client).sharedPorts(sockets))
+            .peers(listen -> listen.urls(peer).sharedPorts(sockets));
     settings.accept(config);
     return config.build();
   }
@@ -118,14 +135,13 @@ final class ClusterHome implements AutoCloseable {
 
   /// Client URLs of all members.
   List<String> endpoints() {
-    return clientPorts.stream().map(port -> port.url().toString()).toList();
+    return Urls.texts(clientUrls);
   }
 
   /// Forgets everything but the folder that was asked for. No member runs any more.
   @Override
   public void close() {
-    clientPorts.forEach(ReservedPort::close);
-    peerPorts.forEach(ReservedPort::close);
+    ports.forEach(ReservedPort::close);
     disks.forEach(MemoryDisk::close);
   }
 }

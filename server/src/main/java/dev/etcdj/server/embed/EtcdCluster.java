@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 
-/// The members of one cluster in this JVM, talking to each other by loopback. Each can be stopped
-/// and started again with its data, at the same ports.
+/// The members of one cluster in this JVM, on loopback ports or without sockets. Each can be
+/// stopped and started again with its data, at the same ports.
 ///
 /// ```java
 /// try (EtcdCluster cluster = EtcdServer.builder().startCluster(3)) {

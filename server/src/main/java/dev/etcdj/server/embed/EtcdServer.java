@@ -61,10 +61,14 @@ public final class EtcdServer implements AutoCloseable {
     return member.ready();
   }
 
-  /// The first of [#clientAddresses] as clients take it, such as `http://127.0.0.1:2379`.
+  /// The first of [#clientAddresses] as clients take it, such as `http://127.0.0.1:2379`;
+  /// `local://name` for a member without sockets.
   ///
   /// @throws IllegalStateException before [#ready]
   public String endpoint() {
+    if (config.clients().isLocal()) {
+      return config.clients().urls().getFirst().toString();
+    }
     List<InetSocketAddress> addresses = clientAddresses();
     if (addresses.isEmpty()) {
       throw new IllegalStateException("clients are not served yet: wait for ready()");

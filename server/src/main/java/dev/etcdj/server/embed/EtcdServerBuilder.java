@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class EtcdServerBuilder {
   private @Nullable Path dataDir;
   private int clientPort;
+  private boolean sockets = true;
   private MovableClock clock = new MovableClock();
   private Consumer<ServerConfig.Builder> settings = _ -> {};
 
@@ -26,6 +27,13 @@ public final class EtcdServerBuilder {
   /// Serves clients there; the members of a cluster take one port after the other. 0: any.
   public EtcdServerBuilder clientPort(int value) {
     clientPort = value;
+    return this;
+  }
+
+  /// Opens no socket: members and the Java client exchange the same bytes in memory. Endpoints are
+  /// `local://name`, and `clientPort` has no effect.
+  public EtcdServerBuilder withoutSockets() {
+    sockets = false;
     return this;
   }
 
@@ -71,6 +79,6 @@ public final class EtcdServerBuilder {
   }
 
   private ClusterHome home(int size) throws StartException {
-    return ClusterHome.of(size, clientPort, dataDir, clock, settings);
+    return ClusterHome.of(size, sockets, clientPort, dataDir, clock, settings);
   }
 }

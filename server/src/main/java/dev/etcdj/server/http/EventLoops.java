@@ -3,6 +3,7 @@ package dev.etcdj.server.http;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
@@ -12,6 +13,10 @@ import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.local.LocalAddress;
+import io.netty.channel.local.LocalChannel;
+import io.netty.channel.local.LocalIoHandler;
+import io.netty.channel.local.LocalServerChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
@@ -33,6 +38,7 @@ public final class EventLoops implements AutoCloseable {
   private final EventLoopGroup group;
   private final EventLoopGroup acceptor;
   private final boolean epoll;
+  private final boolean local;
   private final String name;
 
   // Written by close(), read by whoever notices the end of a loop.
@@ -40,17 +46,28 @@ public final class EventLoops implements AutoCloseable {
 
   /// @param name prefix of the threads' names
   public EventLoops(String name, int threads) {
+    this(name, threads, false);
+  }
+
+  /// @param local for connections inside this JVM, and no sockets
+  public EventLoops(String name, int threads, boolean local) {
     this.name = name;
-    this.epoll = Epoll.isAvailable();
+    this.local = local;
+    this.epoll = !local && Epoll.isAvailable();
     this.group = loops(name, threads);
     this.acceptor = loops(name + "-accept", 1);
   }
 
   private EventLoopGroup loops(String prefix, int threads) {
     return new MultiThreadIoEventLoopGroup(
-        threads,
-        new DefaultThreadFactory(prefix, true),
-        epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+        threads, new DefaultThreadFactory(prefix, true), handlers());
+  }
+
+  private IoHandlerFactory handlers() {
+    if (local) {
+      return LocalIoHandler.newFactory();
+    }
+    return epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
   }
 
   /// Tells when a loop ends before [#close]: the connections on it are then served by nobody, and
@@ -86,6 +103,9 @@ public final class EventLoops implements AutoCloseable {
 
   /// Type of a connection to `address` on these loops.
   public Class<? extends Channel> socketType(SocketAddress address) {
+    if (address instanceof LocalAddress) {
+      return LocalChannel.class;
+    }
     if (address instanceof UnixDomainSocketAddress) {
       return epoll ? EpollDomainSocketChannel.class : NioDomainSocketChannel.class;
     }
@@ -94,6 +114,9 @@ public final class EventLoops implements AutoCloseable {
 
   /// Type of a listener at `address` on these loops.
   public Class<? extends ServerChannel> listenerType(SocketAddress address) {
+    if (address instanceof LocalAddress) {
+      return LocalServerChannel.class;
+    }
     if (address instanceof UnixDomainSocketAddress) {
       return epoll ? EpollServerDomainSocketChannel.class : NioServerDomainSocketChannel.class;
     }

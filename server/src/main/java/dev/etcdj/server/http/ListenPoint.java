@@ -1,5 +1,7 @@
 package dev.etcdj.server.http;
 
+import dev.etcdj.server.config.Urls;
+import io.netty.channel.local.LocalAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -58,6 +60,9 @@ public record ListenPoint(String name, SocketAddress address, List<URI> urls, bo
   }
 
   private static SocketAddress addressOf(URI url) throws IOException {
+    if (Urls.isLocal(url)) {
+      return new LocalAddress(nameOf(url));
+    }
     if (isFile(url)) {
       return UnixDomainSocketAddress.of(nameOf(url));
     }
@@ -92,6 +97,9 @@ public record ListenPoint(String name, SocketAddress address, List<URI> urls, bo
   ///
   /// @throws IOException when somebody else listens there
   public void requireFree() throws IOException {
+    if (address instanceof LocalAddress) {
+      return; // each embedded member gets a name of its own
+    }
     if (!(address instanceof UnixDomainSocketAddress file)) {
       try (ServerSocket socket = new ServerSocket()) {
         socket.setReuseAddress(true);

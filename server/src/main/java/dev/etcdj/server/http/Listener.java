@@ -9,6 +9,7 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.channel.local.LocalAddress;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -41,7 +42,6 @@ public final class Listener implements AutoCloseable {
         new ServerBootstrap()
             .group(loops.acceptor(), loops.group())
             .channelFactory(limit.listeners(loops.listenerType(point.address())))
-            .option(ChannelOption.SO_BACKLOG, 1024)
             .childHandler(
                 new ChannelInitializer<Channel>() {
                   @Override
@@ -53,6 +53,9 @@ public final class Listener implements AutoCloseable {
                     channel.pipeline().remove(anchor);
                   }
                 });
+    if (!(point.address() instanceof LocalAddress)) {
+      bootstrap.option(ChannelOption.SO_BACKLOG, 1024);
+    }
     if (point.address() instanceof InetSocketAddress) {
       bootstrap
           .option(ChannelOption.SO_REUSEADDR, true)

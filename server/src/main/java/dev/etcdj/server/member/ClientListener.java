@@ -56,8 +56,7 @@ final class ClientListener implements AutoCloseable {
   private final Router router;
   private final Router metricsRouter = new Router();
   private final List<Listener> httpListeners = new ArrayList<>();
-  private final EventLoops loops =
-      new EventLoops("rpc", Math.min(MAX_LOOPS, Runtime.getRuntime().availableProcessors()));
+  private final EventLoops loops;
   private @Nullable ClientPort port;
   private boolean closed;
 
@@ -73,6 +72,11 @@ final class ClientListener implements AutoCloseable {
       ConnectionLimit connections,
       PortMemory memory) {
     this.config = config;
+    this.loops =
+        new EventLoops(
+            "rpc",
+            Math.min(MAX_LOOPS, Runtime.getRuntime().availableProcessors()),
+            config.clients().isLocal());
     this.tls = tls;
     this.connections = connections;
     this.probes = new ConnectionLimit("metrics", MAX_PROBES, metrics.connections("metrics"));

@@ -155,7 +155,7 @@ public final class RunningMember implements AutoCloseable {
     this.config = config;
     this.nanoClock = seams.nanoClock();
     this.certificates = Certificates.load(config, InstantSource.system());
-    this.peerLoops = new EventLoops("peer", 1);
+    this.peerLoops = new EventLoops("peer", 1, config.peers().isLocal());
     this.snapshots = new SnapshotFiles(DataDir.of(config.storage()).snap());
     Dialer dialer =
         new Dialer(

@@ -9,6 +9,7 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
+import io.netty.channel.local.LocalAddress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
@@ -71,6 +72,10 @@ public final class Dialer {
   /// @return the connection, or why there is none
   CompletableFuture<Channel> dial(URI url, EventLoop loop, Consumer<Channel> setUp) {
     CompletableFuture<Channel> result = new CompletableFuture<>();
+    if (Urls.isLocal(url)) {
+      connect(new LocalAddress(url.getRawAuthority()), loop, setUp, result);
+      return result;
+    }
     boolean secure = url.getScheme().equals("https") || url.getScheme().equals("unixs");
     if (url.getScheme().startsWith("unix")) {
       String file = url.getRawAuthority() == null ? "" : url.getRawAuthority();

@@ -19,6 +19,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.channel.local.LocalAddress;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -140,7 +141,6 @@ public final class ClientPort implements AutoCloseable {
             .bossEventLoopGroup(loops.acceptor())
             .workerEventLoopGroup(loops.group())
             .channelFactory(limits.connections.listeners(loops.listenerType(point.address())))
-            .withOption(ChannelOption.SO_BACKLOG, 4096)
             .withChildOption(ChannelOption.ALLOCATOR, MessageBuffers.INSTANCE)
             .directExecutor()
             .flowControlWindow(RequestMemory.WINDOW_BYTES)
@@ -151,6 +151,9 @@ public final class ClientPort implements AutoCloseable {
             .maxInboundMetadataSize(MAX_METADATA_BYTES)
             .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
             .fallbackHandlerRegistry(GoStyleServices.fallback(served.services));
+    if (!(point.address() instanceof LocalAddress)) {
+      builder.withOption(ChannelOption.SO_BACKLOG, 4096);
+    }
     if (point.address() instanceof InetSocketAddress) {
       builder
           .withOption(ChannelOption.SO_REUSEADDR, true)
