@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: a program of modules can use the client, although gRPC has no descriptors. The client
-/// and what it needs are loaded once more, as modules.
+/// and what it needs are loaded once more, as modules, and without its optional dependencies.
 class ClientModuleTest {
   private static final String NAME = "dev.etcdj.client";
 
@@ -24,6 +24,7 @@ class ClientModuleTest {
         ModuleFinder.of(
             Stream.of(classPath.split(File.pathSeparator))
                 .filter(entry -> !entry.endsWith("test-classes"))
+                .filter(entry -> !entry.matches(".*(micrometer|opentelemetry)[^/]*\\.jar"))
                 .map(Path::of)
                 .toArray(Path[]::new));
     ModuleLayer boot = ModuleLayer.boot();

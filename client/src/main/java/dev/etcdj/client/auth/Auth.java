@@ -43,6 +43,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /// Who asks, and who may do what: users have roles, roles have permissions on ranges of keys.
+///
+/// ```java
+/// auth.addUser("billing", password).thenCompose(_ -> auth.grantRole("billing", "reader"));
+/// ```
+///
 /// Thread: safe.
 public final class Auth {
   private final Calls calls;
@@ -57,7 +62,7 @@ public final class Auth {
     return new Auth(calls.with(settings));
   }
 
-  /// Logs in.
+  /// Logs in once. `ClientConfig.withUser` does it whenever it is needed.
   ///
   /// @return the token that stands for the user from now on: give it to the requests by way of
   ///     [dev.etcdj.client.transport.TokenSource]. It ends when it is not used for some minutes,

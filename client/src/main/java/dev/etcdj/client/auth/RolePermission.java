@@ -3,6 +3,11 @@ package dev.etcdj.client.auth;
 import dev.etcdj.client.kv.KeyRange;
 
 /// What a role may do with a range of keys.
+///
+/// ```java
+/// auth.grantPermission("reader", new RolePermission(Access.READ, KeyRange.all()));
+/// ```
+///
 /// Source: authpb.Permission.
 public record RolePermission(Access access, KeyRange range) {
   /// Kinds of access, in the order of their numbers on the wire.

@@ -15,6 +15,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// Who belongs to the cluster.
+///
+/// ```java
+/// long learner = client.cluster().add(List.of("http://10.0.0.4:2380"), true).join().member().id();
+/// ```
+///
 /// Thread: safe.
 public final class Cluster {
   private final Calls calls;

@@ -21,8 +21,10 @@ import dev.etcdj.client.watch.Watcher;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.atomic.AtomicReference;
 
 /// One's own part in a contest (CONC-4, CONC-6, CONC-10, CONC-12, CONC-14, CONC-25).
 final class ContestEntry {
@@ -31,8 +33,12 @@ final class ContestEntry {
   private final ByteString key;
   private final String kind;
 
-  /// What tells that the one before has gone; closed by whoever calls [#leave].
-  private volatile @Nullable Watcher waiting;
+  /// Completed and replaced by [#leave], which ends the attempts made before it.
+  private final AtomicReference<CompletableFuture<Void>> leaving =
+      new AtomicReference<>(new CompletableFuture<>());
+
+  /// The last request that creates the key; read by whoever calls [#leave].
+  private volatile CompletableFuture<?> entering = CompletableFuture.completedFuture(null);
 
   /// @param kind begins the text of errors
   ContestEntry(LeaseSession session, String name, String kind) {
@@ -59,19 +65,26 @@ final class ContestEntry {
             List.of(Compare.key(key, Compare.Relation.EQUAL, new Compare.CreateRevision(0))),
             List.of(PutRequest.of(key, value).withLease(session.leaseId()), oldest(contest)),
             List.of(GetRequest.of(KeyRange.single(key)), oldest(contest)));
-    return session.kv().txn(enter).thenCompose(response -> entered(response, value));
+    CompletableFuture<Void> left = Objects.requireNonNull(leaving.get());
+    CompletableFuture<TxnResponse> sent = session.kv().txn(enter);
+    entering = sent;
+    return sent.thenCompose(response -> entered(response, value, left));
   }
 
-  private CompletableFuture<Ownership> entered(TxnResponse response, ByteString value) {
+  private CompletableFuture<Ownership> entered(
+      TxnResponse response, ByteString value, CompletableFuture<Void> left) {
     if (response.responses().getFirst() instanceof GetResponse again
         && !again.kvs().getFirst().value().equals(value)) {
       // An earlier attempt, whose answer was lost, took the place with another value (CONC-25).
-      return proclaim(value).thenCompose(changed -> placed(response));
+      return proclaim(value).thenCompose(changed -> placed(response, left));
     }
-    return placed(response);
+    return placed(response, left);
   }
 
-  private CompletableFuture<Ownership> placed(TxnResponse response) {
+  private CompletableFuture<Ownership> placed(TxnResponse response, CompletableFuture<Void> left) {
+    if (left.isDone()) {
+      return CompletableFuture.failedFuture(RpcError.CONTEXT_CANCELED.exception());
+    }
     KeyValue oldest = ((GetResponse) response.responses().get(1)).kvs().getFirst();
     long mine =
         response.responses().getFirst() instanceof GetResponse again
@@ -80,21 +93,22 @@ final class ContestEntry {
     if (oldest.createRevision() == mine) {
       return CompletableFuture.completedFuture(new Ownership(key, mine, response.header()));
     }
-    return turn(mine).thenCompose(gone -> session.kv().get(key)).thenCompose(this::confirmed);
+    return turn(mine, left)
+        .thenCompose(gone -> session.kv().get(key))
+        .thenCompose(own -> confirmed(own, mine));
   }
 
-  /// The lease may have ended while it waited.
-  private CompletableFuture<Ownership> confirmed(GetResponse own) {
-    if (own.kvs().isEmpty()) {
+  /// The lease may have ended while it waited, or the key was deleted and has queued up again.
+  private CompletableFuture<Ownership> confirmed(GetResponse own, long mine) {
+    if (own.kvs().isEmpty() || own.kvs().getFirst().createRevision() != mine) {
       return CompletableFuture.failedFuture(
           new EtcdException(RpcError.Code.UNKNOWN, kind + ": session is expired"));
     }
-    return CompletableFuture.completedFuture(
-        new Ownership(key, own.kvs().getFirst().createRevision(), own.header()));
+    return CompletableFuture.completedFuture(new Ownership(key, mine, own.header()));
   }
 
   /// Waits for those before it, the nearest first: so one that leaves wakes one other, not all.
-  private CompletableFuture<ResponseHeader> turn(long mine) {
+  private CompletableFuture<ResponseHeader> turn(long mine, CompletableFuture<Void> left) {
     GetRequest before =
         GetRequest.of(contest)
             .withSort(SortOrder.DESCEND, SortTarget.CREATE)
@@ -107,14 +121,15 @@ final class ContestEntry {
             found ->
                 found.kvs().isEmpty()
                     ? CompletableFuture.completedFuture(found.header())
-                    : deletion(found).thenCompose(gone -> turn(mine)));
+                    : deletion(found, left).thenCompose(gone -> turn(mine, left)));
   }
 
-  private CompletableFuture<WatchResponse> deletion(GetResponse found) {
+  private CompletableFuture<WatchResponse> deletion(
+      GetResponse found, CompletableFuture<Void> left) {
     KeyRange one = KeyRange.single(found.kvs().getFirst().key());
     Watcher watcher =
         session.watch().start(WatchRequest.of(one).from(found.header().revision() + 1));
-    waiting = watcher;
+    var _ = left.thenRun(watcher::close);
     return deletion(watcher).whenComplete((gone, error) -> watcher.close());
   }
 
@@ -129,8 +144,8 @@ final class ContestEntry {
                           .anyMatch(event -> event.type() == Event.Type.DELETE) ->
                       CompletableFuture.completedFuture(response);
                   case WatchResponse.Events _, WatchResponse.Progress _ -> deletion(watcher);
-                  case WatchResponse.Compacted _ ->
-                      CompletableFuture.failedFuture(RpcError.COMPACTED.exception());
+                  // The deletion may have been missed: the caller reads the queue again.
+                  case WatchResponse.Compacted _ -> CompletableFuture.completedFuture(response);
                   case WatchResponse.Refused refused ->
                       CompletableFuture.failedFuture(
                           new EtcdException(RpcError.Code.UNKNOWN, refused.reason()));
@@ -159,15 +174,18 @@ final class ContestEntry {
                         new EtcdException(RpcError.Code.UNKNOWN, kind + ": not leader")));
   }
 
+  /// The key that wins now.
+  CompletableFuture<Optional<KeyValue>> winner() {
+    return session.kv().get(oldest(contest)).thenApply(found -> found.kvs().stream().findFirst());
+  }
+
   /// Takes part no longer, whether it waits or has won.
   CompletableFuture<ResponseHeader> leave() {
-    Watcher watcher = waiting;
-    if (watcher != null) {
-      watcher.close();
-    }
-    return session
-        .kv()
-        .delete(new DeleteRequest(KeyRange.single(key), false))
+    leaving.getAndSet(new CompletableFuture<>()).complete(null);
+    // A deletion that overtook the creation, by way of another member, would leave the key behind.
+    return entering
+        .handle((_, _) -> DeleteRequest.of(KeyRange.single(key)))
+        .thenCompose(session.kv()::delete)
         .thenApply(deleted -> deleted.header());
   }
 }

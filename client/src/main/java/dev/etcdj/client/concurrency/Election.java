@@ -1,11 +1,18 @@
 package dev.etcdj.client.concurrency;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.client.kv.KeyValue;
 import dev.etcdj.client.transport.ResponseHeader;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /// An election that one session at a time wins; its value tells the others who leads. [LeaderWatch]
 /// reads it.
+///
+/// ```java
+/// new Election(session, "scheduler").campaign(ownAddress).thenAcceptAsync(this::lead);
+/// ```
+///
 /// Thread: safe.
 public final class Election {
   private final ContestEntry entry;
@@ -29,6 +36,11 @@ public final class Election {
   /// @return exceptionally with `election: not leader` when it is no candidate any more
   public CompletableFuture<ResponseHeader> proclaim(ByteString value) {
     return entry.proclaim(value);
+  }
+
+  /// The leader's key and value; empty when there is no candidate.
+  public CompletableFuture<Optional<KeyValue>> leader() {
+    return entry.winner();
   }
 
   /// Lets the next candidate lead, or gives up the candidacy.

@@ -4,6 +4,7 @@ import dev.etcdj.client.kv.GetResponse;
 import dev.etcdj.client.kv.KeyRange;
 import dev.etcdj.client.kv.KeyValue;
 import dev.etcdj.client.kv.Kv;
+import dev.etcdj.client.transport.Futures;
 import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.client.watch.Event;
 import dev.etcdj.client.watch.Watch;
@@ -20,6 +21,13 @@ import org.jspecify.annotations.Nullable;
 
 /// Follows who leads (CONC-45, CONC-48). The newest value is always told in the end; some in
 /// between may be left out when leaders change.
+///
+/// ```java
+/// try (LeaderWatch leaders = new LeaderWatch(client.kv(), client.watch(), "scheduler")) {
+///   ByteString address = leaders.take().kvs().getFirst().value();
+/// }
+/// ```
+///
 /// Thread: one caller at a time, who asks again only when the answer is there.
 public final class LeaderWatch implements AutoCloseable {
   private final Kv kv;
@@ -31,6 +39,14 @@ public final class LeaderWatch implements AutoCloseable {
 
   /// Of the leader's key; null: it must be found first.
   private @Nullable Watcher leader;
+
+  /// What an interrupted [#take] has asked for.
+  private @Nullable CompletableFuture<GetResponse> asked;
+
+  /// The watcher started last, and whether to end it; shared with whoever calls [#close].
+  private volatile @Nullable Watcher running;
+
+  private volatile boolean closed;
 
   /// Follows the election called `name`.
   public LeaderWatch(Kv kv, Watch watch, String name) {
@@ -51,14 +67,35 @@ public final class LeaderWatch implements AutoCloseable {
     if (watcher == null) {
       return kv.get(ContestEntry.oldest(contest)).thenCompose(this::found);
     }
-    return watcher.next().thenCompose(this::heard);
+    return watcher.next().thenCompose(response -> heard(watcher, response));
+  }
+
+  /// Waits for [#next]. After an interrupt, the next `take` continues the wait.
+  public GetResponse take() throws InterruptedException {
+    CompletableFuture<GetResponse> answer = asked == null ? next() : asked;
+    asked = null;
+    try {
+      return Futures.await(answer.copy());
+    } catch (InterruptedException e) {
+      asked = answer;
+      throw e;
+    }
+  }
+
+  private Watcher start(WatchRequest request) {
+    Watcher watcher = watch.start(request);
+    running = watcher;
+    if (closed) {
+      watcher.close();
+    }
+    return watcher;
   }
 
   private CompletableFuture<GetResponse> found(GetResponse oldest) {
     if (!oldest.kvs().isEmpty()) {
       return CompletableFuture.completedFuture(follow(oldest.header(), oldest.kvs().getFirst()));
     }
-    Watcher first = watch.start(WatchRequest.of(contest).from(oldest.header().revision() + 1));
+    Watcher first = start(WatchRequest.of(contest).from(oldest.header().revision() + 1));
     return firstPut(first).whenComplete((found, error) -> first.close());
   }
 
@@ -67,6 +104,9 @@ public final class LeaderWatch implements AutoCloseable {
         .next()
         .thenCompose(
             response -> {
+              if (response instanceof WatchResponse.Compacted) {
+                return next();
+              }
               for (Event event : events(response)) {
                 if (event.type() == Event.Type.PUT) {
                   ResponseHeader header = ((WatchResponse.Events) response).header();
@@ -85,14 +125,18 @@ public final class LeaderWatch implements AutoCloseable {
   }
 
   private GetResponse follow(ResponseHeader header, KeyValue pair) {
-    leader = watch.start(WatchRequest.of(KeyRange.single(pair.key())).from(header.revision() + 1));
+    leader = start(WatchRequest.of(KeyRange.single(pair.key())).from(header.revision() + 1));
     return value(header, pair);
   }
 
-  private CompletableFuture<GetResponse> heard(WatchResponse response) {
+  private CompletableFuture<GetResponse> heard(Watcher watcher, WatchResponse response) {
+    if (response instanceof WatchResponse.Compacted) {
+      leader = null;
+      return next();
+    }
     for (Event event : events(response)) {
       if (event.type() == Event.Type.DELETE) {
-        close();
+        watcher.close();
         leader = null;
         break;
       }
@@ -120,7 +164,8 @@ public final class LeaderWatch implements AutoCloseable {
 
   @Override
   public void close() {
-    Watcher watcher = leader;
+    closed = true;
+    Watcher watcher = running;
     if (watcher != null) {
       watcher.close();
     }

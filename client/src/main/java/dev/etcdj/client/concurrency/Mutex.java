@@ -6,6 +6,12 @@ import java.util.concurrent.CompletableFuture;
 
 /// A lock that one session at a time can have; those who wait get it in the order in which they
 /// asked.
+///
+/// ```java
+/// Mutex mutex = new Mutex(session, "locks/report");
+/// mutex.lock().thenAcceptAsync(this::writeReport).whenComplete((_, _) -> mutex.unlock());
+/// ```
+///
 /// Thread: safe. It belongs to its session, not to a thread.
 public final class Mutex {
   private final ContestEntry entry;
@@ -15,7 +21,8 @@ public final class Mutex {
     this.entry = new ContestEntry(session, name, "mutex");
   }
 
-  /// Takes the lock, which may take as long as others have it.
+  /// Takes the lock, which may take as long as others have it. To give up, and after a failure,
+  /// call [#unlock]: cancelling the future does not leave the queue.
   ///
   /// @return exceptionally with `mutex: session is expired` when the session ended meanwhile, and
   ///     with CANCELED after [#unlock]

@@ -4,6 +4,10 @@ import com.google.protobuf.ByteString;
 
 /// A condition of a transaction. Over a range it must hold for every key there.
 ///
+/// ```java
+/// Compare unchanged = Compare.key(key, Relation.EQUAL, new ModRevision(pair.modRevision()));
+/// ```
+///
 /// @param relation how the stored side stands to `operand`
 /// Source: etcdserverpb.Compare.
 public record Compare(KeyRange range, Relation relation, Operand operand) {

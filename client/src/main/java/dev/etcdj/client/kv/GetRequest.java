@@ -2,6 +2,10 @@ package dev.etcdj.client.kv;
 
 /// Reads a range of keys at one revision.
 ///
+/// ```java
+/// GetRequest page = GetRequest.of(KeyRange.prefix(copyFromUtf8("jobs/"))).withLimit(100);
+/// ```
+///
 /// @param limit most pairs to return; 0: no limit
 /// @param revision revision to read at; 0: the newest
 /// @param sort order of the pairs

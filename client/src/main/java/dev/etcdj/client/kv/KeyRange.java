@@ -4,6 +4,10 @@ import com.google.protobuf.ByteString;
 
 /// Which keys a request is about.
 ///
+/// ```java
+/// KeyRange jobs = KeyRange.prefix(copyFromUtf8("jobs/"));
+/// ```
+///
 /// @param key first key
 /// @param end first key behind the range; empty: `key` alone; the single byte 0: no end (KV-32..34)
 public record KeyRange(ByteString key, ByteString end) {

@@ -12,7 +12,12 @@ import java.util.concurrent.CompletableFuture;
 /// Reads and changes keys. Futures complete on an event loop, exceptionally with `EtcdException`.
 ///
 /// A read is repeated when a member cannot answer. A change is repeated only when it was certainly
-/// not sent: an UNAVAILABLE or DEADLINE_EXCEEDED of a change leaves its outcome unknown.
+/// not applied; when it may have been, it fails with `UnknownOutcomeException`.
+///
+/// ```java
+/// client.kv().put(key, value).thenCompose(_ -> client.kv().get(key)).thenAccept(this::show);
+/// ```
+///
 /// Thread: safe.
 public final class Kv {
   private final Calls calls;
@@ -39,13 +44,14 @@ public final class Kv {
 
   /// Reads a range that the member sends in pieces, and returns it whole. The member holds one
   /// piece at a time, so large ranges cost it little memory. Not repeated on failure. What the
-  /// stream does not offer, an order of one's own and bounds, is asked for with a plain get.
+  /// stream does not offer, an order of one's own and bounds, is asked for with a plain get. etcd
+  /// before 3.7 answers UNIMPLEMENTED.
   public CompletableFuture<GetResponse> getStreamed(GetRequest request) {
     if (!request.sort().equals(GetRequest.Sort.NATURAL)
         || !request.bounds().equals(GetRequest.RevisionBounds.NONE)) {
       return get(request);
     }
-    return StreamedGet.start(calls, KvCodec.range(request));
+    return calls.loggedIn(() -> StreamedGet.start(calls, KvCodec.range(request)));
   }
 
   /// Sets a key.

@@ -4,6 +4,10 @@ import com.google.protobuf.ByteString;
 
 /// Sets a key.
 ///
+/// ```java
+/// PutRequest put = PutRequest.of(key, value).withLease(leaseId).withPrevKv(true);
+/// ```
+///
 /// @param lease id of the lease to hang it on; 0: none
 /// @param prevKv whether to return the pair it replaces
 /// @param ignoreValue keep the value, which must then be empty here; the key must exist

@@ -4,6 +4,11 @@ import java.util.List;
 
 /// Does `success` when every condition holds, else `failure`, as one change.
 ///
+/// ```java
+/// Compare absent = Compare.key(key, Compare.Relation.EQUAL, new Compare.Version(0));
+/// var create = new TxnRequest(List.of(absent), List.of(PutRequest.of(key, value)), List.of());
+/// ```
+///
 /// Source: etcdserverpb.TxnRequest.
 public record TxnRequest(List<Compare> compares, List<Op> success, List<Op> failure) implements Op {
   /// Copies the lists.

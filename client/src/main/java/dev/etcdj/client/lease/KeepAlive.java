@@ -3,6 +3,11 @@ package dev.etcdj.client.lease;
 import java.util.concurrent.CompletableFuture;
 
 /// A lease that is being kept alive; closing it stops the renewals and leaves the lease to expire.
+///
+/// ```java
+/// KeepAlive alive = client.lease().keepAlive(leaseId, renewal -> {});
+/// alive.ended().thenAccept(why -> stopServing());
+/// ```
 public interface KeepAlive extends AutoCloseable {
   /// Why renewals ended.
   enum End {

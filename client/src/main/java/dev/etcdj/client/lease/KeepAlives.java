@@ -1,6 +1,7 @@
 package dev.etcdj.client.lease;
 
 import dev.etcdj.client.transport.Calls;
+import dev.etcdj.client.transport.Errors;
 import dev.etcdj.proto.etcdserverpb.LeaseGrpc;
 import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.grpc.ClientCall;
@@ -37,6 +38,7 @@ public final class KeepAlives {
   private final ScheduledExecutorService loop;
   private final Map<Long, Renewed> leases = new HashMap<>();
   private @Nullable Stream stream;
+  private boolean loggingIn;
 
   /// Over `calls`; opens nothing before the first lease.
   public KeepAlives(Calls calls) {
@@ -67,10 +69,26 @@ public final class KeepAlives {
   }
 
   private void open() {
-    if (leases.isEmpty() || stream != null) {
+    if (leases.isEmpty() || stream != null || loggingIn) {
       return;
     }
-    Stream opened = new Stream(calls.stream(LeaseGrpc.getLeaseKeepAliveMethod()));
+    loggingIn = true;
+    CompletableFuture<Void> login = calls.login();
+    var _ =
+        login.whenCompleteAsync(
+            (_, error) -> {
+              loggingIn = false;
+              if (error != null) {
+                reopen();
+              } else if (!leases.isEmpty()) {
+                open(login);
+              }
+            },
+            loop);
+  }
+
+  private void open(CompletableFuture<Void> login) {
+    Stream opened = new Stream(calls.stream(LeaseGrpc.getLeaseKeepAliveMethod()), login);
     stream = opened;
     opened.call.start(opened, new Metadata());
     opened.call.request(1);
@@ -90,11 +108,15 @@ public final class KeepAlives {
       return;
     }
     stream = null;
+    reopen();
+  }
+
+  private void reopen() {
     if (calls.transport().closed()) {
       List.copyOf(leases.values()).forEach(lease -> lease.end(KeepAlive.End.CLOSED));
       return;
     }
-    var _ = loop.schedule(this::open, REOPEN_MILLIS, TimeUnit.MILLISECONDS);
+    var _ = loop.schedule(() -> open(), REOPEN_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private void answered(Stream by, LeaseKeepAliveResponse response) {
@@ -237,10 +259,12 @@ public final class KeepAlives {
       extends ClientCall.Listener<dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse> {
     final ClientCall<LeaseKeepAliveRequest, dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse>
         call;
+    private final CompletableFuture<Void> login;
 
     Stream(
-        ClientCall<LeaseKeepAliveRequest, dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse>
-            call) {
+        ClientCall<LeaseKeepAliveRequest, dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse> call,
+        CompletableFuture<Void> login) {
+      this.login = login;
       this.call = call;
     }
 
@@ -256,6 +280,7 @@ public final class KeepAlives {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
+      calls.expireLogin(login, Errors.of(status).text());
       loop.execute(() -> broken(this));
     }
   }

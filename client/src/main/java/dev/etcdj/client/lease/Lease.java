@@ -2,6 +2,7 @@ package dev.etcdj.client.lease;
 
 import dev.etcdj.client.transport.CallSettings;
 import dev.etcdj.client.transport.Calls;
+import dev.etcdj.client.transport.Futures;
 import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.client.transport.Retry;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
@@ -15,6 +16,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /// Leases: keys put on one vanish with it.
+///
+/// ```java
+/// client.lease().grant(30)
+///     .thenCompose(lease -> client.kv().put(PutRequest.of(key, value).withLease(lease.id())));
+/// ```
+///
 /// Thread: safe.
 public final class Lease {
   private final Calls calls;
@@ -54,9 +61,10 @@ public final class Lease {
   public CompletableFuture<KeepAlive> grantAndKeepAlive(
       long ttlSeconds, Consumer<LeaseKeepAliveResponse> listener) {
     long sentNanos = System.nanoTime();
-    return grant(ttlSeconds)
-        .thenApply(
-            granted -> keepAlives.add(granted.id(), sentNanos, granted.ttlSeconds(), listener));
+    return Futures.acquire(
+        grant(ttlSeconds),
+        granted -> keepAlives.add(granted.id(), sentNanos, granted.ttlSeconds(), listener),
+        KeepAlive::close);
   }
 
   /// Ends a lease, and deletes its keys.
@@ -99,7 +107,7 @@ public final class Lease {
   ///
   /// @return exceptionally with `requested lease not found` when it is gone
   public CompletableFuture<LeaseKeepAliveResponse> keepAliveOnce(long id) {
-    return KeepAliveOnce.start(calls, id);
+    return calls.loggedIn(() -> KeepAliveOnce.start(calls, id));
   }
 
   /// Renews a lease again and again until the handle is closed or the lease is gone.

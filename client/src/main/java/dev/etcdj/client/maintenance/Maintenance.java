@@ -19,6 +19,11 @@ import java.util.function.Function;
 
 /// How members are doing. What concerns one member is asked of that member, over a connection of
 /// its own that lasts for the one question.
+///
+/// ```java
+/// StatusResponse status = client.maintenance().status("http://10.0.0.1:2379").join();
+/// ```
+///
 /// Thread: safe.
 public final class Maintenance {
   private final Calls calls;
@@ -90,7 +95,7 @@ public final class Maintenance {
   /// Reads all that the asked member has stored, in the form of its disk: a backup. It has no
   /// timeout of its own.
   public SnapshotReader snapshot() {
-    return SnapshotReader.start(calls);
+    return new SnapshotReader(calls);
   }
 
   /// The alarms raised in the cluster.
@@ -153,6 +158,8 @@ public final class Maintenance {
   private <T> CompletableFuture<T> ask(
       String endpoint, Function<Calls, CompletableFuture<T>> question) {
     Transport member = calls.transport().to(endpoint);
-    return question.apply(member.calls(calls.settings())).whenComplete((a, e) -> member.close());
+    CompletableFuture<T> answer = question.apply(member.calls(calls.settings()));
+    var _ = answer.whenComplete((_, _) -> member.close());
+    return answer;
   }
 }

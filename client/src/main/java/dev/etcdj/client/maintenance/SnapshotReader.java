@@ -4,21 +4,40 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.etcdj.client.transport.Calls;
 import dev.etcdj.client.transport.Errors;
+import dev.etcdj.client.transport.Futures;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotResponse;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Reads a snapshot piece by piece; the member sends the next piece when it is asked for, so a slow
 /// reader costs nobody memory.
+///
+/// ```java
+/// try (OutputStream out = Files.newOutputStream(backup)) {
+///   client.maintenance().snapshot().transferTo(out);
+/// }
+/// ```
+///
 /// Thread: one caller at a time.
 public final class SnapshotReader implements AutoCloseable {
-  private final ClientCall<SnapshotRequest, SnapshotResponse> call;
+  private final Calls calls;
+
+  /// Null before the first piece is asked for.
+  @GuardedBy("this")
+  private @Nullable ClientCall<SnapshotRequest, SnapshotResponse> call;
+
+  @GuardedBy("this")
+  private boolean closed;
 
   @GuardedBy("this")
   private @Nullable CompletableFuture<Optional<Part>> awaited;
@@ -32,16 +51,21 @@ public final class SnapshotReader implements AutoCloseable {
   /// @param serverVersion of the member that sends it; empty: it does not say
   public record Part(ByteString bytes, String serverVersion) {}
 
-  private SnapshotReader(ClientCall<SnapshotRequest, SnapshotResponse> call) {
-    this.call = call;
+  SnapshotReader(Calls calls) {
+    this.calls = calls;
   }
 
-  static SnapshotReader start(Calls calls) {
-    SnapshotReader reader = new SnapshotReader(calls.stream(MaintenanceGrpc.getSnapshotMethod()));
-    reader.call.start(reader.new Answers(), new Metadata());
-    reader.call.sendMessage(SnapshotRequest.getDefaultInstance());
-    reader.call.halfClose();
-    return reader;
+  /// Opens a stream and asks for its first piece.
+  private synchronized CompletableFuture<Optional<Part>> start() {
+    if (closed) {
+      return CompletableFuture.failedFuture(RpcError.CONTEXT_CANCELED.exception());
+    }
+    end = null;
+    call = calls.stream(MaintenanceGrpc.getSnapshotMethod());
+    call.start(new Answers(), new Metadata());
+    call.sendMessage(SnapshotRequest.getDefaultInstance());
+    call.halfClose();
+    return next();
   }
 
   /// The next piece; nothing behind the last one. Ask again only when it is there.
@@ -51,22 +75,47 @@ public final class SnapshotReader implements AutoCloseable {
   public CompletableFuture<Optional<Part>> next() {
     CompletableFuture<Optional<Part>> next = new CompletableFuture<>();
     Status known;
+    ClientCall<SnapshotRequest, SnapshotResponse> open;
     synchronized (this) {
+      open = call;
       known = end;
       awaited = next;
     }
+    if (open == null) {
+      return calls.loggedIn(this::start);
+    }
     if (known == null) {
-      call.request(1);
+      open.request(1);
     } else {
       complete(next, known);
     }
     return next;
   }
 
+  /// Waits for all pieces, writes them to `out` and closes this reader.
+  ///
+  /// @throws EtcdException when the stream broke: what was written is then no snapshot
+  public void transferTo(OutputStream out) throws IOException, InterruptedException {
+    try (this) {
+      for (Optional<Part> part = Futures.await(next());
+          part.isPresent();
+          part = Futures.await(next())) {
+        part.get().bytes().writeTo(out);
+      }
+    }
+  }
+
   /// Stops reading.
   @Override
   public void close() {
-    call.cancel("closed", null);
+    ClientCall<SnapshotRequest, SnapshotResponse> open;
+    synchronized (this) {
+      closed = true;
+      open = call;
+    }
+    if (open != null) {
+      open.cancel("closed", null);
+    }
   }
 
   private static void complete(CompletableFuture<Optional<Part>> next, Status end) {

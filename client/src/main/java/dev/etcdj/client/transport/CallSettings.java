@@ -5,6 +5,10 @@ import org.jspecify.annotations.Nullable;
 
 /// What a caller may ask of each call.
 ///
+/// ```java
+/// Client impatient = client.with(client.settings().withTimeout(Duration.ofMillis(200)));
+/// ```
+///
 /// @param timeout for a unary call with all its retries; null: none. Streams have none
 /// @param requireLeader refuse members that see no leader (metadata `hasleader`, WATCH-100)
 public record CallSettings(@Nullable Duration timeout, boolean requireLeader) {

@@ -4,13 +4,18 @@ import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Sends calls with one set of [CallSettings].
@@ -19,10 +24,17 @@ public final class Calls {
   static final CallOptions.Key<Boolean> REQUIRE_LEADER =
       CallOptions.Key.createWithDefault("require-leader", false);
 
+  /// How often in a row a call gets a new token before it gives up.
+  public static final int MAX_RENEWALS = 3;
+
+  private static final CompletableFuture<Void> NO_LOGIN = CompletableFuture.completedFuture(null);
+
   private final Transport transport;
+  private final Channel channel;
   private final CallSettings settings;
 
-  Calls(Transport transport, CallSettings settings) {
+  Calls(Transport transport, Channel channel, CallSettings settings) {
+    this.channel = channel;
     this.transport = transport;
     this.settings = settings;
   }
@@ -39,7 +51,43 @@ public final class Calls {
 
   /// The same calls with other settings.
   public Calls with(CallSettings changed) {
-    return new Calls(transport, changed);
+    return new Calls(transport, channel, changed);
+  }
+
+  /// The same calls, passing through `interceptor` first.
+  public Calls through(ClientInterceptor interceptor) {
+    return new Calls(transport, ClientInterceptors.intercept(channel, interceptor), settings);
+  }
+
+  /// What a stream must wait for before it starts: the client's login, if it has a user. The future
+  /// is shared and must not be cancelled.
+  public CompletableFuture<Void> login() {
+    PasswordLogin login = transport.login();
+    return login == null ? NO_LOGIN : login.current();
+  }
+
+  /// Drops the token of the login `used` if `error` says that it is no longer valid.
+  ///
+  /// @return whether the call may succeed after another [#login]
+  public boolean expireLogin(CompletableFuture<Void> used, String error) {
+    PasswordLogin login = transport.login();
+    return login != null && login.expire(used, error);
+  }
+
+  /// Runs `call` after the login, and again with a new token if that is why it fails.
+  public <T> CompletableFuture<T> loggedIn(Supplier<CompletableFuture<T>> call) {
+    return transport.login() == null ? call.get() : loggedIn(call, MAX_RENEWALS);
+  }
+
+  private <T> CompletableFuture<T> loggedIn(Supplier<CompletableFuture<T>> call, int renewals) {
+    CompletableFuture<Void> login = login();
+    return login
+        .thenCompose(_ -> call.get())
+        .exceptionallyCompose(
+            error ->
+                renewals > 0 && expireLogin(login, Errors.of(error).text())
+                    ? loggedIn(call, renewals - 1)
+                    : CompletableFuture.failedFuture(error));
   }
 
   /// Sends `request`, again as `retry` allows until the deadline, and converts the answer.
@@ -59,16 +107,24 @@ public final class Calls {
 
   /// Opens a stream without a deadline; the caller starts it.
   public <Q, R> ClientCall<Q, R> stream(MethodDescriptor<Q, R> method) {
-    return transport.channel().newCall(method, options());
+    return stream(method, options());
   }
 
   /// Opens a stream that ends when the settings' timeout does; the caller starts it.
   public <Q, R> ClientCall<Q, R> boundedStream(MethodDescriptor<Q, R> method) {
     CallOptions options = options();
     Deadline deadline = deadline();
-    return transport
-        .channel()
-        .newCall(method, deadline == null ? options : options.withDeadline(deadline));
+    return stream(method, deadline == null ? options : options.withDeadline(deadline));
+  }
+
+  private <Q, R> ClientCall<Q, R> stream(MethodDescriptor<Q, R> method, CallOptions options) {
+    ClientCall<Q, R> stream = channel.newCall(method, options);
+    List<CallObserver> observers = transport.observers();
+    return observers.isEmpty() ? stream : ObservedCall.stream(observers, method, stream);
+  }
+
+  Channel channel() {
+    return channel;
   }
 
   CallOptions options() {

@@ -69,6 +69,11 @@ public record Endpoint(String text, String host, int port, Tls tls) {
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
   }
 
+  /// Whether `host` is the name of SRV records.
+  boolean isSrv() {
+    return host.startsWith("_") && host.contains("._tcp.");
+  }
+
   /// Resolves the name. Blocks when `host` is a name.
   public InetSocketAddress address() {
     return new InetSocketAddress(host, port);

@@ -5,31 +5,51 @@ import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.NameResolverProvider;
 import io.grpc.NameResolverRegistry;
+import io.grpc.Status;
 import io.grpc.StatusOr;
+import io.grpc.SynchronizationContext.ScheduledHandle;
 import io.netty.util.NetUtil;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import javax.naming.NamingException;
+import org.jspecify.annotations.Nullable;
 
 /// Hands gRPC's balancer the list of endpoints that a target of the form
-/// `etcd-endpoints:///host:port,host:port` spells out. Names are looked up again whenever a
-/// connection is lost, so that a member may come back under another address.
+/// `etcd-endpoints:///host:port,host:port` spells out: every address of a host, and every target of
+/// SRV records. Names are looked up again when a connection is lost and every 30 seconds, so that
+/// members may move and new ones are found. While a lookup fails, its last result stays in use.
+/// Thread: gRPC's synchronization context; one lookup at a time runs on its offload executor.
 final class EndpointResolver extends NameResolver {
   private static final String SCHEME = "etcd-endpoints";
+  private static final long MIN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MAX_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final List<Endpoint> endpoints;
-  private final Executor blocking;
-  private volatile boolean shutdown; // read by the look-up on the blocking executor
-  private Listener2 listener = new Ignore();
+  private final Args args;
 
-  private EndpointResolver(List<Endpoint> endpoints, Executor blocking) {
+  /// Belongs to the running lookup.
+  private final Map<Endpoint, List<EquivalentAddressGroup>> known = new LinkedHashMap<>();
+
+  /// Null before the start and after the shutdown.
+  private @Nullable Listener2 listener;
+
+  private @Nullable ScheduledHandle next;
+  private long resolvedNanos;
+
+  private EndpointResolver(List<Endpoint> endpoints, Args args) {
     this.endpoints = endpoints;
-    this.blocking = blocking;
+    this.args = args;
   }
 
   /// The target that stands for `endpoints`.
@@ -55,12 +75,25 @@ final class EndpointResolver extends NameResolver {
 
   @Override
   public void refresh() {
-    resolve();
+    if (next != null && next.isPending()) {
+      next.cancel();
+      schedule(resolvedNanos + MIN_INTERVAL_NANOS - System.nanoTime());
+    }
   }
 
   @Override
   public void shutdown() {
-    shutdown = true;
+    listener = null;
+    if (next != null) {
+      next.cancel();
+    }
+  }
+
+  private void schedule(long nanos) {
+    next =
+        args.getSynchronizationContext()
+            .schedule(
+                this::resolve, nanos, TimeUnit.NANOSECONDS, args.getScheduledExecutorService());
   }
 
   private void resolve() {
@@ -68,40 +101,75 @@ final class EndpointResolver extends NameResolver {
     for (Endpoint endpoint : endpoints) {
       literal &= NetUtil.createByteArrayFromIpAddressString(endpoint.host()) != null;
     }
-    if (literal) {
-      publish();
+    Executor offload = args.getOffloadExecutor();
+    if (literal || offload == null) {
+      lookUp();
     } else {
-      blocking.execute(this::publish);
+      offload.execute(this::lookUp);
     }
   }
 
-  private void publish() {
-    List<EquivalentAddressGroup> groups = new ArrayList<>();
+  private void lookUp() {
+    Status failure = Status.UNAVAILABLE.withDescription("no endpoint has an address");
     for (Endpoint endpoint : endpoints) {
-      groups.add(
-          new EquivalentAddressGroup(
-              endpoint.address(),
-              Attributes.newBuilder()
-                  .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, endpoint.authority())
-                  .build()));
+      try {
+        known.put(endpoint, endpoint.isSrv() ? targets(endpoint) : addresses(endpoint));
+      } catch (UnknownHostException | NamingException | IllegalArgumentException e) {
+        failure = Status.UNAVAILABLE.withDescription(e.toString());
+      }
     }
-    if (!shutdown) {
-      listener.onResult(
-          ResolutionResult.newBuilder().setAddressesOrError(StatusOr.fromValue(groups)).build());
+    List<EquivalentAddressGroup> all =
+        known.values().stream().flatMap(List::stream).distinct().toList();
+    StatusOr<List<EquivalentAddressGroup>> found =
+        all.isEmpty() ? StatusOr.fromStatus(failure) : StatusOr.fromValue(all);
+    args.getSynchronizationContext().execute(() -> publish(found));
+  }
+
+  private void publish(StatusOr<List<EquivalentAddressGroup>> found) {
+    Listener2 to = listener;
+    if (to != null) {
+      resolvedNanos = System.nanoTime();
+      schedule(found.hasValue() ? MAX_INTERVAL_NANOS : MIN_INTERVAL_NANOS);
+      var _ = to.onResult2(ResolutionResult.newBuilder().setAddressesOrError(found).build());
     }
   }
 
-  private static final class Ignore extends Listener2 {
-    @Override
-    public void onResult(ResolutionResult result) {}
+  private static List<EquivalentAddressGroup> targets(Endpoint service)
+      throws NamingException, UnknownHostException {
+    List<EquivalentAddressGroup> groups = new ArrayList<>();
+    UnknownHostException failure = new UnknownHostException(service.host());
+    for (String target : new SrvLookup().lookUp(service.host(), "")) {
+      try {
+        groups.addAll(addresses(Endpoint.parse(target)));
+      } catch (UnknownHostException e) {
+        failure = e; // the other members may be up
+      }
+    }
+    if (groups.isEmpty()) {
+      throw failure;
+    }
+    return groups;
+  }
 
-    @Override
-    public void onError(io.grpc.Status error) {}
+  private static List<EquivalentAddressGroup> addresses(Endpoint endpoint)
+      throws UnknownHostException {
+    Attributes authority =
+        Attributes.newBuilder()
+            .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, endpoint.authority())
+            .build();
+    List<EquivalentAddressGroup> groups = new ArrayList<>();
+    for (InetAddress address : InetAddress.getAllByName(endpoint.host())) {
+      groups.add(
+          new EquivalentAddressGroup(new InetSocketAddress(address, endpoint.port()), authority));
+    }
+    return groups;
   }
 
   /// Makes resolvers from targets; registered with gRPC once per JVM.
   private static final class Provider extends NameResolverProvider {
-    private static final int PRIORITY = 5;
+    /// The lowest, so that it never becomes the default of the program's other channels.
+    private static final int PRIORITY = 0;
+
     private static boolean registered;
 
     static synchronized void register() {
@@ -117,8 +185,7 @@ final class EndpointResolver extends NameResolver {
       for (String authority : target.getPath().substring(1).split(",", -1)) {
         endpoints.add(Endpoint.parse(authority));
       }
-      Executor offload = args.getOffloadExecutor();
-      return new EndpointResolver(endpoints, offload != null ? offload : SharedEventLoops.shared());
+      return new EndpointResolver(endpoints, args);
     }
 
     @Override

@@ -4,10 +4,23 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import io.grpc.Status;
 import java.io.IOException;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletionException;
 
 /// gRPC's failures as the one exception that callers see.
 public final class Errors {
   private Errors() {}
+
+  /// The failure of one of the client's futures, without its wrapper.
+  public static EtcdException of(Throwable failure) {
+    return switch (failure) {
+      case EtcdException error -> error;
+      case CompletionException wrapper when wrapper.getCause() instanceof EtcdException error ->
+          error;
+      case CancellationException _ -> RpcError.CONTEXT_CANCELED.exception();
+      default -> new EtcdException(RpcError.Code.INTERNAL, failure.toString());
+    };
+  }
 
   /// Code and exact text of `status`. A deadline or cancellation that happened on this side has
   /// gRPC's own wording, which names internals: it gets etcd's instead (ERR-4).

@@ -5,6 +5,8 @@ import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.local.LocalAddress;
+import io.netty.channel.local.LocalChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -35,17 +37,29 @@ final class GrpcCarrier implements CallCarrier {
     builder
         .eventLoopGroup(SharedEventLoops.shared())
         .channelType(NioSocketChannel.class)
-        .directExecutor()
         .withOption(
             ChannelOption.CONNECT_TIMEOUT_MILLIS,
-            Math.toIntExact(options.connectTimeout().toMillis()))
+            Math.toIntExact(options.connectTimeout().toMillis()));
+    return open(builder, options);
+  }
+
+  /// To members in this JVM, without sockets.
+  static GrpcCarrier local(List<String> endpoints, Transport.Options options) {
+    return open(
+        builder(LocalResolverProvider.target(endpoints), null)
+            .eventLoopGroup(SharedEventLoops.local())
+            .channelType(LocalChannel.class, LocalAddress.class),
+        options);
+  }
+
+  private static GrpcCarrier open(NettyChannelBuilder builder, Transport.Options options) {
+    builder
+        .directExecutor()
         .keepAliveTime(options.pings().interval().toMillis(), TimeUnit.MILLISECONDS)
         .keepAliveTimeout(options.pings().timeout().toMillis(), TimeUnit.MILLISECONDS)
         .maxInboundMessageSize(options.limits().responseBytes())
-        .disableServiceConfigLookUp();
-    if (endpoints.size() > 1) {
-      builder.defaultLoadBalancingPolicy("round_robin");
-    }
+        .disableServiceConfigLookUp()
+        .defaultLoadBalancingPolicy("round_robin");
     return new GrpcCarrier(builder.build());
   }
 

@@ -10,9 +10,11 @@ import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +34,9 @@ final class RetriableCall<Q, R, T> {
   private final Function<R, T> convert;
   private final @Nullable Deadline deadline;
   private final CompletableFuture<T> future = new CompletableFuture<>();
+  private final @Nullable ObservedCall observed;
   private int attempts;
+  private int renewals;
 
   RetriableCall(
       Calls calls, MethodDescriptor<Q, R> method, Q request, Retry retry, Function<R, T> convert) {
@@ -42,6 +46,12 @@ final class RetriableCall<Q, R, T> {
     this.retry = retry;
     this.convert = convert;
     this.deadline = calls.deadline();
+    List<CallObserver> observers = calls.transport().observers();
+    ObservedCall call = observers.isEmpty() ? null : new ObservedCall(observers, method);
+    this.observed = call;
+    if (call != null) {
+      var _ = future.whenComplete((_, error) -> call.end(error));
+    }
   }
 
   CompletableFuture<T> future() {
@@ -53,27 +63,74 @@ final class RetriableCall<Q, R, T> {
       return;
     }
     attempts++;
+    CompletableFuture<Void> login = calls.login();
+    if (login.isDone() && !login.isCompletedExceptionally()) {
+      send(login);
+      return;
+    }
+    CompletableFuture<Void> waited = login.copy();
+    if (deadline != null) {
+      var _ = waited.orTimeout(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS);
+    }
+    var _ =
+        waited.whenComplete(
+            (_, failure) -> {
+              if (failure != null) {
+                loginFailed(failure);
+              } else if (!future.isDone()) {
+                send(login);
+              }
+            });
+  }
+
+  private void loginFailed(Throwable failure) {
+    EtcdException error =
+        failure instanceof TimeoutException
+            ? RpcError.CONTEXT_DEADLINE_EXCEEDED.exception()
+            : Errors.of(failure);
+    if (error.code() == RpcError.Code.DEADLINE_EXCEEDED) {
+      again(error);
+    } else {
+      failed(error, false);
+    }
+  }
+
+  private void send(CompletableFuture<Void> login) {
     Sent sent = new Sent();
     CallOptions options = calls.options().withStreamTracerFactory(sent);
     if (deadline != null) {
       options = options.withDeadline(deadline);
     }
-    ClientCall<Q, R> call = calls.transport().channel().newCall(method, options);
+    ClientCall<Q, R> call = calls.channel().newCall(method, options);
+    Metadata headers = new Metadata();
+    if (observed != null) {
+      observed.addHeaders(headers);
+    }
+    call.start(new Answer(sent, login), headers);
+    call.request(2); // a second message would be a protocol error; gRPC wants room to see it
+    call.sendMessage(request);
+    call.halfClose();
     future.whenComplete(
         (ignored, error) -> { // a cancelled future must not leave a call behind
           if (future.isCancelled()) {
             call.cancel("cancelled by the caller", null);
           }
         });
-    call.start(new Answer(sent), new Metadata());
-    call.request(2); // a second message would be a protocol error; gRPC wants room to see it
-    call.sendMessage(request);
-    call.halfClose();
   }
 
   private void failed(EtcdException error, boolean sent) {
+    if (retry.again(error, sent)) {
+      again(error);
+    } else {
+      future.completeExceptionally(
+          sent && retry == Retry.WRITE ? UnknownOutcomeException.classify(error) : error);
+    }
+  }
+
+  /// Makes another attempt if there is time. The attempts so far have changed nothing.
+  private void again(EtcdException error) {
     if (attempts >= MAX_ATTEMPTS
-        || !retry.again(error, sent)
+        || calls.transport().closed()
         || (deadline != null && deadline.isExpired())) {
       future.completeExceptionally(error);
       return;
@@ -83,6 +140,9 @@ final class RetriableCall<Q, R, T> {
       // The caller's time ends during the pause; saying so now or then is the same to them.
       future.completeExceptionally(RpcError.CONTEXT_DEADLINE_EXCEEDED.exception());
       return;
+    }
+    if (observed != null) {
+      observed.retry(error);
     }
     calls.transport().refused();
     var _ = calls.transport().scheduler().schedule(this::attempt, pause, TimeUnit.MILLISECONDS);
@@ -97,9 +157,11 @@ final class RetriableCall<Q, R, T> {
   /// Collects the one message and the status of an attempt.
   private final class Answer extends ClientCall.Listener<R> {
     private final Sent sent;
+    private final CompletableFuture<Void> login;
     private @Nullable R message;
 
-    Answer(Sent sent) {
+    Answer(Sent sent, CompletableFuture<Void> login) {
+      this.login = login;
       this.sent = sent;
     }
 
@@ -111,10 +173,15 @@ final class RetriableCall<Q, R, T> {
     @Override
     public void onClose(Status status, Metadata trailers) {
       if (!status.isOk()) {
-        failed(Errors.of(status), sent.sent);
+        EtcdException error = Errors.of(status);
+        if (renewals < Calls.MAX_RENEWALS && calls.expireLogin(login, error.text())) {
+          renewals++;
+          again(error);
+        } else {
+          failed(error, sent.sent);
+        }
       } else if (message == null) {
-        future.completeExceptionally(
-            new EtcdException(RpcError.Code.INTERNAL, "no message in the answer"));
+        failed(new EtcdException(RpcError.Code.INTERNAL, "no message in the answer"), true);
       } else {
         complete(message);
       }

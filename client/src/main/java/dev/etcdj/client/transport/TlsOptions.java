@@ -21,6 +21,10 @@ import org.jspecify.annotations.Nullable;
 
 /// How to talk TLS. Every file is PEM.
 ///
+/// ```java
+/// config.withTls(new TlsOptions(new File("ca.pem"), null, null, false));
+/// ```
+///
 /// @param caFile authorities to trust; null: those of the JDK
 /// @param certFile the client's certificate chain; null: none is shown
 /// @param keyFile its key as PKCS#8, PKCS#1 or SEC 1, not encrypted; needed with `certFile`

@@ -3,7 +3,12 @@ package dev.etcdj.client.transport;
 import org.jspecify.annotations.Nullable;
 
 /// Gives the auth token that requests carry in the metadata key `token`. Called for each attempt
-/// on any thread; it must not block.
+/// on any thread; it must not block. For tokens that come from elsewhere: a client that has a
+/// password gets and renews its own.
+///
+/// ```java
+/// config.withTokens(currentJwt::get);
+/// ```
 @FunctionalInterface
 public interface TokenSource {
   /// Requests go out without a token.
@@ -13,7 +18,4 @@ public interface TokenSource {
 
   /// @return the token to send now, or null to send none
   @Nullable String token();
-
-  /// Tells that the server no longer takes `token`; the next attempt asks again.
-  default void rejected(String token) {}
 }

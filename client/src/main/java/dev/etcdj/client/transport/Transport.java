@@ -31,17 +31,21 @@ public final class Transport implements AutoCloseable {
       MessageLimits limits,
       @Nullable TlsOptions tls,
       TokenSource tokens,
+      List<CallObserver> observers,
       boolean quickStart) {}
 
   private final Options options;
   private final CallCarrier carrier;
   private final Channel intercepted;
+  private final @Nullable PasswordLogin login;
 
-  private Transport(Options options, CallCarrier carrier) {
+  private Transport(Options options, CallCarrier carrier, @Nullable PasswordLogin login) {
+    this.login = login;
     this.options = options;
     this.carrier = carrier;
     this.intercepted =
-        ClientInterceptors.intercept(carrier.channel(), new Credentials(options.tokens()));
+        ClientInterceptors.intercept(
+            carrier.channel(), new Credentials(login == null ? options.tokens() : login));
   }
 
   /// Prepares connections; none is made before the first call.
@@ -49,13 +53,20 @@ public final class Transport implements AutoCloseable {
   /// @throws IllegalArgumentException for a malformed endpoint
   /// @throws java.io.UncheckedIOException when a TLS file cannot be read
   public static Transport open(List<String> endpoints, Options options) {
+    return new Transport(options, carrier(endpoints, options), null);
+  }
+
+  private static CallCarrier carrier(List<String> endpoints, Options options) {
+    if (!options.quickStart
+        && endpoints.stream()
+            .allMatch(endpoint -> endpoint.startsWith(LocalResolverProvider.PREFIX))) {
+      return GrpcCarrier.local(endpoints, options);
+    }
     List<Endpoint> parsed = endpoints.stream().map(Endpoint::parse).toList();
     TlsOptions tls = tls(parsed, options.tls);
-    return new Transport(
-        options,
-        options.quickStart
-            ? SocketCarrier.open(parsed, options, tls)
-            : GrpcCarrier.open(parsed, options, tls));
+    return options.quickStart
+        ? SocketCarrier.open(parsed, options, tls)
+        : GrpcCarrier.open(parsed, options, tls);
   }
 
   private static @Nullable TlsOptions tls(List<Endpoint> endpoints, @Nullable TlsOptions given) {
@@ -69,12 +80,17 @@ public final class Transport implements AutoCloseable {
 
   /// Connections with the same options to one endpoint alone; the caller closes them.
   public Transport to(String endpoint) {
-    return open(List.of(endpoint), options);
+    return new Transport(options, carrier(List.of(endpoint), options), login);
+  }
+
+  /// The same connections, with calls made in the name of `user`.
+  public Transport as(UserPassword user) {
+    return new Transport(options, carrier, new PasswordLogin(this, user));
   }
 
   /// Sends calls with these settings over the carrier.
   public Calls calls(CallSettings settings) {
-    return new Calls(this, settings);
+    return new Calls(this, intercepted, settings);
   }
 
   /// A single thread: for timers, and for state that must have one owner.
@@ -91,8 +107,12 @@ public final class Transport implements AutoCloseable {
     return options.limits;
   }
 
-  Channel channel() {
-    return intercepted;
+  List<CallObserver> observers() {
+    return options.observers;
+  }
+
+  @Nullable PasswordLogin login() {
+    return login;
   }
 
   /// A member could not serve a call, which is going to be made again.

@@ -4,6 +4,11 @@ import dev.etcdj.client.transport.CallSettings;
 import dev.etcdj.client.transport.Calls;
 
 /// Watches keys.
+///
+/// ```java
+/// Watcher watcher = client.watch().start(WatchRequest.of(jobs).from(revision + 1));
+/// ```
+///
 /// Thread: safe.
 public final class Watch {
   private final Calls calls;

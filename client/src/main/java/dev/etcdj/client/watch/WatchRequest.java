@@ -6,6 +6,10 @@ import java.util.Set;
 
 /// What to watch.
 ///
+/// ```java
+/// WatchRequest deletions = WatchRequest.of(jobs).without(Set.of(Event.Type.PUT));
+/// ```
+///
 /// @param startRevision first revision wanted; 0: whatever comes after the watch is set up
 /// @param prevKv whether events carry the pair they replaced
 /// @param progressNotify whether the member tells now and then how far it is (WATCH-71)

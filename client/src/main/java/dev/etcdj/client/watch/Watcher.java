@@ -2,6 +2,7 @@ package dev.etcdj.client.watch;
 
 import dev.etcdj.client.transport.Calls;
 import dev.etcdj.client.transport.Errors;
+import dev.etcdj.client.transport.Futures;
 import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchGrpc;
@@ -11,16 +12,18 @@ import dev.etcdj.proto.status.RpcError;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// A running watch, read with [#next].
+/// A running watch, read with [#next], [#take] or [#poll].
 ///
 /// Each watcher has a stream of its own, so HTTP/2's flow control holds back exactly the member's
 /// side of this watcher while its reader is slow: at most `bufferedResponses` responses are here.
@@ -29,6 +32,13 @@ import org.jspecify.annotations.Nullable;
 /// revision, never the header's, which may run ahead of events still to come (WATCH-46). A new
 /// stream starts there, and what an old stream still delivers is dropped.
 /// Invariant: nextRevision never falls.
+///
+/// ```java
+/// while (watcher.take() instanceof WatchResponse.Events changes) {
+///   changes.events().forEach(this::apply);
+/// }
+/// ```
+///
 /// Thread: safe. All fields are guarded by `this`; futures complete outside the lock.
 public final class Watcher implements AutoCloseable {
   private static final long FIRST_PAUSE_MILLIS = 25;
@@ -46,6 +56,7 @@ public final class Watcher implements AutoCloseable {
   private @Nullable WatchResponse end;
   private int failures;
   private int leaderless;
+  private int renewals;
 
   Watcher(Calls calls, WatchRequest request) {
     this.calls = calls;
@@ -54,7 +65,8 @@ public final class Watcher implements AutoCloseable {
   }
 
   /// The next response. Several may be asked for ahead; they are answered in order. After the last
-  /// word every call gives that word again.
+  /// word every call gives that word again. A future that is cancelled or times out takes no
+  /// response with it.
   ///
   /// @return completes on an event loop or at once, never exceptionally
   public CompletableFuture<WatchResponse> next() {
@@ -67,6 +79,7 @@ public final class Watcher implements AutoCloseable {
           return CompletableFuture.completedFuture(end);
         }
         answer = new CompletableFuture<>();
+        waiting.removeIf(CompletableFuture::isDone);
         waiting.add(answer);
         return answer;
       }
@@ -77,6 +90,16 @@ public final class Watcher implements AutoCloseable {
       granting.request(1);
     }
     return answer;
+  }
+
+  /// Waits for the next response. An interrupt loses none.
+  public WatchResponse take() throws InterruptedException {
+    return Futures.await(next());
+  }
+
+  /// Waits for the next response; empty when there is none within `timeout`.
+  public Optional<WatchResponse> poll(Duration timeout) throws InterruptedException {
+    return Futures.await(next(), timeout);
   }
 
   /// Asks the member how far it is; a [WatchResponse.Progress] follows unless the watch is behind
@@ -107,17 +130,31 @@ public final class Watcher implements AutoCloseable {
   }
 
   void connect() {
+    CompletableFuture<Void> login = calls.login();
     Stream opened;
     synchronized (this) {
       if (end != null) {
         return;
       }
-      opened = new Stream(calls.stream(WatchGrpc.getWatchMethod()));
+      opened =
+          new Stream(
+              calls.stream(WatchGrpc.getWatchMethod()),
+              login,
+              request.bufferedResponses() - ready.size());
       stream = opened;
     }
-    opened.start(
-        dev.etcdj.proto.etcdserverpb.WatchRequest.newBuilder().setCreateRequest(create()).build(),
-        request.bufferedResponses());
+    var _ =
+        login.whenComplete(
+            (_, error) -> {
+              if (error == null) {
+                opened.start(
+                    dev.etcdj.proto.etcdserverpb.WatchRequest.newBuilder()
+                        .setCreateRequest(create())
+                        .build());
+              } else {
+                broken(opened, Errors.of(error));
+              }
+            });
   }
 
   private synchronized WatchCreateRequest create() {
@@ -147,15 +184,24 @@ public final class Watcher implements AutoCloseable {
         return;
       }
       nextRevision = Math.max(nextRevision, behind);
-      reader = waiting.poll();
-      if (reader == null) {
-        ready.add(response);
-      }
+      reader = readerFor(response);
+    }
+    while (reader != null && !reader.complete(response)) {
+      reader = readerFor(response); // that one has given up
     }
     if (reader != null) {
       from.request(1);
-      reader.complete(response);
     }
+  }
+
+  /// The first reader that waits; without one, `response` is kept for later.
+  private synchronized @Nullable CompletableFuture<WatchResponse> readerFor(
+      WatchResponse response) {
+    CompletableFuture<WatchResponse> reader = waiting.poll();
+    if (reader == null) {
+      ready.add(response);
+    }
+    return reader;
   }
 
   private void finish(WatchResponse last) {
@@ -192,12 +238,21 @@ public final class Watcher implements AutoCloseable {
       finish(new WatchResponse.Closed());
       return;
     }
-    if (!mendable(error.code()) || hasNoLeader()) {
+    if (!(mendable(error.code()) || renewsToken(which, error.text())) || hasNoLeader()) {
       finish(new WatchResponse.Failed(error));
       return;
     }
     long spread = pause / 2 + ThreadLocalRandom.current().nextLong(pause / 2 + 1);
     var _ = calls.transport().scheduler().schedule(this::connect, spread, TimeUnit.MILLISECONDS);
+  }
+
+  /// Whether `error` is a reason to try again with a new token.
+  private synchronized boolean renewsToken(Stream rejected, String error) {
+    // Older versions say "permission denied" for an expired token, too.
+    boolean ambiguous = renewals == 0 && error.endsWith(RpcError.PERMISSION_DENIED.text());
+    return renewals++ < Calls.MAX_RENEWALS
+        && calls.expireLogin(
+            rejected.login, ambiguous ? RpcError.INVALID_AUTH_TOKEN.text() : error);
   }
 
   private synchronized boolean hasNoLeader() {
@@ -236,6 +291,11 @@ public final class Watcher implements AutoCloseable {
             dev.etcdj.proto.etcdserverpb.WatchRequest, dev.etcdj.proto.etcdserverpb.WatchResponse>
         call;
 
+    private final CompletableFuture<Void> login;
+
+    /// For how many responses there is room when the stream starts.
+    private int room;
+
     private boolean started;
     private boolean ended;
 
@@ -246,21 +306,24 @@ public final class Watcher implements AutoCloseable {
         ClientCall<
                 dev.etcdj.proto.etcdserverpb.WatchRequest,
                 dev.etcdj.proto.etcdserverpb.WatchResponse>
-            call) {
+            call,
+        CompletableFuture<Void> login,
+        int room) {
+      this.login = login;
+      this.room = room;
       this.call = call;
     }
 
     // A call takes one caller at a time. Lock order: stream, then watcher.
 
-    synchronized void start(
-        dev.etcdj.proto.etcdserverpb.WatchRequest first, int bufferedResponses) {
+    synchronized void start(dev.etcdj.proto.etcdserverpb.WatchRequest first) {
       if (ended) {
         return;
       }
       call.start(this, new Metadata());
-      call.request(bufferedResponses);
       call.sendMessage(first);
       started = true;
+      call.request(room);
     }
 
     synchronized void send(dev.etcdj.proto.etcdserverpb.WatchRequest message) {
@@ -279,13 +342,17 @@ public final class Watcher implements AutoCloseable {
     synchronized void request(int responses) {
       if (started) {
         call.request(responses);
+      } else {
+        room += responses;
       }
     }
 
     @Override
     public void onMessage(dev.etcdj.proto.etcdserverpb.WatchResponse wire) {
       ResponseHeader header = ResponseHeader.of(wire.getHeader());
-      if (wire.getCanceled()) {
+      if (wire.getCanceled() && renewsToken(this, wire.getCancelReason())) {
+        end(); // the watch resumes as after any broken stream
+      } else if (wire.getCanceled()) {
         finish(
             wire.getCompactRevision() != 0
                 ? new WatchResponse.Compacted(header, wire.getCompactRevision())
@@ -303,6 +370,7 @@ public final class Watcher implements AutoCloseable {
       synchronized (Watcher.this) {
         failures = 0;
         leaderless = 0;
+        renewals = 0;
         if (nextRevision == 0 && stream == this) {
           // Everything up to here is before the watch, also for a stream that comes later.
           nextRevision = header.revision() + 1;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertThrowsExactly;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -11,6 +12,7 @@ import dev.etcdj.client.Client;
 import dev.etcdj.client.ClientConfig;
 import dev.etcdj.client.FaultyServer;
 import dev.etcdj.client.transport.MessageLimits;
+import dev.etcdj.client.transport.UnknownOutcomeException;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
@@ -22,6 +24,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -131,6 +135,51 @@ class KvRetryTest {
       assertEquals(RpcError.Code.UNAVAILABLE, error.code());
       assertEquals(RpcError.NO_LEADER.text(), error.text());
       assertEquals(1, member.requests.get());
+    }
+  }
+
+  @Test
+  void onlyAChangeThatMayHaveBeenAppliedHasAnUnknownOutcome() throws Exception {
+    Map<RpcError, Boolean> unknown =
+        Map.of(
+            RpcError.TIMEOUT,
+            true,
+            RpcError.CONTEXT_DEADLINE_EXCEEDED,
+            true,
+            RpcError.NO_SPACE,
+            true,
+            RpcError.NO_LEADER,
+            false,
+            RpcError.PROPOSAL_DROPPED,
+            false,
+            RpcError.PERMISSION_DENIED,
+            false);
+    unknown.forEach(
+        (error, expected) -> {
+          Refusing member =
+              new Refusing(
+                  1, Status.fromCodeValue(error.code().number()).withDescription(error.text()));
+          try (FaultyServer server = FaultyServer.start(0, member);
+              Client client =
+                  Client.open(ClientConfig.to(server.endpoint()).withQuickStart(quickStart))) {
+            EtcdException thrown =
+                assertThrows(EtcdException.class, () -> client.blocking().kv().put(KEY, KEY));
+            assertEquals(expected, thrown instanceof UnknownOutcomeException, error.name());
+            assertEquals(error.text(), thrown.text());
+            assertEquals(1, member.requests.get());
+          }
+        });
+    ClientConfig nobody =
+        ClientConfig.to("127.0.0.1:" + freePort())
+            .withQuickStart(quickStart)
+            .withCallTimeout(Duration.ofMillis(50));
+    for (ClientConfig config : List.of(nobody, nobody.withUser("u", "p"))) {
+      try (Client client = Client.open(config)) {
+        assertEquals(
+            RpcError.Code.DEADLINE_EXCEEDED,
+            assertThrowsExactly(EtcdException.class, () -> client.blocking().kv().put(KEY, KEY))
+                .code());
+      }
     }
   }
 

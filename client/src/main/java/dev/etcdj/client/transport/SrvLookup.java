@@ -1,0 +1,76 @@
+package dev.etcdj.client.transport;
+
+import java.util.ArrayList;
+import java.util.Hashtable;
+import java.util.List;
+import javax.naming.NamingEnumeration;
+import javax.naming.NamingException;
+import javax.naming.directory.Attribute;
+import javax.naming.directory.InitialDirContext;
+
+/// Finds endpoints by the DNS records `_etcd-client-ssl._tcp.<domain>` and
+/// `_etcd-client._tcp.<domain>`, once. A client that has such a name as its endpoint follows the
+/// records by itself.
+///
+/// ```java
+/// List<String> endpoints = new SrvLookup().endpoints("example.com", "");
+/// ```
+///
+/// Thread: safe; lookups block.
+public final class SrvLookup {
+  private final String server;
+
+  /// Asks the system's name servers, or the one that the system property `etcdj.client.nameServer`
+  /// gives as `host:port`.
+  public SrvLookup() {
+    String chosen = System.getProperty("etcdj.client.nameServer");
+    this.server = chosen == null ? "dns:" : "dns://" + chosen;
+  }
+
+  /// Endpoints with TLS first.
+  ///
+  /// @param suffix behind the service's name, for domains with several clusters; may be empty
+  /// @throws NamingException when neither record is there
+  public List<String> endpoints(String domain, String suffix) throws NamingException {
+    String end = (suffix.isEmpty() ? "" : "-" + suffix) + "._tcp." + domain;
+    List<String> found = new ArrayList<>();
+    NamingException missing = null;
+    try {
+      found.addAll(lookUp("_etcd-client-ssl" + end, "https://"));
+    } catch (NamingException e) {
+      missing = e;
+    }
+    try {
+      found.addAll(lookUp("_etcd-client" + end, "http://"));
+    } catch (NamingException e) {
+      if (missing != null) {
+        throw e;
+      }
+    }
+    return found;
+  }
+
+  /// The targets of the records called `name`, each as `scheme` followed by `host:port`.
+  @SuppressWarnings("BanJNDI") // the provider for DNS makes texts of what comes, no objects
+  List<String> lookUp(String name, String scheme) throws NamingException {
+    Hashtable<String, String> settings = new Hashtable<>(); // what JNDI takes
+    settings.put("java.naming.factory.initial", "com.sun.jndi.dns.DnsContextFactory");
+    settings.put("java.naming.provider.url", server);
+    InitialDirContext dns = new InitialDirContext(settings);
+    try {
+      Attribute records = dns.getAttributes(name, new String[] {"SRV"}).get("SRV");
+      List<String> endpoints = new ArrayList<>();
+      if (records != null) {
+        NamingEnumeration<?> all = records.getAll();
+        while (all.hasMore()) {
+          // priority, weight, port, host with a dot behind it
+          String[] fields = all.next().toString().split(" ", 4);
+          endpoints.add(scheme + fields[3].replaceAll("\\.$", "") + ":" + fields[2]);
+        }
+      }
+      return endpoints;
+    } finally {
+      dns.close();
+    }
+  }
+}
