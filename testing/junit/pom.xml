@@ -28,5 +28,16 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-sdk-testing</artifactId>
+      <version>${opentelemetry.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.etcdj</groupId>
+      <artifactId>etcd-j-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -1,0 +1,154 @@
+package dev.etcdj.junit.client;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
+import dev.etcdj.client.Client;
+import dev.etcdj.client.ClientConfig;
+import dev.etcdj.client.blocking.BlockingClient;
+import dev.etcdj.client.kv.GetRequest;
+import dev.etcdj.client.kv.KeyRange;
+import dev.etcdj.client.kv.KeyValue;
+import dev.etcdj.client.watch.Event;
+import dev.etcdj.client.watch.WatchResponse;
+import dev.etcdj.client.watch.Watcher;
+import dev.etcdj.server.embed.EtcdCluster;
+import dev.etcdj.server.embed.EtcdServer;
+import dev.etcdj.server.embed.MovableClock;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// Gives each test a new member and a client of it. The member is embedded, or a process of each of
+/// the etcd binaries that `-Dclient.etcd=path,path` names.
+@Timeout(120)
+@ParameterizedClass(name = "{0}")
+@MethodSource("servers")
+abstract class ServerUnderTest {
+  private static final String EMBEDDED = "embedded";
+
+  @Parameter String server;
+  @TempDir Path folder;
+
+  String endpoint;
+  ClientConfig config;
+  Client client;
+  BlockingClient etcd;
+
+  private final MovableClock clock = new MovableClock();
+  private EtcdCluster embedded;
+  private String peerUrl;
+  private Process process;
+
+  static List<String> servers() {
+    return List.of(System.getProperty("client.etcd", EMBEDDED).split(","));
+  }
+
+  @BeforeEach
+  void start() throws Exception {
+    if (server.equals(EMBEDDED)) {
+      embedded =
+          EtcdServer.builder()
+              .clock(clock)
+              .settings(all -> all.auth(auth -> auth.bcryptCost(4)))
+              .startCluster(1);
+      endpoint = embedded.endpoints().getFirst();
+    } else {
+      try (ServerSocket clients = new ServerSocket(0);
+          ServerSocket peers = new ServerSocket(0)) {
+        endpoint = "http://127.0.0.1:" + clients.getLocalPort();
+        peerUrl = "http://127.0.0.1:" + peers.getLocalPort();
+      }
+      launch(300);
+    }
+    config = ClientConfig.to(endpoint).withCallTimeout(Duration.ofSeconds(60));
+    client = Client.open(config);
+    etcd = client.blocking();
+    etcd.kv().get(copyFromUtf8("ready"));
+  }
+
+  private void launch(int tokenSeconds) throws Exception {
+    if (process != null) {
+      process.destroyForcibly().waitFor();
+    }
+    process =
+        new ProcessBuilder(
+                server,
+                "--data-dir=" + folder.resolve("data"),
+                "--listen-client-urls=" + endpoint,
+                "--advertise-client-urls=" + endpoint,
+                "--listen-peer-urls=" + peerUrl,
+                "--heartbeat-interval=10",
+                "--election-timeout=100",
+                "--bcrypt-cost=4",
+                "--auth-token-ttl=" + tokenSeconds)
+            .redirectErrorStream(true)
+            .redirectOutput(folder.resolve("log").toFile())
+            .start();
+  }
+
+  void restart() throws Exception {
+    if (embedded != null) {
+      embedded.restart(0);
+    } else {
+      launch(300);
+    }
+  }
+
+  /// Runs `login`, then lets the time of its token pass.
+  void outliveToken(Callable<?> login) throws Exception {
+    if (embedded != null) {
+      login.call();
+      clock.advance(Duration.ofHours(1));
+    } else {
+      launch(1);
+      login.call();
+      Thread.sleep(3_000); // etcd looks for expired tokens once a second
+    }
+  }
+
+  @AfterEach
+  void stop() throws InterruptedException {
+    client.close();
+    if (embedded != null) {
+      embedded.close();
+    } else {
+      process.destroyForcibly().waitFor();
+    }
+  }
+
+  static List<String> keys(List<KeyValue> pairs) {
+    return pairs.stream().map(pair -> pair.key().toStringUtf8()).toList();
+  }
+
+  static List<String> allKeys(BlockingClient of) throws InterruptedException {
+    return keys(of.kv().get(GetRequest.of(KeyRange.all())).kvs());
+  }
+
+  /// Takes responses until there are at least `count` events.
+  static List<Event> events(Watcher watcher, int count) throws InterruptedException {
+    List<Event> events = new ArrayList<>();
+    while (events.size() < count) {
+      WatchResponse response = watcher.take();
+      events.addAll(
+          assertInstanceOf(WatchResponse.Events.class, response, response::toString).events());
+    }
+    return events;
+  }
+
+  static void await(Callable<Boolean> condition) throws Exception {
+    while (!condition.call()) {
+      Thread.sleep(5);
+    }
+  }
+}
