@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.client.Client;
+import dev.etcdj.client.ClientConfig;
 import dev.etcdj.client.kv.PutRequest;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.embed.EtcdCluster;
@@ -18,7 +19,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,37 +26,17 @@ import org.junit.jupiter.api.io.TempDir;
 /// Guarantee: what `docs/embedding.md` shows works. Its Java is run here, and its XML is that of
 /// the sample, which CI builds.
 class EmbeddingGuideTest {
-  private static final Pattern SNIPPET = Pattern.compile("```(java|xml)\n(.*?)```", Pattern.DOTALL);
-
   @Test
   void everySnippetIsRun() throws IOException {
-    Path root = Path.of("").toAbsolutePath();
-    while (!Files.exists(root.resolve("docs/embedding.md"))) {
-      root = root.getParent();
+    Snippets.assertRun("docs/embedding.md", getClass());
+  }
+
+  @Test
+  void withoutSockets() throws Exception {
+    try (EtcdCluster cluster = EtcdServer.builder().withoutSockets().startCluster(3);
+        Client client = Client.open(ClientConfig.to(cluster.endpoints()))) {
+      client.kv().put(copyFromUtf8("greeting"), copyFromUtf8("hello")).join();
     }
-    String here =
-        withoutSpaces(
-            root.resolve("testing/junit/src/test/java/dev/etcdj/junit/EmbeddingGuideTest.java"));
-    String sample = withoutSpaces(root.resolve("testing/sample/pom.xml"));
-    List<String> missing =
-        SNIPPET
-            .matcher(Files.readString(root.resolve("docs/embedding.md")))
-            .results()
-            .filter(
-                snippet ->
-                    !(snippet.group(1).equals("java") ? here : sample)
-                        .contains(withoutSpaces(snippet.group(2))))
-            .map(snippet -> snippet.group(2))
-            .toList();
-    assertEquals(List.of(), missing);
-  }
-
-  private static String withoutSpaces(Path file) throws IOException {
-    return withoutSpaces(Files.readString(file));
-  }
-
-  private static String withoutSpaces(String text) {
-    return text.replaceAll("\\s", "");
   }
 
   @Nested
