@@ -8,6 +8,7 @@ import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.Entry;
+import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.HardState;
 import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.ServerConfig;
@@ -18,6 +19,7 @@ import dev.etcdj.server.snapshot.SnapshotFiles;
 import dev.etcdj.server.snapshot.SnapshotInstall;
 import dev.etcdj.server.space.Defragmentation;
 import dev.etcdj.server.state.ClusterMembership;
+import dev.etcdj.server.wire.RaftpbConfChangeCodec;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
 import dev.etcdj.wal.WalRecovery;
@@ -26,7 +28,9 @@ import dev.etcdj.wal.io.RealFileStore;
 import dev.etcdj.wal.record.WalMetadata;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// The store and the log of a member, opened and found to belong together.
@@ -203,7 +207,7 @@ public record MemberStorage(
       }
       try (ReadView view = backend.read()) {
         List<Member> members = ClusterMembership.members(view);
-        requireSameMember(recovery.metadata(), members, view, dir);
+        requireSameMember(recovery, members, view, dir);
         requireFewLearners(members, config);
         long applied = Meta.consistentIndex(view);
         WalRecovery log =
@@ -238,13 +242,31 @@ public record MemberStorage(
     }
   }
 
+  /// A member that joins applies the cluster's log from its beginning, and is in its own store only
+  /// from the entry on that added it (`FirstStartTest`). Until then its log names the others alone.
+  private static boolean isJoining(WalRecovery log, List<Member> members, long applied) {
+    Set<Long> named = new HashSet<>(log.snapshot().confState().voters());
+    named.addAll(log.snapshot().confState().learners());
+    RaftpbConfChangeCodec codec = new RaftpbConfChangeCodec();
+    for (Entry entry : log.entries()) {
+      if (entry.type() != EntryType.NORMAL && entry.index() <= applied && !entry.data().isEmpty()) {
+        codec.decode(entry).changes().forEach(change -> named.add(change.nodeId()));
+      }
+    }
+    // Entries that were read without their data name nobody.
+    boolean untold = named.isEmpty() && log.emptiedThrough() > 0;
+    return !named.contains(log.metadata().nodeId())
+        && (untold || members.stream().anyMatch(member -> named.contains(member.id())));
+  }
+
   /// Log and store of different members can come together by a copied or mixed-up directory.
   private static void requireSameMember(
-      WalMetadata metadata, List<Member> members, ReadView view, DataDir dir)
-      throws StartException {
+      WalRecovery log, List<Member> members, ReadView view, DataDir dir) throws StartException {
+    WalMetadata metadata = log.metadata();
     if (!members.isEmpty()
         && members.stream().noneMatch(m -> m.id() == metadata.nodeId())
-        && !ClusterMembership.isRemoved(metadata.nodeId(), view)) {
+        && !ClusterMembership.isRemoved(metadata.nodeId(), view)
+        && !isJoining(log, members, Meta.consistentIndex(view))) {
       throw new StartException(
           "%s was written by member %s, which the store beside it does not know: it is the data of another cluster"
               .formatted(dir.wal(), MemberIds.hex(metadata.nodeId())));

@@ -2,10 +2,14 @@ package dev.etcdj.server.durable;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.MemoryBackend;
+import dev.etcdj.mvcc.backend.ReadView;
+import dev.etcdj.mvcc.backend.WriteBatch;
+import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.raft.RaftConfig;
 import dev.etcdj.raft.RawNode;
 import dev.etcdj.raft.Ready;
@@ -17,8 +21,10 @@ import dev.etcdj.raft.log.MemoryLog;
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.snapshot.SnapshotFiles;
 import dev.etcdj.server.snapshot.SnapshotInstall;
+import dev.etcdj.server.state.ClusterMembership;
 import dev.etcdj.server.wire.RaftpbConfChangeCodec;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
@@ -143,6 +149,34 @@ class FirstStartTest {
       }
     }
     assertTrue(sync > 5, "only " + sync + " syncs");
+  }
+
+  /// The log of member 7, which has applied the founder's entry and not yet the one that adds it.
+  private void joinUpToTheFirstEntry(List<Member> stored) throws Exception {
+    InitialCluster cluster = InitialCluster.of(config());
+    WalMetadata metadata = new WalMetadata(7, cluster.clusterId());
+    Path wal = new DataDir(folder).wal();
+    Wal.create(files, wal, metadata, CONFIG, cluster.firstEntries(), new HardState(1, 0, 1))
+        .close();
+    WriteBatch batch = backend.begin();
+    try (ReadView view = backend.read()) {
+      ClusterMembership.replaceAll(view, stored, batch);
+    }
+    Meta.putApplied(batch, 1, 1);
+    batch.publish();
+  }
+
+  @Test
+  void aMemberThatEndedWhileItJoinedStartsAgain() throws Exception {
+    joinUpToTheFirstEntry(InitialCluster.of(config()).members());
+    assertEquals(1, open(files).log().applied());
+  }
+
+  @Test
+  void aMemberThatJoinsRefusesTheStoreOfAnotherCluster() throws Exception {
+    joinUpToTheFirstEntry(List.of(new Member(8, "other", List.of(), List.of(), false)));
+    StartException refused = assertThrows(StartException.class, () -> open(files));
+    assertTrue(String.valueOf(refused.getMessage()).contains("another cluster"));
   }
 
   /// Earlier versions wrote the first entries into a log that was in its place already.
