@@ -7,6 +7,8 @@ import java.util.concurrent.TimeUnit;
 /// @param preVote a member asks before an election whether it could win
 /// @param initialElectionTickAdvance most of the first election wait is skipped (RAFT-112)
 /// @param leaderPriority from 0 to 100; leadership goes to the member with the highest
+/// @param leaderFsyncLimitNanos a leader hands over when the p99 of its syncs stays above it; 0 for
+///     never
 /// @param watchProgressNotifyNanos pause between progress notifications to quiet watchers
 /// @param leaseCheckpointNanos pause between two checkpoints of a lease, if there are any
 ///     (LEASE-81)
@@ -21,6 +23,7 @@ public record TimingConfig(
     boolean preVote,
     boolean initialElectionTickAdvance,
     int leaderPriority,
+    long leaderFsyncLimitNanos,
     long watchProgressNotifyNanos,
     long leaseCheckpointNanos,
     long downgradeCheckNanos,
@@ -49,8 +52,8 @@ public record TimingConfig(
     return TimeUnit.MILLISECONDS.toNanos(5_000L + 2L * electionMillis);
   }
 
-  /// Defaults: 100 ms, 1 s, pre-vote and the skip on, priority 50, 10 min, 5 min, 5 s three times,
-  /// 100 ms and 300 ms.
+  /// Defaults: 100 ms, 1 s, pre-vote and the skip on, priority 50, 250 ms, 10 min, 5 min, 5 s three
+  /// times, 100 ms and 300 ms.
   public static final class Builder {
     private static final long LEAST_PEER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -59,6 +62,7 @@ public record TimingConfig(
     private boolean preVote = true;
     private boolean initialElectionTickAdvance = true;
     private int leaderPriority = DEFAULT_LEADER_PRIORITY;
+    private long leaderFsyncLimitNanos = TimeUnit.MILLISECONDS.toNanos(250);
     private long watchProgressNotifyNanos = TimeUnit.MINUTES.toNanos(10);
     private long leaseCheckpointNanos = TimeUnit.MINUTES.toNanos(5);
     private long downgradeCheckNanos = TimeUnit.SECONDS.toNanos(5);
@@ -93,6 +97,12 @@ public record TimingConfig(
     /// From 0 to 100.
     public Builder leaderPriority(int value) {
       leaderPriority = value;
+      return this;
+    }
+
+    /// 0 for no limit.
+    public Builder leaderFsyncLimitNanos(long value) {
+      leaderFsyncLimitNanos = value;
       return this;
     }
 
@@ -154,12 +164,15 @@ public record TimingConfig(
       ConfigException.require(
           leaderPriority >= 0 && leaderPriority <= 100,
           () -> "--leader-priority must be from 0 to 100 (set to %d)".formatted(leaderPriority));
+      ConfigException.require(
+          leaderFsyncLimitNanos >= 0, () -> "--leader-fsync-limit must not be negative");
       return new TimingConfig(
           heartbeatMillis,
           electionMillis,
           preVote,
           initialElectionTickAdvance,
           leaderPriority,
+          leaderFsyncLimitNanos,
           watchProgressNotifyNanos,
           leaseCheckpointNanos,
           downgradeCheckNanos,

@@ -60,6 +60,12 @@ final class ClusteringFlags {
               "From 0 to 100: leadership goes to the healthy member with the highest.",
               (all, v) -> all.timing(c -> c.leaderPriority(v))),
           Setting.of(
+              "leader-fsync-limit",
+              DURATION,
+              "250ms",
+              "A leader whose fsync p99 is above this for 5 s hands over; 0: never.",
+              (all, v) -> all.timing(c -> c.leaderFsyncLimitNanos(v))),
+          Setting.of(
               "strict-reconfig-check",
               BOOL,
               "true",

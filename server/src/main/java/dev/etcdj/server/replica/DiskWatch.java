@@ -3,15 +3,16 @@ package dev.etcdj.server.replica;
 import dev.etcdj.server.raftnode.RaftHandle;
 import dev.etcdj.server.space.StoreSpace;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Looks after the disks: has it said when there is no room, and has a member that leads hand
-/// leadership over when its store stands still for want of room, or when its log has waited for the
-/// disk for longer than an election takes. Whatever the leader alone does would stand still with
-/// it.
+/// leadership over when its store stands still for want of room, when its log has waited for the
+/// disk for longer than an election takes, or when its syncs have been slow for seconds. Whatever
+/// the leader alone does would wait with it.
 ///
 /// Where all members fare alike, each would hand over to the next for ever, and writes that wait
 /// for a transfer would never get through; so each pause is twice as long as the one before.
@@ -25,6 +26,7 @@ final class DiskWatch {
 
   private final StoreSpace space;
   private final RaftHandle raft;
+  private final LongPredicate slowSyncs;
   private final long electionNanos;
   private final LongSupplier nanoClock;
   private final LongAdder handOvers = new LongAdder();
@@ -34,10 +36,17 @@ final class DiskWatch {
   /// When there was last a reason against this member.
   private long troubleNanos;
 
+  /// @param slowSyncs is given the time, see [SlowSyncs#isSlow]
   /// @param electionNanos the shortest election timeout
-  DiskWatch(StoreSpace space, RaftHandle raft, long electionNanos, LongSupplier nanoClock) {
+  DiskWatch(
+      StoreSpace space,
+      RaftHandle raft,
+      LongPredicate slowSyncs,
+      long electionNanos,
+      LongSupplier nanoClock) {
     this.space = space;
     this.raft = raft;
+    this.slowSyncs = slowSyncs;
     this.electionNanos = electionNanos;
     this.nanoClock = nanoClock;
     this.troubleNanos = nanoClock.getAsLong() - TRUST_NANOS;
@@ -72,6 +81,10 @@ final class DiskWatch {
   private @Nullable String reason() {
     if (space.isStuck()) {
       return space.shortage();
+    }
+    if (slowSyncs.test(nanoClock.getAsLong())) {
+      return "the p99 of the log's syncs has been above --leader-fsync-limit for %ds"
+          .formatted(SlowSyncs.SECONDS);
     }
     long stall = raft.syncStallNanos();
     return stall > electionNanos

@@ -123,13 +123,12 @@ public final class Replica implements AutoCloseable {
 
     this.watches = new WatchHub(watchOptions(), clock, seams.randomInt(), wakeups.watch());
     this.directory = new Directory();
+    SlowSyncs syncs =
+        new SlowSyncs(
+            config.timing().leaderFsyncLimitNanos(), listener.walMetrics(), clock.getAsLong());
     this.walWriter =
         new WalWriter(
-            storage.log().wal(),
-            limits.queues().wal(),
-            wakeups.wal(),
-            listener.walMetrics(),
-            listener::failed);
+            storage.log().wal(), limits.queues().wal(), wakeups.wal(), syncs, listener::failed);
     this.raft = raftLoop(self);
     this.machine =
         new StateMachine(
@@ -147,7 +146,7 @@ public final class Replica implements AutoCloseable {
             new StateMachine.Drive(clock, wakeups.apply(), wakeups.timers()),
             listener);
     watches.attach(state().kv());
-    this.diskWatch = new DiskWatch(space(), raft, electionNanos, clock);
+    this.diskWatch = new DiskWatch(space(), raft, syncs::isSlow, electionNanos, clock);
     this.leaderPriority =
         new LeaderPriority(
             config.timing().leaderPriority(),

@@ -9,6 +9,7 @@ import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.server.apply.Machine;
 import dev.etcdj.server.apply.ScriptedRaft;
+import dev.etcdj.wal.WalWriter;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +24,19 @@ class DiskWatchTest {
       new MemoryBackend(BackendOptions.of(nanos::get, () -> {}).withCadence(1, 1));
   private final Machine machine =
       new Machine(backend, raft, (_, _) -> {}, -1, () -> {}, () -> {}).bootstrap();
-  private final DiskWatch watch = new DiskWatch(machine.space, raft, SECOND, nanos::get);
+  private final SlowSyncs syncs =
+      new SlowSyncs(
+          SECOND / 4,
+          new WalWriter.WalMetrics() {
+            @Override
+            public void fsynced(long nanos) {}
+
+            @Override
+            public void wrote(long bytes, long nanos) {}
+          },
+          nanos.get());
+  private final DiskWatch watch =
+      new DiskWatch(machine.space, raft, syncs::isSlow, SECOND, nanos::get);
 
   private void lookAfter(long seconds) {
     nanos.addAndGet(seconds * SECOND);
@@ -79,6 +92,29 @@ class DiskWatchTest {
     raft.syncStallNanos++;
     lookAfter(1);
     assertEquals(1, raft.transfers);
+  }
+
+  @Test
+  void aLeaderWhoseSyncsAreSlowForFiveSecondsInARowGoes() {
+    sync(10, 1);
+    assertEquals(0, raft.transfers, "one in a hundred leaves the p99 alone");
+    sync(4, 2);
+    sync(1, 0);
+    sync(4, 2);
+    assertEquals(0, raft.transfers);
+    sync(1, 2);
+    assertEquals(1, raft.transfers);
+    sync(10, 0);
+    assertEquals(1, raft.transfers);
+  }
+
+  private void sync(int seconds, int slowOfHundred) {
+    for (int second = 0; second < seconds; second++) {
+      for (int i = 0; i < 100; i++) {
+        syncs.fsynced(SECOND / 4 + (i < slowOfHundred ? 1 : 0));
+      }
+      lookAfter(1);
+    }
   }
 
   @Test

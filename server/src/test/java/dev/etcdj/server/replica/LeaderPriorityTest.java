@@ -32,7 +32,7 @@ class LeaderPriorityTest {
   private final Timers timers = new Timers(nanos::get, () -> {});
   private final ScriptedRaft raft = new ScriptedRaft();
   private final Machine machine = new Machine();
-  private final DiskWatch disk = new DiskWatch(machine.space, raft, SECOND, nanos::get);
+  private final DiskWatch disk = new DiskWatch(machine.space, raft, _ -> false, SECOND, nanos::get);
   private final Map<Long, Long> connectedSince = new HashMap<>();
   private final Map<Long, Integer> priorities = new HashMap<>();
   private final Map<Long, Long> matches = new HashMap<>();

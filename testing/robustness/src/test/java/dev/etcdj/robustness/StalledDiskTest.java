@@ -29,7 +29,7 @@ class StalledDiskTest {
       put(cluster, 0, "before");
       int leader = cluster.leader();
       int other = (leader + 1) % cluster.size();
-      Process stall = stallSyncs(cluster.member(leader));
+      Process stall = stallSyncs(cluster.member(leader), STALL_MICROS);
       try {
         long began = System.nanoTime();
         put(cluster, other, "during");
@@ -50,7 +50,29 @@ class StalledDiskTest {
     }
   }
 
-  private static Process stallSyncs(MemberProcess member) throws Exception {
+  @Test
+  void aLeaderWhoseSyncsStaySlowHandsOver(@TempDir Path folder) throws Exception {
+    assumeTrue(Files.isExecutable(Path.of("/usr/bin/strace")), "needs strace");
+    // The long election timeout keeps a busy machine from giving the leader another reason.
+    try (ProcessCluster cluster = new ProcessCluster(folder, 3, "--election-timeout=3000")) {
+      cluster.start();
+      int leader = cluster.leader();
+      Process slow = stallSyncs(cluster.member(leader), "300000");
+      try {
+        for (int look = 0; !cluster.member(leader).logText().contains(HANDED_OVER); look++) {
+          assertTrue(look < 600, "it still leads");
+          put(cluster, (leader + 1) % cluster.size(), "during");
+          Thread.sleep(100);
+        }
+        assertTrue(cluster.member(leader).logText().contains("above --leader-fsync-limit"));
+      } finally {
+        slow.destroy();
+        slow.waitFor();
+      }
+    }
+  }
+
+  private static Process stallSyncs(MemberProcess member, String micros) throws Exception {
     Process strace =
         new ProcessBuilder(
                 "strace",
@@ -62,7 +84,7 @@ class StalledDiskTest {
                 "-e",
                 "trace=fdatasync",
                 "-e",
-                "inject=fdatasync:delay_enter=" + STALL_MICROS)
+                "inject=fdatasync:delay_enter=" + micros)
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .start();
     // It says so once it holds the process. What follows are a few lines for each thread.
