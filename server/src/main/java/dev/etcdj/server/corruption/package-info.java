@@ -6,6 +6,7 @@
 /// [dev.etcdj.server.corruption.PeerHashes] (what members tell each other), `InitialCheck` before a
 /// member serves, `PeriodicCheck` and `CompactionHashCheck` on the leader.
 /// [dev.etcdj.server.corruption.CorruptionMonitor] starts these.
+/// [dev.etcdj.server.corruption.AutoRefetch] has a member act on its own alarm.
 ///
 /// | thread           | does                                    | waits for               |
 /// |------------------|-----------------------------------------|-------------------------|

@@ -119,6 +119,12 @@ final class OperationFlags {
               "Pause between comparisons of the members' stores; 0: never.",
               (all, v) -> all.corruption(c -> c.periodNanos(v))),
           Setting.of(
+              "auto-refetch",
+              BOOL,
+              "false",
+              "A member with a CORRUPT alarm takes everything anew from the others by itself.",
+              (all, v) -> all.corruption(c -> c.autoRefetch(v))),
+          Setting.of(
               "compact-hash-check-time",
               DURATION,
               "1m0s",

@@ -1,7 +1,10 @@
 package dev.etcdj.server.main;
 
+import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.corruption.MemberCorruptException;
+import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.server.flags.ConfigLoader;
@@ -9,8 +12,11 @@ import dev.etcdj.server.logging.JavaUtilLogging;
 import dev.etcdj.server.logging.Markers;
 import dev.etcdj.server.logging.ProcessLog;
 import dev.etcdj.server.membership.MemberRemovedException;
+import dev.etcdj.server.offline.OfflineException;
+import dev.etcdj.server.offline.RefetchRequest;
 import dev.etcdj.server.version.Version;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -43,7 +49,11 @@ public final class Main {
       refuse(e);
       return;
     }
-    System.exit(run(config, List.of(arguments)));
+    OptionalInt status;
+    do {
+      status = run(config, List.of(arguments));
+    } while (status.isEmpty());
+    System.exit(status.getAsInt());
   }
 
   /// The grammar's refusals are for a person at a terminal; a check's are a log line like any
@@ -65,7 +75,8 @@ public final class Main {
     LOG.atError().addMarker(Markers.FATAL).addKeyValue(key, e.getMessage()).log(e.kind().logLine());
   }
 
-  private static int run(ServerConfig config, List<String> arguments) {
+  /// @return the exit status; empty when the member is to start again
+  private static OptionalInt run(ServerConfig config, List<String> arguments) {
     EtcdServer server;
     try {
       LOG.atInfo().addKeyValue("args", arguments).log("Running: ");
@@ -75,14 +86,35 @@ public final class Main {
           .addMarker(Markers.FATAL)
           .addKeyValue("error", e.getMessage())
           .log(ConfigException.Kind.START.logLine());
-      return 1;
+      return OptionalInt.of(1);
     }
     Signals.onTerminate((name, number) -> stop(server, name, number));
     String initDaemon = System.getenv("NOTIFY_SOCKET");
     if (initDaemon != null) {
       var _ = server.ready().thenRunAsync(() -> InitDaemon.notifyReady(initDaemon));
     }
-    return awaitFailure(server) instanceof MemberRemovedException ? close(server::close, 0) : 1;
+    return switch (awaitFailure(server)) {
+      case MemberRemovedException _ -> OptionalInt.of(close(server::close, 0));
+      case MemberCorruptException _ ->
+          close(server::close, 0) == 0 && requestRefetch(config)
+              ? OptionalInt.empty()
+              : OptionalInt.of(1);
+      default -> OptionalInt.of(1);
+    };
+  }
+
+  private static boolean requestRefetch(ServerConfig config) {
+    DataDir dir = DataDir.of(config.storage());
+    try {
+      var _ = RefetchRequest.write(dir.root(), dir.wal());
+      return true;
+    } catch (OfflineException | StorageException e) {
+      LOG.atError()
+          .addMarker(Markers.FATAL)
+          .addKeyValue("error", e.getMessage())
+          .log("cannot fetch everything anew");
+      return false;
+    }
   }
 
   /// The waiting thread has an eye on the heap meanwhile.

@@ -2,6 +2,7 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.check.LostEntries;
+import dev.etcdj.server.corruption.MemberCorruptException;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.logging.Markers;
 import dev.etcdj.server.membership.MemberRemovedException;
@@ -19,6 +20,10 @@ final class FailureLog {
     if (cause instanceof MemberRemovedException) {
       LOG.atWarn().addKeyValue("error", cause.getMessage()).log("server error");
       LOG.warn("data-dir used by this member must be removed");
+      return;
+    }
+    if (cause instanceof MemberCorruptException) {
+      LOG.atWarn().addKeyValue("error", cause.getMessage()).log("server error");
       return;
     }
     LoggingEventBuilder line = LOG.atError().addMarker(Markers.FATAL);

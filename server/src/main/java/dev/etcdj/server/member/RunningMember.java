@@ -10,9 +10,11 @@ import dev.etcdj.server.compactor.AutoCompactor;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
+import dev.etcdj.server.corruption.MemberCorruptException;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.MemberStorage;
+import dev.etcdj.server.durable.RefetchMark;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.grpc.GrpcServices;
 import dev.etcdj.server.http.ConnectionLimit;
@@ -140,9 +142,10 @@ public final class RunningMember implements AutoCloseable {
     } catch (IllegalArgumentException e) {
       throw new StartException(String.valueOf(e.getMessage()), e);
     }
+    boolean refetches = RefetchMark.exists(config.storage().dataDir());
     RunningMember member = new RunningMember(config, tokens, memory, seams);
     try {
-      member.begin();
+      member.begin(refetches);
       return member;
     } catch (StartException e) {
       member.close();
@@ -334,7 +337,7 @@ public final class RunningMember implements AutoCloseable {
     return version == null ? "" : version.substring(0, version.lastIndexOf('.'));
   }
 
-  private void begin() throws StartException {
+  private void begin(boolean refetched) throws StartException {
     clients.requireFree();
     StoreChecks.begin(config, replica, transport.client());
     try {
@@ -373,6 +376,9 @@ public final class RunningMember implements AutoCloseable {
             () -> replica.raft().view().isLeader(),
             AutoCompactor.Compaction.by(replica.proposer()))
         .start(config.compaction().auto(), replica.timers());
+    if (config.corruption().autoRefetch()) {
+      StoreChecks.autoRefetch(replica, transport::activeSince, refetched, this::fail);
+    }
     replica.start(this::serveClients);
   }
 
@@ -494,7 +500,9 @@ public final class RunningMember implements AutoCloseable {
     if (!failure.isDone()) {
       handOver();
     }
-    if (!failure.isDone() || failure.join() instanceof MemberRemovedException) {
+    if (!failure.isDone()
+        || failure.join() instanceof MemberRemovedException
+        || failure.join() instanceof MemberCorruptException) {
       clients.drain(DRAIN_NANOS);
     }
     replica.stop();

@@ -1,12 +1,15 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.corruption.AutoRefetch;
 import dev.etcdj.server.corruption.CorruptionMonitor;
 import dev.etcdj.server.corruption.InitialCheck;
 import dev.etcdj.server.corruption.PeerHashes;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.peer.PeerClient;
+import dev.etcdj.server.propose.Connections;
 import dev.etcdj.server.replica.Replica;
+import java.util.function.Consumer;
 
 /// Puts the comparisons of the members' stores together. No logic of its own.
 final class StoreChecks {
@@ -33,5 +36,19 @@ final class StoreChecks {
             peers,
             check -> Thread.ofVirtual().name("corruption-check").start(check))
         .start(config.corruption(), replica.timers());
+  }
+
+  /// Has the member act on its own alarm, see [AutoRefetch].
+  static void autoRefetch(
+      Replica replica, Connections connections, boolean refetched, Consumer<Throwable> end) {
+    new AutoRefetch(
+            replica.raft(),
+            replica.membership(),
+            replica.state().alarms(),
+            replica.proposer(),
+            connections,
+            refetched,
+            end)
+        .start(replica.timers());
   }
 }
