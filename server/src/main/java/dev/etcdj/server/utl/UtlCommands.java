@@ -17,6 +17,7 @@ import dev.etcdj.server.offline.OfflineException;
 import dev.etcdj.server.offline.RefetchRequest;
 import dev.etcdj.server.offline.Restore;
 import dev.etcdj.server.offline.StoreLock;
+import dev.etcdj.server.offline.StoreSchema;
 import dev.etcdj.server.version.Version;
 import java.nio.file.Path;
 import java.util.List;
@@ -225,12 +226,24 @@ final class UtlCommands {
     }
   }
 
-  private static void migrate(UtlArguments arguments) throws UtlFailure {
+  private static void migrate(UtlArguments arguments) throws UtlFailure, OfflineException {
     String target = arguments.text("target-version");
     if (!target.matches("[^.]*\\.[^.]*")) {
       throw new UtlFailure(
           UtlFailure.BAD_ARGUMENTS,
           "wrong target version format, expected \"X.Y\", got \"%s\"".formatted(target));
+    }
+    int dot = target.indexOf('.');
+    int major = versionPart(target.substring(0, dot));
+    int minor = versionPart(target.substring(dot + 1));
+    if (major < 3 || (major == 3 && minor < 5)) {
+      throw new UtlFailure(
+          UtlFailure.BAD_ARGUMENTS,
+          "target version \"%s\" not supported. Minimal \"3.5\"".formatted(target));
+    }
+    if (StoreSchema.isOwn(Path.of(arguments.text("data-dir")))
+        && Version.ETCD.startsWith(target + ".")) {
+      return;
     }
     throw new UtlFailure(
         UtlFailure.ERROR,
@@ -239,6 +252,16 @@ final class UtlCommands {
             + " etcdutl, and to come from etcd, restore its %s/member/snap/db here (etcdutl-j"
                 .formatted(arguments.text("data-dir"))
             + " snapshot restore --skip-hash-check)");
+  }
+
+  private static int versionPart(String text) throws UtlFailure {
+    if (!text.matches("[0-9]{1,9}")) {
+      throw new UtlFailure(
+          UtlFailure.BAD_ARGUMENTS,
+          "failed to parse target version: strconv.ParseInt: parsing \"%s\": invalid syntax"
+              .formatted(text));
+    }
+    return Integer.parseInt(text);
   }
 
   private static void restore(UtlArguments arguments) throws Exception {

@@ -55,6 +55,15 @@ class UtlGoldenTest {
     assertSame(recorded, session(calls, UtlGoldenTest::run));
   }
 
+  @Test
+  void aDataDirectoryIsOfThePresentVersionAndOfNoOther() throws Exception {
+    String backup = prepare().getFirst().toString();
+    String data = "--data-dir=" + folder.resolve("data");
+    assertEquals("= 0", run(List.of("snapshot", "restore", backup, data)));
+    assertEquals("= 0", run(List.of("migrate", data, "--target-version=3.7")));
+    assertTrue(run(List.of("migrate", data, "--target-version=3.6")).contains("take a backup"));
+  }
+
   /// Call by call, so that what differs can be found.
   private static void assertSame(String expected, String found) {
     String[] answers = found.split("(?m)^(?=\\$)", -1);
