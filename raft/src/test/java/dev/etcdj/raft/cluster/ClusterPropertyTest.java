@@ -2,6 +2,7 @@ package dev.etcdj.raft.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: election safety, log matching, leader completeness, state machine safety, durability
@@ -38,6 +39,24 @@ class ClusterPropertyTest {
     assertTrue(leaders > 5 * seeds, "leaders: " + leaders);
     assertTrue(reads > 5 * seeds, "reads: " + reads);
     assertTrue(applied > 50L * seeds, "applied: " + applied);
+  }
+
+  /// For the simulation's `MutantTest`, which calls it in a class loader that has a faulty raft.
+  ///
+  /// @return seed, check and report of the lowest seed that fails; null when none does
+  static String @Nullable [] firstFailure(long from, long count) {
+    for (long seed = from; seed < from + count; seed++) {
+      try {
+        run(seed);
+      } catch (AssertionError failure) {
+        String check =
+            failure.getCause() instanceof AssertionError broken
+                ? String.valueOf(broken.getMessage()).replaceFirst("(?s):.*", "")
+                : "the product's own invariants";
+        return new String[] {Long.toString(seed), check, String.valueOf(failure.getCause())};
+      }
+    }
+    return null;
   }
 
   private static SimCluster run(long seed) {

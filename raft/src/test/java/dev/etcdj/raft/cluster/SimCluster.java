@@ -117,6 +117,10 @@ final class SimCluster {
     SimNode to = nodes.get((int) message.to() - 1);
     report(message, lost || !to.isUp());
     if (!lost) {
+      if (message instanceof Message.TimeoutNow && !calm && random.nextBoolean()) {
+        // The old leader does not hear that its successor is elected.
+        isolated = message.from();
+      }
       to.receive(message);
       to.work();
     }

@@ -204,7 +204,8 @@ final class SimNode {
       if (before != null) {
         Truth.require(
             state.index() >= before,
-            "read at %d, but %d was applied when it began".formatted(state.index(), before));
+            "a read sees what was applied before it began: read at %d after %d"
+                .formatted(state.index(), before));
         readsAnswered++;
       }
     }
@@ -300,6 +301,7 @@ final class SimNode {
               "node %d acknowledges %d, its disk ends at %d"
                   .formatted(id, ack.index(), disk.lastIndex()));
       case Message.VoteResponse vote when !vote.reject() -> {
+        truth.voted(id, vote.to(), vote.term());
         HardState stored = disk.hardState();
         boolean kept =
             stored.term() > vote.term()
@@ -319,11 +321,18 @@ final class SimNode {
     if (batch.snapshot() != null) {
       Snapshot snapshot = batch.snapshot();
       truth.installed(this, snapshot.index(), snapshot.term());
+      Truth.require(
+          disk.hardState().commit() >= snapshot.index(),
+          "what a snapshot holds is committed: %s at %d"
+              .formatted(disk.hardState(), snapshot.index()));
       disk.applySnapshot(snapshot);
       durableApplied = snapshot.index();
       durableConf = snapshot.confState();
     }
     for (Entry entry : batch.entries()) {
+      if (entry.type() != EntryType.NORMAL) {
+        truth.appendsChange(entry, entriesOf(disk));
+      }
       disk.append(List.of(entry));
       if (disk.term(entry.index() - 1) instanceof LogReader.Term(long previous)) {
         truth.wrote(entry, previous);

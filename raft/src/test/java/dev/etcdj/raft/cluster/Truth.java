@@ -4,7 +4,10 @@ import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /// What a spectator who sees every node at once knows, and what may never contradict it: the five
@@ -17,25 +20,60 @@ final class Truth {
   /// An entry as first applied, and the term of the node that did.
   private record Applied(Entry entry, long seenInTerm) {}
 
+  private record Candidacy(long term, long candidate) {}
+
+  private final Map<Candidacy, Set<Long>> votes = new HashMap<>();
   private final Map<Long, Long> leaders = new HashMap<>();
   private final Map<EntryId, Content> written = new HashMap<>();
   private final TreeMap<Long, Applied> applied = new TreeMap<>();
+
+  /// A vote was given to another node.
+  void voted(long voter, long candidate, long term) {
+    votes.computeIfAbsent(new Candidacy(term, candidate), _ -> new HashSet<>()).add(voter);
+  }
+
+  /// Counts the votes again, without raft's own arithmetic (thesis §4.3).
+  private void requireElected(SimNode node, long term) {
+    require(!node.conf().learners().contains(node.id), "a learner never leads: " + node.id);
+    Set<Long> given = votes.getOrDefault(new Candidacy(term, node.id), Set.of());
+    for (List<Long> half : List.of(node.conf().voters(), node.conf().votersOutgoing())) {
+      long count = half.stream().filter(id -> id == node.id || given.contains(id)).count();
+      require(
+          half.isEmpty() || count > half.size() / 2,
+          "a leader has a majority of each set of voters: %d has %s in %s"
+              .formatted(node.id, given, node.conf()));
+    }
+  }
+
+  /// A change of the configuration is appended only when the one before it is applied (RAFT-90).
+  void appendsChange(Entry change, List<Entry> log) {
+    for (Entry earlier : log) {
+      if (earlier.type() != EntryType.NORMAL && earlier.index() < change.index()) {
+        require(
+            earlier.index() <= highestApplied(),
+            "one change of the configuration at a time: entries %d and %d"
+                .formatted(earlier.index(), change.index()));
+      }
+    }
+  }
 
   /// Election safety: one leader a term. Leader completeness: it has all that was committed in
   /// earlier terms.
   void becameLeader(SimNode node, long term) {
     Long other = leaders.putIfAbsent(term, node.id);
-    require(other == null || other == node.id, "two leaders in term %d".formatted(term));
+    require(
+        other == null || other == node.id, "one leader in a term: two in term %d".formatted(term));
     if (other != null) {
       return;
     }
+    requireElected(node, term);
     applied.forEach(
         (index, known) -> {
           if (known.seenInTerm() < term) {
             long has = node.termInWholeLog(index);
             require(
                 has == SimNode.COMPACTED || has == known.entry().term(),
-                "leader %d of term %d has term %d at committed index %d of term %d"
+                "a leader has what is committed: %d of term %d has term %d at index %d, not %d"
                     .formatted(node.id, term, has, index, known.entry().term()));
           }
         });
@@ -55,7 +93,7 @@ final class Truth {
     Applied other = applied.putIfAbsent(entry.index(), new Applied(entry, nodeTerm));
     require(
         other == null || other.entry().equals(entry),
-        "node %d applies %s, another applied %s"
+        "a committed entry never changes: node %d applies %s, another applied %s"
             .formatted(node.id, entry, other == null ? null : other.entry()));
   }
 
@@ -75,6 +113,7 @@ final class Truth {
     return leaders.size();
   }
 
+  /// @param otherwise may begin with the name of the check and a colon
   static void require(boolean holds, String otherwise) {
     if (!holds) {
       throw new AssertionError(otherwise);

@@ -43,7 +43,10 @@ class SimulationTest {
     String all = stats.toString();
     assertTrue(stats.crashes > 0 && stats.stops > 0 && stats.pauses > 0 && stats.cuts > 0, all);
     assertTrue(stats.fullStores > 0 && stats.fullLeaders > 0, all);
-    assertTrue(stats.replacements > 0, all);
+    assertTrue(stats.replacements > stats.removalsFirst && stats.removalsFirst > 0, all);
+    assertTrue(stats.oneWayCuts > 0 && stats.transfers > 0 && stats.clockJumps > 0, all);
+    assertTrue(stats.flippedBits > 0 && stats.lyingDisks > 0 && stats.olderCopies > 0, all);
+    assertTrue(stats.cutInstalls > 0 && stats.refetches > 0 && stats.endedStreams > 0, all);
     assertTrue(stats.installs > 0 && stats.elections > 0 && stats.compactions > 0, all);
     assertTrue(stats.acknowledged > 0 && stats.unknown > 0 && stats.refused > 0, all);
     assertTrue(stats.watchEvents > 0 && stats.replayedWatches > 0, all);

@@ -35,6 +35,7 @@ public final class MemoryFileStore implements FileStore {
   private int writes;
   private int syncsUntilFailure = -1;
   private long bytesUntilWriteFailure = -1;
+  private boolean ignoresSyncs;
   private int epoch;
   private Consumer<Path> beforeSync = path -> {};
 
@@ -43,6 +44,7 @@ public final class MemoryFileStore implements FileStore {
   /// Loses what `survival` does not keep; open files and locks are gone.
   public synchronized void crash(Survival survival) {
     epoch++;
+    ignoresSyncs = false;
     root.crash(survival);
     syncsUntilFailure = -1;
     bytesUntilWriteFailure = -1;
@@ -60,6 +62,11 @@ public final class MemoryFileStore implements FileStore {
   /// durable will not become so, even if a later one succeeds.
   public synchronized void failSync(int n) {
     syncsUntilFailure = n;
+  }
+
+  /// Until the next crash, syncs of file contents report success and make nothing durable.
+  public synchronized void ignoreSyncs() {
+    ignoresSyncs = true;
   }
 
   /// The write that passes `bytes` more bytes stops there and fails.
@@ -318,7 +325,9 @@ public final class MemoryFileStore implements FileStore {
           throw new IOException("Input/output error");
         }
         syncsUntilFailure -= syncsUntilFailure > 0 ? 1 : 0;
-        node.sync();
+        if (!ignoresSyncs) {
+          node.sync();
+        }
         return 0;
       }
     }

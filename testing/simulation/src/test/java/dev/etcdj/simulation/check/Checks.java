@@ -44,6 +44,22 @@ public final class Checks {
     durability.ended(member);
   }
 
+  /// Whether what is on a member's disk is checked; if not, it is taken to hold everything.
+  public void auditDisk(Member member, boolean audited) {
+    durability.auditDisk(member, audited);
+  }
+
+  /// A member has lost what it attested so far, and not by a fault of the product.
+  public void forgot(Member member) {
+    durability.forgot(member);
+    elections.forgot(member);
+  }
+
+  /// A member has got a message, or was asked for a transfer: a leader may then stay for longer.
+  public void quorumCheckPutOff(Member member) {
+    elections.quorumCheckPutOff(member);
+  }
+
   /// A member hands a message to the network.
   public void sent(Member member, Message message) {
     elections.sent(member, message);

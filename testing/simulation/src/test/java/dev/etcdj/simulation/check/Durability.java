@@ -20,6 +20,7 @@ final class Durability {
   private final int members;
   private final Attested[] attested;
   private final long[] stable;
+  private final boolean[] exempt;
   private long audited;
 
   private static final class Attested {
@@ -29,11 +30,11 @@ final class Durability {
     long index;
   }
 
-  /// @param members at the beginning; while one is replaced there is one more, of whom a majority
-  ///     has at least as many
+  /// @param members at the beginning; while one is replaced there may be one less
   Durability(World world, int members, int places) {
     this.world = world;
-    this.members = members;
+    this.members = places > members ? members - 1 : members;
+    this.exempt = new boolean[places + 1];
     this.attested = new Attested[places + 1];
     this.stable = new long[places + 1];
     // The first entries name the members; they are committed because all begin with them.
@@ -82,6 +83,14 @@ final class Durability {
     stable[member.number()] = log.lastIndex();
   }
 
+  void auditDisk(Member member, boolean isAudited) {
+    exempt[member.number()] = !isAudited;
+  }
+
+  void forgot(Member member) {
+    attested[member.number()] = new Attested();
+  }
+
   void ended(Member member) {
     stable[member.number()] = member.storage().log().memory().lastIndex();
   }
@@ -114,7 +123,7 @@ final class Durability {
     world.stats().audits++;
     int copies = 0;
     for (int i = 1; i <= world.memberCount(); i++) {
-      copies += durable(world.memberNumber(i)) >= committed ? 1 : 0;
+      copies += exempt[i] || durable(world.memberNumber(i)) >= committed ? 1 : 0;
     }
     require(copies, committed, "would find it again");
   }

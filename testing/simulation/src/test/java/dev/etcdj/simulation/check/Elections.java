@@ -11,16 +11,23 @@ import java.util.Map;
 /// Raft's promises about terms: one leader in each, who is a voter, one vote of each member in
 /// each, and a leader commits by counting only what is of its own term (paper §5.4.2).
 final class Elections {
+  /// Two checks of the quorum, of which a transfer may put one off, and a little more.
+  private static final int MOST_SILENT_TICKS = 33;
+
   private final World world;
   private final Map<Long, Integer> leaders = new HashMap<>();
   private final Map<Long, Long> firstOwnEntry = new HashMap<>();
   private final Map<Long, Long>[] votes;
   private final RaftView[] before;
+  private final long[] lastTickNanos;
+  private final int[] silentTicks;
   private long committed;
 
   @SuppressWarnings({"unchecked", "rawtypes"})
   Elections(World world, int members) {
     this.world = world;
+    this.lastTickNanos = new long[members + 1];
+    this.silentTicks = new int[members + 1];
     this.votes = new Map[members + 1];
     this.before = new RaftView[members + 1];
     for (int i = 1; i <= members; i++) {
@@ -37,7 +44,29 @@ final class Elections {
     before[member.number()] = member.replica().raft().view();
   }
 
+  void forgot(Member member) {
+    votes[member.number()].clear();
+  }
+
+  void quorumCheckPutOff(Member member) {
+    silentTicks[member.number()] = 0;
+  }
+
+  /// Counts the ticks in which a leader hears from nobody (thesis §6.2).
+  private void countSilence(Member member) {
+    int number = member.number();
+    long tick = member.replica().raft().lastTickNanos();
+    if (tick != lastTickNanos[number] && member.isLeader() && world.scenario().members() > 1) {
+      lastTickNanos[number] = tick;
+      Broken.unless(
+          ++silentTicks[number] <= MOST_SILENT_TICKS,
+          "a leader that hears nobody steps down",
+          () -> "member " + number + " still leads");
+    }
+  }
+
   void stepped(Member member) {
+    countSilence(member);
     RaftView was = before[member.number()];
     RaftView now = member.replica().raft().view();
     if (now == was) {

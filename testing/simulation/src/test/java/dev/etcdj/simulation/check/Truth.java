@@ -8,9 +8,11 @@ import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.mvccpb.KeyValue;
+import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.MemoryLog;
+import dev.etcdj.server.state.ClusterMembership;
 import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.World;
 import java.util.ArrayList;
@@ -41,6 +43,7 @@ public final class Truth {
 
   private final Map<ByteString, List<Version>> versions = new HashMap<>();
   private final Map<Long, Long> digests = new HashMap<>();
+  private final Map<Long, ConfState> configurations = new HashMap<>();
   private final long[] applied;
   private final long[] revision;
   private long compacted;
@@ -74,6 +77,7 @@ public final class Truth {
     Broken.unless(own < 2 || commits.get((int) own).index() <= index, ONE_UNIT, found);
     Broken.unless(
         own == lastRevision() || commits.get((int) own + 1).index() > index, ONE_UNIT, found);
+    compareMembers(member, index);
     compare(member, index);
   }
 
@@ -148,9 +152,22 @@ public final class Truth {
     }
     applied[member.number()] = index;
     revision[member.number()] = member.replica().state().kv().revision();
+    // While more is committed, a change may be in the records and still wait for raft.
+    if (index == member.replica().raft().view().committed()) {
+      compareMembers(member, index);
+    }
     if (index % DIGEST_EVERY == 0) {
       compare(member, index);
     }
+  }
+
+  private void compareMembers(Member member, long index) {
+    ConfState own = ClusterMembership.confState(member.replica().membership().members());
+    ConfState first = configurations.computeIfAbsent(index, _ -> own);
+    Broken.unless(
+        own.equals(first),
+        "members at the same index know the same voters and learners",
+        () -> "member " + member.number() + " has " + own + " at " + index + ", not " + first);
   }
 
   private void observe(Member member, Entry entry) {

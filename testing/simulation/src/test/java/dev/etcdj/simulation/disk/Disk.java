@@ -4,17 +4,53 @@ import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.BackendSpace;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.wal.io.MemoryFileStore;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.random.RandomGenerator;
 
 /// Everything a member keeps: its log files, its store and the snapshots it received.
 public final class Disk {
-  private final MemoryFileStore files = new MemoryFileStore();
+  private final MemoryFileStore files;
   private final MemorySnapshotStore snapshots = new MemorySnapshotStore();
   private final RandomGenerator random;
   private MemoryBackend backend;
 
   public Disk(RandomGenerator random) {
+    this(random, new MemoryFileStore());
+  }
+
+  private Disk(RandomGenerator random, MemoryFileStore files) {
     this.random = random;
+    this.files = files;
+  }
+
+  /// A copy of the disk of a member that does not run.
+  public Disk copy() {
+    Disk copy = new Disk(random, files.durableCopy());
+    copy.snapshots.putAll(snapshots);
+    // A backend that has ended never changes: each `open` makes a new one from it.
+    copy.backend = backend;
+    return copy;
+  }
+
+  /// Flips one bit of what was written to a segment of the log.
+  public void flipBit(Path walFolder) {
+    List<String> names =
+        files.list(walFolder).stream().filter(name -> name.endsWith(".wal")).toList();
+    Path segment = walFolder.resolve(names.get(random.nextInt(names.size())));
+    try {
+      byte[] contents = files.contents(segment);
+      int written = contents.length;
+      while (written > 1 && contents[written - 1] == 0) {
+        written--;
+      }
+      contents[random.nextInt(written)] ^= (byte) (1 << random.nextInt(8));
+      files.damage(segment, contents);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /// Opens the store again. It has what was committed, and possibly what was being committed.

@@ -34,6 +34,11 @@ public final class MemorySnapshotStore implements SnapshotStore {
     }
   }
 
+  /// Takes over the snapshots of another store.
+  void putAll(MemorySnapshotStore other) {
+    snapshots.putAll(other.snapshots);
+  }
+
   /// Makes a snapshot durable.
   public void put(long index, Snapshot snapshot) {
     snapshots.put(index, snapshot);

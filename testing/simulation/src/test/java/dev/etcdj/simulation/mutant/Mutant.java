@@ -5,7 +5,23 @@ import java.util.List;
 /// A fault that could be in the product: small edits of its sources.
 ///
 /// @param kind what the fault breaks
-public record Mutant(String kind, List<Edit> edits) {
+public record Mutant(String kind, Catcher catcher, List<Edit> edits) {
+  /// Whose seeds have to find a fault.
+  public enum Catcher {
+    /// Whole members.
+    SIMULATION("dev.etcdj.simulation.Seeds"),
+
+    /// Clusters of raft alone. They also enter joint configurations, which no member proposes.
+    RAFT("dev.etcdj.raft.cluster.ClusterPropertyTest");
+
+    /// Has a static method `firstFailure(from, count)`.
+    final String className;
+
+    Catcher(String className) {
+      this.className = className;
+    }
+  }
+
   /// @param file under a module's `src/main/java`, from the root of the checkout
   /// @param original occurs exactly once in it
   public record Edit(String file, String original, String replacement) {
@@ -25,7 +41,11 @@ public record Mutant(String kind, List<Edit> edits) {
               fileOriginalReplacement[i + 1],
               fileOriginalReplacement[i + 2]));
     }
-    return new Mutant(kind, List.copyOf(edits));
+    return new Mutant(kind, Catcher.SIMULATION, List.copyOf(edits));
+  }
+
+  static Mutant ofRaft(String kind, String... fileOriginalReplacement) {
+    return new Mutant(kind, Catcher.RAFT, of(kind, fileOriginalReplacement).edits());
   }
 
   @Override

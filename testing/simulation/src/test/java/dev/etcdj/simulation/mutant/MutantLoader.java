@@ -28,6 +28,7 @@ import javax.tools.ToolProvider;
 final class MutantLoader extends ClassLoader {
   private static final String OURS = "dev.etcdj.";
   private static final String GENERATED = "dev.etcdj.proto.";
+  private static final String RAFT_TESTS = "raft/target/test-classes/";
 
   private final Map<String, byte[]> mutated;
 
@@ -109,11 +110,10 @@ final class MutantLoader extends ClassLoader {
   private Class<?> define(String name) throws ClassNotFoundException {
     byte[] bytes = mutated.get(name);
     if (bytes == null) {
-      try (InputStream in = getParent().getResourceAsStream(name.replace('.', '/') + ".class")) {
-        if (in == null) {
-          throw new ClassNotFoundException(name);
-        }
-        bytes = in.readAllBytes();
+      String file = name.replace('.', '/') + ".class";
+      try (InputStream in = getParent().getResourceAsStream(file)) {
+        bytes =
+            in != null ? in.readAllBytes() : Files.readAllBytes(root().resolve(RAFT_TESTS + file));
       } catch (IOException e) {
         throw new ClassNotFoundException(name, e);
       }

@@ -3,9 +3,12 @@ package dev.etcdj.simulation.mutant;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -25,8 +28,9 @@ class MutantTest {
 
   private static final String WANTED = System.getProperty("mutants", "all");
 
-  static final java.util.List<Mutant> ALL =
-      Mutants.ALL.stream()
+  static final List<Mutant> ALL =
+      Stream.of(Mutants.ALL, ClusterMutants.ALL, ClusterMutants.OF_ETCDS_HISTORY)
+          .flatMap(List::stream)
           .filter(mutant -> WANTED.equals("all") || mutant.kind().contains(WANTED))
           .toList();
 
@@ -38,15 +42,16 @@ class MutantTest {
   @ParameterizedTest
   @FieldSource("ALL")
   void isNoticed(Mutant mutant) throws Exception {
-    Class<?> seeds = MutantLoader.of(mutant).loadClass("dev.etcdj.simulation.Seeds");
-    String[] failure =
-        (String[]) seeds.getMethod("firstFailure", long.class, long.class).invoke(null, 1L, SEEDS);
+    Class<?> seeds = MutantLoader.of(mutant).loadClass(mutant.catcher().className);
+    Method search = seeds.getDeclaredMethod("firstFailure", long.class, long.class);
+    search.setAccessible(true);
+    String[] failure = (String[]) search.invoke(null, 1L, SEEDS);
     assertNotNull(failure, () -> "no seed up to " + SEEDS + " notices: " + mutant);
     String file = mutant.edits().getFirst().file();
+    String seed = failure[0] + (mutant.catcher() == Mutant.Catcher.RAFT ? " (raft)" : "");
     String row =
         "| %s | `%s` | %s | %s |%n"
-            .formatted(
-                mutant.kind(), file.substring(file.lastIndexOf('/') + 1), failure[0], failure[1]);
+            .formatted(mutant.kind(), file.substring(file.lastIndexOf('/') + 1), seed, failure[1]);
     System.out.print(row);
     ROWS.append(row);
   }

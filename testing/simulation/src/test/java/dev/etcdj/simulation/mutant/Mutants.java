@@ -4,10 +4,10 @@ import java.util.List;
 
 /// One fault of each kind that the simulation has to find.
 final class Mutants {
-  private static final String RAFT = "raft/src/main/java/dev/etcdj/raft/";
+  static final String RAFT = "raft/src/main/java/dev/etcdj/raft/";
   private static final String WAL = "wal/src/main/java/dev/etcdj/wal/";
-  private static final String MVCC = "mvcc/src/main/java/dev/etcdj/mvcc/";
-  private static final String SERVER = "server/src/main/java/dev/etcdj/server/";
+  static final String MVCC = "mvcc/src/main/java/dev/etcdj/mvcc/";
+  static final String SERVER = "server/src/main/java/dev/etcdj/server/";
 
   static final List<Mutant> ALL =
       List.of(
@@ -126,6 +126,11 @@ final class Mutants {
               "done = state.kv().compact(revision, batch);\n"
                   + "if (state.membership().self() == state.membership().members().getFirst().id())\n"
                   + "  batch.put(dev.etcdj.mvcc.backend.Bucket.CLUSTER, new byte[1], new byte[1]);"),
+          Mutant.of(
+              "a stream that ends CANCELLED",
+              SERVER + "service/CallErrors.java",
+              "return RpcError.STOPPED.exception();",
+              "return new EtcdException(RpcError.Code.CANCELED, \"context canceled\");"),
           Mutant.of(
               "let a removed member stay",
               SERVER + "state/Executor.java",

@@ -1,5 +1,5 @@
-/// Faults planted on purpose: `Mutants` lists them, `MutantLoader` builds the product with one,
-/// `MutantTest` shows that the simulation finds it.
+/// Faults planted on purpose: `Mutants` and `ClusterMutants` list them, `MutantLoader` builds the
+/// product with one, `MutantTest` shows that the simulation finds it.
 @NullUnmarked
 package dev.etcdj.simulation.mutant;
 

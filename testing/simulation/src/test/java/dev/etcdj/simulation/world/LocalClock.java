@@ -5,7 +5,7 @@ import java.util.function.LongSupplier;
 /// A member's monotonic clock. It begins at a random time and runs a little too fast or too slow.
 final class LocalClock implements LongSupplier {
   private final Timeline time;
-  private final long origin;
+  private long origin;
   private final double rate;
 
   LocalClock(Timeline time, long origin, double rate) {
@@ -17,6 +17,11 @@ final class LocalClock implements LongSupplier {
   @Override
   public long getAsLong() {
     return origin + (long) (time.now() * rate);
+  }
+
+  /// Moves the clock forward, as after a suspended virtual machine.
+  void jump(long nanos) {
+    origin += nanos;
   }
 
   /// How long the world waits until this clock has moved by `nanos`.

@@ -39,7 +39,7 @@ public final class Member {
   private final WalConfig walConfig;
   private final SplittableRandom random;
   private final LocalClock clock;
-  private final Disk disk;
+
   private final InitialCluster cluster;
   private final long id;
   private final List<Driver> drivers = new ArrayList<>();
@@ -47,7 +47,10 @@ public final class Member {
   private final Pace backendPace;
   private final Pace applyPace;
 
+  private Disk disk;
   private Replica replica;
+  private IdleStreams streams;
+  private long wallOriginMillis = 1_700_000_000_000L;
   private MemberStorage storage;
   private int life;
   private boolean serving;
@@ -91,6 +94,10 @@ public final class Member {
 
   /// Starts the member on what its disk holds.
   void start() {
+    if (world.dataLoss().keepsDown(this)) {
+      return;
+    }
+    disk.heal();
     life++;
     failure = null;
     crashDue = false;
@@ -103,6 +110,9 @@ public final class Member {
     try {
       storage = open(wakeups);
     } catch (StartException | RuntimeException refused) {
+      if (world.dataLoss().isFoundBy(this, refused)) {
+        return;
+      }
       throw new Broken("a member restarts on what its disk holds", refused);
     }
     replica =
@@ -113,7 +123,7 @@ public final class Member {
             wakeups,
             new Replica.Seams(
                 clock,
-                1_700_000_000_000L + world.time().now() / 1_000_000,
+                wallOriginMillis + world.time().now() / 1_000_000,
                 random.split()::nextInt,
                 TraceSink.NONE,
                 world.network().transport(this),
@@ -126,6 +136,7 @@ public final class Member {
       driven.wakeup().connect(driver::wake);
       drivers.add(driver);
     }
+    streams = random.nextInt(4) == 0 ? new IdleStreams(this) : null;
     int thisLife = life;
     replica.start(
         () -> {
@@ -156,6 +167,7 @@ public final class Member {
   /// The apply loop waits for the backend while it installs; a crash may come in between.
   private void driveWhileInstalling(MemoryBackend backend) {
     if (world.faultsAllowed() && random.nextInt(20) == 0) {
+      world.stats().cutInstalls++;
       crashDue = true;
       throw new CrashNow();
     }
@@ -209,6 +221,9 @@ public final class Member {
   /// everything durable (seed 20774).
   void shutDown() {
     world.trace().note("shut-down", number, life, 0);
+    if (streams != null) {
+      streams.drain();
+    }
     Replica ending = replica;
     end();
     ending.stop();
@@ -259,6 +274,20 @@ public final class Member {
 
   void resume() {
     pausedUntil = 0;
+  }
+
+  /// The monotonic clock jumps forward, and the wall clock by up to a day in either direction.
+  void jumpClocks(long nanos) {
+    world.trace().note("clock-jumps", number, nanos, 0);
+    world.checks().leases().clockJumped(nanos);
+    clock.jump(nanos);
+    wallOriginMillis += random.nextLong(-86_400_000, 86_400_000);
+    drivers.forEach(Driver::wake);
+  }
+
+  /// Only while the member does not run.
+  void replaceDisk(Disk other) {
+    disk = other;
   }
 
   /// Ends the member in the middle of its next sync.
@@ -337,6 +366,9 @@ public final class Member {
     Throwable cause = failure;
     if (cause instanceof Broken broken) {
       throw broken;
+    }
+    if (world.dataLoss().isFoundBy(this, cause)) {
+      return;
     }
     boolean ofDisk =
         cause instanceof StorageException

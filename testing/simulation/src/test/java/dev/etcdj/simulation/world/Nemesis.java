@@ -25,7 +25,7 @@ final class Nemesis {
       return;
     }
     Member victim = victim();
-    switch (random.nextInt(14)) {
+    switch (random.nextInt(17)) {
       case 0, 1 -> crash(victim);
       case 2 -> kill(victim);
       case 3 -> crashAll();
@@ -36,6 +36,9 @@ final class Nemesis {
       case 10 -> cut(random.nextInt(1 << (world.scenario().members() + 1)), true);
       case 11 -> lose();
       case 12 -> breakDisk(victim);
+      case 13 -> cut(~(1 << victim.number()), false);
+      case 14 -> transferTo(world.anyMember(random));
+      case 15 -> jumpClocks(victim);
       default -> stall(victim);
     }
     world.time().after(random.nextLong(2 * world.scenario().meanFaultPauseNanos()), this::strike);
@@ -98,6 +101,7 @@ final class Nemesis {
 
   private void cut(int members, boolean bothWays) {
     world.stats().cuts++;
+    world.stats().oneWayCuts += bothWays ? 0 : 1;
     world.trace().note("cut", 0, members, bothWays ? 2 : 1);
     world.network().separate(members, bothWays);
     int mine = ++cuts;
@@ -111,6 +115,27 @@ final class Nemesis {
                 world.network().heal();
               }
             });
+  }
+
+  /// As MoveLeader does, but also to a member that is down, far behind or a learner.
+  private void transferTo(Member target) {
+    for (Member member : world.members()) {
+      if (member.isLeader() && member != target) {
+        world.trace().note("transfer", member.number(), target.number(), 0);
+        world.checks().quorumCheckPutOff(member);
+        var _ =
+            member
+                .replica()
+                .raft()
+                .transferLeadership(target.id())
+                .thenAccept(moved -> world.stats().transfers += moved ? 1 : 0);
+      }
+    }
+  }
+
+  private void jumpClocks(Member victim) {
+    world.stats().clockJumps++;
+    victim.jumpClocks(random.nextInt(4) == 0 ? random.nextLong(3_600_000 * MILLI) : aWhile());
   }
 
   private void lose() {

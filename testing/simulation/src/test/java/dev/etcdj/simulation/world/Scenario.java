@@ -18,6 +18,7 @@ import java.util.random.RandomGenerator;
 /// @param maxSegments released log segments kept
 /// @param checkpoints whether the log keeps how much time is left of leases, every second
 /// @param replaces whether a member is replaced by a new one
+/// @param losesData whether a member loses data that were durable
 public record Scenario(
     int members,
     long faultNanos,
@@ -44,12 +45,14 @@ public record Scenario(
     boolean preVote,
     Limits limits,
     boolean replaces,
+    boolean losesData,
     boolean checkpoints) {
   private static final long SECOND = 1_000_000_000L;
 
   static Scenario of(RandomGenerator random) {
     int members = new int[] {1, 2, 3, 3, 3, 3, 3, 3, 4, 5}[random.nextInt(10)];
     boolean cutsOften = random.nextInt(3) > 0;
+    int incident = random.nextInt(6);
     return new Scenario(
         members,
         3 * SECOND + random.nextLong(5 * SECOND),
@@ -75,7 +78,8 @@ public record Scenario(
         1 + random.nextInt(3),
         random.nextInt(5) > 0,
         limits(random, cutsOften),
-        members >= 3 && random.nextInt(3) == 0,
+        members >= 3 && incident < 2,
+        members >= 3 && incident == 2,
         random.nextBoolean());
   }
 

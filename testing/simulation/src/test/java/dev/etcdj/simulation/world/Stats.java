@@ -25,6 +25,16 @@ public final class Stats {
   public long renewals;
   public long audits;
   public long undecided;
+  public long oneWayCuts;
+  public long transfers;
+  public long clockJumps;
+  public long cutInstalls;
+  public long flippedBits;
+  public long lyingDisks;
+  public long olderCopies;
+  public long refetches;
+  public long endedStreams;
+  public long removalsFirst;
 
   /// Adds the counts of another run.
   public synchronized void add(Stats other) {
@@ -51,6 +61,16 @@ public final class Stats {
     renewals += other.renewals;
     audits += other.audits;
     undecided += other.undecided;
+    oneWayCuts += other.oneWayCuts;
+    transfers += other.transfers;
+    clockJumps += other.clockJumps;
+    cutInstalls += other.cutInstalls;
+    flippedBits += other.flippedBits;
+    lyingDisks += other.lyingDisks;
+    olderCopies += other.olderCopies;
+    refetches += other.refetches;
+    endedStreams += other.endedStreams;
+    removalsFirst += other.removalsFirst;
   }
 
   @Override
@@ -60,7 +80,10 @@ public final class Stats {
             + " leaders that others relieved %d, members replaced %d, snapshots sent %d and"
             + " installed %d, terms %d, entries applied %d, requests answered %d, unknown %d,"
             + " refused %d, watch events %d, watches resumed %d, compactions %d, leases expired %d"
-            + " and renewed %d, disk audits %d, histories undecided %d")
+            + " and renewed %d, disk audits %d, histories undecided %d,"
+            + " one-way cuts %d, transfers %d, clock jumps %d, installs cut %d, bits flipped %d,"
+            + " disks that lied %d, starts from older data %d, refetches %d, streams ended %d,"
+            + " members removed before another was added %d")
         .formatted(
             steps,
             crashes,
@@ -84,6 +107,16 @@ public final class Stats {
             expiries,
             renewals,
             audits,
-            undecided);
+            undecided,
+            oneWayCuts,
+            transfers,
+            clockJumps,
+            cutInstalls,
+            flippedBits,
+            lyingDisks,
+            olderCopies,
+            refetches,
+            endedStreams,
+            removalsFirst);
   }
 }

@@ -34,6 +34,7 @@ public final class World {
   private enum Phase {
     FAULTS,
     REPLACEMENT,
+    REPAIR,
     FULL_LEADER,
     RECOVERY,
     CALM,
@@ -53,6 +54,7 @@ public final class World {
   private final SplittableRandom restarts;
   private final FullLeader fullLeader;
   private final Replacement replacement;
+  private final DataLoss dataLoss;
   private final SplittableRandom joins;
   private Phase phase = Phase.FAULTS;
   private long phaseSince;
@@ -78,6 +80,7 @@ public final class World {
     new Nemesis(this, random.split()).begin();
     this.replacement = new Replacement(this, random.split(), scenario.places());
     this.joins = random.split();
+    this.dataLoss = new DataLoss(this, random.split());
   }
 
   /// Runs to the end.
@@ -88,6 +91,9 @@ public final class World {
     workload.begin();
     if (scenario.replaces()) {
       replacement.begin();
+    }
+    if (scenario.losesData()) {
+      dataLoss.begin();
     }
     time.after(LOOK_NANOS, this::look);
     while (phase != Phase.OVER && time.step()) {
@@ -106,6 +112,8 @@ public final class World {
           mend();
           if (scenario.replaces()) {
             enter(Phase.REPLACEMENT);
+          } else if (scenario.losesData()) {
+            enter(Phase.REPAIR);
           } else if (members.size() == 1) {
             workload.probe(members);
             enter(Phase.RECOVERY);
@@ -121,6 +129,15 @@ public final class World {
         }
         Broken.unless(
             inPhase < RECOVERY_NANOS, "a member can be replaced", () -> "not since " + phaseSince);
+      }
+      case REPAIR -> {
+        if (dataLoss.isOver()) {
+          enter(Phase.FULL_LEADER);
+        }
+        Broken.unless(
+            inPhase < RECOVERY_NANOS,
+            "lost data are found or made up for",
+            () -> "not since " + phaseSince);
       }
       case FULL_LEADER -> {
         if (fullLeader.look()) {
@@ -243,6 +260,7 @@ public final class World {
 
   /// A member has ended; it starts again after a while.
   void memberEnded(Member member) {
+    dataLoss.ended(member);
     if (member.hasLeft()) {
       return;
     }
@@ -255,7 +273,6 @@ public final class World {
         down,
         () -> {
           if (!member.isUp() && member.life() == life) {
-            member.disk().heal();
             member.start();
           }
         });
@@ -264,6 +281,10 @@ public final class World {
   /// Whether faults may still happen.
   public boolean faultsAllowed() {
     return phase == Phase.FAULTS;
+  }
+
+  DataLoss dataLoss() {
+    return dataLoss;
   }
 
   public Scenario scenario() {

@@ -2,7 +2,8 @@
 ///
 /// Read in this order: [dev.etcdj.simulation.world.World] (phases of a run), `Scenario` (what a
 /// seed decides), `Timeline` (virtual time), `Member` (one replica after another),
-/// `Driver` and `Pace` (the scheduler: when which agent runs), `Nemesis` (what breaks), `Trace`.
+/// `Driver` and `Pace` (the scheduler: when which agent runs), `Nemesis` (what breaks),
+/// `Replacement` and `DataLoss` (what takes an operator several steps), `Trace`.
 @NullUnmarked
 package dev.etcdj.simulation.world;
 

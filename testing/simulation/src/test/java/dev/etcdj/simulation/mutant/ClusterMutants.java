@@ -1,0 +1,122 @@
+package dev.etcdj.simulation.mutant;
+
+import static dev.etcdj.simulation.mutant.Mutants.MVCC;
+import static dev.etcdj.simulation.mutant.Mutants.RAFT;
+import static dev.etcdj.simulation.mutant.Mutants.SERVER;
+
+import java.util.List;
+
+/// Faults in changes of members, transfers of leadership and snapshots.
+final class ClusterMutants {
+  private static final String ASKED = "IdSet voters = raft.members().voters();";
+  private static final String COUNTED = "tally.result(raft.members().quorum())";
+  private static final String PROMOTABLE = "return raft.members().isVoter(id) &&";
+
+  static final List<Mutant> ALL =
+      List.of(
+          Mutant.ofRaft(
+              "joint quorum counted as simple",
+              RAFT + "confchange/Configuration.java",
+              "new JointQuorum(incoming, outgoing)",
+              "new JointQuorum(incoming, IdSet.EMPTY)"),
+          Mutant.ofRaft(
+              "a learner votes",
+              RAFT + "Elections.java",
+              ASKED,
+              "IdSet voters = raft.members().members();",
+              RAFT + "Elections.java",
+              COUNTED,
+              countedWith("raft.members().learners()")),
+          Mutant.ofRaft(
+              "a removed member elects",
+              RAFT + "Elections.java",
+              ASKED,
+              "IdSet voters = raft.members().voters().union(raft.removed);",
+              RAFT + "Elections.java",
+              COUNTED,
+              countedWith("raft.removed"),
+              RAFT + "RawNode.java",
+              "!raft.members().members().contains(",
+              "!raft.members().members().union(raft.removed).contains(",
+              RAFT + "Raft.java",
+              "final long id;",
+              "final long id; dev.etcdj.raft.quorum.IdSet removed = dev.etcdj.raft.quorum.IdSet.EMPTY;",
+              RAFT + "Raft.java",
+              "members = Changer.apply(members, change);",
+              "removed = removed.union(members.voters());"
+                  + "members = Changer.apply(members, change);"
+                  + "for (long stays : members.members().toList()) removed = removed.without(stays);"),
+          Mutant.of(
+              "a promoted learner forgets",
+              SERVER + "state/ClusterMembership.java",
+              "private void put(Member member, WriteBatch batch) {",
+              "private void put(Member member, WriteBatch batch) {"
+                  + "Member was = member(member.id());"
+                  + "if (was == null || was.learner() == member.learner())"),
+          Mutant.of(
+              "a snapshot installed without its membership",
+              SERVER + "state/ClusterMembership.java",
+              "replace(read(view));",
+              "if (before.members.isEmpty()) replace(read(view));"),
+          Mutant.ofRaft(
+              "a transfer without an up-to-date log",
+              RAFT + "Leadership.java",
+              "if (to.match() == log.lastIndex()) {",
+              "if (to.match() >= 0) {",
+              RAFT + "Elections.java",
+              "if (grant) {",
+              "grant |= mayVote && request.context().equals(CAMPAIGN_TRANSFER); if (grant) {"),
+          Mutant.ofRaft(
+              "a stale read after a transfer",
+              RAFT + "LeaderReads.java",
+              "if (raft.members().isOnlyVoter(id)) {",
+              "if (raft.members().isOnlyVoter(id) || raft.leadership().transferee() != 0) {"),
+          Mutant.of(
+              "a restored revision reused",
+              MVCC + "RestoredState.java",
+              "Math.max(1, loader.lastMain)",
+              "Math.max(1, loader.lastPut)",
+              MVCC + "RestoredState.java",
+              "private long lastMain;",
+              "private long lastMain, lastPut;",
+              MVCC + "RestoredState.java",
+              "lastMain = RevisionKey.main(row);",
+              "lastMain = RevisionKey.main(row); lastPut = tombstone ? lastPut : lastMain;"));
+
+  /// Kinds of faults that etcd's raft is known to have had.
+  static final List<Mutant> OF_ETCDS_HISTORY =
+      List.of(
+          Mutant.ofRaft(
+              "lost commit index after a snapshot",
+              RAFT + "log/RaftLog.java",
+              "committed = incoming.index();",
+              ""),
+          Mutant.ofRaft(
+              "a learner that campaigns",
+              RAFT + "Elections.java",
+              PROMOTABLE,
+              "return raft.members().members().contains(id) &&"),
+          Mutant.ofRaft(
+              "a read index before the first commit of the term",
+              RAFT + "LeaderReads.java",
+              "if (log.matches(log.committed(), term)) {",
+              "if (term > 0) {"),
+          Mutant.ofRaft(
+              "two changes of configuration in flight",
+              RAFT + "Leadership.java",
+              "return pending > log.applied() || leaves",
+              "return leaves"),
+          Mutant.of(
+              "a leader alone in its partition",
+              RAFT + "Leadership.java",
+              "if (!tracker.checkQuorumActive(id)) {",
+              "if (!tracker.checkQuorumActive(id) && term < 0) {"));
+
+  private ClusterMutants() {}
+
+  /// The result of an election in which the votes of `others` count, too.
+  private static String countedWith(String others) {
+    return "tally.result(new dev.etcdj.raft.quorum.JointQuorum("
+        + "raft.members().incoming().union(%s), raft.members().outgoing()))".formatted(others);
+  }
+}
