@@ -8,11 +8,13 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -23,6 +25,7 @@ import org.junit.jupiter.api.Test;
 /// Method: the same walk through the help texts of both programs. That of etcdctl 3.7.1 is
 /// recorded:
 /// `-Doracle.etcdctl=<program> -Dgolden.record=true` walks it anew.
+/// Our own help texts are `docs/etcdctl-j.md`, which `-Drewrite=true` writes again.
 class CommandsTest {
   private static final Path RECORDED = Path.of("src/test/resources/golden/commands.txt");
   private static final Pattern COMMAND =
@@ -32,16 +35,65 @@ class CommandsTest {
           "^ +(-[a-zA-Z], )?(--[a-z-]+)( [a-z]+[0-9]*)?  .*?(\\(default [^)]*\\))?$",
           Pattern.MULTILINE);
 
+  private static final Path PAGE = Path.of("../docs/etcdctl-j.md");
+  private static final String PAGE_HEAD =
+      """
+      # The command line client
+
+      <!-- Written by CommandsTest from the program's help. -->
+
+      `bin/etcdctl-j` has the commands, flags, output formats and exit codes of etcdctl 3.7, and
+      `top` besides. The global flags, which `options` lists, are also read from the environment:
+      `--endpoints` is `ETCDCTL_ENDPOINTS`. [divergence.md](divergence.md#the-command-line) lists
+      the differences.
+      """;
+
   @Test
   void everyCommandAndFlagIsHere() throws IOException {
     if (Boolean.getBoolean("golden.record")) {
       Files.write(RECORDED, walk(CommandsTest::oracle));
+    }
+    if (System.getProperty("oracle.etcdctl") != null) {
+      assertEquals(Files.readAllLines(RECORDED), walk(CommandsTest::oracle));
     }
     List<String> shared =
         walk(CommandsTest::here).stream()
             .filter(line -> !line.split(" ")[0].equals(CommandTree.TOP))
             .toList();
     assertEquals(Files.readString(RECORDED), String.join("\n", shared) + "\n");
+  }
+
+  /// Completion scripts are each program's own, so they cannot be compared.
+  @Test
+  void everyCommandOfEtcdctlIsInAGoldenSession() throws IOException {
+    List<String> missing = new ArrayList<>(Files.readAllLines(RECORDED));
+    missing.removeIf(line -> line.contains(" -"));
+    try (DirectoryStream<Path> sessions =
+        Files.newDirectoryStream(RECORDED.resolveSibling("."), "*.txt")) {
+      for (Path session : sessions) {
+        for (String line : Files.readAllLines(session, StandardCharsets.ISO_8859_1)) {
+          missing.removeIf(command -> (line + " ").startsWith("$ " + command + " "));
+        }
+      }
+    }
+    assertEquals(List.of("completion"), missing);
+  }
+
+  @Test
+  void thePageShowsEveryHelpText() throws IOException {
+    Map<String, String> sections = new TreeMap<>();
+    walk(
+        arguments -> {
+          String help = here(arguments);
+          String title = ("etcdctl-j " + String.join(" ", arguments)).replace(" --help", "");
+          sections.put(title, "\n## %s\n\n```text\n%s\n```\n".formatted(title, help.strip()));
+          return help;
+        });
+    String page = PAGE_HEAD + String.join("", sections.values());
+    if (Boolean.getBoolean("rewrite")) {
+      Files.writeString(PAGE, page);
+    }
+    assertEquals(page, Files.readString(PAGE), "-Drewrite=true updates " + PAGE);
   }
 
   @Test

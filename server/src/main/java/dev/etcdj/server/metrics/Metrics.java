@@ -144,6 +144,11 @@ public final class Metrics implements HealthCounts, AutoCloseable {
     registry.gauge("etcd_debugging_store_watchers", "Count of currently active watchers.");
   }
 
+  /// What `docs/metrics.md` lists.
+  List<Registry.Family> families() {
+    return registry.families();
+  }
+
   public ServerMetrics server() {
     return server;
   }

@@ -1,5 +1,6 @@
 package dev.etcdj.server.metrics;
 
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -14,7 +15,12 @@ final class Registry {
   private static final String HISTOGRAM = "histogram";
 
   /// @param samples appends the lines behind the head
-  private record Family(String name, String type, String help, Consumer<StringBuilder> samples) {}
+  record Family(
+      String name,
+      String type,
+      String help,
+      List<String> labelNames,
+      Consumer<StringBuilder> samples) {}
 
   private final Map<String, Family> families = new TreeMap<>();
 
@@ -52,30 +58,52 @@ final class Registry {
           if (!text.isEmpty()) {
             line(out, name, labels(label, text), 1);
           }
-        });
+        },
+        label);
   }
 
   Vec<Counter> counters(String name, String help, String... labelNames) {
     Vec<Counter> vec = new Vec<>(key -> new Counter(), labelNames);
-    add(name, COUNTER, help, out -> vec.each((key, one) -> line(out, name, key, one.value())));
+    add(
+        name,
+        COUNTER,
+        help,
+        out -> vec.each((key, one) -> line(out, name, key, one.value())),
+        labelNames);
     return vec;
   }
 
   Vec<Gauge> gauges(String name, String help, String... labelNames) {
     Vec<Gauge> vec = new Vec<>(key -> new Gauge(), labelNames);
-    add(name, GAUGE, help, out -> vec.each((key, one) -> line(out, name, key, one.value())));
+    add(
+        name,
+        GAUGE,
+        help,
+        out -> vec.each((key, one) -> line(out, name, key, one.value())),
+        labelNames);
     return vec;
   }
 
   Vec<Histogram> histograms(
       String name, String help, double unitsPerOne, double[] bounds, String... labelNames) {
     Vec<Histogram> vec = new Vec<>(key -> new Histogram(unitsPerOne, bounds), labelNames);
-    add(name, HISTOGRAM, help, out -> vec.each((key, one) -> one.print(name, key, out)));
+    add(
+        name,
+        HISTOGRAM,
+        help,
+        out -> vec.each((key, one) -> one.print(name, key, out)),
+        labelNames);
     return vec;
   }
 
-  private void add(String name, String type, String help, Consumer<StringBuilder> samples) {
-    if (families.put(name, new Family(name, type, help, samples)) != null) {
+  /// Ascending by name, including those that have no sample yet.
+  List<Family> families() {
+    return List.copyOf(families.values());
+  }
+
+  private void add(
+      String name, String type, String help, Consumer<StringBuilder> samples, String... labels) {
+    if (families.put(name, new Family(name, type, help, List.of(labels), samples)) != null) {
       throw new IllegalArgumentException(name + " is there already");
     }
   }

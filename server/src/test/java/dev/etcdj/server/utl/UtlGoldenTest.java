@@ -13,6 +13,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// ```
 class UtlGoldenTest {
   private static final String SESSION = "golden.txt";
+  private static final Pattern COMMAND_LIST =
+      Pattern.compile("etcdutl ([a-z ]*)\\[command]\n.\n. Available Commands:\n((?:. {3}.*\n)+)");
   @TempDir Path folder;
 
   @Test
@@ -42,6 +46,7 @@ class UtlGoldenTest {
     }
     List<String> calls = recorded.lines().filter(line -> line.startsWith("$")).toList();
     assertTrue(calls.size() > 40);
+    assertEveryCommandIsCalled(recorded, calls);
     String etcdutl = System.getProperty("etcdutl");
     if (etcdutl != null) {
       String theirs = session(calls, arguments -> run(etcdutl, arguments));
@@ -53,6 +58,23 @@ class UtlGoldenTest {
       assertSame(recorded, theirs);
     }
     assertSame(recorded, session(calls, UtlGoldenTest::run));
+  }
+
+  /// The commands are those that etcdutl's own help texts list in the session.
+  private static void assertEveryCommandIsCalled(String recorded, List<String> calls) {
+    List<String> commands = new ArrayList<>();
+    Matcher help = COMMAND_LIST.matcher(recorded);
+    while (help.find()) {
+      String group = help.group(1);
+      help.group(2).lines().forEach(line -> commands.add(group + line.split(" +", 3)[1]));
+    }
+    assertTrue(commands.containsAll(List.of("hashkv", "snapshot restore")), commands::toString);
+    for (String command : commands) {
+      assertTrue(
+          calls.stream()
+              .anyMatch(call -> call.startsWith("$ " + command) && !call.contains("--help")),
+          "the session never calls " + command);
+    }
   }
 
   /// Call by call, so that what differs can be found.
