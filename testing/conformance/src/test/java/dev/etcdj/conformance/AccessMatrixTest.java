@@ -10,11 +10,9 @@ import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.ServiceDescriptor;
 import com.google.protobuf.Message;
 import dev.etcdj.conformance.Pair.Verdict;
-import dev.etcdj.proto.etcdserverpb.LeaseGrpc;
 import dev.etcdj.proto.etcdserverpb.MemberAddRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.Rpc;
-import dev.etcdj.proto.etcdserverpb.WatchGrpc;
 import dev.etcdj.proto.v3electionpb.V3Election;
 import dev.etcdj.proto.v3lockpb.V3Lock;
 import io.grpc.health.v1.HealthProto;
@@ -27,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -40,6 +39,8 @@ final class AccessMatrixTest {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
   private static final AtomicInteger PORTS = new AtomicInteger();
   private static final Map<String, String> ROOT = Map.of("token", "@root");
+
+  private static final CompatibilityTable RESULTS = new CompatibilityTable("access");
 
   private static final List<Step> LOOK =
       List.of(
@@ -86,13 +87,24 @@ final class AccessMatrixTest {
     List<String> differences = new ArrayList<>();
     try (EqualPair pair = new EqualPair(etcd, listener, PATIENCE_SECONDS)) {
       for (Map.Entry<String, Map<String, String>> caller : callers(listener).entrySet()) {
-        Verdict verdict = pair.play(program(caller.getKey(), caller.getValue()));
+        Program program = program(caller.getKey(), caller.getValue());
+        Verdict verdict = pair.play(program);
+        RESULTS.add(program, verdict);
         verdict
             .differences()
             .forEach(one -> differences.add(listener + ", " + caller.getKey() + ": " + one));
       }
     }
     assertTrue(differences.isEmpty(), () -> "\n" + String.join("\n", differences));
+  }
+
+  @AfterAll
+  static void thePageShowsTheResults() throws Exception {
+    int programs = 0;
+    for (Listener listener : Listener.values()) {
+      programs += callers(listener).size();
+    }
+    RESULTS.checkPage(programs);
   }
 
   private static Program program(String name, Map<String, String> caller) {
@@ -150,13 +162,7 @@ final class AccessMatrixTest {
     }
     Set<String> asked = new TreeSet<>();
     for (Step step : HandPicked.file("access").get(1).steps()) {
-      asked.add(
-          switch (step) {
-            case Step.Call call -> call.verb().method().getFullMethodName();
-            case Step.Watch _ -> WatchGrpc.getWatchMethod().getFullMethodName();
-            case Step.KeepAlive _ -> LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName();
-            default -> "";
-          });
+      step.rpc().ifPresent(asked::add);
     }
     assertEquals(served, asked);
   }

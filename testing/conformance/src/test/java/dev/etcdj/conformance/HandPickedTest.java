@@ -26,6 +26,8 @@ final class HandPickedTest {
 
   private static final int PATIENCE_SECONDS = 20;
 
+  private static final CompatibilityTable RESULTS = new CompatibilityTable("scripts");
+
   private static @Nullable EqualPair shared;
 
   @AfterAll
@@ -35,6 +37,11 @@ final class HandPickedTest {
     if (old != null) {
       old.close();
     }
+  }
+
+  @AfterAll
+  static void thePageShowsTheResults() throws Exception {
+    RESULTS.checkPage(HandPicked.all().size());
   }
 
   @TestFactory
@@ -65,20 +72,21 @@ final class HandPickedTest {
       steps.addAll(HASH);
     }
     Program program = given.with(steps);
-    List<Difference> differences;
+    Pair.Verdict verdict;
     if (program.fresh()) {
       try (EqualPair pair = new EqualPair(etcd, Listener.PLAIN, PATIENCE_SECONDS)) {
-        differences = pair.play(program).differences();
+        verdict = pair.play(program);
       }
     } else {
       if (shared == null) {
         shared = new EqualPair(etcd, Listener.PLAIN, PATIENCE_SECONDS);
       }
-      differences = shared.play(program).differences();
+      verdict = shared.play(program);
     }
-    if (!differences.isEmpty()) {
+    RESULTS.add(program, verdict);
+    if (verdict.differs()) {
       String text =
-          differences.stream()
+          verdict.differences().stream()
               .map(Difference::toString)
               .collect(Collectors.joining("\n", program.name() + "\n", ""));
       System.out.println(text);

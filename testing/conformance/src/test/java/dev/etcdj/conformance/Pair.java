@@ -46,9 +46,11 @@ final class Pair implements AutoCloseable {
 
   /// The outcome of a program.
   ///
+  /// @param outcomes our answers, one per step; none when the program was not played to its end
   /// @param late whether a time limit may be the cause of differences
   /// @param paused whether this process did not get to run for seconds, and so the servers neither
-  record Verdict(List<Difference> differences, boolean late, boolean paused) {
+  record Verdict(
+      List<Difference> differences, List<Outcome> outcomes, boolean late, boolean paused) {
     boolean differs() {
       return !differences.isEmpty();
     }
@@ -70,11 +72,13 @@ final class Pair implements AutoCloseable {
       Transcript ownSaid = ours.transcript().get();
       return new Verdict(
           Comparer.compare(program, etcdSaid, ownSaid),
+          ownSaid.outcomes(),
           late || etcdSaid.timedOut() || ownSaid.timedOut(),
           paused);
     } catch (ExecutionException e) {
       return new Verdict(
           List.of(new Difference(-1, List.of(), "played to the end", e.toString(), "")),
+          List.of(),
           true,
           paused);
     }

@@ -2,12 +2,25 @@ package dev.etcdj.conformance;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import dev.etcdj.proto.etcdserverpb.LeaseGrpc;
 import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.etcdj.proto.etcdserverpb.WatchGrpc;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import java.util.Map;
+import java.util.Optional;
 
 /// One line of a program. Revisions in its messages may be relative, see [Revisions].
 sealed interface Step {
+  /// The full name of the RPC to which this step sends a well-formed request, if it sends one.
+  default Optional<String> rpc() {
+    return switch (this) {
+      case Call call -> Optional.of(call.verb().method().getFullMethodName());
+      case Watch _ -> Optional.of(WatchGrpc.getWatchMethod().getFullMethodName());
+      case KeepAlive _ -> Optional.of(LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName());
+      case Raw _, Expect _, HalfClose _, Settle _, Sleep _ -> Optional.empty();
+    };
+  }
+
   /// A call with one request; its answers, or its error, are compared.
   ///
   /// @param metadata sent along; a value `@name` is that user's latest token
