@@ -17,16 +17,20 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Guarantee: `docs/architecture.md` shows the packages and their dependencies as the compiled
+/// Guarantee: `docs/architecture` has a page a module, with its dependencies as the compiled
 /// classes have them, without a cycle, and the ways of a put and of a watch event enter no room
 /// twice. `-Drewrite=true` rewrites the generated sections:
 /// `mvn verify -pl testing/architecture -am -Dtest=ArchitecturePictureTest -Drewrite=true
 /// -Dsurefire.failIfNoSpecifiedTests=false`
 class ArchitecturePictureTest {
+  private static final Path PAGES = Path.of("../../docs/architecture");
+
   private static final List<String> MODULES =
       List.of("proto", "raft", "wal", "mvcc", "server", "client", "etcdctl", "junit", "containers");
 
@@ -83,22 +87,20 @@ class ArchitecturePictureTest {
   }
 
   @Test
-  void thePageShowsTheClasses() throws IOException {
-    assertTrue(
-        render().equals(Files.readString(page())),
-        "docs/architecture.md is out of date, rewrite it with: mvn verify -pl testing/architecture"
-            + " -am -Dtest=ArchitecturePictureTest -Drewrite=true"
-            + " -Dsurefire.failIfNoSpecifiedTests=false");
+  void theOverviewShowsTheModules() throws IOException {
+    assertShows("README.md", PackageGraph.ofModules(CLASSES, MODULES).draw("module"));
   }
 
-  /// Also shows that the page has all the sections that are generated.
-  @Test
-  void thePageCanBeRewritten() throws IOException {
-    String rendered = render();
-    if (Boolean.getBoolean("rewrite")) {
-      Files.writeString(page(), rendered);
-    }
-    assertTrue(rendered.contains("graph TD"));
+  @ParameterizedTest
+  @FieldSource("MODULES")
+  void eachModuleHasAPageWithItsDiagram(String module) throws IOException {
+    String folder = module.equals("etcdctl") ? "etcdctl-j" : module;
+    PackageGraph packages = PackageGraph.ofPackages(CLASSES, module);
+    assertShows(
+        folder + ".md",
+        packages.parts().size() == 1
+            ? PackageGraph.ofClasses(CLASSES, module).draw("class")
+            : packages.draw("package") + purposes(folder, module, packages.parts()));
   }
 
   @Test
@@ -123,10 +125,10 @@ class ArchitecturePictureTest {
 
   /// The rooms, in order, that the page names for a way.
   private static List<String> rooms(String way) throws IOException {
-    String page = Files.readString(page());
+    String page = Files.readString(PAGES.resolve("tour.md"));
     String heading = "## The way of " + way + "\n";
     int start = page.indexOf(heading);
-    assertTrue(start >= 0, "docs/architecture.md has no heading " + heading);
+    assertTrue(start >= 0, "the tour has no heading " + heading);
     int end = page.indexOf("\n## ", start + heading.length());
     List<String> rooms = new ArrayList<>();
     Matcher matcher = ROOM.matcher(page.substring(start, end < 0 ? page.length() : end));
@@ -136,30 +138,43 @@ class ArchitecturePictureTest {
     return rooms;
   }
 
-  private static String render() throws IOException {
-    String page = Files.readString(page());
-    page = replace(page, "modules", PackageGraph.ofModules(CLASSES, MODULES).draw("module"));
-    for (String module : WITH_PACKAGES) {
-      page = replace(page, module, PackageGraph.ofPackages(CLASSES, module).draw("package"));
+  /// A table of the first sentence of each `package-info.java`. Generated packages have none.
+  private static String purposes(String folder, String module, SortedSet<String> packages)
+      throws IOException {
+    StringBuilder table = new StringBuilder("\n| package | purpose |\n|---|---|\n");
+    for (String name : packages) {
+      String path = name.equals(module) ? module : module + "/" + name;
+      String link = "../../%s/src/main/java/dev/etcdj/%s/package-info.java".formatted(folder, path);
+      if (Files.exists(PAGES.resolve(link))) {
+        String sentence =
+            Files.readAllLines(PAGES.resolve(link)).stream()
+                .takeWhile(line -> line.startsWith("/// "))
+                .map(line -> line.substring("/// ".length()))
+                .collect(Collectors.joining(" "))
+                .replaceFirst("\\. .*", ".")
+                .replaceAll("\\[(?:\\w+\\.)*([\\w#]+)]", "`$1`");
+        table.append("| [%s](%s) | %s |\n".formatted(name, link, sentence));
+      }
     }
-    return page;
+    return table.toString();
   }
 
-  private static String replace(String page, String section, String content) {
-    String from = "<!-- generated: " + section + " -->\n";
-    String to = "<!-- end of " + section + " -->\n";
-    int start = page.indexOf(from);
-    int end = page.indexOf(to);
-    assertTrue(start >= 0 && end > start, "docs/architecture.md has no section " + from + to);
-    return page.substring(0, start + from.length()) + content + page.substring(end);
-  }
-
-  private static Path page() {
-    Path root = Path.of("").toAbsolutePath();
-    while (!Files.exists(root.resolve("docs/architecture.md"))) {
-      root = root.getParent();
-      assertTrue(root != null, "no docs/architecture.md above the working directory");
+  private static void assertShows(String name, String diagram) throws IOException {
+    Path file = PAGES.resolve(name);
+    String page = Files.readString(file);
+    String from = "<!-- generated: diagram -->\n";
+    int start = page.indexOf(from) + from.length();
+    int end = page.indexOf("<!-- end of diagram -->");
+    assertTrue(page.contains(from) && end >= start, file + " has no place for its diagram");
+    if (Boolean.getBoolean("rewrite")) {
+      Files.writeString(file, page.substring(0, start) + diagram + page.substring(end));
+    } else {
+      assertTrue(
+          diagram.equals(page.substring(start, end)),
+          file
+              + " is out of date, rewrite it with: mvn verify -pl testing/architecture -am"
+              + " -Dtest=ArchitecturePictureTest -Drewrite=true"
+              + " -Dsurefire.failIfNoSpecifiedTests=false");
     }
-    return root.resolve("docs/architecture.md");
   }
 }
