@@ -1,0 +1,138 @@
+package dev.etcdj.architecture;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Guarantee: what the pages point at exists: files, headings, classes and their members, flags,
+/// metrics and alerts. `testing/clients/documentation` runs the pages' commands.
+class DocumentationTest {
+  private static final Path ROOT = Path.of("../..");
+  private static final Path DOCS = ROOT.resolve("docs");
+
+  /// An inline link, or the definition of a reference: its text, file and heading.
+  private static final Pattern LINK =
+      Pattern.compile("\\[([^\\]\\[]+)](?:\\(|: (?=\\S+\n))(?!https?:)([^\\s)#]*)(?:#([^\\s)]+))?");
+
+  @Test
+  void everyLinkLeadsToWhatItNames() throws IOException {
+    List<String> broken = new ArrayList<>();
+    List<Path> pages = new ArrayList<>(pages(DOCS));
+    pages.addAll(List.of(ROOT.resolve("README.md"), ROOT.resolve("CONTRIBUTING.md")));
+    for (Path page : pages) {
+      brokenLinks(page).forEach(link -> broken.add(ROOT.relativize(page) + ": " + link));
+    }
+    assertEquals(List.of(), broken);
+  }
+
+  @Test
+  void brokenLinksAreFound(@TempDir Path folder) throws IOException {
+    Files.writeString(folder.resolve("A.java"), "class A {\n  void run() {\n    b.gone();\n  }\n}");
+    String page =
+        """
+        # The `top`
+        [good](#the-top) [heading](#bottom) [file](other.md) [`A.run`] [`A.undefined`]
+
+        [`A.run`]: A.java
+        [`A.gone`]: A.java
+        [`B`]: A.java
+        """;
+    assertEquals(
+        List.of("heading", "file", "`A.gone`", "`B`", "`A.undefined`"),
+        brokenLinks(Files.writeString(folder.resolve("page.md"), page)));
+  }
+
+  @Test
+  void flagsAndMetricsOnTheOperatorsPagesAreInTheReferences() throws IOException {
+    String name = "(--[a-z][a-z-]+|\\betcdj?_[a-z_]+)";
+    Set<String> unknown = new TreeSet<>();
+    for (Path page : pages(DOCS.resolve("operating"))) {
+      // Shell blocks also have the flags of other programs.
+      String text = Files.readString(page).replaceAll("(?s)```sh.*?```|_bucket", "");
+      unknown.addAll(find(name, text));
+    }
+    for (String reference :
+        List.of("configuration.md", "metrics.md", "etcdctl-j.md", "etcdutl-j.md", "../bin/image")) {
+      unknown.removeAll(find(name, Files.readString(DOCS.resolve(reference))));
+    }
+    assertEquals(Set.of(), unknown);
+  }
+
+  @Test
+  void everyAlertIsExplained() throws IOException {
+    assertEquals(
+        find("alert: (\\w+)", Files.readString(DOCS.resolve("operating/monitoring/alerts.yaml"))),
+        find("(?m)^\\| `(\\w+)`", Files.readString(DOCS.resolve("operating/alerts.md"))));
+  }
+
+  /// The texts of the links that lead nowhere.
+  private static List<String> brokenLinks(Path page) throws IOException {
+    String text = prose(page);
+    List<String> broken = new ArrayList<>();
+    Matcher link = LINK.matcher(text);
+    while (link.find()) {
+      Path target = link.group(2).isEmpty() ? page : page.resolveSibling(link.group(2));
+      if (!Files.exists(target)
+          || (link.group(3) != null && !anchors(target).contains(link.group(3)))
+          || (link.group(2).endsWith(".java") && !declares(target, link.group(1)))) {
+        broken.add(link.group(1));
+      }
+    }
+    find("\\[(`[\\w.]+`)](?!\\()", text).stream()
+        .filter(reference -> !text.contains("\n[" + reference + "]: "))
+        .forEach(broken::add);
+    return broken;
+  }
+
+  /// Whether the source declares the class and member that a link's text names, if it names one.
+  private static boolean declares(Path source, String text) throws IOException {
+    Matcher name = Pattern.compile("`(\\w+)(?:\\.(?!java`)(\\w+))?`").matcher(text);
+    if (!name.matches()) {
+      return true;
+    }
+    // The formatter indents members by two columns, and the components of a record by four.
+    String code = Files.readString(source);
+    return source.endsWith(name.group(1) + ".java")
+        && (name.group(2) == null
+            || !find("(?m)^(  \\w[^=(\n]*| {4}(?!return)\\w+) " + name.group(2) + "\\b", code)
+                .isEmpty());
+  }
+
+  private static Set<String> anchors(Path page) throws IOException {
+    return find("(?m)^#+ (.*)", prose(page)).stream()
+        .map(title -> title.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-'))
+        .collect(Collectors.toSet());
+  }
+
+  private static String prose(Path page) throws IOException {
+    return Files.readString(page).replaceAll("(?s)```.*?```", "");
+  }
+
+  /// The first group of every match.
+  private static Set<String> find(String pattern, String text) {
+    return Pattern.compile(pattern)
+        .matcher(text)
+        .results()
+        .map(match -> match.group(1))
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  private static List<Path> pages(Path folder) throws IOException {
+    try (Stream<Path> files = Files.walk(folder)) {
+      return files.filter(file -> file.toString().endsWith(".md")).sorted().toList();
+    }
+  }
+}
