@@ -267,6 +267,11 @@
     <pluginManagement>
       <plugins>
         <plugin>
+          <!-- The default of Maven 3.8 writes the time and the user into a jar. -->
+          <artifactId>maven-jar-plugin</artifactId>
+          <version>3.5.1</version>
+        </plugin>
+        <plugin>
           <!-- Lists what is in a release; bin/dist calls it. -->
           <groupId>org.cyclonedx</groupId>
           <artifactId>cyclonedx-maven-plugin</artifactId>
