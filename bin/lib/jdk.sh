@@ -130,15 +130,19 @@ with_aot_cache() {
   if [ -s "$cache" ]; then flags+=(-XX:AOTCache="$cache"); fi
 }
 
-# aot_cache_fits CACHE KEY: whether the cache was made by this JDK with these flags from
-# $classpath. A jar that another module's build has written again is newer than the cache, and the
-# JVM would refuse it.
+# aot_cache_fits CACHE KEY: whether the cache was made by this JDK with these flags from today's jars.
 aot_cache_fits() {
-  local cache=$1 key=$2 jar
+  local cache=$1 key=$2
   [ -e "$cache" ] && [ -r "$cache.key" ] && [ "$(<"$cache.key")" = "$key" ] || return 1
   [ -s "$cache" ] || [ -n "$(find "$cache" -mmin -60)" ] || return 1
-  local IFS=:
-  for jar in $classpath; do [ ! "$jar" -nt "$cache" ] || return 1; done
+  aot_cache_is_current "$cache"
+}
+
+# aot_cache_is_current CACHE: whether no jar of $classpath was written after it, as another module's
+# build may have done.
+aot_cache_is_current() {
+  local IFS=: jar
+  for jar in $classpath; do [ ! "$jar" -nt "$1" ] || return 1; done
 }
 
 # take_jvm_environment: moves the options that a JVM would find in its environment into the array
