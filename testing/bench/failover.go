@@ -126,7 +126,7 @@ func (b *Bench) loseLeader(befall fault, acks *acknowledged) (time.Duration, err
 		return 0, err
 	}
 	// Elections that the return may cause belong to no round.
-	time.Sleep(time.Second)
+	time.Sleep(2 * time.Second)
 	return gap, nil
 }
 

@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /// Runs a member as a process. Exit status: 0 after printing what was asked for and for a member
@@ -31,6 +32,9 @@ import org.slf4j.LoggerFactory;
 public final class Main {
   private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(Main.class);
   private static final int HEAP_LOOK_SECONDS = 10;
+
+  /// One for the process, also when its member starts again. Main thread only.
+  private static @Nullable IdleHeap heap;
 
   private Main() {}
 
@@ -120,7 +124,6 @@ public final class Main {
   /// The waiting thread has an eye on the heap meanwhile.
   private static Throwable awaitFailure(EtcdServer server) {
     CompletableFuture<Throwable> failure = server.failure();
-    IdleHeap heap = null;
     while (true) {
       try {
         return failure.get(HEAP_LOOK_SECONDS, TimeUnit.SECONDS);

@@ -7,7 +7,9 @@ import java.util.concurrent.atomic.AtomicLong;
 /// in each of several seconds in a row. The log's writer counts; one caller at a time may ask.
 final class SlowSyncs implements WalWriter.WalMetrics {
   static final int SECONDS = 5;
-  private static final long WINDOW_NANOS = 1_000_000_000L;
+
+  /// A little less than a second: the look that ends a window may be more punctual than the last.
+  private static final long WINDOW_NANOS = 950_000_000L;
 
   private final long limitNanos;
   private final WalWriter.WalMetrics next;
