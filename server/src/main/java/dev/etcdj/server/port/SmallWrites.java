@@ -21,6 +21,7 @@ final class SmallWrites extends ChannelOutboundHandlerAdapter {
   static final int GATHERED_BYTES = 32 << 10;
 
   private final ServerResets resets;
+  private final FairWrites fairness = new FairWrites();
   private @Nullable ByteBuf gathered;
   private List<ChannelPromise> promises = new ArrayList<>();
 
@@ -34,6 +35,9 @@ final class SmallWrites extends ChannelOutboundHandlerAdapter {
   public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
     if (!(message instanceof ByteBuf bytes) || bytes.readableBytes() > SMALL_BYTES) {
       passOn(ctx);
+      if (message instanceof ByteBuf large) {
+        fairness.wrote(ctx.channel(), large.readableBytes());
+      }
       ctx.write(message, promise);
       return;
     }

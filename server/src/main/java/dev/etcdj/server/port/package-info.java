@@ -4,7 +4,7 @@
 /// bytes of a connection), `GoStyleServices` (answers as etcd's server does where gRPC's own would
 /// differ). What keeps one connection from harming others: `FairReads` with `FrameAllowance` (its
 /// share of the event loop), `RequestFlow` (its memory), `OpenCalls` and `FinishedStreams` (its
-/// calls). `SmallWrites` gathers frames per flush.
+/// calls). `SmallWrites` gathers frames per flush, `FairWrites` spreads long answers over turns.
 ///
 /// Everything here runs on a connection's event loop.
 @NullMarked

@@ -50,6 +50,30 @@ final class SmallWritesTest {
     assertTrue(first.isSuccess() && second.isSuccess());
   }
 
+  /// HTTP/2 asks the channel for room before each frame. Here the socket takes everything.
+  @Test
+  void aLongAnswerWaitsForTheNextTurn() {
+    channel.config().setWriteBufferHighWaterMark(Integer.MAX_VALUE);
+    List<Boolean> room = new ArrayList<>();
+    channel
+        .pipeline()
+        .addFirst(
+            new ChannelOutboundHandlerAdapter() {
+              @Override
+              public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+                room.add(channel.isWritable());
+                ctx.write(message, promise);
+              }
+            });
+    for (int i = 0; i < 4; i++) {
+      channel.write(bytes(1, FairWrites.TURN_BYTES / 2));
+      channel.runPendingTasks();
+    }
+    assertEquals(List.of(true, false, true, false), room);
+    assertTrue(channel.isWritable());
+    channel.finishAndReleaseAll();
+  }
+
   @Test
   void whatIsLargePassesInItsPlace() {
     ByteBuf large = bytes(2, SmallWrites.SMALL_BYTES + 1);
