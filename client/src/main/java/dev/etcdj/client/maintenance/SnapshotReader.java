@@ -49,7 +49,8 @@ public final class SnapshotReader implements AutoCloseable {
   ///
   /// @param bytes what follows the piece before
   /// @param serverVersion of the member that sends it; empty: it does not say
-  public record Part(ByteString bytes, String serverVersion) {}
+  /// @param remainingBytes still to come, without the digest at the end
+  public record Part(ByteString bytes, String serverVersion, long remainingBytes) {}
 
   SnapshotReader(Calls calls) {
     this.calls = calls;
@@ -135,7 +136,9 @@ public final class SnapshotReader implements AutoCloseable {
         next = awaited;
       }
       if (next != null) {
-        next.complete(Optional.of(new Part(message.getBlob(), message.getVersion())));
+        next.complete(
+            Optional.of(
+                new Part(message.getBlob(), message.getVersion(), message.getRemainingBytes())));
       }
     }
 

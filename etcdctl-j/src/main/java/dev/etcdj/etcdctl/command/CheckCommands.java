@@ -68,7 +68,7 @@ public final class CheckCommands {
     long end = start + PERF_SECONDS * 1_000_000_000L;
     long gap = 1_000_000_000L / pace.putsPerSecond();
     long next = start;
-    try (ProgressBar bar = new ProgressBar(PERF_SECONDS)) {
+    try (ProgressBar bar = new ProgressBar()) {
       while (next < end && !interrupted.isDone()) {
         long wait = next - System.nanoTime();
         if (wait > 0) {
@@ -77,7 +77,7 @@ public final class CheckCommands {
         load.put();
         // What could not be sent in time is not made up for: it counts against the cluster.
         next = Math.max(next + gap, System.nanoTime() - gap);
-        bar.at((next - start) / 1_000_000_000L);
+        bar.at((next - start) / 1_000_000_000L, PERF_SECONDS);
       }
     }
     return load.finish();
@@ -143,10 +143,10 @@ public final class CheckCommands {
           console.flush();
           PutLoad.Result result;
           try (PutLoad load = new PutLoad(session, prefix, 512, 512, scale.clients());
-              ProgressBar bar = new ProgressBar(scale.pairs())) {
+              ProgressBar bar = new ProgressBar()) {
             for (int sent = 1; sent <= scale.pairs(); sent++) {
               load.put();
-              bar.at(sent);
+              bar.at(sent, scale.pairs());
             }
             result = load.finish();
           } catch (InterruptedException e) {

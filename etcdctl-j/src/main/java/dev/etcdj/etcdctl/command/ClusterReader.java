@@ -10,6 +10,8 @@ import dev.etcdj.etcdctl.text.ErrorText;
 import dev.etcdj.etcdctl.top.ClusterReading;
 import dev.etcdj.etcdctl.top.ClusterReading.MemberReading;
 import dev.etcdj.etcdctl.top.MetricsPage;
+import dev.etcdj.etcdctl.top.PrefixCounts;
+import dev.etcdj.etcdctl.top.PrefixCounts.PrefixCount;
 import dev.etcdj.proto.status.EtcdException;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -30,6 +32,7 @@ final class ClusterReader {
   private final @Nullable TlsOptions tls;
   private final MetricsClient metrics;
   private final List<String> endpoints;
+  private final PrefixCounts prefixes;
 
   /// Where members answer that were named by the user. What they announce may not be reachable from
   /// here, as through a tunnel.
@@ -38,7 +41,9 @@ final class ClusterReader {
   private List<ClusterMember> members = List.of();
 
   /// @param patience how long a member may take to answer
-  ClusterReader(Session session, Duration patience) {
+  /// @param prefixes taken with each reading
+  ClusterReader(Session session, Duration patience, PrefixCounts prefixes) {
+    this.prefixes = prefixes;
     this.client = session.client();
     this.settings = client.settings().withTimeout(patience);
     this.patience = patience;
@@ -68,8 +73,10 @@ final class ClusterReader {
     }
     Instant time = Instant.now();
     long nanos = System.nanoTime();
+    List<PrefixCount> hottest = prefixes.takeHottest();
     List<CompletableFuture<MemberReading>> asked = members.stream().map(this::ask).toList();
-    return new ClusterReading(time, nanos, asked.stream().map(CompletableFuture::join).toList());
+    return new ClusterReading(
+        time, nanos, asked.stream().map(CompletableFuture::join).toList(), hottest);
   }
 
   private void findGiven() {

@@ -57,6 +57,12 @@ final class Mirror {
   ///
   /// @return that revision
   long copy(Session session) {
+    try (ProgressBar bar = new ProgressBar()) {
+      return copy(session, bar);
+    }
+  }
+
+  private long copy(Session session, ProgressBar bar) {
     long revision = 0;
     KeyRange rest = range;
     while (true) {
@@ -68,7 +74,8 @@ final class Mirror {
         puts.add(to.kv().put(moved(pair.key()), pair.value()));
       }
       puts.forEach(session::await);
-      sent.addAndGet(puts.size());
+      long before = sent.getAndAdd(puts.size());
+      bar.at(before + puts.size(), before + page.count());
       if (!page.more()) {
         return revision;
       }

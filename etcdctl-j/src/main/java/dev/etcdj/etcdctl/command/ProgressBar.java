@@ -4,18 +4,16 @@ package dev.etcdj.etcdctl.command;
 final class ProgressBar implements AutoCloseable {
   private static final int WIDTH = 60;
 
-  private final long total;
   private final boolean visible;
   private int shown = -1;
 
-  ProgressBar(long total) {
-    this.total = total;
+  ProgressBar() {
     java.io.Console terminal = System.console();
     this.visible = terminal != null && terminal.isTerminal();
   }
 
-  void at(long done) {
-    int filled = (int) Math.min(WIDTH, done * WIDTH / total);
+  void at(long done, long total) {
+    int filled = total == 0 ? WIDTH : (int) Math.min(WIDTH, done * WIDTH / total);
     if (visible && filled != shown) {
       shown = filled;
       System.err.print(
@@ -25,7 +23,7 @@ final class ProgressBar implements AutoCloseable {
 
   @Override
   public void close() {
-    if (visible) {
+    if (shown >= 0) {
       System.err.println();
     }
   }

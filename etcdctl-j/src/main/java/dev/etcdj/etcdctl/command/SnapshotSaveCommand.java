@@ -106,7 +106,8 @@ public final class SnapshotSaveCommand implements CtlCommand {
     session.await(client.maintenance().status(session.endpoints().getFirst()));
     SnapshotDigest digest = new SnapshotDigest();
     String version = "";
-    try (SnapshotReader reader = client.maintenance().snapshot()) {
+    try (SnapshotReader reader = client.maintenance().snapshot();
+        ProgressBar bar = new ProgressBar()) {
       CompletableFuture<Void> timeout = timeout(session);
       while (true) {
         CompletableFuture<Optional<Part>> next = reader.next();
@@ -122,6 +123,8 @@ public final class SnapshotSaveCommand implements CtlCommand {
             out.write(piece);
           }
         }
+        long saved = out.position();
+        bar.at(saved, saved + part.get().remainingBytes());
       }
     }
     digest.check();

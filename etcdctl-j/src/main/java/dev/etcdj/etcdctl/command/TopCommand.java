@@ -9,6 +9,7 @@ import dev.etcdj.etcdctl.output.ActivityText;
 import dev.etcdj.etcdctl.text.GoDuration;
 import dev.etcdj.etcdctl.top.ClusterActivity;
 import dev.etcdj.etcdctl.top.ClusterReading;
+import dev.etcdj.etcdctl.top.PrefixCounts;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -49,14 +50,23 @@ public final class TopCommand implements CtlCommand {
 
         Rates and latencies are those of the last interval. Latencies come from histograms: they are
         estimates within a bucket. LAG counts the entries that the leader has applied and the member has
-        not. Of etcd's members the stages of a write (queue, fsync, quorum, apply) are not known.""";
+        not. Of etcd's members the stages of a write (queue, fsync, quorum, apply) are not known.
+
+        The hottest prefixes come from a watch of all keys: it receives every write, and is left out for a
+        user who may not read them all.""";
   }
 
   @Override
   public List<Flag> flags() {
     return List.of(
         Flag.number("count", "end after so many views (if 0, go on until interrupted)"),
-        new Flag("interval", (char) 0, Flag.Kind.DURATION, "1s", "time between two views"));
+        new Flag("interval", (char) 0, Flag.Kind.DURATION, "1s", "time between two views"),
+        new Flag(
+            "prefix-depth",
+            (char) 0,
+            Flag.Kind.INT,
+            "2",
+            "parts of a key that make its prefix (if 0, no keys are watched)"));
   }
 
   @Override
@@ -72,8 +82,13 @@ public final class TopCommand implements CtlCommand {
     }
     Duration patience = interval.compareTo(MIN_PATIENCE) < 0 ? MIN_PATIENCE : interval;
     Duration longest = session.globals().duration("command-timeout");
+    long depth = arguments.number("prefix-depth");
+    PrefixCounts prefixes = new PrefixCounts(depth);
+    if (depth > 0) {
+      PrefixWatch.start(session.client(), prefixes::add);
+    }
     ClusterReader reader =
-        new ClusterReader(session, patience.compareTo(longest) < 0 ? patience : longest);
+        new ClusterReader(session, patience.compareTo(longest) < 0 ? patience : longest, prefixes);
     // The first question may fail, and its error belongs on the screen that the user goes on with.
     ClusterReading first = reader.read();
     CompletableFuture<Void> interrupted = session.console().interruption().expect();

@@ -3,11 +3,12 @@ package dev.etcdj.etcdctl.output;
 import dev.etcdj.client.maintenance.StatusResponse;
 import dev.etcdj.etcdctl.top.ClusterActivity;
 import dev.etcdj.etcdctl.top.ClusterActivity.MemberActivity;
+import dev.etcdj.etcdctl.top.PrefixCounts.PrefixCount;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /// A view of `top` for programs. What is not known is left out; a zero is a zero.
-/// Times are seconds, sizes bytes, `requests` messages per second.
+/// Times are seconds, sizes bytes, `requests` messages and `writes` changes per second.
 final class ActivityJson {
   private ActivityJson() {}
 
@@ -20,6 +21,11 @@ final class ActivityJson {
     json.name("revision").value(activity.revision());
     json.name("members").beginArray();
     activity.members().forEach(member -> member(json, member));
+    json.endArray().name("prefixes").beginArray();
+    for (PrefixCount hot : activity.hottest()) {
+      json.begin().name("prefix").value(hot.prefix().toStringUtf8());
+      json.name("writes").value(hot.changes() / activity.seconds()).end();
+    }
     return json.endArray().end();
   }
 

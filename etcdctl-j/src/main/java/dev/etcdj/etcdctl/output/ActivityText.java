@@ -2,6 +2,7 @@ package dev.etcdj.etcdctl.output;
 
 import dev.etcdj.client.maintenance.StatusResponse;
 import dev.etcdj.etcdctl.text.GoDuration;
+import dev.etcdj.etcdctl.text.GoText;
 import dev.etcdj.etcdctl.top.ClusterActivity;
 import dev.etcdj.etcdctl.top.ClusterActivity.Health;
 import dev.etcdj.etcdctl.top.ClusterActivity.Latency;
@@ -67,9 +68,9 @@ public final class ActivityText {
             activity.revision());
   }
 
-  /// The same in tables: members, latencies and requests.
+  /// The same in tables: members, latencies, requests and prefixes.
   static List<Rows> tables(ClusterActivity activity) {
-    return Stream.of(members(activity), latencies(activity), requests(activity))
+    return Stream.of(members(activity), latencies(activity), requests(activity), prefixes(activity))
         .filter(rows -> !rows.cells().isEmpty())
         .toList();
   }
@@ -182,6 +183,17 @@ public final class ActivityText {
                                     member ->
                                         rate(member.requests().getOrDefault(kind.getKey(), 0.0))))
                         .toList())
+            .toList());
+  }
+
+  /// Quoted, since a key may hold what a terminal takes for a command.
+  private static Rows prefixes(ClusterActivity activity) {
+    return new Rows(
+        List.of("PREFIX", "WRITES/S"),
+        activity.hottest().stream()
+            .map(
+                hot ->
+                    List.of(GoText.quote(hot.prefix()), rate(hot.changes() / activity.seconds())))
             .toList());
   }
 

@@ -2,6 +2,7 @@ package dev.etcdj.etcdctl.top;
 
 import dev.etcdj.client.cluster.ClusterMember;
 import dev.etcdj.client.maintenance.StatusResponse;
+import dev.etcdj.etcdctl.top.PrefixCounts.PrefixCount;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -9,7 +10,9 @@ import org.jspecify.annotations.Nullable;
 /// What all members said when they were asked at the same time.
 ///
 /// @param nanos of a clock that only goes forward
-public record ClusterReading(Instant time, long nanos, List<MemberReading> members) {
+/// @param hottest since the reading before
+public record ClusterReading(
+    Instant time, long nanos, List<MemberReading> members, List<PrefixCount> hottest) {
 
   /// What one member said.
   ///

@@ -2,11 +2,13 @@ package dev.etcdj.etcdctl.output;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.client.cluster.ClusterMember;
 import dev.etcdj.etcdctl.top.ClusterActivity;
 import dev.etcdj.etcdctl.top.ClusterReading;
 import dev.etcdj.etcdctl.top.ClusterReading.MemberReading;
 import dev.etcdj.etcdctl.top.MetricsPage;
+import dev.etcdj.etcdctl.top.PrefixCounts.PrefixCount;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -22,7 +24,8 @@ class ActivityTextTest {
     return new ClusterReading(
         Instant.EPOCH,
         nanos,
-        List.of(new MemberReading(member, "a:1", null, MetricsPage.parse(page), "too slow")));
+        List.of(new MemberReading(member, "a:1", null, MetricsPage.parse(page), "too slow")),
+        List.of(new PrefixCount(ByteString.copyFromUtf8("/app/"), 3)));
   }
 
   @Test
@@ -35,7 +38,10 @@ class ActivityTextTest {
         m1         -  impaired    -
 
         REQUESTS/S  ALL   m1
-        Put         1.5  1.5""",
+        Put         1.5  1.5
+
+        PREFIX   WRITES/S
+        "/app/"       1.5""",
         String.join("\n", ActivityText.lines(VIEW, 30).stream().skip(1).toList()));
   }
 }

@@ -23,7 +23,7 @@ class ClusterActivityTest {
   private static final long SECOND = 1_000_000_000L;
 
   private static ClusterReading at(long nanos, MemberReading... members) {
-    return new ClusterReading(Instant.EPOCH, nanos, List.of(members));
+    return new ClusterReading(Instant.EPOCH, nanos, List.of(members), List.of());
   }
 
   private static MemberReading member(

@@ -40,6 +40,12 @@ public final class Restore {
   private final Path backup;
   private final long bump;
   private final FileStore files = new RealFileStore();
+  private Progress progress = (_, _) -> {};
+
+  /// Is told every few megabytes. The store ends up about as large as the backup.
+  public interface Progress {
+    void at(long storeBytes, long backupBytes);
+  }
 
   /// @param config names the member, its cluster and its folders
   /// @param bump how much the revision grows, the history up to there being compacted, so that
@@ -48,6 +54,12 @@ public final class Restore {
     this.config = config;
     this.backup = backup;
     this.bump = bump;
+  }
+
+  /// Has `listener` told how far it is.
+  public Restore onProgress(Progress listener) {
+    progress = listener;
+    return this;
   }
 
   /// Returns when everything is durable. After a failure nothing is left that was not there.
@@ -114,7 +126,7 @@ public final class Restore {
     // A point that all members agree on: as if each had joined by an entry of the log.
     long index = cluster.members().size();
     ConfState confState = ClusterMembership.confState(cluster.members());
-    RestoredStore store = new RestoredStore(parts, backup);
+    RestoredStore store = new RestoredStore(parts, backup, progress);
     if (checkDigest) {
       DigestCheck digest = new DigestCheck(backup);
       try {

@@ -37,9 +37,11 @@ final class RestoredStore {
 
   private final DataDir dir;
   private final Path backup;
+  private final Restore.Progress progress;
 
   /// @param dir with its folders, and no store yet
-  RestoredStore(DataDir dir, Path backup) {
+  RestoredStore(DataDir dir, Path backup, Restore.Progress progress) {
+    this.progress = progress;
     this.dir = dir;
     this.backup = backup;
   }
@@ -59,7 +61,11 @@ final class RestoredStore {
         BackgroundSync sync = new BackgroundSync(dir.db());
         BackupFile file = BackupFile.open(backup)) {
       threads.drive(new FunctionAgent("commit", backend::doWork, backend::nanosUntilDue), wakeup);
-      new StoreReplacement(backend, SnapshotFiles.contents(file.reader()), () -> {}).run();
+      new StoreReplacement(
+              backend,
+              SnapshotFiles.contents(file.reader()),
+              () -> progress.at(backend.sizeBytes(), file.reader().sizeBytes()))
+          .run();
       WriteBatch batch = backend.begin();
       try (ReadView view = backend.read()) {
         ClusterMembership.replaceAll(view, members, batch);

@@ -19,6 +19,7 @@ import dev.etcdj.server.offline.Restore;
 import dev.etcdj.server.offline.StoreLock;
 import dev.etcdj.server.offline.StoreSchema;
 import dev.etcdj.server.version.Version;
+import java.io.Console;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -273,10 +274,22 @@ final class UtlCommands {
     }
     ServerConfig member = member(arguments);
     try (StoreLock _ = lock(backup, arguments)) {
-      new Restore(member, backup, bump).run(!arguments.is("skip-hash-check"));
+      new Restore(member, backup, bump)
+          .onProgress(progress())
+          .run(!arguments.is("skip-hash-check"));
     } catch (StartException e) {
       throw refused(e);
     }
+  }
+
+  /// On a terminal only. The next line of the log is written over it.
+  private static Restore.Progress progress() {
+    Console terminal = System.console();
+    if (terminal == null || !terminal.isTerminal()) {
+      return (_, _) -> {};
+    }
+    return (bytes, total) ->
+        terminal.printf("restored %d of about %d MiB\r", bytes >> 20, total >> 20);
   }
 
   private static ServerConfig member(UtlArguments arguments) throws UtlFailure {
