@@ -33,4 +33,19 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- A minute each. They run when -Dtest names them, as .ci/run does. -->
+          <excludes>
+            <exclude>**/ClientChaosTest.java</exclude>
+            <exclude>**/ReplacementTest.java</exclude>
+          </excludes>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>
