@@ -85,6 +85,46 @@ class DamageTest {
     }
   }
 
+  /// Simulation, seeds 1387 and 7810: a record's type and length have no checksum, and a record may
+  /// end with zeros just behind a sector's beginning.
+  @Test
+  void noFlippedBitChangesTheLastSegmentSilently() throws IOException {
+    MemoryFileStore disk = new MemoryFileStore();
+    byte[] endsWithZeros = new byte[480];
+    Arrays.fill(endsWithZeros, 0, 200, (byte) 7);
+    List<Entry> entries =
+        List.of(
+            new Entry(2, 1, EntryType.NORMAL, Bytes.wrap(endsWithZeros)),
+            new Entry(2, 2, EntryType.NORMAL, Bytes.EMPTY),
+            new Entry(2, 3, EntryType.NORMAL, Bytes.wrap(new byte[] {7})));
+    try (Wal wal = Wal.create(disk, DIR, METADATA, CONFIG)) {
+      for (Entry entry : entries) {
+        long vote = entry.index() < 3 ? 0 : 0x8e9e05c52164694dL;
+        wal.append(null, List.of(entry), new HardState(2, vote, entry.index()));
+        wal.sync();
+      }
+    }
+    Path segment = segments.getFirst();
+    byte[] good = disk.contents(segment);
+    List<Integer> silent = new ArrayList<>();
+    for (int bit = 0; bit < 8 * endOfRecords(good); bit++) {
+      byte[] bad = good.clone();
+      bad[bit / 8] ^= (byte) (1 << bit % 8);
+      MemoryFileStore copy = disk.durableCopy();
+      copy.damage(segment, bad);
+      try {
+        WalRecovery found = Wal.open(copy, DIR, CONFIG, Long.MAX_VALUE);
+        found.wal().close();
+        if (found.repaired() || !found.entries().equals(entries)) {
+          silent.add(bit);
+        }
+      } catch (StorageException refused) {
+        // As it should be.
+      }
+    }
+    assertEquals(List.of(), silent);
+  }
+
   @Test
   void aLastSegmentThatWasCutWithinARecordIsRefused() throws IOException {
     Path last = segments.getLast();

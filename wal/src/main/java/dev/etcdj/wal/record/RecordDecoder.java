@@ -121,7 +121,7 @@ public final class RecordDecoder {
     return null;
   }
 
-  private static WalRecord state(ProtoReader in) {
+  private static @Nullable WalRecord state(ProtoReader in) {
     long term = 0;
     long vote = 0;
     long commit = 0;
@@ -130,6 +130,9 @@ public final class RecordDecoder {
         case 1 -> term = in.number();
         case 2 -> vote = in.number();
         case 3 -> commit = in.number();
+        case 4 -> {
+          return null; // the data of an entry, whose record's type is damaged
+        }
         default -> in.skipUnknown();
       }
     }

@@ -1,6 +1,9 @@
 package dev.etcdj.wal.recovery;
 
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.raft.log.Entry;
+import dev.etcdj.raft.log.EntryType;
+import dev.etcdj.raft.log.HardState;
 import dev.etcdj.wal.io.StoredFile;
 import dev.etcdj.wal.record.RecordDecoder;
 import dev.etcdj.wal.record.RecordDecoder.Envelope;
@@ -16,6 +19,9 @@ final class SegmentReader {
   private static final int FRAME_HEAD_BYTES = 8;
   private static final int SECTOR_BYTES = 512;
   private static final int WINDOW_BYTES = 1 << 16;
+
+  /// No term has more, and the id of a member, which is a hash, hardly ever as few.
+  private static final int TERM_BITS = 40;
 
   /// What comes next in the segment.
   sealed interface Step {
@@ -122,7 +128,7 @@ final class SegmentReader {
       }
     }
     WalRecord record = RecordDecoder.payload(bytes, envelope);
-    if (record == null) {
+    if (record == null || hasDamagedType(record)) {
       String found =
           "type " + envelope.type() + " with " + envelope.dataLength() + " bytes of data";
       return new Step.Damaged("a known record", found);
@@ -133,6 +139,18 @@ final class SegmentReader {
     frameStart = position;
     position += FRAME_HEAD_BYTES + length + pad;
     return new Step.Good(record);
+  }
+
+  /// The checksum does not cover a record's type, and one bit tells an entry (type, term, index)
+  /// from a hard state (term, vote, commit). Read as the other, each says what raft never writes.
+  private static boolean hasDamagedType(WalRecord record) {
+    if (record instanceof WalRecord.LogEntry(Entry entry)) {
+      boolean termIsVote = entry.term() == 0 || entry.term() >>> TERM_BITS != 0;
+      return termIsVote && entry.type() != EntryType.NORMAL && entry.data().isEmpty();
+    }
+    return record instanceof WalRecord.State(HardState state)
+        && state.term() == 0
+        && state.vote() != 0;
   }
 
   /// A crash while the file grows leaves a length that reaches beyond the end of the file. Damage
@@ -150,18 +168,42 @@ final class SegmentReader {
   }
 
   private Step broken(String expected, String found, int start, int length, int pad) {
+    if (holdsShorterRecord(start, length)) {
+      return new Step.Damaged("a record of " + length + " bytes", "a whole one that is shorter");
+    }
     boolean unwritten = hasUnwrittenSector(start, length) || endIsUnwritten(start, length, pad);
     return unwritten ? new Step.Torn(expected, found, false) : new Step.Damaged(expected, found);
   }
 
+  /// A length that damage has made larger may reach into the zeros behind the log, which then look
+  /// like a write that did not finish. But the record is all there, and its checksum holds.
+  private boolean holdsShorterRecord(int start, int length) {
+    byte[] bytes = window.array();
+    long declared = RecordDecoder.declaredLength(bytes, start, length);
+    Envelope shorter =
+        declared > 0 && declared < length
+            ? RecordDecoder.envelope(bytes, start, (int) declared)
+            : null;
+    if (shorter == null) {
+      return false;
+    }
+    int before = crc.value();
+    crc.update(bytes, shorter.dataOffset(), shorter.dataLength());
+    boolean holds = crc.value() == shorter.crc();
+    crc.startFrom(before);
+    return holds;
+  }
+
   /// Sectors reach the disk whole, and before the write they held zeros. So a sector of zeros was
-  /// not written, unless it holds nothing but padding.
+  /// not written, unless it holds nothing but padding. A record may itself end with zeros: what
+  /// follows it in its last sector counts, too.
   private boolean hasUnwrittenSector(int start, int length) {
     byte[] bytes = window.array();
     int untilBoundary = SECTOR_BYTES - (int) ((position + FRAME_HEAD_BYTES) % SECTOR_BYTES);
     for (int from = 0, to = untilBoundary; from < length; from = to, to += SECTOR_BYTES) {
       if (isZero(bytes, start + from, start + Math.min(to, length))) {
-        return true;
+        long record = position + FRAME_HEAD_BYTES;
+        return isZeroInFile(record + length, Math.min(record + to, size));
       }
     }
     return false;
@@ -173,9 +215,13 @@ final class SegmentReader {
     if (length == 0 || !isZero(window.array(), start + length - 1, start + length + pad)) {
       return false;
     }
+    return isZeroInFile(position + FRAME_HEAD_BYTES + length + pad, size);
+  }
+
+  private boolean isZeroInFile(long from, long to) {
     byte[] chunk = new byte[WINDOW_BYTES];
-    for (long at = position + FRAME_HEAD_BYTES + length + pad; at < size; ) {
-      int read = read(ByteBuffer.wrap(chunk), at);
+    for (long at = from; at < to; ) {
+      int read = read(ByteBuffer.wrap(chunk, 0, (int) Math.min(chunk.length, to - at)), at);
       if (!isZero(chunk, 0, read)) {
         return false;
       }
