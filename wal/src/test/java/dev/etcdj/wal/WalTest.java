@@ -158,13 +158,13 @@ class WalTest {
 
   /// A mark follows its index by some entries, so a cut may come in between: the segment that is
   /// the oldest later then holds a mark for entries that are gone, before or behind its
-  /// first entry.
+  /// first entry. That entry may be a new leader's, which overwrites the last one before the cut.
   @Test
   void anOldMarkBehindTheBeginningOfTheLogIsPassedOver() {
     ConfState members = ConfState.ofVoters(List.of(1L));
     WalConfig keepsNone = new WalConfig(4_096, false, 1);
-    for (boolean entryFirst : new boolean[] {true, false}) {
-      Path dir = root.resolve("log-" + entryFirst);
+    for (String first : List.of("entry", "mark", "mark, overwritten")) {
+      Path dir = root.resolve("log-" + first);
       long last = 0;
       try (Wal wal = Wal.create(files, dir, METADATA, keepsNone)) {
         while (files.list(dir).stream().filter(name -> name.endsWith(".wal")).count() < 2) {
@@ -172,14 +172,15 @@ class WalTest {
           wal.append(null, List.of(entry(1, last, 300)), new HardState(1, 1, last - 1));
           wal.sync();
         }
-        if (entryFirst) {
+        if (first.equals("entry")) {
           wal.append(null, List.of(entry(1, ++last, 10)), null);
         }
         wal.append(new WalSnapshot(3, 1, members), List.of(), null);
-        wal.append(null, List.of(entry(1, ++last, 10)), null);
-        wal.append(null, List.of(entry(1, ++last, 10)), null);
-        wal.append(null, List.of(entry(1, ++last, 10)), new HardState(1, 1, last));
-        wal.append(new WalSnapshot(last - 1, 1, members), List.of(), null);
+        last -= first.endsWith("overwritten") ? 1 : 0;
+        for (int i = 0; i < 4; i++) {
+          wal.append(null, List.of(entry(2, ++last, 10)), new HardState(2, 1, last));
+        }
+        wal.append(new WalSnapshot(last - 1, 2, members), List.of(), null);
         wal.sync();
         wal.releaseTo(last - 1);
         assertEquals(1, files.list(dir).stream().filter(name -> name.endsWith(".wal")).count());
@@ -188,8 +189,8 @@ class WalTest {
       }
       WalRecovery found = Wal.open(files, dir, keepsNone, ANY);
       found.wal().close();
-      assertEquals(new WalSnapshot(last - 1, 1, members), found.snapshot());
-      assertEquals(List.of(entry(1, last, 10)), found.entries());
+      assertEquals(new WalSnapshot(last - 1, 2, members), found.snapshot());
+      assertEquals(List.of(entry(2, last, 10)), found.entries());
     }
   }
 }

@@ -58,7 +58,9 @@ public final class LogReplay {
       return;
     }
     ahead = null;
-    if (log.entries().isEmpty() && isBeforeTheBeginning(log.base()) && entry.index() == beginsAt) {
+    // A segment's first entry is below the index in its name when a new leader overwrites entries.
+    boolean followsDeleted = entry.index() > log.first() && entry.index() <= beginsAt;
+    if (log.entries().isEmpty() && isBeforeTheBeginning(log.base()) && followsDeleted) {
       log = new EntryRun(null, limits);
     }
     if (!log.put(entry)) {
