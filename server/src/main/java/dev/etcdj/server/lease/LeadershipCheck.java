@@ -30,12 +30,13 @@ public final class LeadershipCheck {
     return raft.view().term();
   }
 
-  /// Runs one of the two: at once while the raft loop ticks, else after a read-index round.
+  /// Runs one of the two: at once while raft ticks steadily, else after a read-index round.
   void confirm(Runnable leads, Runnable doesNot) {
     RaftView view = raft.view();
     if (!view.isLeader()) {
       doesNot.run();
-    } else if (nanoClock.getAsLong() - raft.lastTickNanos() <= freshNanos) {
+    } else if (nanoClock.getAsLong() - raft.lastTickNanos() <= freshNanos
+        && !raft.wasPausedLately()) {
       leads.run();
     } else {
       reads.await(

@@ -42,7 +42,7 @@ public final class RaftLoop implements Agent, RaftHandle {
   private final LongSupplier nanoClock;
   private final Runnable wake;
   private final Runnable invoke;
-  private final long tickNanos;
+  private final TickSchedule schedule;
   private final LongAdder lateHeartbeats = new LongAdder();
 
   /// From peers and for reads. A full one drops: peers and readers ask again.
@@ -71,9 +71,6 @@ public final class RaftLoop implements Agent, RaftHandle {
   private final List<Input.FromClient> batched = new ArrayList<>();
 
   @OwnedBy("raft-loop")
-  private long nextTickNanos;
-
-  @OwnedBy("raft-loop")
   private long lastKnownLeader;
 
   // Written by raft-loop, read by any thread.
@@ -82,7 +79,6 @@ public final class RaftLoop implements Agent, RaftHandle {
   /// Whether raft hands out nothing more until something is applied. Written by raft-loop, read by
   /// whoever answers.
   private volatile boolean awaitsApply;
-  private volatile long lastTickNanos;
   private volatile long syncStallNanos;
 
   /// Whether all entries are durable and committed. Written by raft-loop, read by clients.
@@ -121,13 +117,11 @@ public final class RaftLoop implements Agent, RaftHandle {
     this.nanoClock = ticks.nanoClock();
     this.wake = wake;
     this.invoke = invoke;
-    this.tickNanos = ticks.intervalNanos();
+    this.schedule = new TickSchedule(ticks);
     this.inbox = new MpscArrayQueue<>(capacity.count());
     this.proposals = new MpscArrayQueue<>(capacity.count());
     this.placesForMasses = capacity.count() - capacity.count() / 8;
     this.proposalBytes = new ByteCount(capacity.proposalBytes());
-    this.nextTickNanos = nanoClock.getAsLong() + tickNanos;
-    this.lastTickNanos = nanoClock.getAsLong();
     var status = node.status();
     this.view =
         new RaftView(
@@ -152,7 +146,7 @@ public final class RaftLoop implements Agent, RaftHandle {
 
   @Override
   public long nanosUntilDue() {
-    return Math.max(0, nextTickNanos - nanoClock.getAsLong());
+    return schedule.nanosUntilDue(nanoClock.getAsLong());
   }
 
   @Override
@@ -209,24 +203,20 @@ public final class RaftLoop implements Agent, RaftHandle {
     return lateHeartbeats.sum();
   }
 
-  /// Time during which the process did not run is not made up: a burst of ticks would only make
-  /// a member that was paused campaign.
   private boolean tick() {
     long now = nanoClock.getAsLong();
     pump.turnBegins(now);
-    if (now - nextTickNanos < 0) {
+    if (schedule.nanosUntilDue(now) > 0) {
       return false;
     }
-    if (now - nextTickNanos > tickNanos && view().isLeader()) {
+    if (schedule.take(now) && view().isLeader()) {
       lateHeartbeats.increment();
     }
     node.tick();
     transfer.tick();
     leaderLoss.tick();
     pump.tick();
-    lastTickNanos = now;
     syncStallNanos = pump.syncStallNanos(now);
-    nextTickNanos = Math.max(nextTickNanos + tickNanos, now + tickNanos / 2);
     return true;
   }
 
@@ -586,6 +576,11 @@ public final class RaftLoop implements Agent, RaftHandle {
 
   @Override
   public long lastTickNanos() {
-    return lastTickNanos;
+    return schedule.lastNanos();
+  }
+
+  @Override
+  public boolean wasPausedLately() {
+    return schedule.wasPausedLately();
   }
 }

@@ -28,6 +28,7 @@ public final class ScriptedRaft implements RaftHandle {
   public final List<Bytes> readIndexes = new ArrayList<>();
   public final List<ProposalListener> listeners = new ArrayList<>();
   public final List<Bytes> held = new ArrayList<>();
+  public volatile boolean pausedLately;
   public volatile long lastTickNanos = Long.MAX_VALUE / 2;
   public volatile boolean accept = true;
   public volatile boolean hold;
@@ -176,5 +177,10 @@ public final class ScriptedRaft implements RaftHandle {
   @Override
   public long lastTickNanos() {
     return lastTickNanos;
+  }
+
+  @Override
+  public boolean wasPausedLately() {
+    return pausedLately;
   }
 }

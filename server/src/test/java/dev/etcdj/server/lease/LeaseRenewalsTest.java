@@ -336,4 +336,16 @@ class LeaseRenewalsTest {
     assertEquals(0, machine.leases.count());
     assertEquals(ScriptedRaft.SELF, machine.raft.view().leader());
   }
+
+  /// LEASE-52: its loop ticks again, but another leader may have let the lease expire meanwhile.
+  @Test
+  void aLeaderThatWasPausedAsksTheQuorum() {
+    lead();
+    addLeaderTwo();
+    grant(1, 10);
+    machine.raft.pausedLately = true;
+    keepAlive(1);
+    assertEquals(List.of(), outcomes);
+    assertEquals(1, machine.raft.readIndexes.size());
+  }
 }

@@ -412,4 +412,17 @@ class RaftLoopTest {
     node.settle();
     assertTrue(node.loop.view().isLeader());
   }
+
+  @Test
+  void aPauseIsRememberedForTwoElectionTimeouts() {
+    LoopHarness node = new LoopHarness(1L);
+    node.lead();
+    assertFalse(node.loop.wasPausedLately());
+    node.nanos += 5 * LoopHarness.TICK;
+    node.settle();
+    node.tick(18);
+    assertTrue(node.loop.wasPausedLately());
+    node.tick(2);
+    assertFalse(node.loop.wasPausedLately());
+  }
 }
