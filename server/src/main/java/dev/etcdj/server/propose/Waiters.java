@@ -1,6 +1,7 @@
 package dev.etcdj.server.propose;
 
 import dev.etcdj.server.apply.LocalProposals;
+import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -14,8 +15,15 @@ public final class Waiters implements LocalProposals {
   /// So many are let in, however long each takes.
   private static final int ALWAYS = 8;
 
+  private static final int BLOCK_SLOTS = 256;
+
   private final RequestIds ids;
   private final AtomicReferenceArray<@Nullable Proposal> slots;
+
+  /// Per block of slots, at least as many as are taken: a visit passes over the empty blocks. A new
+  /// leader's first writes wait for such a visit (bench case `failover`).
+  private final AtomicIntegerArray taken;
+
   private final int mask;
   private final ApplyPace pace = new ApplyPace();
 
@@ -26,6 +34,7 @@ public final class Waiters implements LocalProposals {
     }
     this.ids = ids;
     this.slots = new AtomicReferenceArray<>(capacity);
+    this.taken = new AtomicIntegerArray(Math.ceilDiv(capacity, BLOCK_SLOTS));
     this.mask = capacity - 1;
   }
 
@@ -36,20 +45,19 @@ public final class Waiters implements LocalProposals {
     for (int i = 0; i < PROBES; i++) {
       long id = ids.next();
       proposal.id = id;
+      taken.incrementAndGet(block(id));
       if (slots.compareAndSet(slot(id), null, proposal)) {
         return true;
       }
+      taken.decrementAndGet(block(id));
     }
     return false;
   }
 
   @Override
   public @Nullable Proposal take(long id) {
-    int slot = slot(id);
-    Proposal proposal = slots.get(slot);
-    return proposal != null && proposal.id == id && slots.compareAndSet(slot, proposal, null)
-        ? proposal
-        : null;
+    Proposal proposal = slots.get(slot(id));
+    return proposal != null && proposal.id == id && remove(proposal) ? proposal : null;
   }
 
   @Override
@@ -88,28 +96,37 @@ public final class Waiters implements LocalProposals {
 
   /// Whether the caller is the one that took it out.
   boolean remove(Proposal proposal) {
-    return slots.compareAndSet(slot(proposal.id), proposal, null);
+    boolean removed = slots.compareAndSet(slot(proposal.id), proposal, null);
+    if (removed) {
+      taken.decrementAndGet(block(proposal.id));
+    }
+    return removed;
   }
 
   /// Visits all that wait. Sees what is registered meanwhile or not.
   void forEach(Consumer<Proposal> visitor) {
-    for (int i = 0; i <= mask; i++) {
-      Proposal proposal = slots.getPlain(i) == null ? null : slots.get(i);
-      if (proposal != null) {
-        visitor.accept(proposal);
+    for (int block = 0; block < taken.length(); block++) {
+      int end = taken.get(block) == 0 ? 0 : Math.min(room(), (block + 1) * BLOCK_SLOTS);
+      for (int slot = block * BLOCK_SLOTS; slot < end; slot++) {
+        Proposal proposal = slots.get(slot);
+        if (proposal != null) {
+          visitor.accept(proposal);
+        }
       }
     }
   }
 
-  /// How many wait, by counting: for metrics.
+  /// How many wait, for metrics.
   public int count() {
     int count = 0;
-    for (int i = 0; i <= mask; i++) {
-      if (slots.get(i) != null) {
-        count++;
-      }
+    for (int block = 0; block < taken.length(); block++) {
+      count += taken.get(block);
     }
     return count;
+  }
+
+  private int block(long id) {
+    return slot(id) / BLOCK_SLOTS;
   }
 
   private int slot(long id) {
