@@ -59,9 +59,8 @@ public interface Backend extends AutoCloseable {
   /// Rewrites everything without free pages, so that the file takes no more than is in use, and
   /// goes on with that. Any thread; slow; one at a time.
   ///
-  /// All views stay readable, and new ones can be had. What is published gathers in the memtables
-  /// until it has ended: no commit comes in between, so [#hasRoom] may say no for long. A crash at
-  /// any moment leaves the old file or the new one, which hold the same.
+  /// Reads and commits go on meanwhile. A crash at any moment leaves the old file or the new one,
+  /// with everything that was committed.
   ///
   /// @throws dev.etcdj.proto.check.StorageException when the disk has no room for a second copy, or
   ///   it cannot be written; the backend goes on as before, unless it also fails

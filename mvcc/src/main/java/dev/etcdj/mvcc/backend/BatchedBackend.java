@@ -2,6 +2,7 @@ package dev.etcdj.mvcc.backend;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.proto.check.StorageException;
+import java.nio.channels.FileChannel;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,12 +30,19 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
     }
   }
 
+  /// How often a defragmentation pauses for the last readers of the old file.
+  private static final int READER_PAUSES = 200;
+
   private record Waiter(long position, CompletableFuture<Void> durable) {}
 
   private final BackendOptions options;
 
   /// Held through a commit, so that [#close] cannot pull the engine from under it.
-  private final ReentrantLock committing = new ReentrantLock();
+  /// Fair, so that commits get their turn between the slices of a defragmentation.
+  private final ReentrantLock committing = new ReentrantLock(true);
+
+  /// The defragmentation that is under way; touched under `committing`.
+  private @Nullable Rewrite rewrite;
 
   /// Held for the length of one write batch at most.
   private final ReentrantLock lock = new ReentrantLock();
@@ -281,6 +289,9 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
     try {
       switch (state.engine.commit(frozen)) {
         case Engine.Committed(Engine.DurableState disk, CommitTimes times) -> {
+          if (rewrite != null) {
+            rewrite.committed(frozen);
+          }
           committed(frozen, disk);
           options.listener().committed(times);
         }
@@ -375,38 +386,89 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
 
   @Override
   public final void defragment() {
+    Engine before;
+    FileChannel old;
     committing.lock();
     try {
       checkUsable();
-      defragmenting = true;
-      Engine before = state.engine;
-      Engine compact = before.compacted();
-      compact.whenDamaged(options.listener()::failed);
-      try {
-        compact.takePlace();
-      } catch (StorageException broken) {
-        boolean unknown = compact.inPlace();
-        compact.close();
-        if (unknown) {
-          fail(broken);
-        }
-        throw broken;
+      if (defragmenting) {
+        throw new IllegalStateException("one defragmentation at a time");
       }
-      lock.lock();
-      try {
-        state = new State(state.active, state.frozen, compact, compact.durableState());
-      } finally {
-        lock.unlock();
-      }
-      if (!before.equals(compact)) {
-        before.close();
-      }
+      before = state.engine;
+      old = replace(before);
     } finally {
-      defragmenting = false;
       committing.unlock();
+    }
+    if (old != null) {
+      for (int i = 0; i < READER_PAUSES && !before.isReleased(); i++) {
+        BulkIo.pause();
+      }
+      BulkIo.free(old, before.isReleased());
     }
     options.wake().run();
     options.listener().spaceChanged(space());
+  }
+
+  /// @return the file that was replaced, where it is worth freeing step by step
+  private @Nullable FileChannel replace(Engine before) {
+    Engine compact = before.successor();
+    if (compact.equals(before)) {
+      use(compact);
+      return null;
+    }
+    FileChannel old = null;
+    defragmenting = true;
+    try {
+      copy(new Rewrite(before, compact));
+      old = BulkIo.hold(before.file());
+      compact.takePlace();
+      rewrite = null;
+    } catch (StorageException broken) {
+      if (compact.inPlace()) {
+        fail(broken);
+      }
+      if (old != null) {
+        BulkIo.free(old, false);
+      }
+      throw broken;
+    } finally {
+      giveUpRewrite();
+      defragmenting = false;
+    }
+    use(compact);
+    before.close();
+    return old;
+  }
+
+  /// Lets go of `committing` between the slices.
+  private void copy(Rewrite begun) {
+    rewrite = begun;
+    while (!begun.copySlice()) {
+      committing.unlock();
+      try {
+        BulkIo.pause();
+      } finally {
+        committing.lock();
+      }
+      checkUsable();
+    }
+  }
+
+  private void giveUpRewrite() {
+    if (rewrite != null) {
+      rewrite.target().close();
+      rewrite = null;
+    }
+  }
+
+  private void use(Engine engine) {
+    engine.whenDamaged(options.listener()::failed);
+    lock.lock();
+    try {
+      state = new State(state.active, state.frozen, engine, engine.durableState());
+    } finally {
+      lock.unlock();
+    }
   }
 
   @Override
@@ -416,6 +478,7 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
       if (closed) {
         return;
       }
+      giveUpRewrite();
       commitRest();
       abandon();
     } finally {

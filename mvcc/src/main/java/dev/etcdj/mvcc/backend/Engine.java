@@ -36,14 +36,14 @@ interface Engine {
   /// Where the bytes are, for messages.
   Path file();
 
-  /// An engine with the same rows and no free pages, or this one. No commit may be under way, and
-  /// none may come before [#takePlace].
+  /// An empty engine that is to get this one's rows and [#takePlace]; or this one, when it has
+  /// given its free pages back by itself. No commit may be under way.
   ///
   /// @throws dev.etcdj.proto.check.StorageException when it cannot be written; this one is as
   ///     before
-  Engine compacted();
+  Engine successor();
 
-  /// Makes an engine that [#compacted] has made the one that is there after a crash.
+  /// Makes a [#successor] the one that is there after a crash.
   ///
   /// @throws dev.etcdj.proto.check.StorageException when it may not be. If it is [#inPlace] all the
   ///     same, it is unknown which one is: fatal. Else the one before is as before
@@ -56,6 +56,11 @@ interface Engine {
 
   /// No reads and commits from now on. Snapshots still held stay readable.
   void close();
+
+  /// Whether it is closed and its last snapshot was released. Any thread.
+  default boolean isReleased() {
+    return false;
+  }
 
   /// @param id grows by one with each commit
   /// @param fileBytes bytes the file takes

@@ -38,6 +38,9 @@ final class LmdbEngine implements Engine {
   /// Written by the committer; read by readers that are given back, to tell old from new.
   private volatile DurableState durableState;
 
+  /// Read by the thread that defragments.
+  private volatile boolean released;
+
   private LmdbEngine(LmdbFile lmdb, LongSupplier nanoClock) throws IOException {
     this.file = lmdb.file();
     this.lmdb = lmdb;
@@ -188,6 +191,7 @@ final class LmdbEngine implements Engine {
     if (pins.decrementAndGet() == 0) {
       readers.end();
       lmdb.close();
+      released = true;
     }
   }
 
@@ -226,7 +230,7 @@ final class LmdbEngine implements Engine {
   }
 
   @Override
-  public Engine compacted() {
+  public Engine successor() {
     lmdb.removeCopies();
     long needed = durableState.usedBytes() + COMMIT_SLACK_BYTES;
     long usable = usableBytes();
@@ -237,7 +241,7 @@ final class LmdbEngine implements Engine {
           "cannot be defragmented, which takes a copy of it: its disk has %d bytes free, %d needed"
               .formatted(usable, needed));
     }
-    return over(lmdb.compacted(), nanoClock);
+    return over(lmdb.successor(), nanoClock);
   }
 
   @Override
@@ -257,5 +261,10 @@ final class LmdbEngine implements Engine {
   @Override
   public void close() {
     unpin();
+  }
+
+  @Override
+  public boolean isReleased() {
+    return released;
   }
 }

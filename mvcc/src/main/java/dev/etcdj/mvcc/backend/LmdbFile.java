@@ -22,7 +22,6 @@ import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.lmdbjava.CopyFlags;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.DbiFlags;
 import org.lmdbjava.Env;
@@ -171,22 +170,19 @@ final class LmdbFile {
     }
   }
 
-  /// Copies the newest state into a file of its own, without free pages, and opens that. It has to
-  /// [#takePlace] before it may be written; until then a crash leaves this file in force.
+  /// Opens an empty file beside this one. A crash leaves this one in force until the other is told
+  /// to [#takePlace].
   ///
   /// @throws StorageException when it cannot be written; nothing is left of it
-  LmdbFile compacted() {
+  LmdbFile successor() {
     Path copy = file.resolveSibling(COPY + ++copies);
     Names names = new Names(file, copy);
     lock.share();
     try {
-      env.copy(copy.toFile(), CopyFlags.MDB_CP_COMPACT);
-      Files.setPosixFilePermissions(copy, PosixFilePermissions.fromString("rw-------"));
-      sync(copy);
-      LmdbFile compact = open(names, lock, options, false);
+      LmdbFile compact = open(names, lock, options, true);
       compact.copies = copies;
       return compact;
-    } catch (RuntimeException | IOException e) {
+    } catch (RuntimeException e) {
       lock.release();
       deleteQuietly(copy);
       deleteQuietly(names.readers());
@@ -199,6 +195,7 @@ final class LmdbFile {
   /// @throws StorageException when it is not there for certain. If it is [#inPlace] all the same,
   ///     it is unknown which of the two a crash would leave
   void takePlace() {
+    sync(names.opened());
     try {
       Files.move(names.opened(), file, StandardCopyOption.ATOMIC_MOVE);
       inPlace = true;

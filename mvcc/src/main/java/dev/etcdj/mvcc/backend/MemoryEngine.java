@@ -121,7 +121,7 @@ class MemoryEngine implements Engine {
   }
 
   @Override
-  public Engine compacted() {
+  public Engine successor() {
     Content now = content;
     long pages = (now.state.usedBytes() + PAGE_BYTES - 1) / PAGE_BYTES;
     content =

@@ -60,6 +60,20 @@ final class Memtable {
     return edits[bucket.ordinal()];
   }
 
+  /// Shows all changes; of two to one key, the one that wins comes last.
+  void forEach(WriteBatch.Changes to) {
+    for (int at = 0; at < logSize; at++) {
+      to.change(Bucket.KEY, logKey(at), logValue(at));
+    }
+    for (Bucket bucket : Bucket.values()) {
+      Tree.Walk walk = new Tree.Walk(edits(bucket), new byte[0]);
+      for (byte[] key = walk.key(); key != null; key = walk.key()) {
+        to.change(bucket, key, walk.value());
+        walk.next();
+      }
+    }
+  }
+
   /// Whether an answer of [#lookup] means that the key is gone.
   @SuppressWarnings("ReferenceEquality")
   static boolean isDeleted(byte[] answer) {

@@ -25,6 +25,11 @@ final class MemtableBuilder implements WriteBatch.Changes {
     return operations;
   }
 
+  /// Operations that are not in the log.
+  int edits() {
+    return operations - logSize;
+  }
+
   long bytes() {
     return bytes;
   }
@@ -56,6 +61,6 @@ final class MemtableBuilder implements WriteBatch.Changes {
 
   /// What there is now, for readers.
   Memtable view(long position) {
-    return new Memtable(log, logSize, edits.clone(), operations - logSize, position, bytes);
+    return new Memtable(log, logSize, edits.clone(), edits(), position, bytes);
   }
 }

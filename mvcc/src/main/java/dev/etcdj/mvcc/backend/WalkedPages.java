@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// One thread at a time. Does something on Linux only.
 final class WalkedPages {
   /// Read before anything is given back. What lies between the first and the last row goes with it.
-  private static final long BATCH_BYTES = 64 << 20;
+  private static final long BATCH_BYTES = 16 << 20;
 
   /// A multiple of every system's page size.
   private static final long ALIGNMENT = 64 << 10;

@@ -2,6 +2,7 @@ package dev.etcdj.mvcc.bbolt;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.etcdj.mvcc.backend.BulkIo;
 import dev.etcdj.proto.check.InvariantViolation;
 import dev.etcdj.proto.check.StorageException;
 import java.io.IOException;
@@ -27,18 +28,13 @@ import org.jspecify.annotations.Nullable;
 /// The file is dense (no free pages), with an empty freelist in page 2, and is valid only once
 /// [#finish] has returned: until then its first two pages are zeros. Small buckets lie inline.
 public final class BboltWriter implements AutoCloseable {
-  private static final int BUFFER_BYTES = 1 << 18;
-
-  /// Synced as often as this, because the log is on the same disk: were gigabytes left to the
-  /// system to write out, a sync of the log would wait behind them for half a second.
-  private static final int SYNC_BYTES = 8 << 20;
   private static final int BUCKET_FLAG = 1;
   private static final long FREELIST_PAGE = BboltFormat.FIRST_PAGE;
   private static final ByteBuffer NO_KEY = ByteBuffer.allocate(0);
 
   private final Path file;
   private final FileChannel channel;
-  private final ByteBuffer out = ByteBuffer.allocateDirect(BUFFER_BYTES);
+  private final ByteBuffer out = ByteBuffer.allocateDirect(BulkIo.SLICE_BYTES);
   private final TreeBuilder root = new TreeBuilder(this::writePage);
 
   private long nextPage = FREELIST_PAGE + 1;
@@ -181,9 +177,10 @@ public final class BboltWriter implements AutoCloseable {
       while (out.hasRemaining()) {
         position += channel.write(out, position);
       }
-      if (position - synced >= SYNC_BYTES) {
+      if (position - synced >= BulkIo.SLICE_BYTES) {
         channel.force(false);
         synced = position;
+        BulkIo.pause();
       }
     } catch (IOException failure) {
       throw new StorageException(file, position, "cannot be written", failure);

@@ -78,6 +78,7 @@ final class TreeBuilder {
     int flushed;
     private ByteBuffer elements = BboltFormat.buffer(BboltFormat.PAGE_BYTES);
     private ByteBuffer data = BboltFormat.buffer(BboltFormat.PAGE_BYTES);
+    private ByteBuffer page = BboltFormat.buffer(BboltFormat.PAGE_BYTES);
     private int firstKeyBytes;
 
     PendingPage(int kind) {
@@ -125,8 +126,9 @@ final class TreeBuilder {
       }
     }
 
+    /// Good until the next one is made.
     ByteBuffer image(int bytes) {
-      ByteBuffer page = BboltFormat.buffer(bytes);
+      page = room(page.clear(), bytes);
       int overflow = Math.max(0, bytes / BboltFormat.PAGE_BYTES - 1);
       page.putLong(0).putShort((short) kind).putShort((short) count).putInt(overflow);
       int positionField = kind == BboltFormat.LEAF ? 4 : 0;
@@ -137,7 +139,8 @@ final class TreeBuilder {
         elements.putInt(field, elements.getInt(field) + fromElement);
       }
       page.put(elements.array(), 0, elements.position()).put(data.array(), 0, data.position());
-      return page.clear();
+      Arrays.fill(page.array(), page.position(), bytes, (byte) 0);
+      return page.position(0).limit(bytes);
     }
 
     void clear() {

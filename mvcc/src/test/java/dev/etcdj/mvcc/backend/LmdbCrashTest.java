@@ -11,7 +11,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.NullUnmarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -136,8 +135,6 @@ final class LmdbCrashTest {
     private static void defragment(LmdbBackend backend) {
       while (true) {
         backend.defragment();
-        // Else it takes the store's lock again before a waiting commit has woken up.
-        LockSupport.parkNanos(1_000_000);
       }
     }
 

@@ -286,7 +286,8 @@ final class LmdbFileTest {
       ReadView old = backend.read();
       for (int round = 0; round < 3; round++) {
         backend.defragment();
-        assertEquals(backend.sizeBytes(), backend.sizeInUseBytes());
+        long free = backend.sizeBytes() - backend.sizeInUseBytes();
+        assertTrue(free <= 16 * 4096, free + " bytes, more than its last commits have copied");
         WriteBatch later = backend.begin();
         later.put(Bucket.META, new byte[] {(byte) round}, new byte[] {7});
         later.publish();

@@ -128,7 +128,7 @@ final class LmdbFullTest {
     }
   }
 
-  /// The second copy finds no room: by what the disk says beforehand, or by what it does.
+  /// The second copy finds no room, by what the disk says beforehand.
   @Test
   void aDefragmentationWithoutRoomChangesNothing() throws Exception {
     try (SmallDisk disk = SmallDisk.mount(directory.resolve("small"), 8)) {
@@ -142,10 +142,25 @@ final class LmdbFullTest {
         assertTrue(put(backend).isDone());
         checkAllReadable(backend);
       }
-      LmdbFile file = LmdbFile.open(mount, new LmdbOptions(64 << 20, 16));
-      StorageException refused = assertThrows(StorageException.class, file::compacted);
-      assertTrue(refused.getMessage().contains("cannot be written"), refused.getMessage());
-      file.close();
+      assertEquals(Set.of("db", "db-lock", "db-owner"), names(mount));
+    }
+  }
+
+  @Test
+  void norDoesOneWhoseRoomIsTakenMeanwhile() throws Exception {
+    try (SmallDisk disk = SmallDisk.mount(directory.resolve("small"), 8)) {
+      Path mount = disk.folder();
+      try (LmdbBackend backend = open(mount, 64 << 20)) {
+        assertTrue(put(backend).isDone());
+      }
+      Engine source = LmdbEngine.open(mount, new LmdbOptions(64 << 20, 16), () -> 0);
+      Rewrite rewrite = new Rewrite(source, source.successor());
+      disk.fill(mount.resolve("other"));
+      StorageException refused = assertThrows(StorageException.class, rewrite::copySlice);
+      assertTrue(refused.getMessage().contains("its disk is full"), refused.getMessage());
+      rewrite.target().close();
+      source.close();
+      Files.delete(mount.resolve("other"));
       assertEquals(Set.of("db", "db-lock", "db-owner"), names(mount));
     }
   }

@@ -1,6 +1,7 @@
 package dev.etcdj.server.snapshot;
 
 import dev.etcdj.mvcc.backend.Bucket;
+import dev.etcdj.mvcc.backend.BulkIo;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.bbolt.BboltWriter;
 import dev.etcdj.mvcc.schema.Meta;
@@ -89,7 +90,14 @@ public final class StoreSnapshot implements SnapshotSource {
 
   @Override
   public void close() {
-    delete(file);
+    FileChannel held = BulkIo.hold(file);
+    try {
+      delete(file);
+    } finally {
+      if (held != null) {
+        Thread.ofVirtual().name("snapshot-free").start(() -> BulkIo.free(held, true));
+      }
+    }
   }
 
   private static void delete(Path file) {

@@ -112,10 +112,10 @@ public final class StoreSpace {
     }
   }
 
-  /// Whether the apply loop can publish what it applies. While the store commits nothing, for want
-  /// of room or because it is being defragmented, batches gather in memory; when no more fit, apply
-  /// pauses instead of waiting inside the backend: it can still be ended, and its thread may have
-  /// raft's work to do too. [#look] wakes it.
+  /// Whether the apply loop can publish what it applies. While the store commits nothing for want
+  /// of room, batches gather in memory; when no more fit, apply pauses instead of waiting inside
+  /// the backend: it can still be ended, and its thread may have raft's work to do too. [#look]
+  /// wakes it.
   public boolean mayApply() {
     boolean may = storeTakesMore();
     if (!may) {
@@ -125,8 +125,7 @@ public final class StoreSpace {
   }
 
   private boolean storeTakesMore() {
-    boolean commits = !isStoreStuck() && !state.backend().isDefragmenting();
-    return commits || state.backend().hasRoom();
+    return !isStoreStuck() || state.backend().hasRoom();
   }
 
   /// Whether the store's file, its disk or the log's is full.

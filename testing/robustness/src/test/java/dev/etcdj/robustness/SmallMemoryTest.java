@@ -7,8 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
+import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchGrpc;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
@@ -105,6 +107,31 @@ class SmallMemoryTest {
         assertNull(stuck.await(RawHttp2.RST_STREAM), "it sees the end of its connection");
       }
       assertTrue(cluster.member(0).get("/metrics").contains("reason=\"unread\"} 1"));
+    }
+  }
+
+  /// MAINT-15. Heap and buffers have 64 MiB together, for the whole member.
+  @Test
+  void aBackupIsLargerThanAllMemoryAndWaitsForNoOtherReceiver(@TempDir Path folder)
+      throws Exception {
+    try (ProcessCluster cluster = new ProcessCluster(folder, 1)) {
+      cluster.member(0).jvmOptions("-Xmx48m", "-XX:MaxDirectMemorySize=16m");
+      cluster.start();
+      ManagedChannel channel = cluster.channel(0);
+      for (int i = 0; i < 1_000; i++) {
+        put(channel, "saved" + i, 130_000);
+      }
+      var maintenance =
+          MaintenanceGrpc.newBlockingStub(channel).withDeadlineAfter(2, TimeUnit.MINUTES);
+      var stalled = maintenance.snapshot(SnapshotRequest.getDefaultInstance());
+      assertTrue(stalled.next().getRemainingBytes() > 129_000_000);
+      put(channel, "beside", 10);
+      long bytes = 0;
+      for (var parts = maintenance.snapshot(SnapshotRequest.getDefaultInstance());
+          parts.hasNext(); ) {
+        bytes += parts.next().getBlob().size();
+      }
+      assertTrue(bytes > 130_000_000, bytes + " bytes");
     }
   }
 
