@@ -7,9 +7,9 @@ import dev.etcdj.server.http.EventLoops;
 import dev.etcdj.server.http.HttpServerOptions;
 import dev.etcdj.server.http.ListenPoint;
 import dev.etcdj.server.http.Router;
-import dev.etcdj.server.memory.RequestClass;
 import dev.etcdj.server.memory.RequestMemory;
 import dev.etcdj.server.tls.Tls;
+import dev.etcdj.server.unary.UnaryMethods;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
@@ -26,7 +26,6 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -103,6 +102,10 @@ public final class ClientPort implements AutoCloseable {
       throws IOException {
     ClientPort port = new ClientPort();
     var calls = OpenCalls.within(Runtime.getRuntime().maxMemory()).byClass();
+    int maxBytes = limits.maxRequestBytes + GRPC_OVERHEAD_BYTES;
+    List<ServerServiceDefinition> services =
+        served.services.stream().map(each -> GoStyleServices.wrap(each, maxBytes, calls)).toList();
+    UnaryMethods unary = new UnaryMethods(services, served.tracers);
     for (ListenPoint point : points) {
       HttpServerOptions options =
           served.router == null ? null : new HttpServerOptions(served.router, limits.headerNanos);
@@ -114,9 +117,10 @@ public final class ClientPort implements AutoCloseable {
               port.httpConnections,
               port.grpcConnections,
               limits.firstBytesNanos,
-              served.memory);
+              served.memory,
+              unary);
       try {
-        port.servers.add(server(loops, point, negotiator, served, limits, calls).start());
+        port.servers.add(server(loops, point, negotiator, served, limits, services).start());
       } catch (IOException failure) {
         port.close();
         Throwable cause = failure.getCause() != null ? failure.getCause() : failure;
@@ -133,7 +137,7 @@ public final class ClientPort implements AutoCloseable {
       PortNegotiator negotiator,
       Served served,
       Limits limits,
-      Map<RequestClass, OpenCalls.OfClass> calls) {
+      List<ServerServiceDefinition> services) {
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
                 loops.forChannel(point.address()),
@@ -164,10 +168,7 @@ public final class ClientPort implements AutoCloseable {
       builder.withOption(loops.sharedPort(), true);
     }
     bound(builder, limits.grpc);
-    for (ServerServiceDefinition service : served.services) {
-      builder.addService(
-          GoStyleServices.wrap(service, limits.maxRequestBytes + GRPC_OVERHEAD_BYTES, calls));
-    }
+    builder.addServices(services);
     served.tracers.forEach(builder::addStreamTracerFactory);
     return builder.build();
   }

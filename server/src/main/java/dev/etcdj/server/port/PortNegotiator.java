@@ -9,6 +9,8 @@ import dev.etcdj.server.http.HttpServerOptions;
 import dev.etcdj.server.http.ListenPoint;
 import dev.etcdj.server.memory.RequestMemory;
 import dev.etcdj.server.tls.Tls;
+import dev.etcdj.server.unary.DirectCalls;
+import dev.etcdj.server.unary.UnaryMethods;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
@@ -46,6 +48,7 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
   private final long decisionNanos;
   private final RequestMemory requests;
   private final Attributes attributes;
+  private final UnaryMethods unary;
 
   /// @param tls needed where `point` takes TLS
   /// @param options null: HTTP/1 connections are closed, because there is another port for them
@@ -60,7 +63,9 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
       ChannelGroup httpConnections,
       ChannelGroup grpcConnections,
       long decisionNanos,
-      PortMemory memory) {
+      PortMemory memory,
+      UnaryMethods unary) {
+    this.unary = unary;
     this.point = point;
     this.tls = tls;
     this.options = options;
@@ -156,9 +161,11 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
           // with more calls would lose its connection.
           grpc.connection().remote().maxActiveStreams(Integer.MAX_VALUE);
           FinishedStreams.install(grpc, ctx.pipeline());
+          Attributes own = attributes(ctx);
           ctx.fireUserEventTriggered(
               InternalProtocolNegotiationEvent.withAttributes(
-                  InternalProtocolNegotiationEvent.getDefault(), attributes(ctx)));
+                  InternalProtocolNegotiationEvent.getDefault(), own));
+          DirectCalls.install(ctx.pipeline().context(grpc), unary, own);
           ctx.pipeline().remove(this);
         }
         case HTTP1 -> {
