@@ -37,16 +37,17 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /// Certificate and key that a member makes for itself, kept where etcd keeps them so that a restart
 /// shows the same.
-final class SelfSigned {
-  static final String CERTIFICATE = "cert.pem";
-  static final String KEY = "key.pem";
+public final class SelfSigned {
+  public static final String CERTIFICATE = "cert.pem";
+  public static final String KEY = "key.pem";
 
   private SelfSigned() {}
 
   /// Makes both files in `folder` unless they are there.
   ///
   /// @param hosts names and addresses that the certificate is for
-  static void ensure(Path folder, List<String> hosts, int years, Instant now) throws IOException {
+  public static void ensure(Path folder, List<String> hosts, int years, Instant now)
+      throws IOException {
     if (Files.exists(folder.resolve(CERTIFICATE)) && Files.exists(folder.resolve(KEY))) {
       return;
     }
