@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 /// room for the next at once, so leases that fall due together do not wait for later looks.
 public final class LeaseExpirer {
   private static final long LOOK_NANOS = 500_000_000L;
-  private static final int MAX_UNDER_WAY = 512;
+  private static final int MAX_UNDER_WAY = 128;
 
   private final Lessor lessor;
   private final LeadershipCheck leadership;

@@ -7,6 +7,9 @@ public record Limits(Queues queues, Requests requests, Raft raft, Watch watch, I
   /// A restart reads at least what was written since the last checkpoint.
   private static final long CHECKPOINT_BYTES = 256L << 20;
 
+  /// Each collection of the young generation copies what the ring holds.
+  private static final int RING_REVISIONS = 16_384;
+
   /// Those of a member that serves, within `budget`.
   public static Limits within(MemoryBudget budget) {
     return new Limits(
@@ -17,7 +20,7 @@ public record Limits(Queues queues, Requests requests, Raft raft, Watch watch, I
             1 << 20,
             512,
             budget.inflightBytes()),
-        new Watch(budget.watchBytes(), 65_536),
+        new Watch(budget.watchBytes(), RING_REVISIONS),
         new Index(budget.indexBytes(), budget.mostIndexBytes()));
   }
 

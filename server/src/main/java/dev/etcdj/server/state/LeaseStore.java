@@ -3,6 +3,7 @@ package dev.etcdj.server.state;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.etcdj.mvcc.LeaseAttachments;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
@@ -12,6 +13,7 @@ import dev.etcdj.proto.check.InvariantViolation;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.auth.LeaseKeys;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -143,7 +145,11 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     LeaseRecord lease = leases.get(id);
     return lease == null
         ? null
-        : lease.keys.stream().sorted(ByteString.unsignedLexicographicalComparator()).toList();
+        : lease.keys.stream()
+            .map(ByteString::toByteArray)
+            .sorted(Arrays::compareUnsigned)
+            .map(UnsafeByteOperations::unsafeWrap)
+            .toList();
   }
 
   /// Removes the record of a lease, in the batch that deletes its keys (LEASE-33), and forgets it.
