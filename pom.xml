@@ -61,6 +61,8 @@
     <!-- What the JVM must allow so that LMDB's native side and Netty's buffers work. -->
     <jvm.access>--enable-native-access=ALL-UNNAMED --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED --add-opens=java.base/jdk.internal.misc=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jvm.access>
     <test.heap>-Xmx1g</test.heap>
+    <!-- Most suites end before optimised code has paid for itself. -->
+    <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
     <tests.excluded>interop</tests.excluded>
     <tests.groups/>
   </properties>
@@ -291,7 +293,7 @@
             <useModulePath>false</useModulePath>
             <groups>${tests.groups}</groups>
             <excludedGroups>${tests.excluded}</excludedGroups>
-            <argLine>${jvm.access} ${test.heap} -XX:+UseSerialGC -ea</argLine>
+            <argLine>${jvm.access} ${test.heap} ${test.compiler} -XX:+UseSerialGC -ea</argLine>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
           </configuration>

@@ -71,9 +71,10 @@ import org.junit.jupiter.api.io.TempDir;
 /// what to do, or holds what it held before. It never goes on with something else.
 ///
 /// Method: the files of a member with a log of several segments, and of one that has logged a
-/// leader's snapshot and not taken it over. One bit is turned in each of 200 places, drawn from a
-/// seed (`-Dseed=` and `-Dplaces=` for others, `-Dstructure=true` for the heads of the store's
-/// pages alone); the member's storage is opened as at a start, and everything in it is read.
+/// leader's snapshot and not taken it over. One bit is turned in each of 200 places of each kind of
+/// file, drawn from a seed (`-Dseed=` and `-Dplaces=` for others, `-Dstructure=true` for the heads
+/// of the store's pages alone); the member's storage is opened as at a start, and everything in it
+/// is read.
 @NullUnmarked
 class DamagedFilesTest {
   private static final int PLACES = Integer.getInteger("places", 200);
@@ -379,10 +380,10 @@ class DamagedFilesTest {
     Random random = new Random(SEED);
     Map<String, Integer> outcomes = new TreeMap<>();
     List<String> wrong = new ArrayList<>();
-    for (int i = 0; i < PLACES; i++) {
-      Data data = i % 5 == 0 ? Data.RECEIVED : Data.RUNNING;
+    for (int i = 0; i < 3 * PLACES; i++) {
+      Data data = i % 3 == 0 ? Data.RECEIVED : Data.RUNNING;
       Path dataDir = copy(data);
-      String kind = data == Data.RECEIVED ? ".snap.db" : i % 5 < 3 || STRUCTURE ? "/db" : ".wal";
+      String kind = data == Data.RECEIVED ? ".snap.db" : i % 3 == 1 || STRUCTURE ? "/db" : ".wal";
       List<Path> files = files(dataDir, kind);
       String place = turnBit(files.get(random.nextInt(files.size())), random);
       String outcome =

@@ -64,6 +64,8 @@ class LostDataTest {
       ends(member, "has already been bootstrapped, but its data directory is empty");
 
       assertEquals(41, cluster.revision(0));
+      // Members count as healthy once they have been connected for five seconds.
+      Thread.sleep(5_000);
       replace(cluster, lost);
       member.start();
       member.awaitHealthy(END);

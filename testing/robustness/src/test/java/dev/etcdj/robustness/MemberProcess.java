@@ -16,15 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 /// One member as an operating system process.
 public final class MemberProcess implements AutoCloseable {
-  /// What LMDB and Netty need opened, as `bin/etcd-j` passes it.
-  private static final List<String> JVM_ACCESS =
-      List.of(
-          "--enable-native-access=ALL-UNNAMED",
-          "--add-opens=java.base/java.nio=ALL-UNNAMED",
-          "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
-          "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
-          "--sun-misc-unsafe-memory-access=allow");
-
   private static final HttpClient HTTP =
       HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(1)).build();
 
@@ -49,13 +40,7 @@ public final class MemberProcess implements AutoCloseable {
 
   /// The JVM with the member's class path and main class.
   public static List<String> javaCommand() {
-    List<String> java = new ArrayList<>();
-    java.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    java.addAll(JVM_ACCESS);
-    java.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m", "-ea"));
-    java.addAll(List.of("-cp", System.getProperty("java.class.path")));
-    java.add("dev.etcdj.server.main.Main");
-    return java;
+    return new ArrayList<>(MemberJvm.COMMAND);
   }
 
   /// Adds options of the JVM, which overrule the usual ones; before the start.

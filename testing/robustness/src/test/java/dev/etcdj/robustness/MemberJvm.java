@@ -1,0 +1,59 @@
+package dev.etcdj.robustness;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/// How the tests start a member's JVM. They do so hundreds of times, so it gets a start cache, as
+/// from `bin/etcd-j`.
+final class MemberJvm {
+  /// What LMDB and Netty need opened, as `bin/etcd-j` passes it.
+  private static final List<String> JVM_ACCESS =
+      List.of(
+          "--enable-native-access=ALL-UNNAMED",
+          "--add-opens=java.base/java.nio=ALL-UNNAMED",
+          "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
+          "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
+          "--sun-misc-unsafe-memory-access=allow");
+
+  /// Up to the main class.
+  static final List<String> COMMAND = command();
+
+  private MemberJvm() {}
+
+  private static List<String> command() {
+    Path cache = Path.of("target", "member.aot").toAbsolutePath();
+    return java(train(cache) ? "-XX:AOTCache=" + cache : "-Xshare:auto", "Main");
+  }
+
+  /// Fails where the modules are not packaged: a cache is made of jars.
+  private static boolean train(Path cache) {
+    try {
+      Process training =
+          new ProcessBuilder(java("-XX:AOTCacheOutput=" + cache, "ServerAotTraining"))
+              .redirectErrorStream(true)
+              .redirectOutput(new File(cache + ".log"))
+              .start();
+      boolean ended = training.waitFor(2, TimeUnit.MINUTES);
+      return training.destroyForcibly().waitFor() == 0 && ended;
+    } catch (IOException | InterruptedException e) {
+      throw new IllegalStateException("cannot run a JVM", e);
+    }
+  }
+
+  private static List<String> java(String cache, String main) {
+    List<String> classPath =
+        new ArrayList<>(List.of(System.getProperty("java.class.path").split(":")));
+    classPath.removeIf(entry -> Path.of(entry).startsWith(Path.of("").toAbsolutePath()));
+    List<String> java = new ArrayList<>();
+    java.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    java.addAll(JVM_ACCESS);
+    java.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m", "-ea"));
+    java.addAll(List.of(cache, "-Xlog:disable", "-cp", String.join(":", classPath)));
+    java.add("dev.etcdj.server.main." + main);
+    return List.copyOf(java);
+  }
+}
