@@ -88,12 +88,6 @@ final class GatewayOrigin implements CallOrigin {
   }
 
   @Override
-  public long remainingNanos() {
-    ScheduledFuture<?> running = deadline;
-    return running == null ? Long.MAX_VALUE : running.getDelay(TimeUnit.NANOSECONDS);
-  }
-
-  @Override
   public void disconnect() {
     exchange.disconnect();
   }

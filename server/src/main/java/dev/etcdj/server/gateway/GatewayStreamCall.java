@@ -311,11 +311,6 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
   }
 
   @Override
-  public long remainingNanos() {
-    return origin.remainingNanos();
-  }
-
-  @Override
   public boolean hasEnded() {
     return ended;
   }

@@ -7,14 +7,11 @@ import dev.etcdj.server.service.Pipeline;
 import dev.etcdj.server.service.StreamOperation;
 import dev.etcdj.server.service.UnaryOperation;
 import dev.etcdj.server.wire.WireMessage;
-import io.grpc.Context;
-import io.grpc.Deadline;
 import io.grpc.Grpc;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
-import java.util.concurrent.TimeUnit;
 
 /// An operation as a method of gRPC: makes a call of each stream that the pipeline admits.
 ///
@@ -72,11 +69,5 @@ record GrpcMethod<Q extends MessageLite, O extends Operation<Q>>(Pipeline pipeli
   static Object connection(ServerCall<?, ?> call) {
     Object remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     return remote == null ? call : remote;
-  }
-
-  /// How long the client goes on waiting.
-  static long remainingNanos(Context context) {
-    Deadline deadline = context.getDeadline();
-    return deadline == null ? Long.MAX_VALUE : deadline.timeRemaining(TimeUnit.NANOSECONDS);
   }
 }

@@ -8,7 +8,6 @@ import dev.etcdj.server.service.StreamCall;
 import dev.etcdj.server.service.StreamHandler;
 import dev.etcdj.server.service.StreamOperation;
 import dev.etcdj.server.wire.WireMessage;
-import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -21,7 +20,6 @@ final class GrpcStreamCall<Q extends MessageLite> extends ServerCall.Listener<In
   private final ServerCall<Incoming<Q>, WireMessage> call;
   private final Metadata metadata;
   private final PackedMessages.Meter meter;
-  private final Context context = Context.current();
   private final CallLoop loop = CallLoop.current();
   private final boolean packs;
 
@@ -129,11 +127,6 @@ final class GrpcStreamCall<Q extends MessageLite> extends ServerCall.Listener<In
   @Override
   public byte @Nullable [] clientApiVersion() {
     return CallMetadata.clientApiVersion(metadata);
-  }
-
-  @Override
-  public long remainingNanos() {
-    return GrpcMethod.remainingNanos(context);
   }
 
   @Override

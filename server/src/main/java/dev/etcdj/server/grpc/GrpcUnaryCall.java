@@ -147,11 +147,6 @@ final class GrpcUnaryCall<Q extends MessageLite> extends ServerCall.Listener<Inc
   }
 
   @Override
-  public long remainingNanos() {
-    return GrpcMethod.remainingNanos(context);
-  }
-
-  @Override
   public boolean hasEnded() {
     return closed;
   }

@@ -96,11 +96,6 @@ record PromotionRoute(Pipeline pipeline, Membership membership) {
     }
 
     @Override
-    public long remainingNanos() {
-      return Long.MAX_VALUE;
-    }
-
-    @Override
     public Object connection() {
       return http.remote();
     }

@@ -13,10 +13,6 @@ public interface CallOrigin {
   /// What the caller says about the version of its library, null when it says nothing.
   byte @Nullable [] clientApiVersion();
 
-  /// How much longer the caller waits; `Long.MAX_VALUE` for ever. The adapter itself gives the
-  /// call up when the time is over.
-  long remainingNanos();
-
   /// Whose turn it is among calls that share a connection.
   Object connection();
 

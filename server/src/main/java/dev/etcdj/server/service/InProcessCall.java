@@ -97,11 +97,6 @@ public final class InProcessCall<Q extends MessageLite> implements UnaryCall<Q>,
   }
 
   @Override
-  public long remainingNanos() {
-    return origin.remainingNanos();
-  }
-
-  @Override
   public void disconnect() {
     origin.disconnect();
   }

@@ -161,11 +161,6 @@ final class InProcessWatch implements StreamCall, RecipeClient.Watching {
   }
 
   @Override
-  public long remainingNanos() {
-    return origin.remainingNanos();
-  }
-
-  @Override
   public Object connection() {
     return origin.connection();
   }

@@ -85,11 +85,6 @@ final class RecordingCall<Q extends MessageLite> implements UnaryCall<Q> {
   }
 
   @Override
-  public long remainingNanos() {
-    return Long.MAX_VALUE;
-  }
-
-  @Override
   public boolean hasEnded() {
     return ended;
   }

@@ -143,11 +143,6 @@ final class IdleStreams {
     }
 
     @Override
-    public long remainingNanos() {
-      return Long.MAX_VALUE;
-    }
-
-    @Override
     public Object connection() {
       return this;
     }
