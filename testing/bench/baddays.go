@@ -12,6 +12,8 @@ import (
 
 const (
 	idleFor        = 10 * time.Second
+	calmTries      = 6
+	calmSpread     = 8
 	badDayFor      = 20 * time.Second
 	lateRevisions  = 200_000
 	lateWatches    = 100
@@ -49,16 +51,25 @@ func (b *Bench) startBadDay(folder string, keys int) (*badDay, error) {
 	}
 	time.Sleep(time.Second)
 	d.background.Take()
-	time.Sleep(idleFor)
-	d.idle = d.background.Take()
+	for range calmTries {
+		time.Sleep(idleFor)
+		// A disk may be busy with what was loaded long after it has acknowledged it.
+		if d.idle = d.background.Take(); d.idle.Quantile(0.99) < calmSpread*d.idle.Quantile(0.5) {
+			break
+		}
+	}
 	if d.profile, err = b.startProfile(); err != nil {
 		return nil, err
 	}
-	if d.meter, err = b.StartMeter(); err != nil {
-		return nil, err
-	}
 	d.peak = b.watchPeak()
-	return d, nil
+	return d, d.begin()
+}
+
+// begin forgets the puts and the CPU time so far.
+func (d *badDay) begin() (err error) {
+	d.meter, err = d.bench.StartMeter()
+	d.background.Take()
+	return err
 }
 
 // finish ends the bad day. The figures common to all days come first.

@@ -74,18 +74,18 @@ var cases = []Case{
 	fresh("fresh-keepalive", "lease keepalive, 100 clients", freshOps, keepAlives(100)),
 	{Name: "fresh-fanout", About: "as it comes: event to 1,000 watchers of one key", Fresh: true, Run: freshFanOut},
 	fresh("fresh-list", "list of 1,000 keys, 16 clients", freshLists, lists("thousand", 1_000, 0, 16)),
-	{Name: "put1", About: "put, 1 client", Load: puts(1), Factor: 2},
-	{Name: "put100", About: "put, 100 clients", Load: puts(100), Factor: 2},
+	{Name: "put1", About: "put, 1 client", Load: puts(1), Factor: 3},
+	{Name: "put100", About: "put, 100 clients", Load: puts(100), Factor: 4},
 	{Name: "put1000", About: "put, 1,000 clients", Load: puts(1000)},
-	{Name: "txn", About: "transaction of 4 puts, 100 clients", Load: txns(100), Factor: 2},
-	{Name: "get", About: "get linearizable, 100 clients", Load: gets(100, false), Factor: 2},
-	{Name: "sget", About: "get serializable, 100 clients", Load: gets(100, true), Factor: 2},
-	{Name: "mixed", About: "mixed 3:1 get:put, 100 clients", Load: mixes(100)},
-	{Name: "keepalive", About: "lease keepalive, 100 clients", Load: keepAlives(100), Factor: 2},
-	{Name: "list1k", About: "list of 1,000 keys, 16 clients", Load: lists("thousand", 1_000, 0, 16)},
+	{Name: "txn", About: "transaction of 4 puts, 100 clients", Load: txns(100), Factor: 4},
+	{Name: "get", About: "get linearizable, 100 clients", Load: gets(100, false), Factor: 5},
+	{Name: "sget", About: "get serializable, 100 clients", Load: gets(100, true), Factor: 5},
+	{Name: "mixed", About: "mixed 3:1 get:put, 100 clients", Load: mixes(100), Factor: 3},
+	{Name: "keepalive", About: "lease keepalive, 100 clients", Load: keepAlives(100), Factor: 3},
+	{Name: "list1k", About: "list of 1,000 keys, 16 clients", Load: lists("thousand", 1_000, 0, 16), Factor: 3},
 	{Name: "list10k", About: "list of 10,000 keys, 4 clients", Load: lists("get", keySpace, 0, 4)},
-	{Name: "page", About: "page of 1,000 out of 100,000 keys, 16 clients", Load: lists("page", pageSpace, 1_000, 16), Factor: 5},
-	{Name: "fanout", About: "event to 1,000 watchers of one key", Run: fanOut, Factor: 3},
+	{Name: "page", About: "page of 1,000 out of 100,000 keys, 16 clients", Load: lists("page", pageSpace, 1_000, 16), Factor: 20},
+	{Name: "fanout", About: "event to 1,000 watchers of one key", Run: fanOut, Factor: 5},
 	{Name: "fanout10k", About: "event to one of 10,000 watchers of 10,000 keys", Run: fanOutWide, Factor: 3,
 		Wanted: map[string]Bound{"put p99": {1, true}}},
 	{Name: "watchlat", About: "put to event, 1 watcher, 200 puts/s", Run: watchLatency},
@@ -108,6 +108,8 @@ var cases = []Case{
 		"put longest during": {Max: 50}}},
 	{Name: "expiry", About: "bad day: 50,000 leases end", Run: expireAll, Fresh: true, Wanted: map[string]Bound{
 		"last one gone after its time": {Max: 1}, "server CPU": {0.25, true}, "put p99 during by idle": {Max: 2}}},
+	{Name: "revoke", About: "bad day: a lease with 30,000 keys is revoked", Run: revokeBig, Fresh: true, Wanted: map[string]Bound{
+		"put p99 during by idle": {Max: 3}}},
 	{Name: "stalled", About: "bad day: 1,000 watchers that never read", Run: stalledWatchers, Fresh: true, Wanted: map[string]Bound{
 		"RSS growth at peak": {Max: 50}, "CPU after the puts by without watchers": {Max: 1.2}}},
 	{Name: "failover", About: "the leader of three fails, in four ways", Run: failover, Fresh: true, Wanted: map[string]Bound{
@@ -116,7 +118,8 @@ var cases = []Case{
 	{Name: "idle", About: "a start, and a minute without clients", Run: idle, Fresh: true, Wanted: map[string]Bound{
 		"ready after": {1.2, true}, "CPU until ready, per member": {Max: 1}, "idle CPU, per member": {Max: 0.6}}},
 	{Name: "million", About: "1 million keys (40 B key, 256 B value)", Run: million, Fresh: true, Wanted: map[string]Bound{
-		"RSS after the load, per member": {1, true}, "restart after SIGKILL until healthy": {1, true}}},
+		"RSS after the load, per member": {0.7, true}, "RSS after the restart": {0.7, true}, "restart after SIGKILL until healthy": {0.4, true}}},
+	{Name: "tenmillion", About: "10 million keys (40 B key, 100 B value)", Run: tenMillion, Fresh: true},
 }
 
 func caseNamed(name string) (Case, error) {

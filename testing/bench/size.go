@@ -17,25 +17,41 @@ const (
 	millionFolder = "a-folder-of-forty-byte-keys"
 )
 
-// million loads a million keys, then kills one member and starts it again.
+// million loads a million keys, each by a put of its own.
 func million(b *Bench) (Sample, error) {
+	return b.atSize(millionKeys, func() error {
+		_, err := b.PutEach(millionFolder, millionKeys, millionKeys)
+		return err
+	})
+}
+
+// tenMillion loads them by transactions of 100.
+func tenMillion(b *Bench) (Sample, error) {
+	return b.atSize(10*millionKeys, func() error { return b.Fill(millionFolder, 10*millionKeys, 100) })
+}
+
+// atSize loads so many keys, puts beside them, then kills one member and starts it again.
+func (b *Bench) atSize(keys int64, load func() error) (Sample, error) {
 	meter, err := b.StartMeter()
 	if err != nil {
 		return Sample{}, err
 	}
-	latency, err := b.PutEach(millionFolder, millionKeys, millionKeys)
-	if err != nil {
+	if err := load(); err != nil {
 		return Sample{}, err
 	}
 	s, err := meter.Stop()
 	if err != nil {
 		return s, err
 	}
-	s.Latency, s.Ops = latency, latency.total
+	latency, err := b.PutEach("beside", freshOps, keySpace)
+	if err != nil {
+		return s, err
+	}
 	time.Sleep(5 * time.Second)
 	members := float64(len(b.Cluster.Members))
 	s.Extras = []Extra{
-		{Name: "load rate", Unit: "puts/s", Value: per(float64(s.Ops), s.Elapsed.Seconds())},
+		{Name: "load rate", Unit: "puts/s", Value: per(float64(keys), s.Elapsed.Seconds())},
+		{Name: "p99 of 100 clients' puts then", Unit: "ms", Value: inMillis(latency.Quantile(0.99))},
 		{Name: "RSS after the load, per member", Unit: "MiB", Value: float64(b.Cluster.RSS()) / mib / members},
 	}
 	victim := b.leader()
@@ -46,7 +62,7 @@ func million(b *Bench) (Sample, error) {
 		}
 		s.Extras = append(s.Extras, Extra{"on disk: " + kind, "MiB", float64(bytes) / mib})
 	}
-	ready, err := restart(victim)
+	ready, err := restart(victim, keys)
 	if err != nil {
 		return s, err
 	}
@@ -59,7 +75,7 @@ func million(b *Bench) (Sample, error) {
 }
 
 // restart kills the member and waits until it is healthy again and shows all keys.
-func restart(m *Member) (time.Duration, error) {
+func restart(m *Member, keys int64) (time.Duration, error) {
 	m.Kill()
 	began := time.Now()
 	if err := m.Start(); err != nil {
@@ -79,8 +95,8 @@ func restart(m *Member) (time.Duration, error) {
 	defer conn.Close()
 	from, to := folderRange(millionFolder)
 	reply, err := pb.NewKVClient(conn).Range(context.Background(), &pb.RangeRequest{Key: from, RangeEnd: to, CountOnly: true})
-	if err == nil && reply.Count != millionKeys {
-		err = fmt.Errorf("%d keys after the restart, %d were put", reply.Count, millionKeys)
+	if err == nil && reply.Count != keys {
+		err = fmt.Errorf("%d keys after the restart, %d were put", reply.Count, keys)
 	}
 	return took, err
 }

@@ -24,6 +24,16 @@ func bigSnapshot(b *Bench) (Sample, error) {
 	if err := b.Fill("saved", snapshotKeys, snapshotValue); err != nil {
 		return Sample{}, err
 	}
+	// Before the warm-up, in which the faster side would add more to restore.
+	path := filepath.Join(b.Cluster.Dir, "saved.db")
+	file, err := os.Create(path)
+	if err != nil {
+		return Sample{}, err
+	}
+	_, err = save(b.Endpoints[0], file)
+	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return Sample{}, err
+	}
 	d, err := b.startBadDay("background", 100)
 	if err != nil {
 		return Sample{}, err
@@ -37,15 +47,6 @@ func bigSnapshot(b *Bench) (Sample, error) {
 		err = failure
 	}
 	if err != nil {
-		return s, err
-	}
-	path := filepath.Join(b.Cluster.Dir, "saved.db")
-	file, err := os.Create(path)
-	if err != nil {
-		return s, err
-	}
-	_, err = save(b.Endpoints[0], file)
-	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return s, err
 	}
 	began = time.Now()

@@ -15,6 +15,7 @@ const (
 	fragments     = 200_000
 	fragmentBytes = 10_000
 	leases        = 50_000
+	bigLeaseKeys  = 30_000
 	leaseTTL      = 30
 	// upkeepFor is how long the puts beside a piece of upkeep are watched at least.
 	upkeepFor = 10 * time.Second
@@ -99,6 +100,7 @@ func expireAll(b *Bench) (Sample, error) {
 		return Sample{}, err
 	}
 	defer watcher.Close()
+	firstDue := time.Now().Add(leaseTTL * time.Second)
 	var granting errgroup.Group
 	granting.SetLimit(100)
 	for i := range leases {
@@ -116,6 +118,11 @@ func expireAll(b *Bench) (Sample, error) {
 		return Sample{}, fmt.Errorf("granting leases: %w", err)
 	}
 	due := time.Now().Add(leaseTTL * time.Second)
+	// The granting is no part of it.
+	time.Sleep(time.Until(firstDue) - time.Second)
+	if err := d.begin(); err != nil {
+		return Sample{}, err
+	}
 	for watcher.events.Load() < leases && watcher.Failure() == nil && time.Since(due) < expiryLimit {
 		time.Sleep(10 * time.Millisecond)
 	}
@@ -126,4 +133,32 @@ func expireAll(b *Bench) (Sample, error) {
 	}
 	s.Extras = append(s.Extras, Extra{Name: "last one gone after its time", Unit: "s", Value: late.Seconds()})
 	return s, err
+}
+
+// revokeBig ends one lease with 30,000 keys.
+func revokeBig(b *Bench) (Sample, error) {
+	conn, err := dial(b.Endpoints[0])
+	if err != nil {
+		return Sample{}, err
+	}
+	defer conn.Close()
+	lease, err := pb.NewLeaseClient(conn).LeaseGrant(context.Background(), &pb.LeaseGrantRequest{TTL: 3600})
+	if err != nil {
+		return Sample{}, err
+	}
+	var attaching errgroup.Group
+	attaching.SetLimit(100)
+	for i := range bigLeaseKeys {
+		attaching.Go(func() error {
+			_, err := pb.NewKVClient(conn).Put(context.Background(), &pb.PutRequest{Key: key("leased", i), Lease: lease.ID})
+			return err
+		})
+	}
+	if err := attaching.Wait(); err != nil {
+		return Sample{}, fmt.Errorf("attaching keys: %w", err)
+	}
+	return b.upkeep("revoked in", func(ctx context.Context) error {
+		_, err := pb.NewLeaseClient(conn).LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: lease.ID})
+		return err
+	})
 }
