@@ -110,6 +110,7 @@ var cases = []Case{
 		"last one gone after its time": {Max: 1}, "server CPU": {0.25, true}, "put p99 during by idle": {Max: 2}}},
 	{Name: "revoke", About: "bad day: a lease with 30,000 keys is revoked", Run: revokeBig, Fresh: true, Wanted: map[string]Bound{
 		"put p99 during by idle": {Max: 3}}},
+	{Name: "squeeze", About: "bad day: puts of 1 MB, lists of 100 MB, 10,000 watchers", Run: squeeze, Fresh: true},
 	{Name: "stalled", About: "bad day: 1,000 watchers that never read", Run: stalledWatchers, Fresh: true, Wanted: map[string]Bound{
 		"RSS growth at peak": {Max: 50}, "CPU after the puts by without watchers": {Max: 1.2}}},
 	{Name: "failover", About: "the leader of three fails, in four ways", Run: failover, Fresh: true, Wanted: map[string]Bound{

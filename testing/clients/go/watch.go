@@ -50,6 +50,7 @@ func watches(parent context.Context, c *clientv3.Client) {
 
 	created := c.Watch(clientv3.WithRequireLeader(ctx), "watch/b", clientv3.WithCreatedNotify())
 	answer := <-created
+	must(answer.Err())
 	check("created notice", true, answer.Created)
 	future := c.Watch(ctx, "watch/c", clientv3.WithRev(gone.Header.Revision+2))
 	got(c.Put(ctx, "watch/c", "too early"))
