@@ -38,7 +38,7 @@ memory_limit() {
 
 # take_memory_limit ARGUMENT…: sets the array `memory_options` to the JVM's options for the limit. The
 # JVM's own part is 128 MiB: classes, compiled code, stacks. Of the rest the heap gets 5/8 and the
-# buffers of connections a quarter; what remains is for pages of the store's file.
+# buffers of connections a quarter and 8 MiB; what remains is for pages of the store's file.
 take_memory_limit() {
   memory_options=()
   local limit bytes rest
@@ -48,5 +48,5 @@ take_memory_limit() {
   bytes=$(bytes "$limit") || return 0
   rest=$(((bytes >> 20) - 128))
   [ "$rest" -ge 64 ] || rest=64
-  memory_options=("-Xmx$((rest * 5 / 8))m" "-XX:NewSize=$((rest / 16))m" "-XX:MaxDirectMemorySize=$((rest / 4))m")
+  memory_options=("-Xmx$((rest * 5 / 8))m" "-XX:NewSize=$((rest / 16))m" "-XX:MaxDirectMemorySize=$((rest / 4 + 8))m")
 }

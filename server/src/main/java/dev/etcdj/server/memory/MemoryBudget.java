@@ -36,10 +36,14 @@ public record MemoryBudget(
 
   private static final long MEBIBYTE = 1 << 20;
 
+  /// Direct memory that is not given out: the log's buffer, peers' connections, and the unused
+  /// parts of the 4 MiB pieces in which Netty takes it (bench case `squeeze`).
+  private static final long SPARE_DIRECT_BYTES = 18 * MEBIBYTE;
+
   /// @param maxRequestBytes longest request; a few of them always fit
   public static MemoryBudget of(ProcessMemory process, int maxRequestBytes) {
     long heap = process.heapBytes();
-    long direct = process.directBytes();
+    long direct = process.directBytes() - Math.min(process.directBytes() / 2, SPARE_DIRECT_BYTES);
     long few = 2L * maxRequestBytes + MEBIBYTE;
     return new MemoryBudget(
         Math.max(Math.min(heap / 16, direct / 6), few),

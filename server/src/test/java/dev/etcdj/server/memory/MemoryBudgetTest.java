@@ -35,10 +35,10 @@ class MemoryBudgetTest {
   @Test
   void requestsFitIntoDirectMemory() {
     MemoryBudget budget = of(6_000, 96);
-    assertEquals(16 * MEBIBYTE, budget.requestBytes());
+    assertEquals(13 * MEBIBYTE, budget.requestBytes());
     // Requests take up to three times their share: see RequestMemory.
     long all = 3 * budget.requestBytes() + budget.answerBytes() + budget.bigAnswerBytes();
-    assertTrue(all <= 96 * MEBIBYTE, all + " bytes");
+    assertTrue(all <= 80 * MEBIBYTE, all + " bytes leave none to spare");
   }
 
   @Test

@@ -82,7 +82,7 @@ class SmallMemoryTest {
     }
   }
 
-  /// Big reads have 21 MiB here, so the second list needs the room of the first.
+  /// Big reads have 15 MiB here, so the second list needs the room of the first.
   @Test
   void aListThatNobodyReadsMakesRoomForOthers(@TempDir Path folder) throws Exception {
     try (ProcessCluster cluster = new ProcessCluster(folder, 1)) {
