@@ -70,8 +70,8 @@ class ClientChaosTest {
       StoreHistory history = history(members);
       report(faults, history);
       programs().forEach(each -> each.check(history));
-      Contender.checkOneAtATime(locks);
-      Contender.checkOneAtATime(elections);
+      Contender.checkOneAtATime(locks, etcd.isEmpty());
+      Contender.checkOneAtATime(elections, etcd.isEmpty());
     }
     checkThreads();
   }

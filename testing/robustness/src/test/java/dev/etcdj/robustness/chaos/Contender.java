@@ -15,6 +15,7 @@ import dev.etcdj.client.kv.KeyRange;
 import dev.etcdj.client.kv.PutRequest;
 import dev.etcdj.client.kv.TxnRequest;
 import dev.etcdj.client.kv.TxnResponse;
+import dev.etcdj.client.lease.KeepAlive;
 import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
@@ -49,6 +50,7 @@ final class Contender extends ClientProgram {
     final Ownership ownership;
     final long from = System.nanoTime();
     private long until = Long.MAX_VALUE;
+    private boolean takenAway;
     final List<Long> writes = new ArrayList<>();
 
     Tenure(Ownership ownership) {
@@ -57,6 +59,16 @@ final class Contender extends ClientProgram {
 
     synchronized void end() {
       until = Math.min(until, System.nanoTime());
+    }
+
+    synchronized void leaseEnded(KeepAlive.End why) {
+      takenAway = why == KeepAlive.End.GONE;
+      end();
+    }
+
+    /// Whether the server ended its lease within the time that it had acknowledged.
+    synchronized boolean wasTakenAway() {
+      return takenAway;
     }
 
     synchronized long until() {
@@ -116,7 +128,7 @@ final class Contender extends ClientProgram {
     }
     Tenure tenure = new Tenure(own);
     tenures.add(tenure);
-    session.ended().thenRun(tenure::end);
+    session.ended().thenAccept(tenure::leaseEnded);
     try {
       for (int i = 0; i < WRITES; i++) {
         write(tenure, value);
@@ -175,7 +187,10 @@ final class Contender extends ClientProgram {
   }
 
   /// No two believed at the same time that they had it.
-  static void checkOneAtATime(List<Contender> contenders) {
+  ///
+  /// @param ours whether the server is under test, too. A client cannot know in time of a lease
+  ///     that another server ends early; that is only reported
+  static void checkOneAtATime(List<Contender> contenders, boolean ours) {
     List<Tenure> all =
         contenders.stream()
             .flatMap(contender -> contender.tenures.stream())
@@ -186,6 +201,10 @@ final class Contender extends ClientProgram {
       Tenure before = all.get(i - 1);
       Tenure after = all.get(i);
       long overlap = before.until() - after.from;
+      if (!ours && overlap > 0 && before.wasTakenAway()) {
+        System.out.println("the server ended the lease of " + before.ownership + " early");
+        continue;
+      }
       assertTrue(
           overlap < LATE_NANOS,
           () ->
