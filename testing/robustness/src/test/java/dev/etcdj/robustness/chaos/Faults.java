@@ -1,6 +1,5 @@
 package dev.etcdj.robustness.chaos;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.robustness.MemberProcess;
@@ -100,7 +99,8 @@ final class Faults {
       await(kind, () -> members.answers(victim));
       return;
     }
-    assertFalse(members.answers(victim), () -> kind + ", and member " + victim + " answers");
+    // A signal takes effect a moment after it was sent.
+    await(kind, () -> !members.answers(victim));
     if (kind.ofLeader()) {
       await(kind, () -> members.leader() != victim);
     }
