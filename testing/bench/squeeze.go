@@ -49,10 +49,10 @@ func squeeze(b *Bench) (Sample, error) {
 				} else {
 					_, err = kv.Range(context.Background(), &pb.RangeRequest{Key: from, RangeEnd: to})
 				}
-				switch status.Code(err) {
-				case codes.OK:
+				switch answer := status.Convert(err); {
+				case err == nil:
 					served.Add(1)
-				case codes.ResourceExhausted:
+				case answer.Code() == codes.ResourceExhausted, answer.Message() == "etcdserver: too many requests":
 					refused.Add(1)
 					time.Sleep(100 * time.Millisecond)
 				default:
