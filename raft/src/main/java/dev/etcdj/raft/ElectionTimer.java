@@ -38,6 +38,11 @@ final class ElectionTimer {
     electionElapsed = 0;
   }
 
+  /// Leaves a fifth of the shortest timeout at most, but a whole tick for answers on their way.
+  void hasten() {
+    electionElapsed = Math.max(electionElapsed, randomizedTimeout - Math.max(2, electionTicks / 5));
+  }
+
   void tick() {
     electionElapsed++;
   }

@@ -131,6 +131,7 @@ final class Elections {
   }
 
   void answer(Message.Vote request) {
+    meetRival(Role.CANDIDATE, request.from(), request.lastTerm(), request.lastIndex());
     long vote = raft.vote();
     boolean mayVote = vote == request.from() || (vote == 0 && raft.leader() == 0);
     boolean grant = mayVote && log.isUpToDate(request.lastTerm(), request.lastIndex());
@@ -142,6 +143,7 @@ final class Elections {
   }
 
   void answer(Message.PreVote request) {
+    meetRival(Role.PRE_CANDIDATE, request.from(), request.lastTerm(), request.lastIndex());
     long vote = raft.vote();
     boolean mayVote =
         vote == request.from() || (vote == 0 && raft.leader() == 0) || request.term() > raft.term();
@@ -149,6 +151,18 @@ final class Elections {
     long answerTerm = grant ? request.term() : raft.term();
     raft.outbox.sendWhenDurable(
         new Message.PreVoteResponse(id, request.from(), answerTerm, !grant));
+  }
+
+  /// Two that campaign at once may split the votes. The one with the more complete log, or else the
+  /// higher id, tries again soon. The other waits for its timeout, so they do not meet again.
+  private void meetRival(Role as, long rival, long lastTerm, long lastIndex) {
+    if (!config.options().runoff() || raft.role() != as) {
+      return;
+    }
+    boolean sameLog = lastTerm == log.lastTerm() && lastIndex == log.lastIndex();
+    if (sameLog ? id > rival : !log.isUpToDate(lastTerm, lastIndex)) {
+      raft.timer.hasten();
+    }
   }
 
   void count(Message.VoteResponse answer) {

@@ -61,13 +61,16 @@ public record RaftConfig(
   /// @param stepDownOnRemoval a leader that is removed or demoted becomes a follower
   /// @param unansweredCommits a leader sends a commit index that goes with no entries as
   ///     [Message.CommitIndex] and not as an empty append; not an option of etcd's
+  /// @param runoff of two that campaign at once, one tries again before its timeout; not an option
+  ///     of etcd's
   public record Options(
       boolean checkQuorum,
       boolean preVote,
       ReadOnlyOption readOnly,
       boolean disableProposalForwarding,
       boolean stepDownOnRemoval,
-      boolean unansweredCommits) {}
+      boolean unansweredCommits,
+      boolean runoff) {}
 
   /// How linearizable reads are confirmed (RAFT-72, RAFT-74).
   public enum ReadOnlyOption {
@@ -124,6 +127,7 @@ public record RaftConfig(
     private boolean disableProposalForwarding;
     private boolean stepDownOnRemoval;
     private boolean unansweredCommits = true;
+    private boolean runoff = true;
 
     private Builder(long id, Environment environment) {
       this.id = id;
@@ -204,6 +208,12 @@ public record RaftConfig(
       return this;
     }
 
+    /// See [Options#runoff].
+    public Builder runoff(boolean on) {
+      runoff = on;
+      return this;
+    }
+
     /// See [Options#unansweredCommits].
     public Builder unansweredCommits(boolean on) {
       unansweredCommits = on;
@@ -229,7 +239,8 @@ public record RaftConfig(
               readOnly,
               disableProposalForwarding,
               stepDownOnRemoval,
-              unansweredCommits));
+              unansweredCommits,
+              runoff));
     }
   }
 }

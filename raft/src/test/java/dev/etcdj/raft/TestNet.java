@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiFunction;
 
 /// A few nodes with synchronous storage, and a network that delivers everything at once unless a
 /// node is cut off. The shortest way to say what the thesis says about whole clusters.
@@ -34,6 +35,11 @@ final class TestNet {
   /// Nodes whose logs hold one entry for each of the terms given, as in the thesis's figures. All
   /// have reached the newest term.
   static TestNet withLogs(long[]... terms) {
+    return withLogs(TestNet::config, terms);
+  }
+
+  /// The same with other settings, made of a node's id and log.
+  static TestNet withLogs(BiFunction<Long, MemoryLog, RaftConfig> config, long[]... terms) {
     TestNet net = new TestNet();
     List<Long> ids = new ArrayList<>();
     for (long id = 1; id <= terms.length; id++) {
@@ -52,7 +58,7 @@ final class TestNet {
       log.setHardState(new HardState(newest, 0, 0));
       net.logs.add(log);
       net.applied.add(new ArrayList<>());
-      RawNode node = new RawNode(config(i + 1L, log));
+      RawNode node = new RawNode(config.apply(i + 1L, log));
       net.nodes.add(node);
       net.synchronous.add(new SynchronousNode(node));
     }

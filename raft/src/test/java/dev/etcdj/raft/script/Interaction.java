@@ -162,6 +162,7 @@ final class Interaction {
         .readOnly(lease ? ReadOnlyOption.LEASE_BASED : ReadOnlyOption.SAFE)
         .disableProposalForwarding(flag(options, "disable-proposal-forwarding"))
         .stepDownOnRemoval(flag(options, "step-down-on-removal"))
+        .runoff(false)
         .unansweredCommits(flag(options, "unanswered-commits"))
         .build();
   }
