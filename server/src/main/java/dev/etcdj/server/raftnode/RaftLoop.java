@@ -351,10 +351,13 @@ public final class RaftLoop implements Agent, RaftHandle {
 
   /// A leader refuses proposals while it hands over, and changes of the members that come too soon,
   /// without telling the member that has sent them on, so these wait with those of its own clients.
+  /// So they do while the disk is behind: they would pile up until no heartbeat leaves any more.
   /// A full queue loses them, as a network may.
   private void received(Message message) {
     if (message instanceof Message.Propose proposal
-        && (node.isTransferringLeadership() || heldChanges.comesTooSoon(proposal))) {
+        && (node.isTransferringLeadership()
+            || pump.isLogBehind()
+            || heldChanges.comesTooSoon(proposal))) {
       var _ = proposals.offer(new Input.Forwarded(proposal));
     } else if (!mustWait(message)) {
       node.step(message);

@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 /// The order of storage work is the order raft gave it, whatever the queues behind it accept.
 @OwnedBy("raft-loop")
 public final class ReadyPump {
-  /// Storage work that may wait here while the log writer's queue is full. Small: it only has to
-  /// carry heartbeats' terms and votes past a stalled disk.
-  private static final int MAX_WAITING = 64;
+  /// Storage work that may wait here while the log writer's queue is full. No proposal is taken
+  /// then, so it has to carry only terms, votes, and a commit for each append that is in flight.
+  private static final int MAX_WAITING = 1024;
 
   private final long self;
   private final MemoryLog log;
@@ -110,7 +110,12 @@ public final class ReadyPump {
 
   /// Whether client proposals may be taken: not while the disk is behind.
   boolean acceptsProposals() {
-    return waitingForLog.isEmpty() && waitingForApply.isEmpty();
+    return !isLogBehind() && waitingForApply.isEmpty();
+  }
+
+  /// Whether the log writer's queue is full.
+  boolean isLogBehind() {
+    return !waitingForLog.isEmpty();
   }
 
   /// Whether everything that must be durable is.

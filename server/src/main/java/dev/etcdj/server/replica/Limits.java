@@ -10,10 +10,14 @@ public record Limits(Queues queues, Requests requests, Raft raft, Watch watch, I
   /// Each collection of the young generation copies what the ring holds.
   private static final int RING_REVISIONS = 16_384;
 
+  /// A leader whose disk stalls commits with its followers alone until these are used up. That
+  /// should last until it has handed over (bench case `failover`).
+  private static final int WAL_APPENDS = 16_384;
+
   /// Those of a member that serves, within `budget`.
   public static Limits within(MemoryBudget budget) {
     return new Limits(
-        new Queues(4096, budget.proposalBytes(), 1024, 64),
+        new Queues(4096, budget.proposalBytes(), WAL_APPENDS, 64),
         new Requests(budget.waitingProposals(), 1 << 16, 5_000),
         new Raft(
             new Log(100, budget.logBytes(), CHECKPOINT_BYTES),

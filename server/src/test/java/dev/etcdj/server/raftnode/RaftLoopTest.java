@@ -213,6 +213,22 @@ class RaftLoopTest {
     assertFalse(of(Message.Heartbeat.class, node.sent).isEmpty());
   }
 
+  /// Else it could not hand over, and its followers would have to wait for their timeout.
+  @Test
+  void forwardedProposalsDoNotSilenceALeaderWhoseDiskStalls() {
+    LoopHarness node = new LoopHarness(1L, 2L);
+    electAgainstTwo(node);
+    node.logCapacity = node.unsynced.size() + 1;
+    List<Entry> entries = List.of(new Entry(0, 0, EntryType.NORMAL, DATA));
+    for (int i = 0; i < 2_000; i++) {
+      node.loop.step(new Message.Propose(2, 1, node.loop.view().term(), entries));
+      node.settle();
+    }
+    node.sent.clear();
+    node.tick(3);
+    assertFalse(of(Message.Heartbeat.class, node.sent).isEmpty());
+  }
+
   /// A leader's snapshot that is installed keeps the apply loop busy for as long as it is large.
   @Test
   void aBusyApplyLoopStopsNeitherAcknowledgementsNorHeartbeats() {
