@@ -67,6 +67,17 @@ final class StoreWrite implements WriteTxn, ReadTxn {
   }
 
   @Override
+  public void deleteDetached(ByteString key) {
+    delete(key, key.toByteArray());
+  }
+
+  private void delete(ByteString key, byte[] bytes) {
+    if (index.delete(bytes, newMain(), events.size())) {
+      record(key, true, false, WireKeyValue.encodeTombstone(bytes));
+    }
+  }
+
+  @Override
   public OpResult.Nested txn(Txn txn) {
     TxnPlan plan = TxnPlan.of(this, txn);
     WriteChecks.check(this, leases, plan.flattened());
@@ -183,10 +194,9 @@ final class StoreWrite implements WriteTxn, ReadTxn {
               return true;
             });
     for (byte[] key : keys) {
-      index.delete(key, newMain(), events.size());
       ByteString shared = UnsafeByteOperations.unsafeWrap(key);
       leases.attach(shared, 0);
-      record(shared, true, false, WireKeyValue.encodeTombstone(key));
+      delete(shared, key);
     }
     return new OpResult.DeleteRange(revision(), keys.size(), previous);
   }

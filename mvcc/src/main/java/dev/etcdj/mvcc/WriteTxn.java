@@ -1,5 +1,6 @@
 package dev.etcdj.mvcc;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.mvcc.txn.OpResult;
 import dev.etcdj.mvcc.txn.Txn;
@@ -16,6 +17,9 @@ public interface WriteTxn {
   OpResult.Put put(TxnOp.Put put);
 
   OpResult.DeleteRange deleteRange(TxnOp.DeleteRange delete);
+
+  /// Deletes a key that is attached to no lease, if it exists.
+  void deleteDetached(ByteString key);
 
   /// Runs checks on the taken path first, then its operations in order (KV-88, KV-91).
   ///

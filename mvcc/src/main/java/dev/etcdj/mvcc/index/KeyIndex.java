@@ -32,6 +32,9 @@ public final class KeyIndex {
   private int depth;
   private Leaf leaf = Leaf.EMPTY;
 
+  /// Whether that is still the way to `leaf`: nothing was split or merged since.
+  private boolean pathHolds;
+
   /// Where the next prune step goes on; null when no pass is under way.
   private byte @Nullable [] pruneFrom;
 
@@ -146,7 +149,12 @@ public final class KeyIndex {
     return pruneFrom != null;
   }
 
+  /// Keys that are deleted together are neighbours, and so are many that are loaded.
   private void descend(byte[] key) {
+    if (pathHolds && leaf.beginsUpTo(key) && isBelowUpperBound(key)) {
+      return;
+    }
+    pathHolds = true;
     Node node = root;
     depth = 0;
     while (node instanceof Branch branch) {
@@ -156,6 +164,11 @@ public final class KeyIndex {
       node = branch.child(step);
     }
     leaf = (Leaf) node;
+  }
+
+  private boolean isBelowUpperBound(byte[] key) {
+    byte[] bound = upperBound();
+    return bound == null || Arrays.compareUnsigned(key, bound) < 0;
   }
 
   /// Least key behind the leaf of the last descent, null at the end.
@@ -183,6 +196,7 @@ public final class KeyIndex {
       climb(null, null, false);
       return;
     }
+    pathHolds = false;
     // Ascending inserts at the very end leave full leaves behind, not half-full ones.
     Leaf right = leaf.split(last ? leaf.size() - 1 : leaf.splitPoint());
     climb(separator(leaf.key(leaf.size() - 1), right.key(0)), right, last);
@@ -221,6 +235,7 @@ public final class KeyIndex {
   /// Takes an emptied leaf out, or merges a small one with a neighbour, and so on upwards. The path
   /// is the writer's own.
   private void shrink() {
+    pathHolds = false;
     Node node = leaf;
     for (int i = depth - 1; i >= 0; i--) {
       Branch parent = path[i];

@@ -101,6 +101,11 @@ final class Leaf extends Node {
     return low;
   }
 
+  /// Whether its first key is ≤ `key`.
+  boolean beginsUpTo(byte[] key) {
+    return size > 0 && compare(0, key) <= 0;
+  }
+
   boolean holds(int at, byte[] key) {
     return at < size && Arrays.equals(keys, start(at), ends[at], key, 0, key.length);
   }

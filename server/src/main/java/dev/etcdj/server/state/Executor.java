@@ -5,7 +5,6 @@ import dev.etcdj.mvcc.WriteTxn;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.mvcc.txn.OpResult;
-import dev.etcdj.mvcc.txn.TxnOp;
 import dev.etcdj.proto.check.InvariantViolation;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.etcdserverpb.AlarmMember;
@@ -186,7 +185,7 @@ public final class Executor {
   }
 
   private ApplyResult revoke(long id, long index, long term) {
-    List<ByteString> keys = state.leases().attachedKeys(id);
+    List<ByteString> keys = state.leases().detachKeys(id);
     if (keys == null) {
       return refused(RpcError.LEASE_NOT_FOUND.exception(), index, term);
     }
@@ -200,9 +199,7 @@ public final class Executor {
           term);
     }
     WriteTxn txn = state.kv().beginWrite();
-    for (ByteString key : keys) {
-      var _ = txn.deleteRange(new TxnOp.DeleteRange(key, ByteString.EMPTY, false));
-    }
+    keys.forEach(txn::deleteDetached);
     long revision = txn.revision();
     state.leases().remove(id, txn.batch());
     stamp(txn.batch(), index, term);

@@ -1,8 +1,9 @@
 package dev.etcdj.server.state;
 
 import com.google.protobuf.ByteString;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.TreeMap;
 
 /// One lease as the log has made it: the same on every member.
 public final class LeaseRecord {
@@ -11,8 +12,9 @@ public final class LeaseRecord {
   // Written by the apply loop, read by whoever renews it.
   private volatile long remainingTtlSeconds;
 
-  /// Keys on it. The lock of its [LeaseStore] guards them.
-  final Set<ByteString> keys = new HashSet<>();
+  /// Keys on it, in order, so that a revoke need not sort while all writes wait. The lock of its
+  /// [LeaseStore] guards them. Each value wraps its key.
+  final Map<byte[], ByteString> keys = new TreeMap<>(Arrays::compareUnsigned);
 
   LeaseRecord(long id, long ttlSeconds, long remainingTtlSeconds) {
     this.id = id;

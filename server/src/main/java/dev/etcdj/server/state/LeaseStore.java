@@ -13,7 +13,7 @@ import dev.etcdj.proto.check.InvariantViolation;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.auth.LeaseKeys;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -102,13 +102,14 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
       if (before == after) {
         return;
       }
+      byte[] copy = key.toByteArray();
       if (before != null) {
-        before.keys.remove(key);
+        before.keys.remove(copy);
         leaseByKey.remove(key);
       }
       if (after != null) {
-        ByteString own = ByteString.copyFrom(key.asReadOnlyByteBuffer());
-        after.keys.add(own);
+        ByteString own = UnsafeByteOperations.unsafeWrap(copy);
+        after.keys.put(copy, own);
         leaseByKey.put(own, after);
       }
     }
@@ -139,21 +140,23 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     return lease.ttlSeconds();
   }
 
-  /// Keys on a lease in byte order, the order their deletion takes (LEASE-32), or null when there
-  /// is no such lease. Apply loop only.
-  public synchronized @Nullable List<ByteString> attachedKeys(long id) {
+  /// Takes all keys off a lease. Apply loop only.
+  ///
+  /// @return them in byte order, the order their deletion takes (LEASE-32), or null when there is
+  ///     no such lease
+  public synchronized @Nullable List<ByteString> detachKeys(long id) {
     LeaseRecord lease = leases.get(id);
-    return lease == null
-        ? null
-        : lease.keys.stream()
-            .map(ByteString::toByteArray)
-            .sorted(Arrays::compareUnsigned)
-            .map(UnsafeByteOperations::unsafeWrap)
-            .toList();
+    if (lease == null) {
+      return null;
+    }
+    List<ByteString> keys = new ArrayList<>(lease.keys.values());
+    lease.keys.clear();
+    keys.forEach(leaseByKey::remove);
+    return keys;
   }
 
   /// Removes the record of a lease, in the batch that deletes its keys (LEASE-33), and forgets it.
-  /// Its keys are detached by their deletion. Apply loop only.
+  ///  Apply loop only.
   public void remove(long id, WriteBatch batch) {
     synchronized (this) {
       if (leases.remove(id) == null) {
@@ -193,11 +196,11 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     return leases.containsKey(lease);
   }
 
-  /// Keys on a lease in no order; none when there is no such lease. Any thread.
+  /// Keys on a lease in byte order; none when there is no such lease. Any thread.
   @Override
   public synchronized List<ByteString> keys(long id) {
     LeaseRecord lease = leases.get(id);
-    return lease == null ? List.of() : List.copyOf(lease.keys);
+    return lease == null ? List.of() : List.copyOf(lease.keys.values());
   }
 
   /// All leases in no order. Any thread.

@@ -276,7 +276,7 @@ class LessorTest {
       restarted.load(view);
     }
     assertTrue(restarted.exists(1) && restarted.exists(-2));
-    assertEquals(List.of(), restarted.attachedKeys(1));
+    assertEquals(List.of(), restarted.keys(1));
     restarted.attach(ByteString.copyFromUtf8("a"), 1);
     // LEASE-24: a lease that no longer exists is ignored.
     restarted.attach(ByteString.copyFromUtf8("b"), 77);
@@ -299,13 +299,13 @@ class LessorTest {
     // LEASE-32: byte order.
     assertEquals(
         List.of("a", "b", "\u00ff"),
-        leases.attachedKeys(1).stream().map(ByteString::toStringUtf8).toList());
+        leases.keys(1).stream().map(ByteString::toStringUtf8).toList());
     leases.attach(ByteString.copyFromUtf8("a"), 2);
     leases.attach(ByteString.copyFromUtf8("b"), 0);
-    assertEquals(1, leases.attachedKeys(1).size());
+    assertEquals(1, leases.keys(1).size());
     assertEquals(2, leases.leaseOf(ByteString.copyFromUtf8("a")));
     assertEquals(0, leases.leaseOf(ByteString.copyFromUtf8("b")));
-    assertNull(leases.attachedKeys(3));
+    assertNull(leases.detachKeys(3));
   }
 
   /// Against a list: whatever is granted, renewed, revoked in any order, a lease is offered exactly
