@@ -7,11 +7,11 @@ import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.compaction.CompactionMarks;
 import dev.etcdj.mvcc.index.KeyIndex;
+import dev.etcdj.mvcc.schema.KeyRows;
 import dev.etcdj.mvcc.schema.RevisionKey;
 import dev.etcdj.mvcc.schema.WireKeyValue;
 import dev.etcdj.proto.check.StorageException;
 import java.nio.file.Path;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -29,7 +29,7 @@ record RestoredState(KeyIndex index, long revision, CompactionMarks marks) {
     CompactionMarks marks;
     try (ReadView view = backend.read()) {
       marks = CompactionMarks.read(view);
-      view.scan(Bucket.KEY, new byte[0], null, loader);
+      view.scanLent(Bucket.KEY, new byte[0], null, loader);
     }
     loader.index.trim();
     loader.leaseOf.forEach(
@@ -43,7 +43,7 @@ record RestoredState(KeyIndex index, long revision, CompactionMarks marks) {
     return new RestoredState(loader.index, revision, marks);
   }
 
-  private static final class Loader implements ReadView.Visitor {
+  private static final class Loader implements ReadView.LentVisitor {
     private final KeyIndex index = new KeyIndex();
     private final Map<ByteString, Long> leaseOf = new LinkedHashMap<>();
     private final long mostIndexBytes;
@@ -54,25 +54,14 @@ record RestoredState(KeyIndex index, long revision, CompactionMarks marks) {
     }
 
     @Override
-    public boolean visit(byte[] row, byte[] value) {
-      if (row.length != RevisionKey.BYTES && row.length != RevisionKey.BYTES + 1) {
-        throw unreadable(row, "key of " + row.length + " bytes, expected 17 or 18", null);
-      }
-      WireKeyValue kv;
-      try {
-        kv = WireKeyValue.parse(value);
-      } catch (IllegalArgumentException e) {
-        throw unreadable(row, "value is no KeyValue", e);
-      }
+    public boolean visit(byte[] row, byte[] value, int length) {
+      WireKeyValue kv = KeyRows.parse(row, value, length);
       boolean tombstone = RevisionKey.isTombstone(row);
       lastMain = RevisionKey.main(row);
-      if (value.length == 0 && !tombstone) {
-        // Only carries a revision: `snapshot restore --bump-revision` writes it, here and in etcd.
+      if (length == 0 && !tombstone) {
+        // Only carries a revision.
         index.load(new byte[0], lastMain, (int) RevisionKey.sub(row), lastMain, 1);
         return true;
-      }
-      if (!tombstone && (kv.version() <= 0 || kv.modRevision() != RevisionKey.main(row))) {
-        throw unreadable(row, "value is of revision " + kv.modRevision(), null);
       }
       byte[] key = kv.keyBytes();
       index.load(
@@ -101,15 +90,6 @@ record RestoredState(KeyIndex index, long revision, CompactionMarks marks) {
       if (lease != 0) {
         leaseOf.put(shared, lease);
       }
-    }
-
-    private static StorageException unreadable(
-        byte[] row, String what, @org.jspecify.annotations.Nullable Throwable cause) {
-      return new StorageException(
-          Path.of("bucket key"),
-          -1,
-          "is damaged: row " + HexFormat.of().formatHex(row) + ": " + what,
-          cause);
     }
   }
 }

@@ -248,7 +248,7 @@ class CompactionTest {
           RevisionKey.encode(0, 0, false),
           RevisionKey.encode(9, 0, false),
           (key, value) -> {
-            rows.add(key, value);
+            rows.add(key, value, value.length);
             return true;
           });
     }

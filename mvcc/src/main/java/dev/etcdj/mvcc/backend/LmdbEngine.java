@@ -38,6 +38,11 @@ final class LmdbEngine implements Engine {
   /// Written by the committer; read by readers that are given back, to tell old from new.
   private volatile DurableState durableState;
 
+  /// Of the committer: up to where written pages were given back, and what was written since.
+  private long givenBackAddress;
+
+  private long writtenBytes;
+
   /// Read by the thread that defragments.
   private volatile boolean released;
 
@@ -94,6 +99,7 @@ final class LmdbEngine implements Engine {
       }
       throw failure("cannot commit", e);
     }
+    writtenBytes += memtable.bytes;
     DurableState now = measure();
     durableState = now;
     readers.idleBelow(now.id());
@@ -122,6 +128,9 @@ final class LmdbEngine implements Engine {
   private DurableState measure() {
     LmdbReader reader = reader(Long.MAX_VALUE);
     try {
+      if (writtenBytes >= WalkedPages.BATCH_BYTES) {
+        giveBackUpTo(reader.lastRowAddress());
+      }
       long pageBytes = lmdb.pageBytes();
       long used = lmdb.pagesUsed(reader.txn());
       return new DurableState(reader.id(), lmdb.pagesEverUsed() * pageBytes, used * pageBytes);
@@ -131,6 +140,16 @@ final class LmdbEngine implements Engine {
       reader.idle();
       readers.give(reader);
     }
+  }
+
+  /// Each commit reads the last pages of the one before, and the system maps their neighbours with
+  /// them. The process would grow with the file, though nobody reads a row.
+  private void giveBackUpTo(long address) {
+    if (givenBackAddress != 0) {
+      WalkedPages.giveBack(givenBackAddress, address);
+    }
+    givenBackAddress = Math.max(givenBackAddress, address);
+    writtenBytes = 0;
   }
 
   /// A reader from the pool, on its snapshot if that is not below `lowestId`, else on the newest.

@@ -1,5 +1,6 @@
 package dev.etcdj.mvcc.backend;
 
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +58,12 @@ final class LmdbReader implements Engine.Snapshot {
   /// For statistics.
   Txn<ByteBuffer> txn() {
     return txn;
+  }
+
+  /// Where the newest row of [Bucket#KEY] lies in the map, 0 without one.
+  long lastRowAddress() {
+    Cursor<ByteBuffer> cursor = rows();
+    return cursor.last() ? MemorySegment.ofBuffer(cursor.val()).address() : 0;
   }
 
   /// Moves to the newest snapshot.
@@ -169,6 +176,7 @@ final class LmdbReader implements Engine.Snapshot {
     private final Bucket bucket;
     private final Cursor<ByteBuffer> cursor;
     private byte @Nullable [] key;
+    private byte[] valueRoom = {};
 
     Walk(Bucket bucket, Cursor<ByteBuffer> cursor) {
       this.bucket = bucket;
@@ -208,6 +216,17 @@ final class LmdbReader implements Engine.Snapshot {
       byte[] value = checksum.copy(bucket, at, lent);
       walked.read(lent);
       return value;
+    }
+
+    @Override
+    public boolean lend(byte[] at, ReadView.LentVisitor to) {
+      ByteBuffer lent = cursor.val();
+      if (valueRoom.length < lent.remaining()) {
+        valueRoom = new byte[lent.remaining()];
+      }
+      int length = checksum.copy(bucket, at, lent, valueRoom);
+      walked.read(lent);
+      return to.visit(at, valueRoom, length);
     }
 
     @Override

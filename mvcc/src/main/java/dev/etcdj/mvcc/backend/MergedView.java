@@ -1,6 +1,7 @@
 package dev.etcdj.mvcc.backend;
 
 import java.util.Arrays;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// The active memtable over the frozen one over the disk.
@@ -48,6 +49,24 @@ final class MergedView implements ReadView {
 
   @Override
   public void scan(Bucket bucket, byte[] from, byte @Nullable [] to, Visitor visitor) {
+    walk(
+        bucket,
+        from,
+        to,
+        (key, row) -> {
+          byte[] value = row.value();
+          return value == null || visitor.visit(key, value);
+        });
+  }
+
+  @Override
+  public void scanLent(Bucket bucket, byte[] from, byte @Nullable [] to, LentVisitor visitor) {
+    walk(bucket, from, to, (key, row) -> row.lend(key, visitor));
+  }
+
+  /// @param step is given each key with the cursor that has its value; says whether to go on
+  private void walk(
+      Bucket bucket, byte[] from, byte @Nullable [] to, BiPredicate<byte[], RowCursor> step) {
     checkOpen();
     RowCursor[] sources = new RowCursor[5];
     int count = active.sources(bucket, from, sources, 0);
@@ -57,23 +76,20 @@ final class MergedView implements ReadView {
     RowCursor below = disk.scan(bucket, from);
     try {
       if (count == 0) {
-        scanOne(below, to, visitor);
+        scanOne(below, to, step);
       } else {
         sources[count++] = below;
-        scanMerged(sources, count, to, visitor);
+        scanMerged(sources, count, to, step);
       }
     } finally {
       below.close();
     }
   }
 
-  private static void scanOne(RowCursor source, byte @Nullable [] to, Visitor visitor) {
+  private static void scanOne(
+      RowCursor source, byte @Nullable [] to, BiPredicate<byte[], RowCursor> step) {
     for (byte[] key = source.key(); key != null; key = source.key()) {
-      if (isBeyond(key, to)) {
-        return;
-      }
-      byte[] value = source.value();
-      if (value != null && !visitor.visit(key, value)) {
+      if (isBeyond(key, to) || !step.test(key, source)) {
         return;
       }
       source.next();
@@ -82,7 +98,7 @@ final class MergedView implements ReadView {
 
   /// Earlier sources win where several hold a key.
   private static void scanMerged(
-      RowCursor[] sources, int count, byte @Nullable [] to, Visitor visitor) {
+      RowCursor[] sources, int count, byte @Nullable [] to, BiPredicate<byte[], RowCursor> step) {
     while (true) {
       byte[] least = null;
       int winner = 0;
@@ -93,11 +109,7 @@ final class MergedView implements ReadView {
           winner = i;
         }
       }
-      if (least == null || isBeyond(least, to)) {
-        return;
-      }
-      byte[] value = sources[winner].value();
-      if (value != null && !visitor.visit(least, value)) {
+      if (least == null || isBeyond(least, to) || !step.test(least, sources[winner])) {
         return;
       }
       for (int i = winner; i < count; i++) {

@@ -17,6 +17,19 @@ public interface ReadView extends AutoCloseable {
   /// returns false. The arrays belong to the store: read only, but they stay valid.
   void scan(Bucket bucket, byte[] from, byte @Nullable [] to, Visitor visitor);
 
+  /// The same without an array for each value, for a walk over a whole store: its garbage would
+  /// make the collector pause everybody.
+  default void scanLent(Bucket bucket, byte[] from, byte @Nullable [] to, LentVisitor visitor) {
+    scan(bucket, from, to, (key, value) -> visitor.visit(key, value, value.length));
+  }
+
+  /// Receives one pair; returns whether to go on.
+  @FunctionalInterface
+  interface LentVisitor {
+    /// @param value begins with the `length` bytes of the value until this call returns
+    boolean visit(byte[] key, byte[] value, int length);
+  }
+
   /// Receives one pair; returns whether to go on.
   @FunctionalInterface
   interface Visitor {

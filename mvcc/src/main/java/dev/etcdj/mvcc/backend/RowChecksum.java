@@ -34,14 +34,23 @@ final class RowChecksum {
   /// The value out of what LMDB has lent.
   byte[] copy(Bucket bucket, byte[] key, ByteBuffer lent) {
     byte[] value = new byte[length(bucket, key, lent)];
-    lent.get(lent.position(), value);
+    var _ = copy(bucket, key, lent, value);
+    return value;
+  }
+
+  /// The same to the beginning of `into`.
+  ///
+  /// @return its length
+  int copy(Bucket bucket, byte[] key, ByteBuffer lent, byte[] into) {
+    int length = length(bucket, key, lent);
+    lent.get(lent.position(), into, 0, length);
     if (lmdb.checksumBytes() > 0) {
       crc.reset();
       crc.update(key);
-      crc.update(value);
-      check(bucket, key, lent, value.length);
+      crc.update(into, 0, length);
+      check(bucket, key, lent, length);
     }
-    return value;
+    return length;
   }
 
   /// The same, left where it is.

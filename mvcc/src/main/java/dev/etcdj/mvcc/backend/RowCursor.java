@@ -10,6 +10,14 @@ interface RowCursor {
   /// The value there; null is a tombstone. Undefined at the end.
   byte @Nullable [] value();
 
+  /// Shows the pair at `key`, where this stands, unless it is a tombstone.
+  ///
+  /// @return whether to go on
+  default boolean lend(byte[] key, ReadView.LentVisitor to) {
+    byte[] value = value();
+    return value == null || to.visit(key, value, value.length);
+  }
+
   /// Moves on by one; illegal at the end.
   void next();
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// One thread at a time. Does something on Linux only.
 final class WalkedPages {
   /// Read before anything is given back. What lies between the first and the last row goes with it.
-  private static final long BATCH_BYTES = 16 << 20;
+  static final long BATCH_BYTES = 16 << 20;
 
   /// A multiple of every system's page size.
   private static final long ALIGNMENT = 64 << 10;
@@ -39,11 +39,16 @@ final class WalkedPages {
     high = Math.max(high, address + lent.remaining());
     noted = bytes;
     if (bytes >= BATCH_BYTES) {
-      giveBack();
+      giveBack(low, high);
+      bytes = 0;
+      noted = 0;
+      low = Long.MAX_VALUE;
+      high = 0;
     }
   }
 
-  private void giveBack() {
+  /// Both addresses must lie in the same map of the file: other memory would lose its contents.
+  static void giveBack(long low, long high) {
     long from = (low + ALIGNMENT - 1) & -ALIGNMENT;
     long length = (high & -ALIGNMENT) - from;
     if (length > 0 && CLibrary.ADVISE != null) {
@@ -53,10 +58,6 @@ final class WalkedPages {
         throw new IllegalStateException("madvise", e);
       }
     }
-    bytes = 0;
-    noted = 0;
-    low = Long.MAX_VALUE;
-    high = 0;
   }
 
   /// Loaded by the first long walk only.

@@ -54,16 +54,18 @@ final class CompactionRun {
     List<byte[]> gone = new ArrayList<>();
     int[] rows = new int[1];
     try (ReadView view = backend.read()) {
-      view.scan(
+      view.scanLent(
           Bucket.KEY,
           from,
           RevisionKey.encode(job.revision() + 1, 0, false),
-          (key, value) -> {
-            boolean stays = stays(index, key, value);
+          (key, value, length) -> {
+            boolean stays = stays(index, key, WireKeyValue.parse(value, length).keyBytes());
             if (!stays) {
               gone.add(key);
             }
-            addToHash(stays, key, value);
+            if (isHashed(stays, key)) {
+              hash.add(key, value, length);
+            }
             from = Arrays.copyOf(key, key.length + 1);
             return ++rows[0] < limit;
           });
@@ -79,23 +81,18 @@ final class CompactionRun {
     return rows[0] == limit;
   }
 
-  private boolean stays(IndexView index, byte[] key, byte[] value) {
-    long main = RevisionKey.main(key);
-    if (RevisionKey.isTombstone(key)) {
-      return main == job.revision()
-          && !index.find(WireKeyValue.parse(value).keyBytes(), job.revision(), entry);
+  private boolean stays(IndexView index, byte[] row, byte[] key) {
+    long main = RevisionKey.main(row);
+    if (RevisionKey.isTombstone(row)) {
+      return main == job.revision() && !index.find(key, job.revision(), entry);
     }
-    return index.find(WireKeyValue.parse(value).keyBytes(), job.revision(), entry)
+    return index.find(key, job.revision(), entry)
         && entry.modMain() == main
-        && entry.modSub() == RevisionKey.sub(key);
+        && entry.modSub() == RevisionKey.sub(row);
   }
 
   /// KV-112 with R = C and the previous compacted revision.
-  private void addToHash(boolean stays, byte[] key, byte[] value) {
-    long main = RevisionKey.main(key);
-    boolean counts = main > job.previous() || (stays && !RevisionKey.isTombstone(key));
-    if (counts) {
-      hash.add(key, value);
-    }
+  private boolean isHashed(boolean stays, byte[] row) {
+    return RevisionKey.main(row) > job.previous() || (stays && !RevisionKey.isTombstone(row));
   }
 }

@@ -18,14 +18,14 @@ public final class BackendHash {
     try (ReadView view = backend.read()) {
       for (Bucket bucket : Bucket.values()) {
         crc.update(bucket.text().getBytes(StandardCharsets.US_ASCII));
-        view.scan(
+        view.scanLent(
             bucket,
             new byte[0],
             null,
-            (key, value) -> {
+            (key, value, length) -> {
               if (bucket != Bucket.META || !Meta.isProgress(key)) {
                 crc.update(key);
-                crc.update(value);
+                crc.update(value, 0, length);
               }
               return true;
             });

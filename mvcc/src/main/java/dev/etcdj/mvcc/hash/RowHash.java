@@ -12,9 +12,10 @@ public final class RowHash {
     crc.update(Bucket.KEY.text().getBytes(StandardCharsets.US_ASCII));
   }
 
-  public void add(byte[] key, byte[] value) {
+  /// @param length of the value, at the beginning of its array
+  public void add(byte[] key, byte[] value, int length) {
     crc.update(key);
-    crc.update(value);
+    crc.update(value, 0, length);
   }
 
   /// Unsigned 32 bits.

@@ -77,7 +77,7 @@ public final class StoreHash {
         if (!stillValid.getAsBoolean()) {
           return false;
         }
-        view.scan(Bucket.KEY, from, to, this::visit);
+        view.scanLent(Bucket.KEY, from, to, this::visit);
       }
     } while (rows == SLICE);
     return true;
@@ -87,9 +87,9 @@ public final class StoreHash {
     return hash.value();
   }
 
-  private boolean visit(byte[] key, byte[] value) {
-    if (counts(key, value)) {
-      hash.add(key, value);
+  private boolean visit(byte[] key, byte[] value, int length) {
+    if (counts(key, value, length)) {
+      hash.add(key, value, length);
     }
     if (++rows == SLICE) {
       from = Arrays.copyOf(key, key.length + 1);
@@ -98,7 +98,7 @@ public final class StoreHash {
     return true;
   }
 
-  private boolean counts(byte[] key, byte[] value) {
+  private boolean counts(byte[] key, byte[] value, int length) {
     long main = RevisionKey.main(key);
     if (main > compacted) {
       return true;
@@ -106,7 +106,7 @@ public final class StoreHash {
     if (RevisionKey.isTombstone(key)) {
       return false;
     }
-    byte[] userKey = WireKeyValue.parse(value).keyBytes();
+    byte[] userKey = WireKeyValue.parse(value, length).keyBytes();
     return index.find(userKey, shownAt, entry)
         && (shownAt != revision || !isDeleted(userKey))
         && entry.modMain() == main

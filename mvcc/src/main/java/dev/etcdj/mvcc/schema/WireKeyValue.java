@@ -22,6 +22,7 @@ public final class WireKeyValue {
   private static final int LEASE = 0x30;
 
   private final byte[] raw;
+  private final int end;
   private int at;
   private int keyFrom;
   private int keyTo;
@@ -32,9 +33,10 @@ public final class WireKeyValue {
   private long version;
   private long lease;
 
-  private WireKeyValue(byte[] raw) {
+  private WireKeyValue(byte[] raw, int end) {
     this.raw = raw;
-    while (at < raw.length) {
+    this.end = end;
+    while (at < end) {
       field((int) varint());
     }
   }
@@ -43,11 +45,12 @@ public final class WireKeyValue {
   ///
   /// @throws IllegalArgumentException if it is no such message
   public static WireKeyValue parse(byte[] raw) {
-    try {
-      return new WireKeyValue(raw);
-    } catch (ArrayIndexOutOfBoundsException e) {
-      throw new IllegalArgumentException("truncated KeyValue of " + raw.length + " bytes", e);
-    }
+    return parse(raw, raw.length);
+  }
+
+  /// The same for the first `length` bytes of `raw`.
+  public static WireKeyValue parse(byte[] raw, int length) {
+    return new WireKeyValue(raw, length);
   }
 
   /// Encodes a put. `version` is at least 1.
@@ -163,7 +166,10 @@ public final class WireKeyValue {
     switch (tag & 7) {
       case 0 -> varint();
       case 1 -> at += 8;
-      case 2 -> at += length();
+      case 2 -> {
+        int length = length();
+        at += length;
+      }
       case 5 -> at += 4;
       default -> throw new IllegalArgumentException("KeyValue with field tag " + tag);
     }
@@ -171,9 +177,9 @@ public final class WireKeyValue {
 
   private int length() {
     long length = varint();
-    if (length < 0 || length > raw.length - at) {
+    if (length < 0 || length > end - at) {
       throw new IllegalArgumentException(
-          "KeyValue field of " + length + " bytes, " + (raw.length - at) + " left");
+          "KeyValue field of " + length + " bytes, " + (end - at) + " left");
     }
     return (int) length;
   }
@@ -181,6 +187,9 @@ public final class WireKeyValue {
   private long varint() {
     long value = 0;
     for (int shift = 0; shift < 64; shift += 7) {
+      if (at >= end) {
+        throw new IllegalArgumentException("truncated KeyValue of " + end + " bytes");
+      }
       byte b = raw[at++];
       value |= (long) (b & 0x7f) << shift;
       if (b >= 0) {

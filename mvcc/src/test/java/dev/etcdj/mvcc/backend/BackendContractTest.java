@@ -98,6 +98,16 @@ abstract class BackendContractTest {
           found.append(new String(value, UTF_8)).append(' ');
           return true;
         });
+    StringBuilder lent = new StringBuilder();
+    view.scanLent(
+        bucket,
+        bytes(from),
+        to == null ? null : bytes(to),
+        (key, value, length) -> {
+          lent.append(new String(key, UTF_8) + '=' + new String(value, 0, length, UTF_8) + ' ');
+          return true;
+        });
+    assertEquals(found.toString(), lent.toString());
     return found.toString().strip();
   }
 

@@ -43,6 +43,26 @@ final class WalkedPagesTest {
     }
   }
 
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void writingDoesNotMakeTheFileResident() throws IOException {
+    LmdbOptions quick = LmdbOptions.DEFAULT.withUnsafeNoFsync(true);
+    try (LmdbBackend backend =
+        LmdbBackend.open(directory, quick, BackendOptions.of(() -> 0, () -> {}))) {
+      for (int main = 0; main < 3_000; main++) {
+        WriteBatch batch = backend.begin();
+        for (int sub = 0; sub < 50; sub++) {
+          batch.put(Bucket.KEY, RevisionKey.encode(main, sub, false), new byte[900]);
+        }
+        batch.publish();
+        backend.commit();
+        backend.doWork();
+      }
+      long resident = residentBytes(directory.resolve("db"));
+      assertTrue(resident < backend.sizeBytes() / 2, resident + " bytes are resident");
+    }
+  }
+
   /// What of the mapped file the process holds in memory.
   private static long residentBytes(Path file) throws IOException {
     long kib = 0;

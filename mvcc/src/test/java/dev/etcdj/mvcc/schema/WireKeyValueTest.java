@@ -74,8 +74,15 @@ class WireKeyValueTest {
         WireKeyValue.parse(cut);
       } catch (InvalidProtocolBufferException e) {
         assertThrows(IllegalArgumentException.class, () -> WireKeyValue.parse(cut));
+        assertThrows(IllegalArgumentException.class, () -> WireKeyValue.parse(raw, cut.length));
       }
     }
+  }
+
+  @Test
+  void skipsBytesOfAnUnknownField() {
+    byte[] unknownThenVersion = {0x3a, 1, 0x7f, 0x20, 5};
+    assertEquals(5, WireKeyValue.parse(unknownThenVersion).version());
   }
 
   private static long number(Random random) {

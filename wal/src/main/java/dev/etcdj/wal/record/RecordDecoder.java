@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// Reads walpb.Record in two steps, [#envelope] and [#payload], so that the checksum can be
 /// verified before the data is interpreted. An absent field has the value zero.
 public final class RecordDecoder {
+  private static final EntryType[] ENTRY_TYPES = EntryType.values();
 
   /// A record's outer fields; the data lies in the array that was given.
   public record Envelope(int type, int crc, int dataOffset, int dataLength) {}
@@ -113,7 +114,7 @@ public final class RecordDecoder {
         default -> in.skipUnknown();
       }
     }
-    for (EntryType known : EntryType.values()) {
+    for (EntryType known : ENTRY_TYPES) {
       if (known.number() == type) {
         return new WalRecord.LogEntry(new Entry(term, index, known, data));
       }

@@ -61,7 +61,9 @@ final class EntryRun {
       return false;
     }
     if (base == null || entry.index() > base.index()) {
-      removeFrom(entry.index());
+      if (entries.isEmpty() || entry.index() <= last()) {
+        removeFrom(entry.index());
+      }
       entries.add(entry);
       dataBytes += entry.data().length();
       emptyOldest();
