@@ -34,6 +34,11 @@ final class BboltPage {
     }
   }
 
+  /// What it was read into. Whoever writes there must not use this page again.
+  ByteBuffer memory() {
+    return bytes;
+  }
+
   boolean isLeaf() {
     return kind == BboltFormat.LEAF;
   }

@@ -40,7 +40,7 @@ public final class BboltReader implements AutoCloseable {
     if (channel.size() < needed) {
       throw unexpected(channel.size(), "a file of " + needed + " bytes or more", "its end");
     }
-    Cursor names = new Cursor(true, page(meta.root(), 0));
+    Cursor names = new Cursor(true, page(meta.root(), 0, null));
     while (names.next()) {
       if (names.value().length < BboltFormat.BUCKET_BYTES) {
         throw unexpected(meta.root() * meta.pageBytes(), "a bucket", "a shorter value");
@@ -94,7 +94,7 @@ public final class BboltReader implements AutoCloseable {
     ByteBuffer header = BboltFormat.buffer(value.length).put(value).flip();
     long root = header.getLong(0);
     if (root != 0) {
-      return new Cursor(false, page(root, 0));
+      return new Cursor(false, page(root, 0, null));
     }
     if (value.length < BboltFormat.BUCKET_BYTES + BboltFormat.HEADER_BYTES) {
       throw unexpected(-1, "an inline page for bucket " + bucket, value.length + " bytes");
@@ -117,6 +117,9 @@ public final class BboltReader implements AutoCloseable {
     private byte[] value = {};
     private long pagesRead;
 
+    /// Memory of a page that was left, for the next one.
+    private @Nullable ByteBuffer spare;
+
     private static final class Place {
       final BboltPage page;
       int next;
@@ -138,7 +141,7 @@ public final class BboltReader implements AutoCloseable {
       while (!path.isEmpty()) {
         Place place = path.peek();
         if (place.next == place.page.count()) {
-          path.pop();
+          spare = path.pop().page.memory();
         } else if (place.page.isLeaf()) {
           take(place.page, place.next++);
           return true;
@@ -150,7 +153,8 @@ public final class BboltReader implements AutoCloseable {
     }
 
     private void descend(Place from) {
-      path.push(new Place(page(from.page.child(from.next++), ++pagesRead)));
+      path.push(new Place(page(from.page.child(from.next++), ++pagesRead, spare)));
+      spare = null;
       if (path.size() > MOST_LEVELS) {
         throw unexpected(-1, "at most " + MOST_LEVELS + " levels", "more");
       }
@@ -194,12 +198,13 @@ public final class BboltReader implements AutoCloseable {
   }
 
   /// @param pagesRead how many the walk has read before; more than there are means a loop
-  private BboltPage page(long id, long pagesRead) {
+  /// @param spare is used if it is large enough
+  private BboltPage page(long id, long pagesRead, @Nullable ByteBuffer spare) {
     if (id < BboltFormat.FIRST_PAGE || id >= meta.pages() || pagesRead > meta.pages()) {
       throw unexpected(-1, "a page below " + meta.pages(), "page " + id);
     }
     long offset = id * meta.pageBytes();
-    ByteBuffer header = read(offset, BboltFormat.HEADER_BYTES);
+    ByteBuffer header = read(offset, room(spare, meta.pageBytes()));
     long overflow = Integer.toUnsignedLong(header.getInt(12));
     if (header.getLong(0) != id) {
       throw unexpected(offset, "page " + id, "page " + header.getLong(0));
@@ -208,10 +213,21 @@ public final class BboltReader implements AutoCloseable {
     if (id + overflow >= meta.pages() || bytes > Integer.MAX_VALUE - 8) {
       throw unexpected(offset, "overflow within the file", overflow + " pages");
     }
-    if (overflow > 0) {
-      requireUse(offset, header, overflow * meta.pageBytes());
+    if (overflow == 0) {
+      return new BboltPage(file, offset, header, 0);
     }
-    return new BboltPage(file, offset, read(offset, (int) bytes), 0);
+    requireUse(offset, header, overflow * meta.pageBytes());
+    ByteBuffer whole =
+        header.capacity() >= bytes
+            ? header.limit((int) bytes).position(meta.pageBytes())
+            : BboltFormat.buffer((int) bytes).put(header);
+    return new BboltPage(file, offset, read(offset, whole), 0);
+  }
+
+  private static ByteBuffer room(@Nullable ByteBuffer spare, int bytes) {
+    return spare != null && spare.capacity() >= bytes
+        ? spare.clear().limit(bytes)
+        : BboltFormat.buffer(bytes);
   }
 
   /// A page is as long as its data needs, so that a damaged length is found before memory is taken
@@ -219,7 +235,10 @@ public final class BboltReader implements AutoCloseable {
   private void requireUse(long offset, ByteBuffer header, long leastBytes) {
     int last = Math.max(0, (header.getShort(10) & 0xffff) - 1);
     long element = BboltFormat.HEADER_BYTES + (long) last * BboltFormat.ELEMENT_BYTES;
-    ByteBuffer fields = read(offset + element, BboltFormat.ELEMENT_BYTES);
+    ByteBuffer fields =
+        element + BboltFormat.ELEMENT_BYTES <= header.limit()
+            ? header.slice((int) element, BboltFormat.ELEMENT_BYTES).order(header.order())
+            : read(offset + element, BboltFormat.ELEMENT_BYTES);
     boolean leaf = header.getShort(8) == BboltFormat.LEAF;
     long end = element;
     for (int at = leaf ? 4 : 0; at < (leaf ? 16 : 8); at += 4) {
@@ -268,7 +287,12 @@ public final class BboltReader implements AutoCloseable {
   }
 
   private ByteBuffer read(long offset, int bytes) {
-    ByteBuffer into = BboltFormat.buffer(bytes);
+    return read(offset, BboltFormat.buffer(bytes));
+  }
+
+  /// Fills the rest of `into`, whose beginning stands for `offset`.
+  private ByteBuffer read(long offset, ByteBuffer into) {
+    int bytes = into.limit();
     try {
       while (into.hasRemaining()) {
         if (channel.read(into, offset + into.position()) < 0) {

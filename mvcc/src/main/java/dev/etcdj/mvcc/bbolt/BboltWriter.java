@@ -33,8 +33,8 @@ public final class BboltWriter implements AutoCloseable {
   private static final ByteBuffer NO_KEY = ByteBuffer.allocate(0);
 
   private final Path file;
-  private final FileChannel channel;
-  private final ByteBuffer out = ByteBuffer.allocateDirect(BulkIo.SLICE_BYTES);
+  private final Sink sink;
+  private final ByteBuffer out = ByteBuffer.allocate(BulkIo.SLICE_BYTES);
   private final TreeBuilder root = new TreeBuilder(this::writePage);
 
   private long nextPage = FREELIST_PAGE + 1;
@@ -42,16 +42,43 @@ public final class BboltWriter implements AutoCloseable {
   /// Offset at which the buffered bytes go.
   private long position = FREELIST_PAGE * BboltFormat.PAGE_BYTES;
 
-  private long synced;
-
   private @Nullable TreeBuilder bucket;
   private byte[] bucketName = {};
   private byte[] lastKey = new byte[64];
   private int lastKeyBytes;
 
-  private BboltWriter(Path file, FileChannel channel) {
+  /// Takes a file in slices of up to [BulkIo#SLICE_BYTES], in order but for the one at offset 0,
+  /// which comes last.
+  @FunctionalInterface
+  public interface Sink {
+    /// @param slice good until this returns
+    void write(ByteBuffer slice, long offset) throws IOException;
+
+    default void close() throws IOException {}
+  }
+
+  private record FileSink(FileChannel channel) implements Sink {
+    @Override
+    public void write(ByteBuffer slice, long offset) throws IOException {
+      while (slice.hasRemaining()) {
+        channel.write(slice, offset + slice.position());
+      }
+      if (slice.limit() == BulkIo.SLICE_BYTES) {
+        channel.force(false);
+        BulkIo.pause();
+      }
+    }
+
+    @Override
+    public void close() throws IOException {
+      channel.close();
+    }
+  }
+
+  /// @param file is named in errors
+  public BboltWriter(Path file, Sink sink) {
     this.file = file;
-    this.channel = channel;
+    this.sink = sink;
     ByteBuffer freelist = BboltFormat.buffer(BboltFormat.PAGE_BYTES);
     freelist.putLong(0, FREELIST_PAGE).putShort(8, (short) BboltFormat.FREELIST);
     write(freelist);
@@ -61,7 +88,9 @@ public final class BboltWriter implements AutoCloseable {
   public static BboltWriter create(Path file) {
     try {
       return new BboltWriter(
-          file, FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE));
+          file,
+          new FileSink(
+              FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)));
     } catch (IOException failure) {
       throw new StorageException(file, -1, "cannot be made", failure);
     }
@@ -174,14 +203,8 @@ public final class BboltWriter implements AutoCloseable {
   private void flush() {
     out.flip();
     try {
-      while (out.hasRemaining()) {
-        position += channel.write(out, position);
-      }
-      if (position - synced >= BulkIo.SLICE_BYTES) {
-        channel.force(false);
-        synced = position;
-        BulkIo.pause();
-      }
+      sink.write(out, position);
+      position += out.limit();
     } catch (IOException failure) {
       throw new StorageException(file, position, "cannot be written", failure);
     }
@@ -191,7 +214,7 @@ public final class BboltWriter implements AutoCloseable {
   @Override
   public void close() {
     try {
-      channel.close();
+      sink.close();
     } catch (IOException failure) {
       throw new StorageException(file, -1, "cannot be closed", failure);
     }

@@ -403,13 +403,12 @@ public final class RunningMember implements AutoCloseable {
             });
   }
 
-  /// The applied state, to be sent to a follower: taken between two entries, written to a file by
-  /// a thread of its own.
+  /// The applied state, to be sent to a follower or saved: taken between two entries.
   CompletableFuture<SnapshotSource> openSnapshot() {
     long began = nanoClock.getAsLong();
     return replica
         .snapshots()
-        .takeToFile(
+        .takeToSend(
             DataDir.of(config.storage()).snap(),
             task -> Thread.ofVirtual().name("snapshot-out").start(task))
         .whenComplete((_, _) -> memberMetrics.snapshotTaken(nanoClock.getAsLong() - began));
@@ -433,7 +432,7 @@ public final class RunningMember implements AutoCloseable {
 
   /// The member leads and has applied the first entry of its term.
   void termBegan() {
-    versionMonitor.decide();
+    versionMonitor.termBegan();
   }
 
   /// The member is none any more. It stays for a moment, so that its clients get their answers

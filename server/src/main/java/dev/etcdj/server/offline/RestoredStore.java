@@ -33,7 +33,7 @@ final class RestoredStore {
   private static final LmdbOptions LMDB = LmdbOptions.DEFAULT.withUnsafeNoFsync(true);
 
   /// Commits cost no sync here, and small ones need less memory.
-  private static final long BATCH_BYTES = 8 << 20;
+  private static final long BATCH_BYTES = 2 << 20;
 
   private final DataDir dir;
   private final Path backup;
@@ -65,6 +65,7 @@ final class RestoredStore {
               backend,
               SnapshotFiles.contents(file.reader()),
               () -> progress.at(backend.sizeBytes(), file.reader().sizeBytes()))
+          .checkingKeys()
           .run();
       WriteBatch batch = backend.begin();
       try (ReadView view = backend.read()) {
@@ -72,10 +73,8 @@ final class RestoredStore {
       }
       Meta.putApplied(batch, index, term);
       batch.publish();
-      // Opening it also shows whether a member can.
-      long revision = Keys.open(backend).revision();
       if (bump > 0) {
-        bumpTo(revision + bump, backend);
+        bumpTo(Keys.open(backend).revision() + bump, backend);
       }
       new DemandingCommit(backend, () -> {}).run();
       sync.finish();

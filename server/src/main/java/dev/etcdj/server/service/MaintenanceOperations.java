@@ -110,7 +110,7 @@ final class MaintenanceOperations {
 
   /// MAINT-15..20.
   static final class Snapshot extends StreamOperation<SnapshotRequest> {
-    /// Backups at a time: each takes the store's size on the disk until its caller has it. Beyond
+    /// Backups at a time: each may take the store's size on the disk for a slow caller. Beyond
     /// that a call is refused with "too many requests".
     final Semaphore places = new Semaphore(4);
 

@@ -2,6 +2,7 @@ package dev.etcdj.server.service;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.etcdj.mvcc.backend.BulkIo;
 import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotResponse;
 import dev.etcdj.proto.status.EtcdException;
@@ -17,11 +18,15 @@ import java.util.concurrent.Semaphore;
 /// One `Maintenance.Snapshot`: the state of one moment as a bbolt file in messages of 32 KiB, then
 /// its SHA-256 (MAINT-15..18).
 ///
-/// The file is written first, so a caller who reads slowly holds no view of the store. A virtual
-/// thread reads it and is [#CHUNKS_AHEAD] messages ahead of the caller at most.
+/// A virtual thread reads the file and is [#CHUNKS_AHEAD] messages ahead of the caller at most.
 final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallback {
   private static final int CHUNK_BYTES = 32 << 10;
   private static final int CHUNKS_AHEAD = 16;
+
+  private static final int CHUNKS_PER_PAUSE = 2;
+
+  /// How long pauses are made after a write: about a tenth of a second.
+  private static final int PAUSES_PER_WRITE = 100;
 
   private final MaintenanceOperations.Snapshot operation;
   private final ServiceContext context;
@@ -123,7 +128,13 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
   /// Cuts what is written into messages.
   private final class Chunks extends OutputStream {
     private final MessageDigest digest = sha256();
-    private final byte[] chunk = new byte[CHUNK_BYTES];
+    /// Used in turn: one fills, the others are on their way to the call's loop, which copies them.
+    private final byte[][] chunks = new byte[CHUNKS_AHEAD + 1][CHUNK_BYTES];
+
+    private byte[] chunk = chunks[0];
+    private int sent;
+    private long revision = context.stores().kv().revision();
+    private int pausesLeft;
     private int filled;
     private long remaining;
 
@@ -153,8 +164,25 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
 
     private void sendChunk() throws IOException {
       remaining -= filled;
-      sendBlob(ByteString.copyFrom(chunk, 0, filled));
+      sendBlob(UnsafeByteOperations.unsafeWrap(chunk, 0, filled));
       filled = 0;
+      chunk = chunks[++sent % chunks.length];
+      if (sent % CHUNKS_PER_PAUSE == 0) {
+        yieldToWrites();
+      }
+    }
+
+    /// At full speed a backup takes the processors from the puts (bench case `snapshot`).
+    private void yieldToWrites() {
+      long now = context.stores().kv().revision();
+      if (now != revision) {
+        revision = now;
+        pausesLeft = PAUSES_PER_WRITE;
+      }
+      if (pausesLeft > 0) {
+        pausesLeft--;
+        BulkIo.pause();
+      }
     }
 
     /// Sends what is left, then the digest.

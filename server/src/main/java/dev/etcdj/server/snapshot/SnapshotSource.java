@@ -12,7 +12,7 @@ public interface SnapshotSource extends AutoCloseable {
   /// Length of the contents in bytes.
   long bytes();
 
-  /// Writes the contents: a bbolt file (peer protocol, snapshot transfer).
+  /// Writes the contents, once: a bbolt file (peer protocol, snapshot transfer).
   void writeTo(OutputStream out) throws IOException;
 
   @Override

@@ -11,6 +11,9 @@ import java.util.concurrent.Executor;
 
 /// The one source of snapshots, whoever wants one: a peer that is behind, a backup. Any thread.
 public final class SnapshotTaker {
+  /// How long a receiver that stands still may keep a view of the store open.
+  private static final long PATIENCE_NANOS = 1_000_000_000L;
+
   private final ApplyLoop applyLoop;
   private final ReplicatedState state;
 
@@ -32,12 +35,12 @@ public final class SnapshotTaker {
                 state.backend().read()));
   }
 
-  /// Takes the state and writes it to a file in `folder`, which goes when the source is closed.
+  /// Takes the state to be sent once. What a slow receiver has not taken waits in `folder`.
   ///
-  /// @param writer runs the writing, which blocks for as long as the store is large
-  public CompletableFuture<SnapshotSource> takeToFile(Path folder, Executor writer) {
+  /// @param writer runs each walk over the store on a thread of its own
+  public CompletableFuture<SnapshotSource> takeToSend(Path folder, Executor writer) {
     return take()
         .thenApplyAsync(
-            taken -> StoreSnapshot.write(folder, taken.metadata(), taken.view()), writer);
+            taken -> StreamedSnapshot.begin(folder, taken, PATIENCE_NANOS, writer), writer);
   }
 }

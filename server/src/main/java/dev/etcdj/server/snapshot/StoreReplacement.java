@@ -5,6 +5,7 @@ import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.backend.WriteBatch;
+import dev.etcdj.mvcc.schema.KeyRows;
 import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.mvcc.schema.NamedRows;
 import dev.etcdj.proto.check.StorageException;
@@ -22,7 +23,7 @@ import java.util.List;
 /// Until it is whole nobody can be served from it, so a full disk ends the replacement.
 public final class StoreReplacement {
   private static final int UNIT_OPERATIONS = 1_000;
-  private static final int UNIT_BYTES = 4 << 20;
+  private static final int UNIT_BYTES = 1 << 20;
   private static final Path STORE = Path.of("the store");
 
   private final Backend backend;
@@ -31,6 +32,7 @@ public final class StoreReplacement {
   private final DemandingCommit commit;
   private WriteBatch unit;
   private int bytes;
+  private boolean checksKeys;
 
   /// @param driveBackend has the backend commit what is due, where no thread does that
   public StoreReplacement(Backend backend, SnapshotStore.Contents source, Runnable driveBackend) {
@@ -39,6 +41,12 @@ public final class StoreReplacement {
     this.driveBackend = driveBackend;
     this.commit = new DemandingCommit(backend, driveBackend);
     this.unit = backend.begin();
+  }
+
+  /// Refuses rows on which no member could start, for a store that is not opened afterwards.
+  public StoreReplacement checkingKeys() {
+    checksKeys = true;
+    return this;
   }
 
   /// Returns when everything is durable. The store then ends at the entry that the snapshot names.
@@ -125,6 +133,9 @@ public final class StoreReplacement {
     while (rows.next()) {
       byte[] key = rows.key();
       byte[] value = rows.value();
+      if (checksKeys && bucket == Bucket.KEY) {
+        var _ = KeyRows.parse(key, value, value.length);
+      }
       if (named) {
         NamedRows.put(unit, bucket, ByteString.copyFrom(key), value);
       } else {

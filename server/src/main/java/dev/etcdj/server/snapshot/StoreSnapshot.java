@@ -30,11 +30,25 @@ public final class StoreSnapshot implements SnapshotSource {
   ///
   /// @throws StorageException when the file cannot be written
   public static StoreSnapshot write(Path folder, Snapshot metadata, ReadView view) {
-    Path file =
-        folder.resolve(
-            "tmp-send-%016x-%d".formatted(metadata.index(), System.identityHashCode(view)));
-    try (view;
-        BboltWriter writer = BboltWriter.create(file)) {
+    Path file = fileIn(folder, metadata, view);
+    try (view) {
+      copy(view, BboltWriter.create(file));
+      return new StoreSnapshot(metadata, file);
+    } catch (RuntimeException e) {
+      delete(file);
+      throw e;
+    }
+  }
+
+  /// A name that a start removes.
+  static Path fileIn(Path folder, Snapshot metadata, ReadView view) {
+    return folder.resolve(
+        "tmp-send-%016x-%d".formatted(metadata.index(), System.identityHashCode(view)));
+  }
+
+  /// Gives `writer` all that `view` shows, and closes it.
+  static void copy(ReadView view, BboltWriter writer) {
+    try (writer) {
       for (Bucket bucket : Bucket.values()) {
         writer.bucket(bucket.text());
         if (bucket == Bucket.AUTH_USERS || bucket == Bucket.AUTH_ROLES) {
@@ -42,21 +56,17 @@ public final class StoreSnapshot implements SnapshotSource {
         } else if (bucket == Bucket.META) {
           Meta.forEach(view, writer::put);
         } else {
-          view.scan(
+          view.scanLent(
               bucket,
               new byte[0],
               null,
-              (key, value) -> {
-                writer.put(key, value);
+              (key, value, length) -> {
+                writer.put(ByteBuffer.wrap(key), ByteBuffer.wrap(value, 0, length));
                 return true;
               });
         }
       }
       writer.finish();
-      return new StoreSnapshot(metadata, file);
-    } catch (RuntimeException e) {
-      delete(file);
-      throw e;
     }
   }
 

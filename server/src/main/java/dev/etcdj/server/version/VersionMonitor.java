@@ -64,8 +64,16 @@ public final class VersionMonitor {
     }
   }
 
-  /// Also called when a leader has begun its term. Any thread; does not block.
-  public void decide() {
+  /// A leader has begun its term. Nobody is asked when no answer could change anything: the
+  /// writes that have waited for a leader come first. Any thread; does not block.
+  public void termBegan() {
+    ReleaseNumber decided = number(membership.clusterVersion());
+    if (decided == null || !decided.equals(number(ownVersion)) || downgrade.target() != null) {
+      decide();
+    }
+  }
+
+  private void decide() {
     if (raft.view().isLeader()) {
       versions().thenAccept(this::decide);
     }

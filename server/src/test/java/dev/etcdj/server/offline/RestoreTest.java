@@ -6,6 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.mvcc.bbolt.BboltWriter;
+import dev.etcdj.mvcc.schema.RevisionKey;
+import dev.etcdj.mvcc.schema.WireKeyValue;
+import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.etcdserverpb.AuthGrpc;
 import dev.etcdj.proto.etcdserverpb.AuthUserListRequest;
 import dev.etcdj.proto.etcdserverpb.ClusterGrpc;
@@ -119,6 +123,22 @@ class RestoreTest {
     // Cut off behind the last step: all is there.
     Files.move(building.resolve("member"), made.resolve("member"));
     serving(config, channel -> assertEquals(ETCDS_HASH, hash(channel).getHash()));
+  }
+
+  @Test
+  void aRowOnWhichNoMemberCouldStartIsRefused() throws Exception {
+    Path bad = folder.resolve("bad.db");
+    try (BboltWriter writer = BboltWriter.create(bad)) {
+      writer.bucket("key");
+      writer.put(
+          RevisionKey.encode(2, 0, false),
+          WireKeyValue.encode(new byte[] {'k'}, 3, 3, 1, ByteString.EMPTY, 0));
+      writer.finish();
+    }
+    Restore restore = new Restore(config(folder.resolve("made")), bad, 0);
+    String said = assertThrows(StorageException.class, () -> restore.run(false)).getMessage();
+    assertTrue(said.endsWith("value is of revision 3"), said);
+    assertFalse(Files.exists(folder.resolve("made")));
   }
 
   @Test
