@@ -68,18 +68,21 @@ final class LineParts {
   }
 
   private static void write(JsonWriter json, Object value) throws IOException {
-    switch (value) {
-      case null -> json.nullValue();
-      case Number number -> json.value(number);
-      case Boolean bool -> json.value(bool);
-      case Collection<?> list -> {
-        json.beginArray();
-        for (Object element : list) {
-          write(json, element);
-        }
-        json.endArray();
+    // No switch: the first warning would have to link it, on a thread that has other troubles.
+    if (value == null) {
+      json.nullValue();
+    } else if (value instanceof Number number) {
+      json.value(number);
+    } else if (value instanceof Boolean bool) {
+      json.value(bool);
+    } else if (value instanceof Collection<?> list) {
+      json.beginArray();
+      for (Object element : list) {
+        write(json, element);
       }
-      default -> json.value(value.toString());
+      json.endArray();
+    } else {
+      json.value(value.toString());
     }
   }
 }

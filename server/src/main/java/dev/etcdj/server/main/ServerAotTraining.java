@@ -55,12 +55,13 @@ final class ServerAotTraining {
       var _ = clients.inputReader().lines().anyMatch(TrainingLoad.CERTIFIED::equals);
       // The whole way from the command line on. A member that fails ends the process.
       Thread.ofPlatform().daemon().start(() -> Main.main(arguments));
-      if (clients.waitFor() != 0) {
-        throw new IOException("the training's clients ended with status " + clients.exitValue());
+      if (clients.inputReader().lines().noneMatch(TrainingLoad.LOADED::equals)) {
+        throw new IOException("the training's clients ended with status " + clients.waitFor());
       }
       int leader = cluster.leader();
       cluster.stop(leader);
       cluster.restart(leader);
+      clients.getOutputStream().close();
     }
   }
 

@@ -16,6 +16,7 @@ import dev.etcdj.proto.etcdserverpb.MoveLeaderRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RequestOp;
+import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.StatusRequest;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
@@ -47,6 +48,9 @@ final class TrainingLoad {
   /// Printed when the member's certificate is there. Were the code that makes it in the cache, each
   /// start would check the signatures of its library's jars.
   static final String CERTIFIED = "certified";
+
+  /// Printed after the load. The clients stay until their input ends, to see a member leave.
+  static final String LOADED = "loaded";
 
   private static final int IN_FLIGHT = 64;
   private static final int ROUNDS = 5;
@@ -97,6 +101,12 @@ final class TrainingLoad {
         member.handOverTo(next);
       }
     }
+    for (TrainingLoad member : members) {
+      WatchGrpc.newStub(member.channel).watch(new Ignore<>()).onNext(watchOf(key(0), key(1)));
+      member.putOneByOne();
+    }
+    System.out.println(LOADED);
+    var _ = System.in.read();
     System.exit(0);
   }
 
@@ -131,6 +141,9 @@ final class TrainingLoad {
     each(2 * KEYS, i -> kv.put(put(i).toBuilder().setLease(LEASE + Math.min(i, KEYS - 1)).build()));
     each(KEYS, i -> leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(LEASE + i).build()));
     each(1, _ -> kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key(1)).build()));
+    MaintenanceGrpc.newBlockingStub(channel)
+        .snapshot(SnapshotRequest.getDefaultInstance())
+        .forEachRemaining(_ -> {});
     each(1, _ -> kv.compact(CompactionRequest.newBuilder().setRevision(4 * KEYS).build()));
     keepAlives.onCompleted();
     watch.onCompleted();
@@ -139,6 +152,13 @@ final class TrainingLoad {
   private void putAndGet(int keys) throws InterruptedException {
     each(keys, i -> kv.put(put(i)));
     each(keys, i -> kv.range(get(i).build()));
+  }
+
+  /// What runs once for a batch is hot only when the batches are small.
+  private void putOneByOne() throws InterruptedException {
+    for (int i = 0; i < KEYS / 10; i++) {
+      each(1, at -> kv.withDeadlineAfter(1, TimeUnit.MINUTES).put(put(at)));
+    }
   }
 
   /// A member that does not lead refuses.

@@ -105,28 +105,16 @@ final class MsgAppDecoder extends ByteToMessageDecoder {
     if (message == null) {
       return;
     }
-    switch (message) {
-      case Message.Append append -> {
-        term = append.term();
-        index = MsgAppEncoder.endOf(append);
-      }
-      case Message.CommitIndex news -> {
-        term = news.term();
-        index = news.prevIndex();
-      }
-      case Message.Response _,
-          Message.InstallSnapshot _,
-          Message.Heartbeat _,
-          Message.Propose _,
-          Message.Vote _,
-          Message.PreVote _,
-          Message.TransferLeader _,
-          Message.TimeoutNow _,
-          Message.ReadIndex _,
-          Message.ForgetLeader _ ->
-          throw new CorruptedFrameException(
-              "stream of appends holds a " + message.getClass().getSimpleName());
+    // No switch: a former leader would have to link it before its first append.
+    if (message instanceof Message.Append append) {
+      index = MsgAppEncoder.endOf(append);
+    } else if (message instanceof Message.CommitIndex news) {
+      index = news.prevIndex();
+    } else {
+      throw new CorruptedFrameException(
+          "stream of appends holds a " + message.getClass().getSimpleName());
     }
+    term = message.term();
     out.add(message);
     state = State.TYPE;
   }
