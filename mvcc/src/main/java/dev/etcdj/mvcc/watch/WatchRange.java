@@ -35,7 +35,8 @@ final class WatchRange {
   }
 
   boolean contains(WatchEvent event) {
-    return single ? key.equals(event.key()) : event.compareKey(start) >= 0 && event.isBelow(end);
+    int order = event.compareKey(start);
+    return single ? order == 0 : order >= 0 && event.isBelow(end);
   }
 
   /// Order of the range tree: by start, then by end, "no end" last.

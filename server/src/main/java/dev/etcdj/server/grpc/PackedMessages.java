@@ -13,8 +13,9 @@ import java.util.List;
 /// gRPC sees the first message and puts its prefix before it; the others write theirs themselves,
 /// into the same buffer, for which [MessageBuffers] makes room.
 public final class PackedMessages implements WireMessage {
-  /// With all prefixes.
-  static final int MAX_BYTES = 4_096;
+  /// With all prefixes. A watch stream waits for the socket after one pack, so smaller ones cost
+  /// more system calls (bench case `fanout`).
+  static final int MAX_BYTES = 32 << 10;
 
   /// Of each message: whether it is compressed, and its length (gRPC over HTTP/2).
   private static final int PREFIX_BYTES = 5;

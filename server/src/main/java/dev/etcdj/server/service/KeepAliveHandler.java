@@ -1,12 +1,10 @@
 package dev.etcdj.server.service;
 
 import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
-import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse;
-import dev.etcdj.proto.etcdserverpb.ResponseHeader;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.lease.LeaseRenewals;
 import dev.etcdj.server.read.ReadCallback;
-import dev.etcdj.server.wire.WireMessage;
+import dev.etcdj.server.wire.KeepAliveReply;
 import org.jspecify.annotations.Nullable;
 
 /// One `LeaseKeepAlive` stream: one request under way, the next is taken when it is answered and
@@ -22,7 +20,7 @@ final class KeepAliveHandler
 
   // The request under way, and its header when its renewal has begun.
   private @Nullable LeaseKeepAliveRequest request;
-  private @Nullable ResponseHeader header;
+  private byte[] header = {};
 
   KeepAliveHandler(
       LeaseOperations.KeepAlive operation, ServiceContext context, StreamCall call, Access access) {
@@ -43,7 +41,7 @@ final class KeepAliveHandler
     if (access.permits(operation, received, call, this)) {
       // Before the renewal: no client sees a lease renewed at a revision at which it was gone
       // already (LEASE-44).
-      header = context.headers().message(context.stores().kv().revision());
+      header = context.headers().encode(context.stores().kv().revision());
       context.leases().keepAlive(received.getID(), this);
     }
   }
@@ -76,12 +74,7 @@ final class KeepAliveHandler
       return;
     }
     request = null;
-    LeaseKeepAliveResponse.Builder response =
-        LeaseKeepAliveResponse.newBuilder().setID(answered.getID()).setTTL(ttlSeconds);
-    if (header != null) {
-      response.setHeader(header);
-    }
-    call.send(WireMessage.of(response.build()));
+    call.send(new KeepAliveReply(header, answered.getID(), ttlSeconds));
     if (halfClosed) {
       call.complete();
     } else if (call.isReady()) {

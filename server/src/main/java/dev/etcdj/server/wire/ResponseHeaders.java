@@ -16,6 +16,12 @@ public final class ResponseHeaders {
   private final LongSupplier term;
   private final byte[] ids;
 
+  /// The watchers of one change get the same header, and so do the reads between two changes.
+  /// Shared by all threads without a lock: any value will do.
+  private Encoded last = new Encoded(-1, -1, EMPTY);
+
+  private record Encoded(long revision, long term, byte[] header) {}
+
   /// @param term the term to report, read anew for each header
   public ResponseHeaders(long clusterId, long memberId, LongSupplier term) {
     this.clusterId = clusterId;
@@ -29,9 +35,15 @@ public final class ResponseHeaders {
             .toByteArray();
   }
 
-  /// Wire form of a header.
+  /// Wire form of a header; read only.
   public byte[] encode(long revision) {
-    return encode(ids, revision, term.getAsLong());
+    long now = term.getAsLong();
+    Encoded known = last;
+    if (known.revision != revision || known.term != now) {
+      known = new Encoded(revision, now, encode(ids, revision, now));
+      last = known;
+    }
+    return known.header;
   }
 
   /// Wire form of a header that holds a revision only (KV-13).

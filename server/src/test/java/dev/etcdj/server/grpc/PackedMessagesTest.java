@@ -60,13 +60,13 @@ class PackedMessagesTest {
   @Test
   void noMoreIsTakenThanTheBound() {
     PackedMessages packed = new PackedMessages(message(0, 98));
-    // A prefix before each of the two; a tag and two bytes of length before the second's value.
-    int room = PackedMessages.MAX_BYTES - 5 - 100 - 5 - 3;
+    // A prefix before each of the two; a tag and three bytes of length before the second's value.
+    int room = PackedMessages.MAX_BYTES - 5 - 100 - 5 - 4;
     assertFalse(packed.add(message(1, room + 1)));
     assertTrue(packed.add(message(1, room)));
     assertFalse(packed.add(message(2, 1)));
-    PackedMessages longer = new PackedMessages(message(0, 5_000));
+    PackedMessages longer = new PackedMessages(message(0, PackedMessages.MAX_BYTES));
     assertFalse(longer.add(message(1, 1)));
-    assertEquals(5_003, longer.writtenSize());
+    assertEquals(PackedMessages.MAX_BYTES + 4, longer.writtenSize());
   }
 }
