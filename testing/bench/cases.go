@@ -113,9 +113,7 @@ var cases = []Case{
 	{Name: "squeeze", About: "bad day: puts of 1 MB, lists of 100 MB, 10,000 watchers", Run: squeeze, Fresh: true},
 	{Name: "stalled", About: "bad day: 1,000 watchers that never read", Run: stalledWatchers, Fresh: true, Wanted: map[string]Bound{
 		"RSS growth at peak": {Max: 50}, "CPU after the puts by without watchers": {Max: 1.2}}},
-	{Name: "failover", About: "the leader of three fails, in four ways", Run: failover, Fresh: true, Wanted: map[string]Bound{
-		"no put after SIGTERM, median": {Max: 100}, "no put after SIGKILL, median": {1, true}, "no put after SIGSTOP, median": {1, true},
-		"no put after a stalled disk, median": {1, true}}},
+	{Name: "failover", About: "the leader of three fails, in four ways", Run: failover, Fresh: true, Wanted: failoverBounds()},
 	{Name: "idle", About: "a start, and a minute without clients", Run: idle, Fresh: true, Wanted: map[string]Bound{
 		"ready after": {1.2, true}, "CPU until ready, per member": {Max: 1}, "idle CPU, per member": {Max: 0.6}}},
 	{Name: "million", About: "1 million keys (40 B key, 256 B value)", Run: million, Fresh: true, Wanted: map[string]Bound{

@@ -19,6 +19,8 @@ import (
 const (
 	failoverPutGap = 10 * time.Millisecond
 	failoverPutFor = 2 * time.Second
+	// writerPatience is short, so that a put that a server has lost counts for little.
+	writerPatience = 100 * time.Millisecond
 	// failoverSteady is how long puts have to be acknowledged again for a round to be over.
 	failoverSteady = 300 * time.Millisecond
 	failoverLimit  = 10 * time.Second
@@ -59,9 +61,32 @@ func stalledDisk(m *Member) (func() error, error) {
 	return func() error { return nil }, nil
 }
 
+var failures = []struct {
+	name  string
+	fault fault
+}{{"SIGTERM", ended(syscall.SIGTERM)}, {"SIGKILL", ended(syscall.SIGKILL)}, {"SIGSTOP", paused}, {"a stalled disk", stalledDisk}}
+
+const (
+	anyPut     = "no put after "
+	loneWriter = "a writer waits after "
+)
+
+// failoverBounds wants no time above theirs.
+func failoverBounds() map[string]Bound {
+	bounds := map[string]Bound{}
+	for _, way := range failures {
+		for _, who := range []string{anyPut, loneWriter} {
+			bounds[who+way.name+", median"] = Bound{1, true}
+			bounds[who+way.name+", worst"] = Bound{1, true}
+		}
+	}
+	return bounds
+}
+
 // failover makes the leader of a running cluster fail in four ways, again and again, and takes the longest
 // time without an acknowledged put around each failure. Puts go to every member, in time and not in turn,
-// so that one that hangs holds up no other.
+// so that one that hangs holds up no other. That hides lost puts, so the same is taken for a lone writer at a
+// follower, who sends a put when the one before is answered.
 func failover(b *Bench) (Sample, error) {
 	if len(b.Cluster.Members) < 3 {
 		return Sample{}, errors.New("failover needs three members: --members 3")
@@ -78,24 +103,20 @@ func failover(b *Bench) (Sample, error) {
 	}
 	time.Sleep(failoverPutFor) // the first puts of new connections belong to no round
 	var extras []Extra
-	for _, way := range []struct {
-		name  string
-		fault fault
-	}{{"SIGTERM", ended(syscall.SIGTERM)}, {"SIGKILL", ended(syscall.SIGKILL)}, {"SIGSTOP", paused}, {"a stalled disk", stalledDisk}} {
-		var gaps []time.Duration
+	for _, way := range failures {
+		var gaps, waits []time.Duration
 		failedBefore := acks.failed.Load()
 		for range b.Failovers {
-			gap, err := b.loseLeader(way.fault, acks)
+			gap, wait, err := b.loseLeader(way.fault, acks)
 			if err != nil {
 				return Sample{}, err
 			}
-			gaps = append(gaps, gap)
+			gaps, waits = append(gaps, gap), append(waits, wait)
 		}
 		time.Sleep(failoverPutFor)
-		slices.Sort(gaps)
+		extras = append(extras, medianAndWorst(anyPut+way.name, gaps)...)
+		extras = append(extras, medianAndWorst(loneWriter+way.name, waits)...)
 		extras = append(extras,
-			Extra{"no put after " + way.name + ", median", "ms", inMillis(gaps[len(gaps)/2])},
-			Extra{"no put after " + way.name + ", worst", "ms", inMillis(gaps[len(gaps)-1])},
 			Extra{"puts failed at the other members after " + way.name, "a round", float64(acks.failed.Load()-failedBefore) / float64(len(gaps))})
 	}
 	s, err := meter.Stop()
@@ -103,31 +124,53 @@ func failover(b *Bench) (Sample, error) {
 	return s, err
 }
 
+func medianAndWorst(name string, times []time.Duration) []Extra {
+	slices.Sort(times)
+	return []Extra{
+		{name + ", median", "ms", inMillis(times[len(times)/2])},
+		{name + ", worst", "ms", inMillis(times[len(times)-1])},
+	}
+}
+
 // loseLeader has the fault befall the leader, watches the puts, and brings the member back.
-func (b *Bench) loseLeader(befall fault, acks *acknowledged) (time.Duration, error) {
+func (b *Bench) loseLeader(befall fault, acks *acknowledged) (gap, wait time.Duration, err error) {
 	endpoints, err := b.Cluster.Endpoints()
 	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	at := slices.IndexFunc(b.Cluster.Members, func(m *Member) bool { return hostPort(m.ClientURL) == endpoints[0] })
 	leader := b.Cluster.Members[at]
+	follower, err := dial(endpoints[1])
+	if err != nil {
+		return 0, 0, err
+	}
+	defer follower.Close()
+	writing, stop := context.WithCancel(context.Background())
+	defer stop()
+	writer := &acknowledged{}
+	go writer.putInTurn(writing, pb.NewKVClient(follower))
+	if err := writer.awaitSteady(); err != nil {
+		return 0, 0, err
+	}
 	acks.victim.Store(leader)
+	writer.take()
 	acks.take()
 	heal, err := befall(leader)
 	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	err = acks.awaitSteady()
-	gap := acks.take()
+	gap, wait = acks.take(), writer.take()
+	stop()
 	if err := errors.Join(err, heal()); err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	if err := b.Cluster.AwaitReady(time.Minute); err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	// Elections that the return may cause belong to no round.
 	time.Sleep(2 * time.Second)
-	return gap, nil
+	return gap, wait, nil
 }
 
 // acknowledged keeps the longest time between two acknowledged puts of anybody.
@@ -194,5 +237,16 @@ func (a *acknowledged) putTo(ctx context.Context, m *Member) {
 			}
 		}()
 		time.Sleep(failoverPutGap)
+	}
+}
+
+func (a *acknowledged) putInTurn(ctx context.Context, kv pb.KVClient) {
+	put := &pb.PutRequest{Key: key("failover", 1), Value: value(valueBytes, seeded(0))}
+	for ctx.Err() == nil {
+		call, cancel := context.WithTimeout(ctx, writerPatience)
+		if _, err := kv.Put(call, put); err == nil {
+			a.now()
+		}
+		cancel()
 	}
 }

@@ -51,6 +51,7 @@ func (b *Bench) asItComes(measure func() (Sample, error)) (Sample, error) {
 		return Sample{}, err
 	}
 	s, err := measure()
+	s.Extras = append(s.Extras, Extra{"CPU per operation without the start", "µs", per(float64(s.Usage.CPU.Microseconds()), float64(s.Ops))})
 	s.Usage.CPU += start.CPU
 	s.Usage.Compiling += start.Compiling
 	s.Extras = append(s.Extras, Extra{"CPU until ready", "s", start.CPU.Seconds()})

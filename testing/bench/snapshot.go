@@ -16,6 +16,8 @@ import (
 const (
 	snapshotKeys  = 200_000
 	snapshotValue = 10_000
+	// diskRest follows gigabytes: a virtual disk stalls long after it has acknowledged them.
+	diskRest = 40 * time.Second
 )
 
 // bigSnapshot: somebody saves a store of two gigabytes, and restores it afterwards with the side's own
@@ -34,6 +36,10 @@ func bigSnapshot(b *Bench) (Sample, error) {
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return Sample{}, err
 	}
+	time.Sleep(diskRest)
+	if err := cache(filepath.Join(b.leader().DataDir, "member", "snap", "db")); err != nil {
+		return Sample{}, err
+	}
 	d, err := b.startBadDay("background", 100)
 	if err != nil {
 		return Sample{}, err
@@ -43,10 +49,7 @@ func bigSnapshot(b *Bench) (Sample, error) {
 	size, failure := save(b.Endpoints[0], io.Discard)
 	took := time.Since(began)
 	s, err := d.finish()
-	if err == nil {
-		err = failure
-	}
-	if err != nil {
+	if err = errors.Join(err, failure, cache(path)); err != nil {
 		return s, err
 	}
 	began = time.Now()
@@ -58,6 +61,17 @@ func bigSnapshot(b *Bench) (Sample, error) {
 		Extra{Name: "saved in", Unit: "s", Value: took.Seconds()},
 		Extra{Name: "restored in", Unit: "s", Value: time.Since(began).Seconds()})
 	return s, os.Remove(path)
+}
+
+// cache reads a file, so that both sides find theirs in memory. Some systems drop pages that were not used
+// for a minute.
+func cache(path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(io.Discard, file)
+	return errors.Join(err, file.Close())
 }
 
 func save(endpoint string, to io.Writer) (size int64, err error) {
