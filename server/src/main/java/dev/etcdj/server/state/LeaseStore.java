@@ -156,7 +156,7 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
   }
 
   /// Removes the record of a lease, in the batch that deletes its keys (LEASE-33), and forgets it.
-  ///  Apply loop only.
+  /// Apply loop only.
   public void remove(long id, WriteBatch batch) {
     synchronized (this) {
       if (leases.remove(id) == null) {

@@ -41,6 +41,13 @@ final class MutantLoader extends ClassLoader {
   /// @throws AssertionError when a snippet does not occur exactly once, or the result does not
   ///     compile: the product has changed and the mutant must follow
   static MutantLoader of(Mutant mutant) throws IOException {
+    return new MutantLoader(compile(mutant, editedSources(mutant)));
+  }
+
+  /// The texts of the classes that `mutant` changes, by binary name.
+  ///
+  /// @throws AssertionError when a snippet does not occur exactly once
+  static Map<String, String> editedSources(Mutant mutant) throws IOException {
     Map<String, String> sources = new LinkedHashMap<>();
     for (Mutant.Edit edit : mutant.edits()) {
       String source = sources.get(edit.className());
@@ -54,7 +61,7 @@ final class MutantLoader extends ClassLoader {
       }
       sources.put(edit.className(), source.replace(edit.original(), edit.replacement()));
     }
-    return new MutantLoader(compile(mutant, sources));
+    return sources;
   }
 
   /// The checkout this runs in.

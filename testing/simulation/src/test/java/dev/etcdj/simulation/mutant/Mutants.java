@@ -94,8 +94,8 @@ final class Mutants {
           Mutant.of(
               "compaction that removes a version still readable",
               MVCC + "compaction/CompactionRun.java",
-              "return index.find(WireKeyValue.parse(value).keyBytes(), job.revision(), entry)",
-              "return index.find(WireKeyValue.parse(value).keyBytes(), job.revision() + 1, entry)"),
+              "return index.find(key, job.revision(), entry)",
+              "return index.find(key, job.revision() + 1, entry)"),
           Mutant.of(
               "release a WAL segment too early",
               WAL + "Wal.java",
