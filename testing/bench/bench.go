@@ -140,13 +140,22 @@ type Meter struct {
 	usage Usage
 }
 
+// StartMeter asks for the metrics first and Stop asks last, so that the asking is not measured.
 func (b *Bench) StartMeter() (Meter, error) {
+	synced, err := b.Cluster.Syncs()
+	if err != nil {
+		return Meter{}, err
+	}
 	usage, err := b.Cluster.Usage()
+	usage.Syncs = synced
 	return Meter{b, time.Now(), usage}, err
 }
 
 func (m Meter) Stop() (Sample, error) {
 	elapsed := time.Since(m.since)
 	usage, err := m.bench.Cluster.Usage()
+	if err == nil {
+		usage.Syncs, err = m.bench.Cluster.Syncs()
+	}
 	return Sample{Elapsed: elapsed, Usage: usage.Minus(m.usage)}, err
 }

@@ -27,6 +27,10 @@ func fresh(name, about string, ops int64, load func(*Bench) (Load, error)) Case 
 				return Sample{}, err
 			}
 			l.Total = ops
+			profile, err := b.startProfile()
+			if err != nil {
+				return Sample{}, err
+			}
 			meter, err := b.StartMeter()
 			if err != nil {
 				return Sample{}, err
@@ -38,8 +42,11 @@ func fresh(name, about string, ops int64, load func(*Bench) (Load, error)) Case 
 			run.Measure()
 			latency, errors, failure := run.Wait()
 			s, err := meter.Stop()
+			if err != nil {
+				return s, err
+			}
 			s.Latency, s.Errors, s.Failure, s.Ops = latency, errors, failure, latency.total
-			return s, err
+			return s, profile.stop()
 		})
 	}}
 }

@@ -25,7 +25,7 @@ func (u Usage) Minus(before Usage) Usage {
 	return Usage{u.CPU - before.CPU, max(0, u.Compiling-before.Compiling), u.Switches - before.Switches, u.Syncs - before.Syncs, u.RSS}
 }
 
-// Usage adds up all members.
+// Usage adds up all members, without their syncs: a server spends CPU time on telling those.
 func (c *Cluster) Usage() (Usage, error) {
 	var sum Usage
 	for _, m := range c.Members {
@@ -33,10 +33,19 @@ func (c *Cluster) Usage() (Usage, error) {
 		if err != nil {
 			return sum, err
 		}
-		if u.Syncs, err = syncs(m.ClientURL); err != nil {
-			return sum, err
+		sum = Usage{sum.CPU + u.CPU, sum.Compiling + u.Compiling, sum.Switches + u.Switches, 0, sum.RSS + u.RSS}
+	}
+	return sum, nil
+}
+
+// Syncs adds up what the members count in their metrics.
+func (c *Cluster) Syncs() (sum uint64, err error) {
+	for _, m := range c.Members {
+		n, err := syncs(m.ClientURL)
+		if err != nil {
+			return 0, err
 		}
-		sum = Usage{sum.CPU + u.CPU, sum.Compiling + u.Compiling, sum.Switches + u.Switches, sum.Syncs + u.Syncs, sum.RSS + u.RSS}
+		sum += n
 	}
 	return sum, nil
 }
