@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 @OwnedBy("apply-loop")
 public final class EffectSums {
   /// Which effects are hashed, and how. Members with different numbers cannot be compared.
-  public static final int FORMAT = 1;
+  public static final int FORMAT = 2;
 
   static final int RECENT = 1 << 16;
   static final int STRIDE = 1 << 10;
@@ -109,8 +109,9 @@ public final class EffectSums {
     public void change(Bucket bucket, byte[] key, byte @Nullable [] value) {
       bytes.reset();
       bytes.update(key);
-      // How short a lease may be is a member's own setting, so its row may differ.
-      if (value != null && bucket != Bucket.LEASE) {
+      // Two kinds of rows may differ. How short a lease may be is a member's own setting, and a
+      // member that finds the others by DNS makes their names up until they tell them (CLUS-41).
+      if (value != null && bucket != Bucket.LEASE && bucket != Bucket.MEMBERS) {
         bytes.update(value);
       }
       long kind = (long) (value == null ? -1 - bucket.ordinal() : bucket.ordinal()) << 32;

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.IdentityConfig;
+import dev.etcdj.server.embed.UnlistedMembers;
+import dev.etcdj.testkit.FreePorts;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -15,11 +17,13 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantees which members SRV records name (CLUS-40..42). Method: a name server on loopback,
 /// which the JVM is told to ask.
@@ -109,6 +113,13 @@ class SrvDiscoveryTest {
             "m1", List.of(URI.create("http://localhost:12380")),
             "1", List.of(URI.create("http://localhost:22380"))),
         find("", "http://127.0.0.1:12380"));
+  }
+
+  @Test
+  void membersThatFindEachOtherSoAreACluster(@TempDir Path folder) throws Exception {
+    List<Integer> ports = List.of(FreePorts.next(), FreePorts.next(), FreePorts.next());
+    records = Map.of("_etcd-server._tcp.example.test.", ports);
+    UnlistedMembers.formOneCluster(folder, ports, cluster -> cluster.srvDomain("example.test"));
   }
 
   @Test

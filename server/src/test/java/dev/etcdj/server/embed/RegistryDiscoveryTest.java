@@ -9,6 +9,7 @@ import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.testkit.FreePorts;
 import io.grpc.ManagedChannel;
 import java.net.URI;
 import java.nio.file.Path;
@@ -70,6 +71,16 @@ class RegistryDiscoveryTest {
 
   private String refusal(int member) {
     return assertThrows(StartException.class, () -> join(member)).getMessage();
+  }
+
+  @Test
+  void membersThatFindEachOtherSoAreACluster() throws Exception {
+    size("3");
+    UnlistedMembers.formOneCluster(
+        folder,
+        List.of(FreePorts.next(), FreePorts.next(), FreePorts.next()),
+        cluster ->
+            cluster.registry(r -> r.token("t").endpoints(List.of(registry.server(0).endpoint()))));
   }
 
   @Test

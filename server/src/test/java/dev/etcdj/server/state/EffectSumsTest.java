@@ -65,6 +65,14 @@ class EffectSumsTest {
     assertEquals(between(early, 0, 1), between(late, 0, 1));
   }
 
+  /// CLUS-41
+  @Test
+  void soAreTheFirstNamesOfTheOthers() {
+    early.add(1, put(Bucket.MEMBERS, "id", "0"));
+    late.add(1, put(Bucket.MEMBERS, "id", "m1"));
+    assertEquals(between(early, 0, 1), between(late, 0, 1));
+  }
+
   @Test
   void longAgoOnlyMultiplesAreKnown() {
     long last = EffectSums.RECENT + 10L * EffectSums.STRIDE;
