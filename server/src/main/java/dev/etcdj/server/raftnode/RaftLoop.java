@@ -12,7 +12,6 @@ import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.agent.Agent;
 import dev.etcdj.server.agent.AgentGuard;
 import dev.etcdj.server.agent.MpscArrayQueue;
-import dev.etcdj.server.memory.ByteCount;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -28,9 +27,6 @@ import java.util.function.LongSupplier;
 public final class RaftLoop implements Agent, RaftHandle {
   /// Most inputs of one kind taken in a turn, so that ticks and storage answers never starve.
   private static final int MAX_INPUTS_PER_TURN = 1024;
-
-  /// The queue's length alone bounds the proposals up to this size, so that they cost no counting.
-  private static final int LIGHT_BYTES = 4 << 10;
 
   private final RawNode node;
   private final ReadyPump pump;
@@ -50,10 +46,7 @@ public final class RaftLoop implements Agent, RaftHandle {
 
   /// From clients. Not looked at while no leader is known, while leadership is handed over, or
   /// while the log writer is behind.
-  private final MpscArrayQueue<Input.FromClient> proposals;
-
-  /// Of the proposals in the queue that are longer than [#LIGHT_BYTES].
-  private final ByteCount proposalBytes;
+  private final ProposalQueue proposals;
 
   /// From the log writer and the apply loop. Bounded by what was handed to them, so it needs no
   /// limit of its own; an answer must never be refused.
@@ -119,9 +112,8 @@ public final class RaftLoop implements Agent, RaftHandle {
     this.invoke = invoke;
     this.schedule = new TickSchedule(ticks);
     this.inbox = new MpscArrayQueue<>(capacity.count());
-    this.proposals = new MpscArrayQueue<>(capacity.count());
+    this.proposals = new ProposalQueue(capacity.count(), capacity.proposalBytes());
     this.placesForMasses = capacity.count() - capacity.count() / 8;
-    this.proposalBytes = new ByteCount(capacity.proposalBytes());
     var status = node.status();
     this.view =
         new RaftView(
@@ -255,9 +247,6 @@ public final class RaftLoop implements Agent, RaftHandle {
       if (heldChanges.hold(input)) {
         continue;
       }
-      if (input instanceof Input.Proposal proposal && heavyBytes(proposal.data()) > 0) {
-        proposalBytes.giveBack(heavyBytes(proposal.data()));
-      }
       if (!input.listener().mayProposeIn(node.term())) {
         continue;
       }
@@ -352,11 +341,12 @@ public final class RaftLoop implements Agent, RaftHandle {
   /// A leader refuses proposals while it hands over, and changes of the members that come too soon,
   /// without telling the member that has sent them on, so these wait with those of its own clients.
   /// So they do while the disk is behind: they would pile up until no heartbeat leaves any more.
-  /// A full queue loses them, as a network may.
+  /// And so while the log in memory is full. A full queue loses them, as a network may.
   private void received(Message message) {
     if (message instanceof Message.Propose proposal
         && (node.isTransferringLeadership()
             || pump.isLogBehind()
+            || isFull()
             || heldChanges.comesTooSoon(proposal))) {
       var _ = proposals.offer(new Input.Forwarded(proposal));
     } else if (!mustWait(message)) {
@@ -472,19 +462,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     if (proposals.size() >= placesForMasses && listener.yields()) {
       return false;
     }
-    int heavy = heavyBytes(data);
-    if (heavy > 0 && !proposalBytes.take(heavy)) {
-      return false;
-    }
-    boolean taken = offerFromClient(new Input.Proposal(data, listener));
-    if (!taken && heavy > 0) {
-      proposalBytes.giveBack(heavy);
-    }
-    return taken;
-  }
-
-  private static int heavyBytes(Bytes data) {
-    return data.length() > LIGHT_BYTES ? data.length() : 0;
+    return offerFromClient(new Input.Proposal(data, listener));
   }
 
   @Override

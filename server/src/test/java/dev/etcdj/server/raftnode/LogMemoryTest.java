@@ -53,6 +53,23 @@ class LogMemoryTest {
     assertTrue(node.log.bytes() <= LIMIT);
   }
 
+  /// Of 60 that weigh 5,000 bytes each, the log takes 30,000 bytes and the queue 100,000.
+  @Test
+  void forwardedProposalsAreBoundedByTheirWeightTooWhileTheDiskStalls() {
+    LoopHarness node = node(1L, 2L);
+    RaftLoopTest.electAgainstTwo(node);
+    node.sync();
+    long before = node.log.lastIndex();
+    List<Entry> entries = List.of(new Entry(0, 0, EntryType.NORMAL, Bytes.wrap(new byte[5_000])));
+    for (int i = 0; i < 60; i++) {
+      node.loop.step(new Message.Propose(2, 1, node.loop.view().term(), entries));
+      node.settle();
+    }
+    assertFalse(node.propose("x".repeat(5_000)), "the queue is full");
+    node.sync();
+    assertEquals(before + 6, node.log.lastIndex());
+  }
+
   private static Message.Append append(long index, long commit) {
     Entry entry = new Entry(1, index, EntryType.NORMAL, Bytes.wrap(new byte[1_000]));
     return new Message.Append(2, 1, 1, index == 1 ? 0 : 1, index - 1, List.of(entry), commit);
