@@ -23,6 +23,7 @@ import dev.etcdj.server.read.CommittedWait;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// Keepalives and time-to-live queries wherever they come in: done here by the leader, forwarded
 /// to it by everybody else. Any thread; nothing blocks. Pending work is bounded by its callers: a
@@ -50,6 +51,9 @@ public final class LeaseRenewals {
   private final Timers timers;
   private final LongSupplier nanoClock;
   private final LongAdder renewed = new LongAdder();
+
+  /// To the leader that was last asked. Callers replace it; one that loses the race is used once.
+  private volatile @Nullable RenewalBatches batches;
 
   public LeaseRenewals(
       Limits limits,
@@ -91,7 +95,39 @@ public final class LeaseRenewals {
 
   /// Renews a lease (LEASE-41..43).
   public void keepAlive(long id, KeepAliveCallback callback) {
-    new KeepAlive(id, callback).round();
+    KeepAlive alone = new KeepAlive(id, callback);
+    RenewalBatches shared = batchesToLeader();
+    if (shared == null) {
+      alone.round();
+      return;
+    }
+    shared.renew(
+        id,
+        ttlSeconds -> {
+          if (ttlSeconds == RenewalBatches.NOT_RENEWED) {
+            alone.round();
+          } else {
+            callback.renewed(ttlSeconds);
+          }
+        });
+  }
+
+  /// Null unless another member is known to lead. One with several URLs is asked by etcd's way,
+  /// which tries them in turn.
+  private @Nullable RenewalBatches batchesToLeader() {
+    RaftView view = leader.raft().view();
+    Member member = view.isLeader() ? null : leader.membership().member(view.leader());
+    if (member == null || member.peerUrls().size() != 1) {
+      return null;
+    }
+    String url = member.peerUrls().getFirst();
+    RenewalBatches known = batches;
+    if (known == null || !known.reaches(url, view.term())) {
+      known =
+          new RenewalBatches(leader.forwarder(), url, view.term(), limits.electionTimeoutNanos());
+      batches = known;
+    }
+    return known;
   }
 
   /// Asks for a lease's time to live (LEASE-61..65).
@@ -372,6 +408,28 @@ public final class LeaseRenewals {
           }
         },
         () -> answer.done(400, PeerAnswers.text(RpcError.NOT_PRIMARY_LESSOR.text())));
+  }
+
+  /// Serves a request of [RenewalBatches].
+  public void serveBatch(byte[] body, PeerCalls.Answer answer) {
+    if (!RenewalBatches.isRequest(body)) {
+      answer.done(400, PeerAnswers.text("error unmarshalling request"));
+      return;
+    }
+    Runnable renewAll = () -> answer.done(200, RenewalBatches.answer(body, this::renewAtOnce));
+    Runnable refuse = () -> answer.done(400, PeerAnswers.text(RpcError.NOT_PRIMARY_LESSOR.text()));
+    leader
+        .check()
+        .confirm(
+            limits.fast() ? renewAll : () -> committed.await(renewAll, _ -> refuse.run()), refuse);
+  }
+
+  private long renewAtOnce(long id) {
+    long ttlSeconds = lessor.renewAtOnce(id);
+    if (ttlSeconds > 0) {
+      renewed.increment();
+    }
+    return ttlSeconds;
   }
 
   /// Serves a forwarded time-to-live query (LEASE-90, LEASE-91).

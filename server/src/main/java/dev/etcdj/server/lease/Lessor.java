@@ -285,6 +285,19 @@ public final class Lessor implements LeaseListener {
   /// its revoke, or for the end of this leadership (LEASE-53). One whose time left is on its way
   /// into the log waits for that. Any thread.
   public void renew(long id, Renewal renewal) {
+    renew(id, true, renewal);
+  }
+
+  /// The same where there is nothing to wait for. Any thread.
+  ///
+  /// @return the granted TTL in seconds; 0 when the lease was not renewed
+  long renewAtOnce(long id) {
+    long[] granted = {0};
+    renew(id, false, (_, ttlSeconds) -> granted[0] = ttlSeconds);
+    return granted[0];
+  }
+
+  private void renew(long id, boolean mayWait, Renewal renewal) {
     Renewed outcome;
     long ttl = 0;
     synchronized (this) {
@@ -294,14 +307,18 @@ public final class Lessor implements LeaseListener {
       } else if (deadline == null) {
         outcome = Renewed.NOT_FOUND;
       } else if (deadline.checkpointing) {
-        deadline.waiting.add(renewal);
+        if (mayWait) {
+          deadline.waiting.add(renewal);
+        }
         return;
       } else if (deadline.lease.remainingTtlSeconds() > 0) {
         outcome = Renewed.CHECKPOINTED;
       } else {
         long now = nanoClock.getAsLong();
         if (deadline.expiryNanos - now <= 0) {
-          deadline.waiting.add(renewal);
+          if (mayWait) {
+            deadline.waiting.add(renewal);
+          }
           return;
         }
         ttl = deadline.lease.ttlSeconds();

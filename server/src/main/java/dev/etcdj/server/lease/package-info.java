@@ -4,7 +4,7 @@
 ///
 /// Read in this order: [dev.etcdj.server.lease.Lessor],
 /// [dev.etcdj.server.lease.LeadershipCheck], [dev.etcdj.server.lease.LeaseExpirer],
-/// [dev.etcdj.server.lease.LeaseRenewals].
+/// [dev.etcdj.server.lease.LeaseRenewals], `RenewalBatches`.
 ///
 /// Everything here stands above `propose`: an expired lease ends by an ordinary revoke in the log.
 @NullMarked

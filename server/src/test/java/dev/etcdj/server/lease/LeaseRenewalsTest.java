@@ -1,5 +1,6 @@
 package dev.etcdj.server.lease;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,6 +23,7 @@ import dev.etcdj.server.apply.ScriptedRaft;
 import dev.etcdj.server.peer.PeerCalls;
 import dev.etcdj.server.state.LeaseRecord;
 import dev.etcdj.server.wire.RaftpbConfChangeCodec;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -102,8 +104,12 @@ class LeaseRenewalsTest {
   }
 
   private void addLeaderTwo() {
+    addLeaderTwo("http://one:2380", "http://two:2380");
+  }
+
+  private void addLeaderTwo(String... urls) {
     String context =
-        "{\"id\":2,\"peerURLs\":[\"http://one:2380\",\"http://two:2380\"],\"name\":\"n\"}";
+        "{\"id\":2,\"peerURLs\":[\"%s\"],\"name\":\"n\"}".formatted(String.join("\",\"", urls));
     machine.raft.commit(
         EntryType.CONF_CHANGE,
         new RaftpbConfChangeCodec()
@@ -305,6 +311,44 @@ class LeaseRenewalsTest {
     assertEquals("500", outcomes.getLast());
     renewals.serveKeepAlive(keepAlive, this::record);
     assertEquals("400", outcomes.getLast());
+  }
+
+  @Test
+  void whatABatchHasNotRenewedIsAskedForAlone() {
+    addLeaderTwo("http://one:2380");
+    follow(2);
+    forwarder =
+        (_, path, body, _, answer) -> {
+          if (path.equals(LeaseRoutes.BATCH)) {
+            answer.done(200, RenewalBatches.answer(body, id -> id == 1 ? 30 : 0));
+          } else {
+            answer.done(404, new byte[0]);
+          }
+        };
+    keepAlive(1);
+    keepAlive(2);
+    assertEquals(List.of("ttl 30", "ttl 0"), outcomes);
+    String batch = "http://one:2380" + LeaseRoutes.BATCH;
+    assertEquals(List.of(batch, batch, "http://one:2380/leases"), posts);
+  }
+
+  /// LEASE-53: the overdue lease is not renewed, and the others do not wait for its revoke.
+  @Test
+  void theLeaderRenewsOfABatchWhatNeedsNoWait() {
+    lead();
+    grant(1, 60);
+    grant(2, 2);
+    machine.advance(5 * Machine.SECOND);
+    machine.raft.lastTickNanos = machine.nanos.get();
+    byte[] ids = ByteBuffer.allocate(24).putLong(2).putLong(1).putLong(9).array();
+    renewals.serveBatch(ids, this::record);
+    assertArrayEquals(ByteBuffer.allocate(24).putLong(8, 60).array(), lastBody);
+    assertEquals(60, machine.lessor.timeToLive(1, false).remainingSeconds());
+    assertEquals(1, renewals.renewedTotal());
+    renewals.serveBatch(new byte[7], this::record);
+    follow(2);
+    renewals.serveBatch(ids, this::record);
+    assertEquals(List.of("200", "400", "400"), outcomes);
   }
 
   private byte[] lastBody = new byte[0];

@@ -281,6 +281,8 @@ public final class Network {
                   once.done(0, new byte[0]);
                 } else if (path.equals(LeaseRoutes.KEEP_ALIVE)) {
                   to.replica().renewals().serveKeepAlive(body, back);
+                } else if (path.equals(LeaseRoutes.BATCH)) {
+                  to.replica().renewals().serveBatch(body, back);
                 } else if (path.equals(EffectCheck.PATH)) {
                   to.replica().effects().serve(body, back);
                 } else if (path.equals(LeaderPriority.PATH)) {
