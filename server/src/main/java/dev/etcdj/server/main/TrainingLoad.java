@@ -30,6 +30,8 @@ import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import java.io.IOException;
+import java.io.InputStream;
 import java.net.Proxy;
 import java.net.URI;
 import java.net.URLConnection;
@@ -87,9 +89,7 @@ final class TrainingLoad {
     new TrainingLoad(urls[0]).useEverything();
     new TrainingLoad(urls[1]).putAndGet(IN_FLIGHT);
     for (String path : List.of("/health", "/readyz", "/version", "/metrics")) {
-      URLConnection probe = URI.create(urls[0] + path).toURL().openConnection(Proxy.NO_PROXY);
-      probe.setRequestProperty("Accept-Encoding", "gzip");
-      probe.getInputStream().close();
+      probe(urls[0] + path);
     }
     List<TrainingLoad> members = new ArrayList<>();
     for (int at = 2; at < urls.length; at++) {
@@ -104,10 +104,35 @@ final class TrainingLoad {
     for (TrainingLoad member : members) {
       WatchGrpc.newStub(member.channel).watch(new Ignore<>()).onNext(watchOf(key(0), key(1)));
       member.putOneByOne();
+      member.keepAlive(
+          LeaseGrpc.newBlockingStub(member.channel)
+              .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build())
+              .getID());
+    }
+    for (int at = 2; at < urls.length; at++) {
+      probe(urls[at] + "/health");
     }
     System.out.println(LOADED);
     var _ = System.in.read();
     System.exit(0);
+  }
+
+  /// Its connection stays open, so that a member that ends has one to close.
+  private static void probe(String url) throws IOException {
+    URLConnection probe = URI.create(url).toURL().openConnection(Proxy.NO_PROXY);
+    probe.setRequestProperty("Accept-Encoding", "gzip");
+    try (InputStream answer = probe.getInputStream()) {
+      var _ = answer.readAllBytes();
+    }
+  }
+
+  private void keepAlive(long lease) {
+    StreamObserver<LeaseKeepAliveRequest> stream =
+        LeaseGrpc.newStub(channel).leaseKeepAlive(new Ignore<>());
+    for (int i = 0; i < KEYS; i++) {
+      stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+    }
+    stream.onCompleted();
   }
 
   private void useEverything() throws InterruptedException {
@@ -120,8 +145,6 @@ final class TrainingLoad {
     LeaseGrpc.LeaseFutureStub leases = LeaseGrpc.newFutureStub(channel);
     each(
         1, _ -> leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(600).build()));
-    StreamObserver<LeaseKeepAliveRequest> keepAlives =
-        LeaseGrpc.newStub(channel).leaseKeepAlive(new Ignore<>());
     for (int round = 0; round < ROUNDS; round++) {
       putAndGet(KEYS);
       each(KEYS / 2, i -> kv.range(get(i).setSerializable(true).build()));
@@ -129,9 +152,7 @@ final class TrainingLoad {
       each(20, _ -> kv.put(put(0).toBuilder().setLease(LEASE).build()));
       each(10, _ -> kv.range(page()));
       each(4, _ -> kv.range(page().toBuilder().clearLimit().build()));
-      for (int i = 0; i < KEYS; i++) {
-        keepAlives.onNext(LeaseKeepAliveRequest.newBuilder().setID(LEASE).build());
-      }
+      keepAlive(LEASE);
     }
     each(
         KEYS,
@@ -145,7 +166,6 @@ final class TrainingLoad {
         .snapshot(SnapshotRequest.getDefaultInstance())
         .forEachRemaining(_ -> {});
     each(1, _ -> kv.compact(CompactionRequest.newBuilder().setRevision(4 * KEYS).build()));
-    keepAlives.onCompleted();
     watch.onCompleted();
   }
 

@@ -1,6 +1,7 @@
 package dev.etcdj.server.port;
 
 import dev.etcdj.server.config.GrpcConfig;
+import dev.etcdj.server.direct.DirectMethods;
 import dev.etcdj.server.grpc.MessageBuffers;
 import dev.etcdj.server.http.ConnectionLimit;
 import dev.etcdj.server.http.EventLoops;
@@ -9,7 +10,6 @@ import dev.etcdj.server.http.ListenPoint;
 import dev.etcdj.server.http.Router;
 import dev.etcdj.server.memory.RequestMemory;
 import dev.etcdj.server.tls.Tls;
-import dev.etcdj.server.unary.UnaryMethods;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
@@ -105,7 +105,9 @@ public final class ClientPort implements AutoCloseable {
     int maxBytes = limits.maxRequestBytes + GRPC_OVERHEAD_BYTES;
     List<ServerServiceDefinition> services =
         served.services.stream().map(each -> GoStyleServices.wrap(each, maxBytes, calls)).toList();
-    UnaryMethods unary = new UnaryMethods(services, served.tracers);
+    DirectMethods direct =
+        new DirectMethods(
+            services, served.tracers, bytes -> GoStyleServices.tooLong(bytes, maxBytes));
     for (ListenPoint point : points) {
       HttpServerOptions options =
           served.router == null ? null : new HttpServerOptions(served.router, limits.headerNanos);
@@ -118,7 +120,7 @@ public final class ClientPort implements AutoCloseable {
               port.grpcConnections,
               limits.firstBytesNanos,
               served.memory,
-              unary);
+              direct);
       try {
         port.servers.add(server(loops, point, negotiator, served, limits, services).start());
       } catch (IOException failure) {

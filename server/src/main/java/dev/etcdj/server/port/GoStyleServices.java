@@ -83,6 +83,14 @@ final class GoStyleServices {
         });
   }
 
+  /// The refusal of a request of `bytes`; null when it may be so long.
+  static @Nullable Status tooLong(long bytes, int maxBytes) {
+    return bytes <= maxBytes
+        ? null
+        : Status.RESOURCE_EXHAUSTED.withDescription(
+            "grpc: received message larger than max (" + bytes + " vs. " + maxBytes + ")");
+  }
+
   /// Stands in for a request that could not be read. A marshaller must not throw: gRPC would
   /// answer UNKNOWN with a text of its own.
   private record Unreadable(Status status) {}
@@ -97,11 +105,9 @@ final class GoStyleServices {
 
     @Override
     public Object parse(InputStream stream) {
-      int length = lengthOf(stream);
-      if (length > maxBytes) {
-        return new Unreadable(
-            Status.RESOURCE_EXHAUSTED.withDescription(
-                "grpc: received message larger than max (" + length + " vs. " + maxBytes + ")"));
+      Status refusal = tooLong(lengthOf(stream), maxBytes);
+      if (refusal != null) {
+        return new Unreadable(refusal);
       }
       try {
         return wire.parse(stream);

@@ -1,5 +1,7 @@
 package dev.etcdj.server.port;
 
+import dev.etcdj.server.direct.DirectCalls;
+import dev.etcdj.server.direct.DirectMethods;
 import dev.etcdj.server.grpc.CallMetadata;
 import dev.etcdj.server.grpc.ConnectionAttributes;
 import dev.etcdj.server.http.ConnectionCounts;
@@ -9,8 +11,6 @@ import dev.etcdj.server.http.HttpServerOptions;
 import dev.etcdj.server.http.ListenPoint;
 import dev.etcdj.server.memory.RequestMemory;
 import dev.etcdj.server.tls.Tls;
-import dev.etcdj.server.unary.DirectCalls;
-import dev.etcdj.server.unary.UnaryMethods;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
@@ -48,7 +48,7 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
   private final long decisionNanos;
   private final RequestMemory requests;
   private final Attributes attributes;
-  private final UnaryMethods unary;
+  private final DirectMethods direct;
 
   /// @param tls needed where `point` takes TLS
   /// @param options null: HTTP/1 connections are closed, because there is another port for them
@@ -64,8 +64,8 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
       ChannelGroup grpcConnections,
       long decisionNanos,
       PortMemory memory,
-      UnaryMethods unary) {
-    this.unary = unary;
+      DirectMethods direct) {
+    this.direct = direct;
     this.point = point;
     this.tls = tls;
     this.options = options;
@@ -165,7 +165,7 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
           ctx.fireUserEventTriggered(
               InternalProtocolNegotiationEvent.withAttributes(
                   InternalProtocolNegotiationEvent.getDefault(), own));
-          DirectCalls.install(ctx.pipeline().context(grpc), unary, own);
+          DirectCalls.install(ctx.pipeline().context(grpc), direct, own);
           ctx.pipeline().remove(this);
         }
         case HTTP1 -> {

@@ -99,14 +99,17 @@ class DirectCallsTest {
         ServerServiceDefinition.builder(KVGrpc.SERVICE_NAME)
             .addMethod(KVGrpc.getRangeMethod(), this::serve)
             .build();
+    port = open(loops, kv);
+    number = ((InetSocketAddress) port.addresses().getFirst()).getPort();
+    client = new RawHttp2(number);
+  }
+
+  static ClientPort open(EventLoops loops, ServerServiceDefinition service) throws IOException {
     ConnectionLimit few = new ConnectionLimit("client", 9, ConnectionCounts.NONE);
     List<ListenPoint> any = ListenPoint.of(List.of(URI.create("http://127.0.0.1:0")));
     ClientPort.Limits limits = new ClientPort.Limits(few, 1 << 20, GrpcConfig.DEFAULT);
-    port =
-        ClientPort.open(
-            loops, any, null, new ClientPort.Served(List.of(kv), null, List.of()), limits);
-    number = ((InetSocketAddress) port.addresses().getFirst()).getPort();
-    client = new RawHttp2(number);
+    return ClientPort.open(
+        loops, any, null, new ClientPort.Served(List.of(service), null, List.of()), limits);
   }
 
   @AfterEach

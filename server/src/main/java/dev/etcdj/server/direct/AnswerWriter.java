@@ -1,4 +1,4 @@
-package dev.etcdj.server.unary;
+package dev.etcdj.server.direct;
 
 import dev.etcdj.proto.check.OwnedBy;
 import io.grpc.InternalMetadata;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// Writes the answers of one connection, with one flush for all of a turn. A short answer for which
 /// the client has room goes out as ready frames; all others go through the codec's flow control.
 ///
-/// Bounded by the open calls: each has one answer.
+/// Bounded by the open calls: each has one answer, or is not ready while one waits.
 @OwnedBy("event-loop")
 final class AnswerWriter implements Runnable {
   private static final Http2Headers HEADERS =
@@ -41,9 +41,14 @@ final class AnswerWriter implements Runnable {
   private final EventExecutor loop;
   private final Http2ConnectionHandler codec;
   private final Http2RemoteFlowController windows;
-  private final Queue<DirectCall<?, ?>> due = new ArrayDeque<>();
+  private final Queue<DirectUnaryCall<?, ?>> due = new ArrayDeque<>();
   private boolean scheduled;
+
+  /// Whether the next headers have to go through the codec.
   private boolean codecIsDue;
+
+  /// Whether the next message of a stream has to.
+  private boolean codecIsDueForData;
 
   AnswerWriter(ChannelHandlerContext context, Http2ConnectionHandler codec) {
     this.context = context;
@@ -61,20 +66,25 @@ final class AnswerWriter implements Runnable {
     return context.alloc();
   }
 
-  /// Has the codec write the next headers. After a ping, because gRPC's server takes pings for a
-  /// flood unless it sees answers between them. After settings, because a new size of the header
-  /// table has to be confirmed in the next block (RFC 7541, 4.2).
+  /// Has the codec write the next headers and message. After a ping, because gRPC's server takes
+  /// pings for a flood unless it sees answers between them. After settings, because a new size of
+  /// the header table has to be confirmed in the next block (RFC 7541, 4.2).
   void involveCodec() {
     codecIsDue = true;
+    codecIsDueForData = true;
   }
 
   /// Takes a call that has its answer. Any thread.
-  void add(DirectCall<?, ?> call) {
+  void add(DirectUnaryCall<?, ?> call) {
     if (!loop.inEventLoop()) {
       loop.execute(() -> add(call));
       return;
     }
     due.add(call);
+    flushSoon();
+  }
+
+  private void flushSoon() {
     if (!scheduled) {
       scheduled = true;
       loop.execute(this);
@@ -84,7 +94,7 @@ final class AnswerWriter implements Runnable {
   @Override
   public void run() {
     scheduled = false;
-    for (DirectCall<?, ?> call = due.poll(); call != null; call = due.poll()) {
+    for (DirectUnaryCall<?, ?> call = due.poll(); call != null; call = due.poll()) {
       call.write();
     }
     codec.flush(context);
@@ -104,29 +114,82 @@ final class AnswerWriter implements Runnable {
       return written.addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
     }
     var _ = writeHeaders(stream, HEADERS, false);
-    for (ByteBuf data : body.data()) {
-      var _ = codec.encoder().writeData(context, stream.id(), data, 0, false, context.newPromise());
-    }
+    var _ = writeData(stream, body);
     return writeHeaders(stream, trailers(status), true);
+  }
+
+  /// Begins the answer of a stream.
+  void open(Http2Stream stream) {
+    var _ = writeHeaders(stream, HEADERS, false);
+    flushSoon();
+  }
+
+  /// Sends a message of a stream that is open.
+  ///
+  /// @return null when it is on its way; else done when it has reached the socket
+  @Nullable ChannelFuture writeMessage(Http2Stream stream, AnswerBody body) {
+    flushSoon();
+    if (codecIsDueForData
+        || !(body instanceof AnswerBody.Framed whole)
+        || !takeWindow(stream, whole)) {
+      codecIsDueForData = false;
+      return writeData(stream, body);
+    }
+    shrinkWindow(stream, body);
+    var _ = context.write(whole.dataFrame(stream), context.voidPromise());
+    return null;
+  }
+
+  /// Ends a stream, behind the messages that wait.
+  ///
+  /// @return done when the status has reached the socket
+  ChannelFuture close(Http2Stream stream, Status status) {
+    flushSoon();
+    Http2Headers trailers = trailers(status);
+    return writeHeaders(stream, stream.isHeadersSent() ? trailers : trailers.add(HEADERS), true);
+  }
+
+  /// Lets the client send `bytes` more.
+  void giveWindow(Http2Stream stream, int bytes) {
+    try {
+      if (codec.decoder().flowController().consumeBytes(stream, bytes)) {
+        flushSoon();
+      }
+    } catch (Http2Exception failure) {
+      codec.onError(context, false, failure);
+    }
+  }
+
+  private ChannelFuture writeData(Http2Stream stream, AnswerBody body) {
+    ChannelFuture last = context.newSucceededFuture();
+    for (ByteBuf data : body.data()) {
+      last = codec.encoder().writeData(context, stream.id(), data, 0, false, context.newPromise());
+    }
+    return last;
   }
 
   /// Whether the body can be sent now, without passing others that wait for the window.
   private boolean takeWindow(Http2Stream stream, AnswerBody body) {
     Http2Stream all = codec.connection().connectionStream();
     int room = Math.min(windows.windowSize(stream), windows.windowSize(all));
-    if (room < body.dataBytes() || !windows.isWritable(stream)) {
+    if (room < body.dataBytes() || !windows.isWritable(stream) || waitsForWindow(stream)) {
       return false;
     }
+    shrinkWindow(all, body);
+    return true;
+  }
+
+  private void shrinkWindow(Http2Stream stream, AnswerBody by) {
     try {
-      windows.incrementWindowSize(all, -body.dataBytes());
-      return true;
+      windows.incrementWindowSize(stream, -by.dataBytes());
     } catch (Http2Exception overflow) {
       throw new IllegalStateException("a window overflows as it shrinks", overflow);
     }
   }
 
   private ChannelFuture writeHeaders(Http2Stream stream, Http2Headers headers, boolean ends) {
-    codecIsDue = false;
+    // Trailers may have to wait behind data, while other headers pass them.
+    codecIsDue &= waitsForWindow(stream);
     return codec
         .encoder()
         .writeHeaders(context, stream.id(), headers, 0, ends, context.newPromise());

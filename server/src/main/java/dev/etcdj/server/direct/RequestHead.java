@@ -1,7 +1,8 @@
-package dev.etcdj.server.unary;
+package dev.etcdj.server.direct;
 
 import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerMethodDefinition;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
@@ -9,7 +10,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// The headers of an ordinary unary call. Source: gRPC over HTTP/2, "Requests".
+/// The headers of an ordinary call. Source: gRPC over HTTP/2, "Requests".
 ///
 /// @param timeoutNanos [#NO_TIMEOUT] when the client waits for ever
 record RequestHead(
@@ -25,7 +26,7 @@ record RequestHead(
   private static final AsciiString GRPC = AsciiString.of("application/grpc");
 
   /// Null for whatever is unusual: gRPC's server knows what to make of that.
-  static @Nullable RequestHead of(UnaryMethods methods, Http2Headers headers) {
+  static @Nullable RequestHead of(DirectMethods methods, Http2Headers headers) {
     ServerMethodDefinition<?, ?> method = methods.at(headers.path());
     if (method == null || !POST.equals(headers.method())) {
       return null;
@@ -55,10 +56,19 @@ record RequestHead(
         }
       }
     }
-    return isGrpc && timeoutNanos > 0 && bytes <= MAX_BYTES
+    boolean timely = timeoutNanos == NO_TIMEOUT || (timeoutNanos > 0 && isUnary(method));
+    return isGrpc && timely && bytes <= MAX_BYTES
         ? new RequestHead(
             method, headers, InternalMetadata.newMetadata(filled / 2, pairs), timeoutNanos)
         : null;
+  }
+
+  boolean isUnary() {
+    return isUnary(method);
+  }
+
+  static boolean isUnary(ServerMethodDefinition<?, ?> method) {
+    return method.getMethodDescriptor().getType() == MethodType.UNARY;
   }
 
   /// Digits and a unit; 0 for anything else.

@@ -1,4 +1,4 @@
-package dev.etcdj.server.unary;
+package dev.etcdj.server.direct;
 
 import dev.etcdj.proto.check.OwnedBy;
 import io.grpc.Attributes;
@@ -9,6 +9,7 @@ import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
@@ -20,9 +21,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Picks from a connection's frames the unary calls whose request is one frame. It holds a call's
-/// headers back until the next frame of the stream tells; all other calls then begin in gRPC's
-/// server as if nothing stood between.
+/// Picks from a connection's frames the streams of keepalives, and the unary calls whose request is
+/// one frame. It holds a unary call's headers back until the next frame of the stream tells; all
+/// other calls then begin in gRPC's server as if nothing stood between.
 ///
 /// Holds the headers of [#MAX_HELD] calls for [#HOLD_MILLIS] at most. Beyond either, a call goes to
 /// gRPC's server.
@@ -34,7 +35,7 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
   private final ChannelHandlerContext context;
   private final Http2ConnectionHandler codec;
   private final Http2Connection connection;
-  private final UnaryMethods methods;
+  private final DirectMethods methods;
   private final Attributes attributes;
   private final AnswerWriter answers;
   private final Http2Connection.PropertyKey callKey;
@@ -44,7 +45,7 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
   private DirectCalls(
       ChannelHandlerContext context,
       Http2ConnectionHandler codec,
-      UnaryMethods methods,
+      DirectMethods methods,
       Attributes attributes) {
     super(codec.decoder().frameListener());
     this.context = context;
@@ -61,7 +62,7 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
   /// @param context of gRPC's HTTP/2 codec
   /// @param attributes of the connection, for its calls
   public static void install(
-      ChannelHandlerContext context, UnaryMethods methods, Attributes attributes) {
+      ChannelHandlerContext context, DirectMethods methods, Attributes attributes) {
     Http2ConnectionHandler codec = (Http2ConnectionHandler) context.handler();
     DirectCalls calls = new DirectCalls(context, codec, methods, attributes);
     codec.decoder().frameListener(calls);
@@ -87,8 +88,15 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
       int padding,
       boolean ends)
       throws Http2Exception {
-    RequestHead head = ends || held.size() == MAX_HELD ? null : RequestHead.of(methods, headers);
-    if (head == null) {
+    if (ends && callOf(id) != null) {
+      throw Http2Exception.streamError(id, Http2Error.PROTOCOL_ERROR, "a request has no trailers");
+    }
+    RequestHead head = ends ? null : RequestHead.of(methods, headers);
+    if (head != null && !head.isUnary()) {
+      startStream(connection.stream(id), head);
+      return;
+    }
+    if (head == null || held.size() == MAX_HELD) {
       passOn(id, held.remove(id));
       listener.onHeadersRead(ctx, id, headers, dependency, weight, exclusive, padding, ends);
       return;
@@ -104,19 +112,40 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
   public int onDataRead(ChannelHandlerContext ctx, int id, ByteBuf data, int padding, boolean ends)
       throws Http2Exception {
     RequestHead head = held.remove(id);
+    if (head == null && callOf(id) instanceof DirectStreamCall<?, ?> call) {
+      tellOfLife(id);
+      call.received(data, padding, ends);
+      return 0;
+    }
     if (head == null || !ends || !isOnePlainMessage(data)) {
       passOn(id, head);
       return listener.onDataRead(ctx, id, data, padding, ends);
     }
-    // gRPC has no call for the frame, but learns that the client lives.
-    var _ = listener.onDataRead(ctx, id, Unpooled.EMPTY_BUFFER, 0, false);
+    tellOfLife(id);
     int consumed = data.readableBytes() + padding;
     Http2Stream stream = connection.stream(id);
     var tracer = methods.tracer(head.method().getMethodDescriptor(), head.metadata());
-    DirectCall<?, ?> call = new DirectCall<>(head.method(), stream, attributes, tracer, answers);
+    var call = new DirectUnaryCall<>(head.method(), stream, attributes, tracer, answers);
     stream.setProperty(callKey, call);
     call.start(head, data.skipBytes(AnswerBody.PREFIX_BYTES));
     return consumed;
+  }
+
+  private void startStream(Http2Stream stream, RequestHead head) {
+    var tracer = methods.tracer(head.method().getMethodDescriptor(), head.metadata());
+    var call = new DirectStreamCall<>(head.method(), stream, attributes, tracer, answers, methods);
+    stream.setProperty(callKey, call);
+    call.start(head);
+  }
+
+  private @Nullable DirectCall<?, ?> callOf(int id) {
+    Http2Stream stream = connection.stream(id);
+    return stream == null ? null : stream.getProperty(callKey);
+  }
+
+  /// gRPC has no call for a frame, but learns that the client lives.
+  private void tellOfLife(int id) throws Http2Exception {
+    var _ = listener.onDataRead(context, id, Unpooled.EMPTY_BUFFER, 0, false);
   }
 
   private static boolean isOnePlainMessage(ByteBuf data) {

@@ -1,4 +1,4 @@
-package dev.etcdj.server.unary;
+package dev.etcdj.server.direct;
 
 import io.grpc.Drainable;
 import io.netty.buffer.ByteBuf;
@@ -124,11 +124,21 @@ abstract sealed class AnswerBody extends OutputStream {
     /// All frames, or those behind the first when the stream has had its headers.
     ByteBuf frames(Http2Stream stream) {
       System.arraycopy(TRAILERS, 0, frames, filled, TRAILERS.length);
-      putInt(frames, HEADERS.length, dataBytes() << 8 | Http2FrameTypes.DATA);
       putInt(frames, STREAM_AT, stream.id());
-      putInt(frames, HEADERS.length + STREAM_AT, stream.id());
+      fillDataHead(stream);
       putInt(frames, filled + STREAM_AT, stream.id());
       return Unpooled.wrappedBuffer(frames).skipBytes(stream.isHeadersSent() ? HEADERS.length : 0);
+    }
+
+    /// The DATA frame alone.
+    ByteBuf dataFrame(Http2Stream stream) {
+      fillDataHead(stream);
+      return Unpooled.wrappedBuffer(frames).setIndex(HEADERS.length, filled);
+    }
+
+    private void fillDataHead(Http2Stream stream) {
+      putInt(frames, HEADERS.length, dataBytes() << 8 | Http2FrameTypes.DATA);
+      putInt(frames, HEADERS.length + STREAM_AT, stream.id());
     }
 
     @Override
