@@ -21,6 +21,7 @@ import dev.etcdj.proto.mvccpb.KeyValue;
 import dev.etcdj.server.corruption.EffectCheck;
 import dev.etcdj.server.offline.RefetchRequest;
 import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -28,7 +29,10 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.NullUnmarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -39,14 +43,16 @@ import org.slf4j.LoggerFactory;
 /// Guarantee: an entry that does something else on one member raises CORRUPT for that member within
 /// a second, with no setting, and the log names the entry. Method: three members on disk; a key's
 /// version is changed in the file of one while it is stopped, so that the next put of the key has
-/// another effect there.
+/// another effect there. Clients of all members write other keys as fast as they can meanwhile.
 @NullUnmarked
 class EffectCheckTest {
   private static final int SPOILED = 2;
+  private static final int CLIENTS = 12;
 
   @TempDir Path folder;
 
   private DiskCluster cluster;
+  private final ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
   private final ListAppender<ILoggingEvent> log = new ListAppender<>();
   private final Logger logger = (Logger) LoggerFactory.getLogger(EffectCheck.class);
 
@@ -63,10 +69,26 @@ class EffectCheckTest {
     cluster.close();
     spoil(cluster.dataDir(SPOILED).resolve("member/snap"));
     cluster.start(_ -> {});
+    for (int client = 0; client < CLIENTS; client++) {
+      ManagedChannel own = cluster.channel(client % cluster.size);
+      clients.execute(() -> keepWriting(own));
+    }
+  }
+
+  private void keepWriting(ManagedChannel channel) {
+    while (!clients.isShutdown()) {
+      try {
+        put(channel, "load");
+      } catch (StatusRuntimeException refusedOrAway) {
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
+      }
+    }
+    channel.shutdownNow();
   }
 
   @AfterEach
   void stop() {
+    clients.close();
     cluster.close();
     logger.detachAppender(log);
   }

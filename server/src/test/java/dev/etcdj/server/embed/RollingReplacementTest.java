@@ -106,8 +106,9 @@ class RollingReplacementTest {
     assertEquals(3, left.getMembersCount());
     members.remove(old);
     removed.add(old.server().memberId());
-    assertInstanceOf(
-        MemberRemovedException.class, old.server().failure().get(20, TimeUnit.SECONDS));
+    Throwable end = old.server().failure().get(20, TimeUnit.SECONDS);
+    assertInstanceOf(MemberRemovedException.class, end);
+    assertEquals("the member has been permanently removed from the cluster", end.getMessage());
     old.close();
   }
 

@@ -89,11 +89,11 @@ class ReplacementTest {
         try (Writers writers = new Writers(cluster, history, CLIENTS, PAUSE_MILLIS, 1)) {
           change.to(cluster);
           System.out.printf(
-              "%d members came, %d are left, %d puts acknowledged, longest pause of a client %d ms%n",
+              "%d members came, %d are left, %d puts acknowledged, longest pause of each client %s ms%n",
               cluster.size(),
               cluster.voters().size(),
               history.acknowledgedCount(),
-              writers.longestPauseMillis());
+              writers.longestPausesMillis());
         }
         long revision = cluster.revision(cluster.voters().getFirst());
         follower.await(revision, Duration.ofSeconds(60));

@@ -8,7 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.stream.IntStream;
 
 /// Clients that put unique values under a few keys, each at a steady rate, through whatever member
 /// answers. A failed put has an unknown outcome and is not tried again.
@@ -16,13 +17,14 @@ final class Writers implements AutoCloseable {
   private final ProcessCluster cluster;
   private final History history;
   private final List<Thread> threads = new ArrayList<>();
-  private final AtomicLong longestPauseNanos = new AtomicLong();
+  private final AtomicLongArray longestPauseNanos;
   private volatile boolean stopping;
 
   /// @param pauseMillis between two puts of one client
   Writers(ProcessCluster cluster, History history, int clients, long pauseMillis, long seed) {
     this.cluster = cluster;
     this.history = history;
+    this.longestPauseNanos = new AtomicLongArray(clients);
     for (int i = 0; i < clients; i++) {
       int client = i;
       threads.add(
@@ -51,7 +53,7 @@ final class Writers implements AutoCloseable {
                   .getRevision();
           history.acknowledged(key, value, revision);
           long now = System.nanoTime();
-          longestPauseNanos.accumulateAndGet(now - served, Math::max);
+          longestPauseNanos.accumulateAndGet(client, now - served, Math::max);
           served = now;
         }
         Thread.sleep(pauseMillis);
@@ -63,9 +65,11 @@ final class Writers implements AutoCloseable {
     }
   }
 
-  /// The longest time in which one of them had nothing acknowledged.
-  long longestPauseMillis() {
-    return longestPauseNanos.get() / 1_000_000;
+  /// For each of them, the longest time in which it had nothing acknowledged.
+  List<Long> longestPausesMillis() {
+    return IntStream.range(0, threads.size())
+        .mapToObj(client -> longestPauseNanos.get(client) / 1_000_000)
+        .toList();
   }
 
   /// Ends the clients after the put in hand.
