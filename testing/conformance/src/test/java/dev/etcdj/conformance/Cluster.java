@@ -5,6 +5,7 @@ import dev.etcdj.proto.etcdserverpb.MemberAddRequest;
 import io.grpc.CallOptions;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +47,24 @@ final class Cluster implements AutoCloseable {
           case ETCD -> EtcdProcess.start(etcd, listener, seat, furtherFlags);
           case OURS -> OwnServer.start(listener, seat, furtherFlags);
         });
-    new Player(members.getLast()).awaitServing();
+    try {
+      new Player(members.getLast()).awaitServing();
+    } catch (AssertionError notServing) {
+      throw new AssertionError(notServing.getMessage() + describeMembers(), notServing);
+    }
+  }
+
+  private String describeMembers() throws IOException {
+    StringBuilder all = new StringBuilder();
+    for (Target member : members) {
+      all.append("\n--- ").append(member.name()).append('\n').append(member.lastWords());
+      try {
+        all.append(ask(member, Verb.STATUS, Verb.STATUS.request()));
+      } catch (StatusRuntimeException noStatus) {
+        all.append(noStatus);
+      }
+    }
+    return all.toString();
   }
 
   List<Target> members() {

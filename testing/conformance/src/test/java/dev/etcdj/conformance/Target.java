@@ -117,6 +117,13 @@ abstract class Target implements AutoCloseable {
 
   abstract void stop() throws Exception;
 
+  /// The end of its log, where that is a file which goes with the server.
+  String lastWords() throws IOException {
+    Path log = folder.resolve("log");
+    String all = Files.exists(log) ? Files.readString(log) : "";
+    return all.substring(Math.max(0, all.length() - 8_000));
+  }
+
   @Override
   public final void close() throws Exception {
     channels.values().forEach(ManagedChannel::shutdownNow);
