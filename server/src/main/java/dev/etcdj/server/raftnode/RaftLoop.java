@@ -293,10 +293,7 @@ public final class RaftLoop implements Agent, RaftHandle {
       case Input.Received(Message message) -> received(message);
       case Input.Unreachable(long id) -> node.reportUnreachable(id);
       case Input.Gone(long id) -> leaderLoss.gone(id);
-      case Input.SnapshotReport(long id, boolean failed) -> {
-        logCompactor.snapshotSent(id, failed, nanoClock.getAsLong());
-        node.reportSnapshot(id, failed);
-      }
+      case Input.SnapshotReport(long id, boolean failed) -> snapshotSent(id, failed);
       case Input.Transfer(long to) -> node.transferLeader(to);
       case Input.TransferLeadership(long to, CompletableFuture<Boolean> outcome) ->
           transfer.begin(to, outcome);
@@ -329,6 +326,17 @@ public final class RaftLoop implements Agent, RaftHandle {
       }
       case Input.Checkpointed(Checkpoint checkpoint) -> logCompactor.checkpointed(checkpoint, pump);
       case Input.CheckpointFailed() -> logCompactor.checkpointFailed();
+    }
+  }
+
+  /// A member of etcd counts entries as applied, but not a snapshot. Until an entry follows it, the
+  /// member seems to itself far behind and refuses every write, also the one by which it joins.
+  private void snapshotSent(long to, boolean failed) {
+    logCompactor.snapshotSent(to, failed, nanoClock.getAsLong());
+    node.reportSnapshot(to, failed);
+    if (!failed && node.status().softState().role() == Role.LEADER) {
+      // Refused only in a hand-over or with a full log, and either brings entries of its own.
+      var _ = node.propose(List.of(Bytes.EMPTY));
     }
   }
 

@@ -377,6 +377,38 @@ class RaftLoopTest {
     assertTrue(node.log.firstIndex() > cut);
   }
 
+  /// Without it a member of etcd that joins an idle cluster may never serve (`MixedClusterTest`).
+  @Test
+  void anEntryFollowsASnapshotThatHasArrived() {
+    LoopHarness node = new LoopHarness(1L, 2L, 3L);
+    electAgainstTwo(node);
+    acknowledge(node, 1);
+    long last = node.log.lastIndex();
+
+    node.loop.reportSnapshot(3, true);
+    node.settle();
+    node.sync();
+    assertEquals(last, node.log.lastIndex(), "it did not arrive");
+
+    node.loop.reportSnapshot(3, false);
+    node.settle();
+    node.sync();
+    assertEquals(last + 1, node.log.lastIndex());
+  }
+
+  /// An empty entry would make a leader of etcd renew all leases.
+  @Test
+  void aFormerLeaderProposesNothingAfterItsSnapshot() {
+    LoopHarness node = new LoopHarness(1L, 2L, 3L);
+    node.loop.step(new Message.Heartbeat(2, 1, 1, 0, Bytes.EMPTY));
+    node.settle();
+    node.sync();
+
+    node.loop.reportSnapshot(3, false);
+    node.settle();
+    assertEquals(List.of(), of(Message.Propose.class, node.sent));
+  }
+
   /// Whoever is sent a snapshot takes its configuration for that of the cluster.
   @Test
   void afterAnInstallTheLogIsCutWithTheConfigurationThatTheSnapshotBrought() {
