@@ -29,6 +29,7 @@ final class LmdbEngine implements Engine {
   private final LmdbFile lmdb;
   private final ReaderPool readers;
   private final LmdbWriter writer;
+  private final Fragmentation fragmentation;
   private final LongSupplier nanoClock;
   private final FileStore disk;
 
@@ -54,6 +55,7 @@ final class LmdbEngine implements Engine {
     this.nanoClock = nanoClock;
     this.writer = new LmdbWriter(lmdb, nanoClock);
     this.durableState = measure();
+    this.fragmentation = new Fragmentation(durableState);
   }
 
   static LmdbEngine open(Path directory, LmdbOptions options, LongSupplier nanoClock) {
@@ -91,7 +93,7 @@ final class LmdbEngine implements Engine {
     }
     CommitTimes times;
     try {
-      times = writer.commit(memtable);
+      times = writer.commit(memtable, fragmentation.splits());
     } catch (LmdbException | IllegalArgumentException e) { // the latter: a code it has no name for
       BackendSpace.Kind full = whatIsFull(e);
       if (full != null) {
@@ -102,6 +104,7 @@ final class LmdbEngine implements Engine {
     writtenBytes += memtable.bytes;
     DurableState now = measure();
     durableState = now;
+    fragmentation.committed(now);
     readers.idleBelow(now.id());
     return new Committed(now, times);
   }

@@ -19,6 +19,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -31,7 +32,7 @@ import org.lmdbjava.PutFlags;
 import org.lmdbjava.Stat;
 import org.lmdbjava.Txn;
 
-/// An open LMDB environment with a database for each bucket, and one for the backend's own use.
+/// An open LMDB environment with a database for each bucket, and two for the backend's own use.
 ///
 /// Keys and values go in and out of LMDB as direct buffers: a byte array would be copied through
 /// native memory of its own for each call.
@@ -44,12 +45,19 @@ final class LmdbFile {
   private static final int READERS_HEAD_BYTES = 4096;
   private static final int READER_BYTES = 64;
 
-  /// Holds `format` → `2`, and a row that is written to make a commit count.
+  /// Holds `format` → `2` or `2.1`, and a row that is written to make a commit count.
   private static final String OWN = "etcdj";
+
+  /// See [Pieces].
+  private static final String PIECES = "pieces";
 
   private static final byte[] FORMAT = {'f', 'o', 'r', 'm', 'a', 't'};
   private static final byte[] TOUCHED = {'t', 'o', 'u', 'c', 'h', 'e', 'd'};
   private static final byte[] VERSION = {'2'};
+
+  /// Has held [Pieces], which who knows format 2 alone would take for damage. Not `3`, of which one
+  /// turned bit makes `1`.
+  private static final byte[] VERSION_SPLIT = {'2', '.', '1'};
 
   /// Its values have no checksums, and get none.
   private static final byte[] VERSION_1 = {'1'};
@@ -68,6 +76,7 @@ final class LmdbFile {
   private final Dbi<ByteBuffer> main;
 
   private final Dbi<ByteBuffer> own;
+  private final Dbi<ByteBuffer> pieces;
   private final Map<Bucket, Dbi<ByteBuffer>> dbis = new EnumMap<>(Bucket.class);
   private final int pageBytes;
   private final int checksumBytes;
@@ -108,8 +117,9 @@ final class LmdbFile {
       for (Bucket bucket : Bucket.values()) {
         dbis.put(bucket, create(txn, bucket.text()));
       }
+      pieces = create(txn, PIECES);
       if (create) {
-        set(txn, FORMAT);
+        set(txn, FORMAT, VERSION);
       }
       checksumBytes = hasChecksums(txn) ? Integer.BYTES : 0;
       txn.commit();
@@ -238,7 +248,7 @@ final class LmdbFile {
     try {
       return Env.create()
           .setMapSize(options.mapBytes())
-          .setMaxDbs(Bucket.values().length + 1)
+          .setMaxDbs(Bucket.values().length + 2)
           .setMaxReaders(options.maxReaders())
           .open(file.toFile(), MODE, flags.toArray(EnvFlags[]::new));
     } catch (LmdbException e) {
@@ -262,25 +272,31 @@ final class LmdbFile {
   private boolean hasChecksums(Txn<ByteBuffer> txn) {
     ByteBuffer value = own.get(txn, direct(FORMAT));
     byte[] found = value == null ? new byte[0] : copy(value);
-    if (!Arrays.equals(found, VERSION) && !Arrays.equals(found, VERSION_1)) {
+    boolean checksums = Arrays.equals(found, VERSION) || Arrays.equals(found, VERSION_SPLIT);
+    if (!checksums && !Arrays.equals(found, VERSION_1)) {
       String text = new String(found, ISO_8859_1);
       throw new StorageException(
           file,
           -1,
           "was written in format '"
               + text
-              + "', by a newer version: this one knows formats 1 and 2");
+              + "', by a newer version: this one knows formats 1, 2 and 2.1");
     }
-    return Arrays.equals(found, VERSION);
+    return checksums;
   }
 
   /// Changes a row of our own.
   void touch(Txn<ByteBuffer> txn) {
-    set(txn, TOUCHED);
+    set(txn, TOUCHED, VERSION);
   }
 
-  private void set(Txn<ByteBuffer> txn, byte[] key) {
-    own.put(txn, direct(key), direct(VERSION), new PutFlags[0]);
+  /// Makes the format one that has [Pieces].
+  void markSplit(Txn<ByteBuffer> txn) {
+    set(txn, FORMAT, VERSION_SPLIT);
+  }
+
+  private void set(Txn<ByteBuffer> txn, byte[] key, byte[] value) {
+    own.put(txn, direct(key), direct(value), new PutFlags[0]);
   }
 
   private static ByteBuffer direct(byte[] bytes) {
@@ -317,6 +333,10 @@ final class LmdbFile {
     return dbis.get(bucket);
   }
 
+  Dbi<ByteBuffer> pieces() {
+    return pieces;
+  }
+
   /// What stands behind each value: 4, or 0 in a file of format 1.
   int checksumBytes() {
     return checksumBytes;
@@ -327,8 +347,9 @@ final class LmdbFile {
   }
 
   /// What to throw for a damaged row, once whoever has to know was told.
-  StorageException damaged(String what) {
-    StorageException damaged = new StorageException(file, -1, what);
+  StorageException damaged(Bucket bucket, byte[] key, String what) {
+    String row = "bucket %s, row %s".formatted(bucket.text(), HexFormat.of().formatHex(key));
+    StorageException damaged = new StorageException(file, -1, "is damaged: " + row + ": " + what);
     damage.accept(damaged);
     return damaged;
   }
@@ -355,7 +376,7 @@ final class LmdbFile {
   /// free pages, which the library does not show, is counted as free: one page for each 500 or so
   /// free ones.
   long pagesUsed(Txn<ByteBuffer> txn) {
-    long pages = 2 + pages(main.stat(txn)) + pages(own.stat(txn));
+    long pages = 2 + pages(main.stat(txn)) + pages(own.stat(txn)) + pages(pieces.stat(txn));
     for (Dbi<ByteBuffer> dbi : dbis.values()) {
       pages += pages(dbi.stat(txn));
     }

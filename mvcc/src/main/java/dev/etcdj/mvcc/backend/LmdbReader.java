@@ -3,6 +3,7 @@ package dev.etcdj.mvcc.backend;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.GetOp;
@@ -17,7 +18,9 @@ final class LmdbReader implements Engine.Snapshot {
   private final LmdbEngine engine;
   private final ByteBuffer keyRoom = LmdbFile.keyRoom();
   private final RowChecksum checksum;
+  private final Pieces pieces;
   private final WalkedPages walked = new WalkedPages();
+  private final Consumer<ByteBuffer> walkedPiece = walked::read;
   private final LmdbFile lmdb;
   private final Txn<ByteBuffer> txn;
   private long id;
@@ -39,6 +42,7 @@ final class LmdbReader implements Engine.Snapshot {
     this.engine = engine;
     this.lmdb = lmdb;
     this.checksum = new RowChecksum(lmdb);
+    this.pieces = new Pieces(lmdb);
     try {
       txn = lmdb.env().txnRead();
     } catch (LmdbException e) {
@@ -111,17 +115,36 @@ final class LmdbReader implements Engine.Snapshot {
   @Override
   public byte @Nullable [] get(Bucket bucket, byte[] key) {
     ByteBuffer value = lend(bucket, key);
-    return value == null ? null : checksum.copy(bucket, key, value);
+    if (value == null) {
+      return null;
+    }
+    SplitValue split = split(bucket, key, value, _ -> {});
+    return split != null ? split.copy() : checksum.copy(bucket, key, value);
   }
 
   /// Nothing in the map changes under a transaction that is open, so addresses stay good.
   @Override
   public boolean pin(Bucket bucket, byte[] key, PinnedValues into) {
     ByteBuffer value = lend(bucket, key);
-    if (value != null) {
+    if (value == null) {
+      return false;
+    }
+    SplitValue split = split(bucket, key, value, _ -> {});
+    if (split != null) {
+      into.add(split);
+    } else {
       into.addDirect(checksum.inPlace(bucket, key, value));
     }
-    return value != null;
+    return true;
+  }
+
+  private @Nullable SplitValue split(
+      Bucket bucket, byte[] key, ByteBuffer row, Consumer<ByteBuffer> read) {
+    try {
+      return pieces.find(txn, bucket, key, row, read);
+    } catch (LmdbException e) {
+      throw engine.failure("cannot read", e);
+    }
   }
 
   /// The value of `key` in the map, in a buffer that the next call uses again.
@@ -213,6 +236,10 @@ final class LmdbReader implements Engine.Snapshot {
         throw new IllegalStateException("the cursor is at the end");
       }
       ByteBuffer lent = cursor.val();
+      SplitValue split = split(bucket, at, lent, walkedPiece);
+      if (split != null) {
+        return split.copy();
+      }
       byte[] value = checksum.copy(bucket, at, lent);
       walked.read(lent);
       return value;
@@ -221,12 +248,21 @@ final class LmdbReader implements Engine.Snapshot {
     @Override
     public boolean lend(byte[] at, ReadView.LentVisitor to) {
       ByteBuffer lent = cursor.val();
-      if (valueRoom.length < lent.remaining()) {
-        valueRoom = new byte[lent.remaining()];
+      SplitValue split = split(bucket, at, lent, walkedPiece);
+      if (split != null) {
+        split.copyTo(room(split.length()));
+        return to.visit(at, valueRoom, split.length());
       }
-      int length = checksum.copy(bucket, at, lent, valueRoom);
+      int length = checksum.copy(bucket, at, lent, room(lent.remaining()));
       walked.read(lent);
       return to.visit(at, valueRoom, length);
+    }
+
+    private byte[] room(int bytes) {
+      if (valueRoom.length < bytes) {
+        valueRoom = new byte[bytes];
+      }
+      return valueRoom;
     }
 
     @Override

@@ -23,28 +23,38 @@ final class LmdbWriter {
   private final LmdbFile lmdb;
   private final ByteBuffer keyRoom = LmdbFile.keyRoom();
   private final RowChecksum checksum;
-
+  private final Pieces pieces;
   private final LongSupplier nanoClock;
+
+  /// Of the commit that is being made: whether it splits big values, and whether a row may be
+  // split.
+  private boolean splits;
+
+  private boolean hasPieces;
 
   LmdbWriter(LmdbFile lmdb, LongSupplier nanoClock) {
     this.lmdb = lmdb;
     this.nanoClock = nanoClock;
     this.checksum = new RowChecksum(lmdb);
+    this.pieces = new Pieces(lmdb);
   }
 
   /// Makes `memtable` durable.
   ///
+  /// @param split whether big values are stored as [Pieces]
   /// @throws org.lmdbjava.LmdbException whatever LMDB says; the transaction has ended then
-  CommitTimes commit(Memtable memtable) {
+  CommitTimes commit(Memtable memtable, boolean split) {
     long began = nanoClock.getAsLong();
     try (Txn<ByteBuffer> txn = lmdb.env().txnWrite()) {
+      splits = split;
+      hasPieces = lmdb.pieces().stat(txn).entries > 0;
       boolean changed = memtable.logSize() > 0;
       if (changed) {
         append(txn, memtable);
       }
       long appended = nanoClock.getAsLong();
       for (Bucket bucket : Bucket.values()) {
-        changed |= edit(txn, lmdb.dbi(bucket), memtable.edits(bucket));
+        changed |= edit(txn, bucket, memtable.edits(bucket));
       }
       if (!changed) {
         lmdb.touch(txn);
@@ -65,29 +75,66 @@ final class LmdbWriter {
         boolean above = last == null || Arrays.compareUnsigned(key, last) > 0;
         last = above ? null : last;
         byte[] value = memtable.logValue(i);
+        if (!above) {
+          deletePieces(txn, Bucket.KEY, key);
+        }
+        boolean split = writePieces(txn, Bucket.KEY, key, value);
         LmdbFile.fill(keyRoom, key);
-        int bytes = checksum.stored(value.length);
-        checksum.write(key, value, cursor.reserve(keyRoom, bytes, above ? AT_THE_END : ANYWHERE));
+        PutFlags[] where = above ? AT_THE_END : ANYWHERE;
+        fill(cursor.reserve(keyRoom, rowBytes(value, split), where), key, value, split);
       }
     }
   }
 
   /// Whether anything was changed.
-  private boolean edit(Txn<ByteBuffer> txn, Dbi<ByteBuffer> dbi, @Nullable Tree edits) {
+  private boolean edit(Txn<ByteBuffer> txn, Bucket bucket, @Nullable Tree edits) {
+    Dbi<ByteBuffer> dbi = lmdb.dbi(bucket);
     boolean changed = false;
     Tree.Walk walk = new Tree.Walk(edits, new byte[0]);
     for (byte[] key = walk.key(); key != null; key = walk.key()) {
       LmdbFile.fill(keyRoom, key);
       byte[] value = walk.value();
+      deletePieces(txn, bucket, key);
       if (value == null) {
         changed |= dbi.delete(txn, keyRoom);
       } else {
-        int bytes = checksum.stored(value.length);
-        checksum.write(key, value, dbi.reserve(txn, keyRoom, bytes, ANYWHERE));
+        boolean split = writePieces(txn, bucket, key, value);
+        fill(dbi.reserve(txn, keyRoom, rowBytes(value, split), ANYWHERE), key, value, split);
         changed = true;
       }
       walk.next();
     }
     return changed;
+  }
+
+  private void deletePieces(Txn<ByteBuffer> txn, Bucket bucket, byte[] key) {
+    if (hasPieces && bucket == Bucket.KEY) {
+      pieces.delete(txn, key);
+    }
+  }
+
+  /// @return false when the value is to stand in its row
+  private boolean writePieces(Txn<ByteBuffer> txn, Bucket bucket, byte[] key, byte[] value) {
+    if (!splits || bucket != Bucket.KEY || !pieces.canSplit(key, value)) {
+      return false;
+    }
+    if (!hasPieces) {
+      lmdb.markSplit(txn);
+      hasPieces = true;
+    }
+    pieces.write(txn, key, value);
+    return true;
+  }
+
+  private int rowBytes(byte[] value, boolean split) {
+    return split ? Pieces.HEAD_BYTES : checksum.stored(value.length);
+  }
+
+  private void fill(ByteBuffer row, byte[] key, byte[] value, boolean split) {
+    if (split) {
+      pieces.writeHead(key, value, row);
+    } else {
+      checksum.write(key, value, row);
+    }
   }
 }

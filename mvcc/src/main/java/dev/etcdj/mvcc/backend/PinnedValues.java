@@ -6,7 +6,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// A list of values that are left where they are: in the map of the file, or in a memtable. Takes
-/// 12 bytes for each, however long they are.
+/// 12 bytes for each, however long they are, and 8 for each piece of one that is split.
 ///
 /// What a [ReadView] added is readable until that view is closed, and not one call longer: the
 /// memory may be anything then. One thread at a time.
@@ -14,16 +14,16 @@ public final class PinnedValues {
   private static final int FIRST_VALUES = 64;
 
   /// All memory, of which values in a map are slices.
-  private static final MemorySegment MEMORY = memory();
+  static final MemorySegment MEMORY = memory();
 
   private int size;
   private int[] lengths = new int[FIRST_VALUES];
 
-  /// Where each value begins in memory; 0 for those in `arrays`.
+  /// Where each value begins in memory; 0 for those in `others`.
   private long[] addresses = new long[FIRST_VALUES];
 
-  /// Null until a value is an array; as long as the two above from then on.
-  private byte @Nullable [] @Nullable [] arrays;
+  /// Arrays and [SplitValue]s. Null until there is one; as long as the two above from then on.
+  private @Nullable Object @Nullable [] others;
 
   @SuppressWarnings("restricted") // whoever may load LMDB may do this
   private static MemorySegment memory() {
@@ -32,11 +32,19 @@ public final class PinnedValues {
 
   /// Adds a value that is an array, which stays as it is.
   public void add(byte[] value) {
-    if (arrays == null) {
-      arrays = new byte[lengths.length][];
+    addOther(value, value.length);
+  }
+
+  void add(SplitValue value) {
+    addOther(value, value.length());
+  }
+
+  private void addOther(Object value, int length) {
+    int at = next(length);
+    if (others == null) {
+      others = new Object[lengths.length];
     }
-    int at = next(value.length);
-    arrays[at] = value;
+    others[at] = value;
   }
 
   /// Adds the bytes between position and limit of a direct buffer. The buffer may change
@@ -51,7 +59,7 @@ public final class PinnedValues {
       int room = 2 * size;
       lengths = Arrays.copyOf(lengths, room);
       addresses = Arrays.copyOf(addresses, room);
-      arrays = arrays == null ? null : Arrays.copyOf(arrays, room);
+      others = others == null ? null : Arrays.copyOf(others, room);
     }
     lengths[size] = length;
     return size++;
@@ -67,10 +75,13 @@ public final class PinnedValues {
     return lengths[at];
   }
 
-  /// Value `at`, in place: read only.
+  /// Value `at`, in place unless it is split: read only.
   public ByteBuffer get(int at) {
-    byte[] array = arrays == null ? null : arrays[at];
-    return array != null
+    Object other = others == null ? null : others[at];
+    if (other instanceof SplitValue split) {
+      return ByteBuffer.wrap(split.copy());
+    }
+    return other instanceof byte[] array
         ? ByteBuffer.wrap(array)
         : MEMORY.asSlice(addresses[at], lengths[at]).asByteBuffer();
   }

@@ -2,7 +2,6 @@ package dev.etcdj.mvcc.backend;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.HexFormat;
 import java.util.zip.CRC32C;
 
 /// The checksum that stands behind each value in LMDB, which has none itself: CRC-32C of key and
@@ -68,7 +67,7 @@ final class RowChecksum {
   private int length(Bucket bucket, byte[] key, ByteBuffer lent) {
     int length = lent.remaining() - lmdb.checksumBytes();
     if (length < 0) {
-      throw damaged(bucket, key, "found no checksum");
+      throw lmdb.damaged(bucket, key, "found no checksum");
     }
     return length;
   }
@@ -77,13 +76,8 @@ final class RowChecksum {
     int stored = lent.order(ByteOrder.LITTLE_ENDIAN).getInt(lent.position() + length);
     int found = (int) crc.getValue();
     if (stored != found) {
-      throw damaged(bucket, key, "expected checksum %08x, found %08x".formatted(stored, found));
+      throw lmdb.damaged(
+          bucket, key, "expected checksum %08x, found %08x".formatted(stored, found));
     }
-  }
-
-  private RuntimeException damaged(Bucket bucket, byte[] key, String what) {
-    return lmdb.damaged(
-        "is damaged: bucket %s, row %s: %s"
-            .formatted(bucket.text(), HexFormat.of().formatHex(key), what));
   }
 }

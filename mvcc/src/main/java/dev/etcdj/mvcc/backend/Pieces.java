@@ -1,0 +1,126 @@
+package dev.etcdj.mvcc.backend;
+
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.function.Consumer;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import org.lmdbjava.PutFlags;
+import org.lmdbjava.Txn;
+
+/// How a value of [Bucket#KEY] is stored in pieces of one page, which any free page can take. LMDB
+/// itself puts a value into one run of pages, and makes the file longer when it has none (ADR 16).
+///
+/// ```
+/// key:    row key            → | length 4 | CRC of the value 4 | inverted CRC of key and both 4 |
+/// pieces: row key | number 4 → | what a page holds; the last one, the rest |
+/// ```
+///
+/// The inverted checksum tells the head from a value of 8 bytes. Numbers in the head are
+/// little-endian, those in keys big-endian. One thread at a time.
+final class Pieces {
+  /// What the row of a split value takes.
+  static final int HEAD_BYTES = 3 * Integer.BYTES;
+
+  private static final int PAGE_HEADER_BYTES = 16;
+  private static final int LONGEST_KEY_BYTES = WriteBatch.MAX_KEY_BYTES - Integer.BYTES;
+  private static final PutFlags[] ANYWHERE = {};
+
+  private final LmdbFile lmdb;
+  private final int pieceBytes;
+  private final CRC32C crc = new CRC32C();
+
+  /// Most readers never meet a split value.
+  private @Nullable ByteBuffer keyRoom;
+
+  Pieces(LmdbFile lmdb) {
+    this.lmdb = lmdb;
+    this.pieceBytes = lmdb.pageBytes() - PAGE_HEADER_BYTES;
+  }
+
+  /// Whether the row takes several pages, and can be split.
+  boolean canSplit(byte[] key, byte[] value) {
+    return value.length + lmdb.checksumBytes() > pieceBytes
+        && key.length <= LONGEST_KEY_BYTES
+        && lmdb.checksumBytes() > 0;
+  }
+
+  /// Stores the pieces of a row that has none.
+  void write(Txn<ByteBuffer> txn, byte[] key, byte[] value) {
+    for (int piece = 0, at = 0; at < value.length; piece++, at += pieceBytes) {
+      int bytes = Math.min(pieceBytes, value.length - at);
+      lmdb.pieces().reserve(txn, key(key, piece), bytes, ANYWHERE).put(value, at, bytes);
+    }
+  }
+
+  /// Fills the [#HEAD_BYTES] that LMDB has for the row.
+  void writeHead(byte[] key, byte[] value, ByteBuffer room) {
+    crc.reset();
+    crc.update(value);
+    ByteBuffer head = room.slice().order(ByteOrder.LITTLE_ENDIAN);
+    head.putInt(value.length).putInt((int) crc.getValue());
+    head.putInt(seal(key, head));
+  }
+
+  private int seal(byte[] key, ByteBuffer head) {
+    crc.reset();
+    crc.update(key);
+    crc.update(head.slice(0, HEAD_BYTES - Integer.BYTES));
+    return ~(int) crc.getValue();
+  }
+
+  /// Deletes the pieces of a row, if it has any.
+  void delete(Txn<ByteBuffer> txn, byte[] key) {
+    int piece = 0;
+    while (key.length <= LONGEST_KEY_BYTES && lmdb.pieces().delete(txn, key(key, piece))) {
+      piece++;
+    }
+  }
+
+  /// Finds the pieces of a row and verifies them.
+  ///
+  /// @param row what LMDB has lent for `key`
+  /// @param read is shown each piece, in the map
+  /// @return null when the row holds its value itself
+  /// @throws dev.etcdj.proto.check.StorageException when a piece is missing or damaged
+  @Nullable SplitValue find(
+      Txn<ByteBuffer> txn, Bucket bucket, byte[] key, ByteBuffer row, Consumer<ByteBuffer> read) {
+    if (row.remaining() != HEAD_BYTES || bucket != Bucket.KEY || lmdb.checksumBytes() == 0) {
+      return null;
+    }
+    ByteBuffer head = row.slice().order(ByteOrder.LITTLE_ENDIAN);
+    int length = head.getInt();
+    int expected = head.getInt();
+    if (head.getInt() != seal(key, head)) {
+      return null;
+    }
+    long[] addresses = new long[Math.ceilDiv(length, pieceBytes)];
+    crc.reset();
+    for (int piece = 0; piece < addresses.length; piece++) {
+      ByteBuffer lent = lmdb.pieces().get(txn, key(key, piece));
+      int bytes = Math.min(pieceBytes, length - piece * pieceBytes);
+      if (lent == null || lent.remaining() != bytes) {
+        throw lmdb.damaged(bucket, key, "found no piece %d of %d bytes".formatted(piece, bytes));
+      }
+      addresses[piece] = MemorySegment.ofBuffer(lent).address();
+      crc.update(lent.duplicate());
+      read.accept(lent);
+    }
+    int found = (int) crc.getValue();
+    if (found != expected) {
+      throw lmdb.damaged(
+          bucket,
+          key,
+          "expected checksum %08x, found %08x in its pieces".formatted(expected, found));
+    }
+    return new SplitValue(addresses, pieceBytes, length);
+  }
+
+  private ByteBuffer key(byte[] row, int piece) {
+    if (keyRoom == null) {
+      keyRoom = LmdbFile.keyRoom();
+    }
+    return keyRoom.clear().put(row).putInt(piece).flip();
+  }
+}
