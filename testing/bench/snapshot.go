@@ -52,14 +52,14 @@ func bigSnapshot(b *Bench) (Sample, error) {
 	if err = errors.Join(err, failure, cache(path)); err != nil {
 		return s, err
 	}
-	began = time.Now()
-	if err := b.restore(path); err != nil {
+	restoring, err := b.restore(path)
+	if err != nil {
 		return s, err
 	}
 	s.Extras = append(s.Extras,
 		Extra{Name: "snapshot", Unit: "MiB", Value: float64(size) / mib},
 		Extra{Name: "saved in", Unit: "s", Value: took.Seconds()},
-		Extra{Name: "restored in", Unit: "s", Value: time.Since(began).Seconds()})
+		Extra{Name: "restored in", Unit: "s", Value: restoring.Seconds()})
 	return s, os.Remove(path)
 }
 
@@ -95,16 +95,18 @@ func save(endpoint string, to io.Writer) (size int64, err error) {
 }
 
 // restore runs the tool that lies beside the server.
-func (b *Bench) restore(file string) error {
+func (b *Bench) restore(file string) (time.Duration, error) {
 	folder := filepath.Dir(b.Cluster.Side.Command[0])
 	tool := filepath.Join(folder, "etcdutl-j")
 	if _, err := os.Stat(tool); err != nil {
 		tool = filepath.Join(folder, "etcdutl")
 	}
 	to := filepath.Join(b.Cluster.Dir, "restored")
+	began := time.Now()
 	said, err := exec.Command(tool, "snapshot", "restore", file, "--data-dir", to).CombinedOutput()
 	if err != nil {
-		return fmt.Errorf("%s: %w: %s", tool, err, said)
+		return 0, fmt.Errorf("%s: %w: %s", tool, err, said)
 	}
-	return os.RemoveAll(to)
+	took := time.Since(began)
+	return took, os.RemoveAll(to)
 }

@@ -32,6 +32,14 @@ public final class BboltReader implements AutoCloseable {
   /// Per name the bucket's value in the root: a root page's id, or an inline page.
   private final SequencedMap<String, byte[]> buckets = new LinkedHashMap<>();
 
+  private Listener listener = (_, _) -> {};
+
+  /// Is told which bytes of the file were read, on the thread that has read them.
+  @FunctionalInterface
+  public interface Listener {
+    void read(long offset, long bytes);
+  }
+
   private BboltReader(Path file, FileChannel channel) throws IOException {
     this.file = file;
     this.channel = channel;
@@ -293,6 +301,7 @@ public final class BboltReader implements AutoCloseable {
   /// Fills the rest of `into`, whose beginning stands for `offset`.
   private ByteBuffer read(long offset, ByteBuffer into) {
     int bytes = into.limit();
+    int had = into.position();
     try {
       while (into.hasRemaining()) {
         if (channel.read(into, offset + into.position()) < 0) {
@@ -302,7 +311,13 @@ public final class BboltReader implements AutoCloseable {
     } catch (IOException failure) {
       throw new StorageException(file, offset, "cannot be read", failure);
     }
+    listener.read(offset + had, bytes - had);
     return into.flip();
+  }
+
+  /// To be set before another thread has this reader.
+  public void listen(Listener to) {
+    listener = to;
   }
 
   private StorageException unexpected(long offset, String expected, String found) {

@@ -52,13 +52,17 @@ public final class BackupFile implements AutoCloseable {
   ///
   /// @throws OfflineException when there is none, or it is another file's
   public static void requireDigest(Path file) throws OfflineException {
+    requireDigest(file, (_, _) -> {});
+  }
+
+  static void requireDigest(Path file, BboltReader.Listener reads) throws OfflineException {
     require(file, "open");
     try (InputStream in = Files.newInputStream(file)) {
       long contents = Files.size(file) - FileDigest.BYTES;
       if (contents < 0 || contents % SECTOR_BYTES != 0) {
         throw new OfflineException("snapshot missing hash but --skip-hash-check=false");
       }
-      byte[] found = FileDigest.of(in, contents);
+      byte[] found = FileDigest.of(in, contents, reads);
       byte[] expected = in.readNBytes(FileDigest.BYTES);
       if (!Arrays.equals(expected, found)) {
         throw new OfflineException("expected sha256 " + text(expected) + ", got " + text(found));

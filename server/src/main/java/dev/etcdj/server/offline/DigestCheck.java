@@ -1,5 +1,6 @@
 package dev.etcdj.server.offline;
 
+import dev.etcdj.mvcc.bbolt.BboltReader;
 import java.nio.file.Path;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -9,11 +10,11 @@ final class DigestCheck {
   private final FutureTask<Void> task;
 
   /// Begins with it.
-  DigestCheck(Path backup) {
+  DigestCheck(Path backup, BboltReader.Listener reads) {
     task =
         new FutureTask<>(
             () -> {
-              BackupFile.requireDigest(backup);
+              BackupFile.requireDigest(backup, reads);
               return null;
             });
     Thread.ofPlatform().name("digest").daemon().start(task);

@@ -126,9 +126,11 @@ public final class Restore {
     // A point that all members agree on: as if each had joined by an entry of the log.
     long index = cluster.members().size();
     ConfState confState = ClusterMembership.confState(cluster.members());
-    RestoredStore store = new RestoredStore(parts, backup, progress);
+    SpentParts spent =
+        new SpentParts(Files.size(backup), checkDigest ? 2 : 1, PageCache.forgetting(backup));
+    RestoredStore store = new RestoredStore(parts, backup, spent, progress);
     if (checkDigest) {
-      DigestCheck digest = new DigestCheck(backup);
+      DigestCheck digest = new DigestCheck(backup, spent);
       try {
         store.fill(cluster.members(), index, TERM, bump);
       } finally {

@@ -8,6 +8,7 @@ import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.backend.WriteBatch;
+import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.mvcc.schema.RevisionKey;
 import dev.etcdj.server.agent.AgentThreads;
@@ -37,10 +38,12 @@ final class RestoredStore {
 
   private final DataDir dir;
   private final Path backup;
+  private final BboltReader.Listener reads;
   private final Restore.Progress progress;
 
   /// @param dir with its folders, and no store yet
-  RestoredStore(DataDir dir, Path backup, Restore.Progress progress) {
+  RestoredStore(DataDir dir, Path backup, BboltReader.Listener reads, Restore.Progress progress) {
+    this.reads = reads;
     this.progress = progress;
     this.dir = dir;
     this.backup = backup;
@@ -61,6 +64,7 @@ final class RestoredStore {
         BackgroundSync sync = new BackgroundSync(dir.db());
         BackupFile file = BackupFile.open(backup)) {
       threads.drive(new FunctionAgent("commit", backend::doWork, backend::nanosUntilDue), wakeup);
+      file.reader().listen(reads);
       new StoreReplacement(
               backend,
               SnapshotFiles.contents(file.reader()),

@@ -1,5 +1,6 @@
 package dev.etcdj.server.snapshot;
 
+import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.proto.check.StorageException;
 import java.io.EOFException;
 import java.io.IOException;
@@ -23,12 +24,10 @@ public final class FileDigest {
 
   /// The digest of the first `length` bytes that `in` gives.
   ///
+  /// @param step is told of each piece that was read
   /// @throws EOFException when there are fewer
-  public static byte[] of(InputStream in, long length) throws IOException {
-    return of(in, length, () -> {});
-  }
-
-  private static byte[] of(InputStream in, long length, Runnable step) throws IOException {
+  public static byte[] of(InputStream in, long length, BboltReader.Listener step)
+      throws IOException {
     try {
       MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
       byte[] buffer = new byte[BUFFER_BYTES];
@@ -38,7 +37,7 @@ public final class FileDigest {
           throw new EOFException("the file became shorter while it was read");
         }
         sha256.update(buffer, 0, read);
-        step.run();
+        step.read(length - left, read);
         left -= read;
       }
       return sha256.digest();
@@ -51,7 +50,7 @@ public final class FileDigest {
   static void append(Path file) throws IOException {
     byte[] digest;
     try (InputStream in = Files.newInputStream(file)) {
-      digest = of(in, Files.size(file));
+      digest = of(in, Files.size(file), (_, _) -> {});
     }
     Files.write(file, digest, StandardOpenOption.APPEND);
   }
@@ -62,7 +61,7 @@ public final class FileDigest {
   /// @throws StorageException when the contents are others
   static void check(Path file, Runnable step) {
     try (InputStream in = Files.newInputStream(file)) {
-      byte[] found = of(in, Math.max(0, Files.size(file) - BYTES), step);
+      byte[] found = of(in, Math.max(0, Files.size(file) - BYTES), (_, _) -> step.run());
       byte[] expected = in.readNBytes(BYTES);
       if (!Arrays.equals(expected, found)) {
         HexFormat hex = HexFormat.of();
