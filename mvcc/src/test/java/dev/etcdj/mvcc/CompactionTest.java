@@ -71,6 +71,18 @@ class CompactionTest {
   }
 
   @Test
+  void aSliceOfSlowRowsEndsWithItsTime() {
+    overwrite(100);
+    CompletableFuture<Void> done = fixture.compact(fixture.store.revision());
+    fixture.nanosPerLook = 2_000_000;
+    assertTrue(fixture.store.doWork());
+    assertEquals(97, rows());
+    fixture.finishCompaction();
+    assertTrue(done.isDone());
+    assertEquals(1, rows());
+  }
+
+  @Test
   void resumesAfterACrashAtAnySlice() {
     for (int slices = 0; slices < 12; slices++) {
       StoreFixture crashed = new StoreFixture(10);

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// A store over the in-memory backend with a clock the test moves.
 final class StoreFixture {
   long nanos;
+
+  /// How much time passes with each look of the store at the clock.
+  long nanosPerLook;
   MemoryBackend backend;
   MapLeaseAttachments leases = new MapLeaseAttachments();
   KvStore store;
@@ -49,7 +52,7 @@ final class StoreFixture {
               }
               events.add(List.copyOf(changes));
             },
-            new KvStore.Options(batchLimit, 10_000_000, () -> nanos, () -> {}));
+            new KvStore.Options(batchLimit, 10_000_000, () -> nanos += nanosPerLook, () -> {}));
   }
 
   /// Ends without a commit and opens what was durable; with `random` maybe more than that.

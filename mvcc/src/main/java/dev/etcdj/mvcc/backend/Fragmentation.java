@@ -28,8 +28,10 @@ final class Fragmentation {
     return splits;
   }
 
-  void committed(Engine.DurableState now) {
-    boolean grew = now.fileBytes() > fileBytes;
+  /// @param unread whether no view was open when the commit began. An old one keeps free pages from
+  ///     being used, and the file grows whatever runs it has
+  void committed(Engine.DurableState now, boolean unread) {
+    boolean grew = unread && now.fileBytes() > fileBytes;
     fileBytes = now.fileBytes();
     free[(int) (now.id() % free.length)] = fileBytes - now.usedBytes();
     long usable = Math.min(free[0], Math.min(free[1], free[2]));

@@ -82,8 +82,8 @@ final class LmdbEngine implements Engine {
 
   @Override
   public Outcome commit(Memtable memtable) {
-    long needed =
-        memtable.bytes + (long) memtable.editCount * lmdb.pageBytes() + COMMIT_SLACK_BYTES;
+    long editedPages = (long) memtable.editCount * writer.pagesPerEdit();
+    long needed = memtable.bytes + editedPages * lmdb.pageBytes() + COMMIT_SLACK_BYTES;
     long usable = usableBytes();
     if (usable < needed) {
       // LMDB reports a short write as EIO, which cannot be told from a broken disk: do not try.
@@ -91,6 +91,7 @@ final class LmdbEngine implements Engine {
           BackendSpace.Kind.DISK_FULL,
           "its disk is full: %d bytes free, %d needed".formatted(usable, needed));
     }
+    boolean unread = openSnapshots() == 0;
     CommitTimes times;
     try {
       times = writer.commit(memtable, fragmentation.splits());
@@ -104,7 +105,7 @@ final class LmdbEngine implements Engine {
     writtenBytes += memtable.bytes;
     DurableState now = measure();
     durableState = now;
-    fragmentation.committed(now);
+    fragmentation.committed(now, unread);
     readers.idleBelow(now.id());
     return new Committed(now, times);
   }

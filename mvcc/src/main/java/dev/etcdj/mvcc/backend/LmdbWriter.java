@@ -26,8 +26,7 @@ final class LmdbWriter {
   private final Pieces pieces;
   private final LongSupplier nanoClock;
 
-  /// Of the commit that is being made: whether it splits big values, and whether a row may be
-  // split.
+  /// Of the commit that is being made: whether it splits big values, and whether any row is split.
   private boolean splits;
 
   private boolean hasPieces;
@@ -37,6 +36,11 @@ final class LmdbWriter {
     this.nanoClock = nanoClock;
     this.checksum = new RowChecksum(lmdb);
     this.pieces = new Pieces(lmdb);
+  }
+
+  /// Leaves that the change of one row copies: its own, and that of its pieces.
+  int pagesPerEdit() {
+    return hasPieces ? 2 : 1;
   }
 
   /// Makes `memtable` durable.

@@ -2,6 +2,7 @@ package dev.etcdj.mvcc.backend;
 
 import dev.etcdj.proto.check.StorageException;
 import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// The engine in memory: one immutable tree per bucket, replaced by each commit. Not final, so that
@@ -22,6 +23,8 @@ class MemoryEngine implements Engine {
   private volatile long capacityBytes = Long.MAX_VALUE;
 
   private volatile @Nullable StorageException fault;
+
+  private final AtomicInteger open = new AtomicInteger();
 
   MemoryEngine() {
     content = new Content(new @Nullable Tree[Bucket.values().length], new DurableState(0, 0, 0));
@@ -90,14 +93,18 @@ class MemoryEngine implements Engine {
 
   @Override
   public int openSnapshots() {
-    return 0;
+    return open.get();
   }
 
   @Override
   public @Nullable Snapshot read(long lowestId, long highestId) {
     Content now = content;
     long id = now.state.id();
-    return id < lowestId || id > highestId ? null : new MemorySnapshot(now.trees);
+    if (id < lowestId || id > highestId) {
+      return null;
+    }
+    open.incrementAndGet();
+    return new MemorySnapshot(now.trees, open);
   }
 
   @Override
@@ -136,7 +143,7 @@ class MemoryEngine implements Engine {
   @Override
   public void close() {}
 
-  private record MemorySnapshot(@Nullable Tree[] trees) implements Snapshot {
+  private record MemorySnapshot(@Nullable Tree[] trees, AtomicInteger open) implements Snapshot {
     @Override
     public byte @Nullable [] get(Bucket bucket, byte[] key) {
       Tree found = Tree.find(trees[bucket.ordinal()], key);
@@ -158,6 +165,8 @@ class MemoryEngine implements Engine {
     }
 
     @Override
-    public void release() {}
+    public void release() {
+      open.decrementAndGet();
+    }
   }
 }

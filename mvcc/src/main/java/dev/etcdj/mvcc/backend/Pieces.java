@@ -14,11 +14,12 @@ import org.lmdbjava.Txn;
 ///
 /// ```
 /// key:    row key            → | length 4 | CRC of the value 4 | inverted CRC of key and both 4 |
-/// pieces: row key | number 4 → | what a page holds; the last one, the rest |
+/// pieces: row key | number 4 → | as much as an unsplit value of one page; zeros behind the end |
 /// ```
 ///
 /// The inverted checksum tells the head from a value of 8 bytes. Numbers in the head are
-/// little-endian, those in keys big-endian. One thread at a time.
+/// little-endian, those in keys big-endian. The last piece takes a whole page too, so that no value
+/// takes more room after a defragmentation than before. One thread at a time.
 final class Pieces {
   /// What the row of a split value takes.
   static final int HEAD_BYTES = 3 * Integer.BYTES;
@@ -36,21 +37,20 @@ final class Pieces {
 
   Pieces(LmdbFile lmdb) {
     this.lmdb = lmdb;
-    this.pieceBytes = lmdb.pageBytes() - PAGE_HEADER_BYTES;
+    this.pieceBytes = lmdb.pageBytes() - PAGE_HEADER_BYTES - lmdb.checksumBytes();
   }
 
   /// Whether the row takes several pages, and can be split.
   boolean canSplit(byte[] key, byte[] value) {
-    return value.length + lmdb.checksumBytes() > pieceBytes
-        && key.length <= LONGEST_KEY_BYTES
-        && lmdb.checksumBytes() > 0;
+    return value.length > pieceBytes && key.length <= LONGEST_KEY_BYTES && lmdb.checksumBytes() > 0;
   }
 
   /// Stores the pieces of a row that has none.
   void write(Txn<ByteBuffer> txn, byte[] key, byte[] value) {
     for (int piece = 0, at = 0; at < value.length; piece++, at += pieceBytes) {
       int bytes = Math.min(pieceBytes, value.length - at);
-      lmdb.pieces().reserve(txn, key(key, piece), bytes, ANYWHERE).put(value, at, bytes);
+      ByteBuffer room = lmdb.pieces().reserve(txn, key(key, piece), pieceBytes, ANYWHERE);
+      MemorySegment.ofBuffer(room.put(value, at, bytes)).fill((byte) 0);
     }
   }
 
@@ -99,12 +99,11 @@ final class Pieces {
     crc.reset();
     for (int piece = 0; piece < addresses.length; piece++) {
       ByteBuffer lent = lmdb.pieces().get(txn, key(key, piece));
-      int bytes = Math.min(pieceBytes, length - piece * pieceBytes);
-      if (lent == null || lent.remaining() != bytes) {
-        throw lmdb.damaged(bucket, key, "found no piece %d of %d bytes".formatted(piece, bytes));
+      if (lent == null || lent.remaining() != pieceBytes) {
+        throw lmdb.damaged(bucket, key, "found no whole piece " + piece);
       }
       addresses[piece] = MemorySegment.ofBuffer(lent).address();
-      crc.update(lent.duplicate());
+      crc.update(lent.slice(0, Math.min(pieceBytes, length - piece * pieceBytes)));
       read.accept(lent);
     }
     int found = (int) crc.getValue();

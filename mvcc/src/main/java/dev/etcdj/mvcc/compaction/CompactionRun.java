@@ -13,6 +13,7 @@ import dev.etcdj.proto.check.OwnedBy;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /// One compaction's walk over the rows up to its revision C. What stays (KV-103): of each key the
 /// newest row up to C if it is a put; a tombstone if it is of C itself.
@@ -49,10 +50,12 @@ final class CompactionRun {
 
   /// Walks up to `limit` rows and publishes the removal of those that go.
   ///
+  /// @param hasTime asked after each row; the slice ends when it says no
   /// @return whether there may be more
-  boolean slice(IndexView index, int limit) {
+  boolean slice(IndexView index, int limit, BooleanSupplier hasTime) {
     List<byte[]> gone = new ArrayList<>();
     int[] rows = new int[1];
+    boolean[] cutShort = new boolean[1];
     try (ReadView view = backend.read()) {
       view.scanLent(
           Bucket.KEY,
@@ -67,7 +70,8 @@ final class CompactionRun {
               hash.add(key, value, length);
             }
             from = Arrays.copyOf(key, key.length + 1);
-            return ++rows[0] < limit;
+            cutShort[0] = ++rows[0] >= limit || !hasTime.getAsBoolean();
+            return !cutShort[0];
           });
     }
     removed = gone.size();
@@ -78,7 +82,7 @@ final class CompactionRun {
       }
       batch.publish();
     }
-    return rows[0] == limit;
+    return cutShort[0];
   }
 
   private boolean stays(IndexView index, byte[] row, byte[] key) {

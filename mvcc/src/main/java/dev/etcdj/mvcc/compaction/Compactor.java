@@ -20,6 +20,10 @@ public final class Compactor {
   /// Pause before a backend without room is asked again.
   private static final long ROOM_NANOS = 10_000_000;
 
+  /// A slice ends after this long, however few rows it has walked: a thousand can be a gigabyte,
+  /// and their view would stay open, and their processor taken, for a second.
+  private static final long SLICE_NANOS = 5_000_000;
+
   private final Backend backend;
   private final Supplier<IndexView> index;
   private final Listener listener;
@@ -178,7 +182,8 @@ public final class Compactor {
       dueNanos = began + ROOM_NANOS; // nobody tells when there is room again
       return false;
     }
-    boolean more = run.slice(index.get(), batchLimit);
+    boolean more =
+        run.slice(index.get(), batchLimit, () -> nanoClock.getAsLong() - began < SLICE_NANOS);
     long now = nanoClock.getAsLong();
     listener.sliced(now - began, run.removed());
     // The pause stands between two slices of one compaction (KV-104). The next compaction does not

@@ -2,12 +2,14 @@ package dev.etcdj.mvcc.backend;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.proto.check.StorageException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -32,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BigValuesTest {
   private static final int MIB = 1 << 20;
   private static final int PAGE_ROWS = 8_192;
-  private static final int PIECE_BYTES = 4_080;
+  private static final int PIECE_BYTES = 4_076;
 
   @TempDir Path folder;
   private final Random random = new Random(1);
@@ -197,6 +199,41 @@ class BigValuesTest {
     backend.defragment();
     assertRows();
     assertTrue(split < backend.sizeInUseBytes() + MIB, "pieces were left behind");
+  }
+
+  /// Else a defragmentation could raise NOSPACE.
+  @Test
+  void theyTakeNoMoreRoomWhenTheyAreWholeAgain() {
+    for (int i = 0; i < 1_000; i++) {
+      append(PIECE_BYTES + 1);
+    }
+    assertTrue(holds("2.1"));
+    long split = backend.sizeInUseBytes();
+    backend.defragment();
+    assertTrue(backend.sizeInUseBytes() <= split, backend.sizeInUseBytes() + " after " + split);
+    assertFalse(holds("2.1"));
+  }
+
+  @Test
+  void anOldViewIsNoReasonToSplit() {
+    backend.defragment();
+    try (ReadView _ = backend.read()) {
+      commit(batch -> List.copyOf(model.keySet()).forEach(row -> delete(batch, row)));
+      for (int i = 0; i < 10; i++) {
+        append(100_000);
+      }
+    }
+    assertFalse(holds("2.1"));
+  }
+
+  /// Whether a page of the file names this format.
+  private boolean holds(String format) {
+    try {
+      return Files.readString(folder.resolve("db"), StandardCharsets.ISO_8859_1)
+          .contains("format" + format);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   @Test
