@@ -100,7 +100,9 @@ public final class ScriptedRaft implements RaftHandle {
 
   @Override
   public boolean proposeConfChange(ConfChange change, ProposalListener listener) {
-    commit(change.type(), new RaftpbConfChangeCodec().encode(change));
+    if (!hold) {
+      commit(change.type(), new RaftpbConfChangeCodec().encode(change));
+    }
     return true;
   }
 

@@ -10,11 +10,17 @@ import dev.etcdj.proto.etcdserverpb.DowngradeRequest.DowngradeAction;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.StatusRequest;
 import dev.etcdj.proto.etcdserverpb.StatusResponse;
+import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantees what Downgrade accepts and refuses (CLUS-140..143), with the codes and texts that
 /// etcd 3.7.1 answered to the same calls, and that the cluster version follows (RAFT-165).
@@ -78,6 +84,39 @@ class DowngradeTest {
     assertEquals("3.6", call(DowngradeAction.CANCEL, ""));
     assertEquals(DowngradeInfo.getDefaultInstance(), status().getDowngradeInfo());
     awaitStorageVersion("3.7.0");
+  }
+
+  /// CLUS-114: an older member asks any of them before it joins.
+  @Test
+  void everyMemberTellsItsPeersOfTheJob(@TempDir Path folder) throws Exception {
+    try (DiskCluster cluster = new DiskCluster(folder, 3);
+        HttpClient http = HttpClient.newHttpClient()) {
+      cluster.start(_ -> {});
+      HttpRequest ask =
+          HttpRequest.newBuilder(cluster.peerUrl(1).resolve("/downgrade/enabled"))
+              .version(HttpClient.Version.HTTP_1_1)
+              .build();
+      assertEquals("false", http.send(ask, BodyHandlers.ofString()).body());
+      ManagedChannel channel = cluster.channel(0);
+      try {
+        var maintenance = MaintenanceGrpc.newBlockingStub(channel);
+        TestMember.await(
+            () ->
+                maintenance
+                    .status(StatusRequest.getDefaultInstance())
+                    .getStorageVersion()
+                    .equals("3.7.0"));
+        var _ =
+            maintenance.downgrade(
+                DowngradeRequest.newBuilder()
+                    .setAction(DowngradeAction.ENABLE)
+                    .setVersion("3.6")
+                    .build());
+      } finally {
+        channel.shutdownNow();
+      }
+      assertEquals("true", http.send(ask, BodyHandlers.ofString()).body());
+    }
   }
 
   private void awaitStorageVersion(String version) throws InterruptedException {

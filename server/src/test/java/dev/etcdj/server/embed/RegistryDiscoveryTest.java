@@ -15,6 +15,9 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.NullUnmarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -104,5 +107,26 @@ class RegistryDiscoveryTest {
     assertEquals(other.join().clusterId(), one.clusterId());
     assertEquals("failed to join discovery cluster (discovery: cluster is full)", refusal(3));
     assertEquals(one, join(2), "who has a place keeps it");
+  }
+
+  /// CLUS-37, as docs/divergence.md has it.
+  @Test
+  void aRegistryThatIsAwayIsAskedAgain() throws Exception {
+    size("1");
+    String endpoint = registry.server(0).endpoint();
+    registry.end(0);
+    ServerConfig config =
+        ServerConfig.builder()
+            .cluster(
+                cluster ->
+                    cluster.registry(
+                        r -> r.token("t").endpoints(List.of(endpoint)).requestNanos(200_000_000)))
+            .build();
+    FutureTask<InitialCluster> joining = new FutureTask<>(() -> InitialCluster.of(config));
+    Thread.ofVirtual().start(joining);
+    assertThrows(TimeoutException.class, () -> joining.get(1, TimeUnit.SECONDS));
+
+    registry.begin(0, all -> all.clients(clients -> clients.urls(List.of(URI.create(endpoint)))));
+    assertEquals(1, joining.get(60, TimeUnit.SECONDS).members().size());
   }
 }

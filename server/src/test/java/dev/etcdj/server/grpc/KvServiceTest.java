@@ -232,6 +232,22 @@ class KvServiceTest {
     assertEquals(Status.Code.OUT_OF_RANGE, read.getStatus().getCode());
   }
 
+  /// An open view would keep the store from using freed pages again.
+  @Test
+  void aStreamThatIsNotReadHoldsNoViewOfTheStore() throws Exception {
+    ByteString value = ByteString.copyFrom(new byte[200_000]);
+    for (int i = 0; i < 200; i++) {
+      var _ = kv.put(PutRequest.newBuilder().setKey(bytes("k" + i)).setValue(value).build());
+    }
+    var chunks = kv.rangeStream(prefix("k", "l"));
+    int keys = chunks.next().getRangeResponse().getKvsCount();
+    TestMember.await(() -> member.metric("etcd_mvcc_db_open_read_transactions") == 0);
+    while (chunks.hasNext()) {
+      keys += chunks.next().getRangeResponse().getKvsCount();
+    }
+    assertEquals(200, keys);
+  }
+
   @Test
   void bigRangesAndStreamsAgree() {
     ByteString value = ByteString.copyFrom(new byte[2_000]);

@@ -24,10 +24,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /// Guarantees what a lease lives through, under a manual clock. Source: docs/rules/lease.md. Replay
 /// the random part with `-Dseed=`.
@@ -185,6 +187,34 @@ class LessorTest {
     return taken.stream()
         .map(lease -> lease.getID() + ":" + lease.getRemainingTTL())
         .collect(Collectors.joining(" "));
+  }
+
+  /// LEASE-76, LEASE-81. Anything that is quadratic in their number would take minutes here.
+  @Test
+  @Timeout(60)
+  void aHundredThousandLeasesLiveTheirLives() {
+    int count = 100_000;
+    lead(1);
+    for (long id = 1; id <= count; id++) {
+      long granted = id;
+      inUnit(unit -> leases.grant(granted, 1_000, unit));
+      backend.doWork();
+    }
+    nanos.addAndGet(200 * SECOND);
+    for (long id = 1; id <= count; id++) {
+      assertEquals("RENEWED 1000", renew(id));
+    }
+    nanos.addAndGet(400 * SECOND);
+    while (lessor.hasCheckpointsDue()) {
+      takeCheckpoints(1_000);
+      backend.doWork();
+    }
+    lead(2);
+    nanos.addAndGet(600 * SECOND);
+    assertEquals(List.of(), lessor.takeOverdue(count, SECOND));
+    // Spread out, but far short of their whole time.
+    nanos.addAndGet(200 * SECOND);
+    assertEquals(count, Set.copyOf(lessor.takeOverdue(count, SECOND)).size());
   }
 
   /// LEASE-81

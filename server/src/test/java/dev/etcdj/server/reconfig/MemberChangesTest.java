@@ -69,6 +69,18 @@ class MemberChangesTest {
     assertEquals(List.of("raft", "client"), told);
   }
 
+  /// CLUS-61, as docs/divergence.md has it.
+  @Test
+  void aChangeThatIsLostTimesOut() {
+    machine.history.changed(machine.raft.view());
+    machine.raft.hold = true;
+    changes.add(List.of("http://a:1"), false, results::add);
+    machine.advance(6 * Machine.SECOND);
+    assertEquals(List.of(), results);
+    machine.advance(2 * Machine.SECOND);
+    assertEquals("etcdserver: request timed out", refusal());
+  }
+
   @Test
   void whatCouldCostTheMajorityIsNotProposed() {
     int entries = machine.raft.log.size();

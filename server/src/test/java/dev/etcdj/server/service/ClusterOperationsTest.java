@@ -3,8 +3,11 @@ package dev.etcdj.server.service;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.proto.etcdserverpb.Member;
 import dev.etcdj.proto.etcdserverpb.MemberAddRequest;
 import dev.etcdj.proto.etcdserverpb.MemberAddResponse;
+import dev.etcdj.proto.etcdserverpb.MemberListRequest;
+import dev.etcdj.proto.etcdserverpb.MemberListResponse;
 import dev.etcdj.proto.etcdserverpb.MemberRemoveRequest;
 import dev.etcdj.proto.etcdserverpb.MemberUpdateRequest;
 import dev.etcdj.proto.etcdserverpb.MemberUpdateResponse;
@@ -15,6 +18,7 @@ import dev.etcdj.server.apply.ScriptedRaft;
 import dev.etcdj.server.wire.WireMessage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: changes of the members have etcd's answers, and its order of errors when several are
@@ -105,5 +109,27 @@ class ClusterOperationsTest {
         MemberUpdateResponse.parseFrom(reply).getMembersList().stream()
             .filter(one -> one.getID() == id && one.getPeerURLs(0).equals("unix://socket:2"))
             .count());
+  }
+
+  /// CLUS-50..52.
+  @Test
+  void theListIsByIdAndAMemberHasNoNameBeforeItStarts() throws Exception {
+    assertEquals("", add("", "http://a:1"));
+    long id = MemberAddResponse.parseFrom(reply).getMember().getID();
+    ClusterOperations.MemberList list = new ClusterOperations.MemberList(member.context);
+    int rounds = member.raft.readIndexes.size();
+
+    assertEquals("", ask("", list, MemberListRequest.getDefaultInstance()));
+    assertEquals(rounds, member.raft.readIndexes.size());
+    MemberListResponse all = MemberListResponse.parseFrom(reply);
+    assertEquals(0, all.getHeader().getRevision());
+    List<Long> ids = all.getMembersList().stream().map(Member::getID).toList();
+    assertEquals(Stream.of(id, ScriptedRaft.SELF).sorted(Long::compareUnsigned).toList(), ids);
+    assertEquals(
+        Member.newBuilder().setID(id).addPeerURLs("http://a:1").build(),
+        all.getMembers(ids.indexOf(id)));
+
+    assertEquals("", ask("", list, MemberListRequest.newBuilder().setLinearizable(true).build()));
+    assertEquals(rounds + 1, member.raft.readIndexes.size());
   }
 }

@@ -1,15 +1,22 @@
 package dev.etcdj.conformance;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.HashKVRequest;
 import dev.etcdj.proto.etcdserverpb.HashKVResponse;
 import dev.etcdj.proto.etcdserverpb.MoveLeaderRequest;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
 import dev.etcdj.proto.etcdserverpb.StatusResponse;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -56,10 +63,18 @@ class MixedClusterTest {
   @MethodSource("mixes")
   void membersHoldTheSame(String mix) throws Exception {
     join(mix.charAt(0));
-    play(OPS / 100);
+    // Fewer entries than a member keeps for its followers.
+    for (int i = 0; i < 30; i++) {
+      ByteString key = ByteString.copyFromUtf8("early" + i);
+      Cluster.ask(members.getFirst(), Verb.PUT, PutRequest.newBuilder().setKey(key).build());
+    }
     join(mix.charAt(1));
+    compare();
+    assertFalse(hasTakenASnapshot(members.get(1)));
     play(OPS / 2);
     join(mix.charAt(2));
+    compare();
+    assertTrue(hasTakenASnapshot(members.get(2)));
     for (int turn = 0; turn < TURNS; turn++) {
       lead(turn % members.size());
       play(OPS / 2 / TURNS);
@@ -70,6 +85,15 @@ class MixedClusterTest {
   private void join(char kind) throws Exception {
     cluster.join(kind == 'E' ? Cluster.Kind.ETCD : Cluster.Kind.OURS);
     players.add(new Player(members.getLast()));
+  }
+
+  private static boolean hasTakenASnapshot(Target member) throws IOException {
+    URI metrics = URI.create("http://127.0.0.1:" + member.clientPort() + "/metrics");
+    try (InputStream in = metrics.toURL().openStream()) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .anyMatch(line -> line.matches("etcd_network_snapshot_receive_success\\S* [1-9].*"));
+    }
   }
 
   /// Has member `i` lead.
