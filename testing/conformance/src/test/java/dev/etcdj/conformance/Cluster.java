@@ -1,6 +1,8 @@
 package dev.etcdj.conformance;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
 import dev.etcdj.proto.etcdserverpb.MemberAddRequest;
 import io.grpc.CallOptions;
 import io.grpc.StatusRuntimeException;
@@ -48,9 +50,22 @@ final class Cluster implements AutoCloseable {
           case OURS -> OwnServer.start(listener, seat, furtherFlags);
         });
     try {
-      new Player(members.getLast()).awaitServing();
+      long began = System.nanoTime();
+      new Player(members.getLast()).awaitServing(() -> helpEtcdJoin(System.nanoTime() - began));
     } catch (AssertionError notServing) {
       throw new AssertionError(notServing.getMessage() + describeMembers(), notServing);
+    }
+  }
+
+  /// A member of etcd that has caught up by a snapshot may not serve before another entry is
+  /// applied. A leader of ours sees to that, one of etcd does not.
+  private void helpEtcdJoin(long waitedNanos) {
+    if (waitedNanos > TimeUnit.SECONDS.toNanos(5)
+        && members.size() > 2
+        && members.getFirst() instanceof EtcdProcess
+        && members.getLast() instanceof EtcdProcess) {
+      ByteString none = ByteString.copyFromUtf8("no such key");
+      ask(members.getFirst(), Verb.DELETE, DeleteRangeRequest.newBuilder().setKey(none).build());
     }
   }
 

@@ -24,6 +24,11 @@ final class Player {
 
   /// Waits until the server serves.
   void awaitServing() throws InterruptedException {
+    awaitServing(() -> {});
+  }
+
+  /// The same, with something to do after each attempt that has failed.
+  void awaitServing(Runnable meanwhile) throws InterruptedException {
     Message any = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("any")).build();
     CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(START_SECONDS, TimeUnit.SECONDS);
     while (true) {
@@ -34,6 +39,7 @@ final class Player {
         if (options.getDeadline().isExpired()) {
           throw new AssertionError(target.name() + " does not serve", e);
         }
+        meanwhile.run();
         Thread.sleep(20);
       }
     }
