@@ -51,10 +51,6 @@ public final class BackupFile implements AutoCloseable {
   /// Reads the whole file once and compares it with the digest behind it.
   ///
   /// @throws OfflineException when there is none, or it is another file's
-  public static void requireDigest(Path file) throws OfflineException {
-    requireDigest(file, (_, _) -> {});
-  }
-
   static void requireDigest(Path file, BboltReader.Listener reads) throws OfflineException {
     require(file, "open");
     try (InputStream in = Files.newInputStream(file)) {
