@@ -15,11 +15,26 @@ final class Branch extends Node {
   /// Whether `separators` belongs to an older branch too; most copies never change it.
   private boolean separatorsShared;
 
+  /// The same of `lives`.
+  private boolean livesShared;
+
   private Branch(long owner, int capacity) {
     super(owner);
     children = new Node[capacity];
     separators = new byte[capacity][];
     lives = new int[capacity];
+  }
+
+  private Branch(long owner, Branch older) {
+    super(owner);
+    size = older.size;
+    live = older.live;
+    maxMod = older.maxMod;
+    children = Arrays.copyOf(older.children, size);
+    separators = older.separators;
+    separatorsShared = true;
+    lives = older.lives;
+    livesShared = true;
   }
 
   /// A branch over two nodes, the keys of `right` being ≥ `separator`.
@@ -70,31 +85,24 @@ final class Branch extends Node {
 
   /// This branch if `epoch` may change it, else a copy.
   Branch owned(long epoch) {
-    if (owner == epoch) {
-      return this;
-    }
-    Branch copy = new Branch(epoch, 0);
-    copy.size = size;
-    copy.live = live;
-    copy.maxMod = maxMod;
-    copy.children = Arrays.copyOf(children, size);
-    copy.separators = separators;
-    copy.separatorsShared = true;
-    copy.lives = Arrays.copyOf(lives, size);
-    return copy;
+    return owner == epoch ? this : new Branch(epoch, this);
   }
 
   /// Puts a changed child in the place of its former self.
   void replace(int at, Node child) {
     children[at] = child;
-    live += child.live - lives[at];
-    lives[at] = child.live;
+    if (lives[at] != child.live) {
+      ownLives();
+      live += child.live - lives[at];
+      lives[at] = child.live;
+    }
     maxMod = Math.max(maxMod, child.maxMod);
   }
 
   /// Adds `child`, split off from child `at - 1`, which was replaced before.
   void insert(int at, byte[] separator, Node child) {
     ownSeparators();
+    ownLives();
     if (size == children.length) {
       resize(Math.min(MAX_CHILDREN + 1, size + Math.max(2, size / 2)));
     }
@@ -112,6 +120,7 @@ final class Branch extends Node {
   /// Takes a child without live keys, or whose keys went into a neighbour, out.
   void remove(int at) {
     ownSeparators();
+    ownLives();
     live -= lives[at];
     int gone = Math.max(0, at - 1);
     System.arraycopy(children, at + 1, children, at, size - at - 1);
@@ -142,6 +151,7 @@ final class Branch extends Node {
     separators = left.separators;
     separatorsShared = false;
     lives = left.lives;
+    livesShared = false;
     return right;
   }
 
@@ -173,6 +183,13 @@ final class Branch extends Node {
     if (separatorsShared) {
       separators = Arrays.copyOf(separators, children.length);
       separatorsShared = false;
+    }
+  }
+
+  private void ownLives() {
+    if (livesShared) {
+      lives = Arrays.copyOf(lives, children.length);
+      livesShared = false;
     }
   }
 

@@ -1,66 +1,72 @@
 package dev.etcdj.mvcc.index;
 
-import java.util.Arrays;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
-/// The superseded changes of one key, oldest first: eight bytes each, and four more where a
-/// transaction had written something before. Creation and version are counted when they are asked
-/// for: they follow from the deletions between the changes.
+/// The superseded changes of one key, oldest first, in rows that are as wide as the widest needs:
+/// three bytes over eight million revisions, and one more where a transaction had written something
+/// before. Creation and version are counted when they are asked for: they follow from the deletions
+/// between the changes.
 ///
 /// ```
-/// changes   create, puts before, main0, main1, -main2, …      negative: a deletion
-/// subs      sub revisions; absent while all are 0
+/// | create 8 | puts before 8 | base 8 | change bytes 1 | sub bytes 1 | change | sub | change | …
+/// change: (main revision - base) * 2, plus 1 for a deletion              all little-endian
 /// ```
 ///
 /// The first two tell of the generation that the oldest change belongs to what compaction may have
-/// taken: its first main revision, and its puts before that change.
+/// taken: its first main revision, and its puts before that change. `base` is that change's main
+/// revision.
 ///
-/// Immutable to its readers. [#append] may write behind the changes they see into the same arrays:
+/// Immutable to its readers. [#append] may write behind the changes they see into the same array:
 /// only the newest version of a history is ever appended to, because a write that was begun is
 /// never taken back, so no change is written twice.
 final class KeyHistory {
   private static final int CREATE = 0;
-  private static final int BEFORE = 1;
-  private static final int FIRST = 2;
+  private static final int BEFORE = 8;
+  private static final int BASE = 16;
+  private static final int CHANGE_BYTES = 24;
+  private static final int SUB_BYTES = 25;
+  private static final int ROWS = 26;
 
-  /// This object and its first array, without what that holds.
-  private static final int OBJECT_BYTES = 40;
+  /// This object and its array, without what that holds.
+  private static final int OBJECT_BYTES = 32;
 
-  private final long[] changes;
-  private final int @Nullable [] subs;
+  private static final VarHandle LONG =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+
+  private final byte[] bytes;
   private final int count;
 
-  private KeyHistory(long[] changes, int @Nullable [] subs, int count) {
-    this.changes = changes;
-    this.subs = subs;
+  private KeyHistory(byte[] bytes, int count) {
+    this.bytes = bytes;
     this.count = count;
   }
 
   /// `history` (null: none) with one more change, which continues it: see [#continues].
   static KeyHistory append(
       @Nullable KeyHistory history, long main, int sub, long create, long version) {
-    int count = history == null ? 0 : history.count;
-    long[] changes = history == null ? beginning(create, version) : history.changes;
-    int @Nullable [] subs = history == null ? null : history.subs;
-    if (FIRST + count == changes.length) {
-      changes = Arrays.copyOf(changes, FIRST + Math.max(2, count + count / 2));
-      subs = subs == null ? null : Arrays.copyOf(subs, changes.length - FIRST);
-    }
-    if (subs == null && sub != 0) {
-      subs = new int[changes.length - FIRST];
-    }
-    if (subs != null) {
-      subs[count] = sub;
-    }
-    changes[FIRST + count] = version == 0 ? -main : main;
-    return new KeyHistory(changes, subs, count + 1);
+    KeyHistory roomy =
+        history == null
+            ? new KeyHistory(head(create, version - 1, main, 1, width(sub), 1), 0)
+            : history.withRoomFor(main, sub);
+    roomy.write(roomy.count, main, sub, version == 0);
+    return new KeyHistory(roomy.bytes, roomy.count + 1);
   }
 
-  private static long[] beginning(long create, long version) {
-    long[] changes = new long[FIRST + 1];
-    changes[CREATE] = create;
-    changes[BEFORE] = version - 1;
-    return changes;
+  private KeyHistory withRoomFor(long main, int sub) {
+    int changeBytes = changeWidth(main - field(BASE));
+    int subBytes = Math.max(bytes[SUB_BYTES], width(sub));
+    boolean fits =
+        changeBytes <= bytes[CHANGE_BYTES]
+            && subBytes == bytes[SUB_BYTES]
+            && start(count + 1) <= bytes.length;
+    if (fits) {
+      return this;
+    }
+    int room = Math.max(2, count + count / 2);
+    return copy(0, head(field(CREATE), field(BEFORE), field(BASE), changeBytes, subBytes, room));
   }
 
   /// Whether a change may follow another one of the same key: nothing is missing between them.
@@ -87,8 +93,7 @@ final class KeyHistory {
 
   /// Memory that it takes, in bytes.
   long bytes() {
-    long most = OBJECT_BYTES + (long) changes.length * Long.BYTES;
-    return subs == null ? most : most + 16 + (long) subs.length * Integer.BYTES;
+    return OBJECT_BYTES + bytes.length;
   }
 
   int count() {
@@ -96,29 +101,29 @@ final class KeyHistory {
   }
 
   long main(int row) {
-    return Math.abs(changes[FIRST + row]);
+    return field(BASE) + (read(start(row), bytes[CHANGE_BYTES]) >>> 1);
   }
 
   int sub(int row) {
-    return subs == null ? 0 : subs[row];
+    return (int) read(start(row) + bytes[CHANGE_BYTES], bytes[SUB_BYTES]);
   }
 
   /// Whether the change deleted the key.
   boolean deletes(int row) {
-    return changes[FIRST + row] < 0;
+    return (bytes[start(row)] & 1) != 0;
   }
 
   /// Main revision that began the generation of a put. Looks through the generation, like
   /// [#version].
   long create(int row) {
     int first = generation(row);
-    return first == 0 ? changes[CREATE] : main(first);
+    return first == 0 ? field(CREATE) : main(first);
   }
 
   /// Puts in the generation of a put, up to this one.
   long version(int row) {
     int first = generation(row);
-    return row - first + 1 + (first == 0 ? changes[BEFORE] : 0);
+    return row - first + 1 + (first == 0 ? field(BEFORE) : 0);
   }
 
   /// Oldest row that is known of a put's generation.
@@ -149,10 +154,68 @@ final class KeyHistory {
     if (oldest == count) {
       return null;
     }
-    long[] rest = Arrays.copyOfRange(changes, oldest, FIRST + count);
-    rest[CREATE] = create(oldest);
-    rest[BEFORE] = version(oldest) - 1;
-    return new KeyHistory(
-        rest, subs == null ? null : Arrays.copyOfRange(subs, oldest, count), count - oldest);
+    long base = main(oldest);
+    int changeBytes = changeWidth(main(count - 1) - base);
+    long before = version(oldest) - 1;
+    return copy(
+        oldest, head(create(oldest), before, base, changeBytes, bytes[SUB_BYTES], count - oldest));
+  }
+
+  /// An array without rows, and with `room` for so many.
+  private static byte[] head(
+      long create, long before, long base, int changeBytes, int subBytes, int room) {
+    byte[] bytes = new byte[Math.toIntExact(ROWS + (long) room * (changeBytes + subBytes))];
+    LONG.set(bytes, CREATE, create);
+    LONG.set(bytes, BEFORE, before);
+    LONG.set(bytes, BASE, base);
+    bytes[CHANGE_BYTES] = (byte) changeBytes;
+    bytes[SUB_BYTES] = (byte) subBytes;
+    return bytes;
+  }
+
+  /// The rows from `first` on, behind another head.
+  private KeyHistory copy(int first, byte[] head) {
+    KeyHistory copy = new KeyHistory(head, count - first);
+    if (first == 0 && copy.start(count) == start(count)) { // no column has become wider
+      System.arraycopy(bytes, ROWS, head, ROWS, start(count) - ROWS);
+    } else {
+      for (int row = first; row < count; row++) {
+        copy.write(row - first, main(row), sub(row), deletes(row));
+      }
+    }
+    return copy;
+  }
+
+  private void write(int row, long main, int sub, boolean deletes) {
+    write(start(row), bytes[CHANGE_BYTES], (main - field(BASE)) << 1 | (deletes ? 1 : 0));
+    write(start(row) + bytes[CHANGE_BYTES], bytes[SUB_BYTES], sub);
+  }
+
+  private void write(int at, int width, long number) {
+    for (int i = 0; i < width; i++) {
+      bytes[at + i] = (byte) (number >>> Byte.SIZE * i);
+    }
+  }
+
+  /// Takes the eight bytes that end with the number: those behind it may not exist.
+  private long read(int at, int width) {
+    return width == 0 ? 0 : field(at + width - Long.BYTES) >>> Long.SIZE - Byte.SIZE * width;
+  }
+
+  private long field(int at) {
+    return (long) LONG.get(bytes, at);
+  }
+
+  private int start(int row) {
+    return ROWS + row * (bytes[CHANGE_BYTES] + bytes[SUB_BYTES]);
+  }
+
+  private static int changeWidth(long sinceBase) {
+    return width(sinceBase << 1 | 1);
+  }
+
+  /// Bytes that an unsigned number needs; none for 0.
+  private static int width(long number) {
+    return Math.ceilDiv(Long.SIZE - Long.numberOfLeadingZeros(number), Byte.SIZE);
   }
 }

@@ -38,6 +38,9 @@ final class Leaf extends Node {
   /// Whether `keys` and `ends` belong to an older leaf too.
   private boolean keysShared;
 
+  /// Whether `creates` does. The leaf has no spare room then, so an insertion copies it first.
+  private boolean createsShared;
+
   Leaf(long owner, int capacity, int keyBytes) {
     super(owner);
     keys = new byte[keyBytes];
@@ -45,6 +48,14 @@ final class Leaf extends Node {
     mods = new long[capacity];
     creates = new long[capacity];
     versions = new long[capacity];
+  }
+
+  /// Has all its columns in common with `older`.
+  private Leaf(long owner, Leaf older) {
+    super(owner);
+    take(older);
+    keysShared = true;
+    createsShared = true;
   }
 
   @Override
@@ -124,21 +135,17 @@ final class Leaf extends Node {
     if (owner == epoch) {
       return this;
     }
-    Leaf copy = new Leaf(epoch, 0, 0);
-    copy.size = size;
-    copy.live = live;
-    copy.maxMod = maxMod;
+    Leaf copy = new Leaf(epoch, this);
     int capacity = size + more;
     if (more > 0) {
       copy.keys = Arrays.copyOf(keys, keyBytes() + moreKeyBytes);
       copy.ends = Arrays.copyOf(ends, capacity);
+      copy.keysShared = false;
+      copy.resizeColumns(capacity);
     } else {
-      // Key columns change by insertion only, and that makes room first: share them.
-      copy.keys = keys;
-      copy.ends = ends;
-      copy.keysShared = true;
+      // A put of a key that exists changes neither keys nor their creation.
+      copy.resizeChanges(capacity);
     }
-    copy.resizeColumns(this, capacity);
     return copy;
   }
 
@@ -273,7 +280,7 @@ final class Leaf extends Node {
       keys = Arrays.copyOf(keys, keyBytes());
       ends = Arrays.copyOf(ends, size);
       keysShared = false;
-      resizeColumns(this, size);
+      resizeColumns(size);
     }
   }
 
@@ -296,7 +303,10 @@ final class Leaf extends Node {
 
   private void set(int at, long main, int sub, long create, long version) {
     mods[at] = main;
-    creates[at] = create;
+    if (creates[at] != create) {
+      ownCreates();
+      creates[at] = create;
+    }
     versions[at] = version;
     if (subs == null && sub != 0) {
       subs = new int[mods.length];
@@ -315,19 +325,31 @@ final class Leaf extends Node {
     if (mods.length == size) {
       int capacity = size + Math.max(4, size / 2);
       ends = Arrays.copyOf(ends, capacity);
-      resizeColumns(this, capacity);
+      resizeColumns(capacity);
     } else if (keysShared || ends.length == size) {
       ends = Arrays.copyOf(ends, mods.length);
     }
     keysShared = false;
   }
 
-  private void resizeColumns(Leaf source, int capacity) {
-    mods = Arrays.copyOf(source.mods, capacity);
-    creates = Arrays.copyOf(source.creates, capacity);
-    versions = Arrays.copyOf(source.versions, capacity);
-    subs = source.subs == null ? null : Arrays.copyOf(source.subs, capacity);
-    histories = source.histories == null ? null : Arrays.copyOf(source.histories, capacity);
+  private void ownCreates() {
+    if (createsShared) {
+      creates = Arrays.copyOf(creates, mods.length);
+      createsShared = false;
+    }
+  }
+
+  private void resizeColumns(int capacity) {
+    resizeChanges(capacity);
+    creates = Arrays.copyOf(creates, capacity);
+    createsShared = false;
+  }
+
+  private void resizeChanges(int capacity) {
+    mods = Arrays.copyOf(mods, capacity);
+    versions = Arrays.copyOf(versions, capacity);
+    subs = subs == null ? null : Arrays.copyOf(subs, capacity);
+    histories = histories == null ? null : Arrays.copyOf(histories, capacity);
   }
 
   private void take(Leaf other) {
@@ -337,6 +359,7 @@ final class Leaf extends Node {
     keys = other.keys;
     ends = other.ends;
     keysShared = false;
+    createsShared = false;
     mods = other.mods;
     subs = other.subs;
     creates = other.creates;

@@ -1,0 +1,93 @@
+package dev.etcdj.mvcc.index;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+class KeyHistoryTest {
+  /// `version` and `create` are 0 for a deletion.
+  private record Change(long main, int sub, long create, long version) {
+    KeyHistory after(KeyHistory history) {
+      return KeyHistory.append(history, main, sub, create, version);
+    }
+  }
+
+  /// Steps between revisions and sub revisions come in every width, as after a restore that bumped
+  /// the revision.
+  @Test
+  void changesOfEveryWidthAreReadBackFromEveryVersionOfTheHistory() {
+    for (int seed = 0; seed < 2_000; seed++) {
+      Random random = new Random(seed);
+      List<Change> changes = changes(random);
+      List<KeyHistory> versions = new ArrayList<>();
+      for (Change change : changes) {
+        versions.add(change.after(versions.isEmpty() ? null : versions.getLast()));
+      }
+      for (int i = 0; i < changes.size(); i++) {
+        assertEquals(changes.subList(0, i + 1), read(versions.get(i)), "seed " + seed);
+      }
+
+      int oldest = random.nextInt(changes.size() - 1);
+      KeyHistory rest = versions.get(changes.size() - 2).without(oldest);
+      assertEquals(
+          changes.subList(oldest, changes.size()),
+          read(changes.getLast().after(rest)),
+          "seed " + seed);
+    }
+  }
+
+  @Test
+  void theLastRevisionThereIsMayFollowTheFirst() {
+    List<Change> changes =
+        List.of(new Change(2, 0, 2, 1), new Change(Long.MAX_VALUE, Integer.MAX_VALUE, 0, 0));
+
+    assertEquals(changes, read(changes.getLast().after(changes.getFirst().after(null))));
+  }
+
+  @Test
+  void aChangeTakesLessThanFiveBytesOverEightMillionRevisions() {
+    KeyHistory history = null;
+    for (int put = 1; put <= 800; put++) {
+      history = KeyHistory.append(history, put * 10_000L, 0, 10_000, put);
+    }
+
+    assertTrue(history.bytes() < 800 * 5, history.bytes() + " bytes");
+  }
+
+  private static List<Change> changes(Random random) {
+    int mainBits = 1 + random.nextInt(56);
+    int subBits = random.nextInt(32);
+    List<Change> changes = new ArrayList<>();
+    Change last = new Change(100, 0, 7, 40);
+    for (int left = 2 + random.nextInt(40); left > 0; left--) {
+      long main = last.main + 1 + random.nextLong(1L << random.nextInt(mainBits));
+      int sub = (int) random.nextLong(1L << random.nextInt(subBits + 1));
+      if (last.version == 0) {
+        last = new Change(main, sub, main, 1);
+      } else if (random.nextInt(4) == 0) {
+        last = new Change(main, sub, 0, 0);
+      } else {
+        last = new Change(main, sub, last.create, last.version + 1);
+      }
+      changes.add(last);
+    }
+    return changes;
+  }
+
+  private static List<Change> read(KeyHistory history) {
+    List<Change> changes = new ArrayList<>();
+    for (int row = 0; row < history.count(); row++) {
+      assertEquals(row, history.find(history.main(row)));
+      changes.add(
+          history.deletes(row)
+              ? new Change(history.main(row), history.sub(row), 0, 0)
+              : new Change(
+                  history.main(row), history.sub(row), history.create(row), history.version(row)));
+    }
+    return changes;
+  }
+}
