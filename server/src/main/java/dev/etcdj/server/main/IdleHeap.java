@@ -1,17 +1,15 @@
 package dev.etcdj.server.main;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
-import com.sun.management.VMOption.Origin;
 import java.lang.management.ManagementFactory;
 import java.util.function.LongSupplier;
 
 /// Lets the JVM give free heap back while the process rests.
 ///
-/// Up to 70 % of the heap may be free by the JVM's own setting. Under load that saves collections;
-/// afterwards it is memory that nobody uses. The collector looks at the ratio whenever it has
-/// marked, and an idle process does that every few seconds (`bin/etcd-j`). Once the heap has shrunk
-/// that would only cost, so it stops until there is work again. Ratios that an operator has
-/// set are left alone.
+/// Under load the free part of the heap saves collections; afterwards it is memory that nobody
+/// uses. The collector looks at the ratio whenever it has marked, and an idle process does that
+/// every few seconds (`bin/etcd-j`). Once the heap has shrunk that would only cost, so it stops
+/// until there is work again.
 final class IdleHeap {
   private static final String LEAST = "MinHeapFreeRatio";
   private static final String MOST = "MaxHeapFreeRatio";
@@ -23,17 +21,14 @@ final class IdleHeap {
   /// What a member allocates between two looks when it has little to do.
   private static final long IDLE_BYTES = 16L << 20;
 
-  private static final String IDLE_LEAST = "10";
-  private static final String IDLE_MOST = "20";
+  private static final int IDLE_LEAST = 10;
+  private static final int IDLE_MOST = 20;
 
   private final HotSpotDiagnosticMXBean jvm =
       ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
   private final LongSupplier allocatedBytes;
   private final String busyLeast = jvm.getVMOption(LEAST).getValue();
   private final String busyMost = jvm.getVMOption(MOST).getValue();
-  private final boolean ours =
-      jvm.getVMOption(LEAST).getOrigin() == Origin.DEFAULT
-          && jvm.getVMOption(MOST).getOrigin() == Origin.DEFAULT;
   private final String interval = jvm.getVMOption(INTERVAL).getValue();
   private long allocatedBefore;
   private long restingLooks;
@@ -59,16 +54,20 @@ final class IdleHeap {
     boolean rested = restingLooks > 0;
     restingLooks = rests ? restingLooks + 1 : 0;
     jvm.setVMOption(INTERVAL, restingLooks > SHRINKING_LOOKS ? "0" : interval);
-    if (!ours || rests == rested) {
+    if (rests == rested) {
       return;
     }
     // At no time may the least be above the most.
     if (rests) {
-      jvm.setVMOption(LEAST, IDLE_LEAST);
-      jvm.setVMOption(MOST, IDLE_MOST);
+      jvm.setVMOption(LEAST, lower(busyLeast, IDLE_LEAST));
+      jvm.setVMOption(MOST, lower(busyMost, IDLE_MOST));
     } else {
       jvm.setVMOption(MOST, busyMost);
       jvm.setVMOption(LEAST, busyLeast);
     }
+  }
+
+  private static String lower(String percent, int other) {
+    return Integer.toString(Math.min(Integer.parseInt(percent), other));
   }
 }

@@ -7,7 +7,7 @@ import java.lang.management.ManagementFactory;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/// Guarantee: a process that rests keeps little free heap, one that works keeps what the JVM wants.
+/// Guarantee: a process that rests keeps little free heap, one that works keeps what it was given.
 /// Method: the settings of this very JVM, with a count of allocations that the test moves.
 class IdleHeapTest {
   private static String free() {
@@ -20,10 +20,12 @@ class IdleHeapTest {
 
   @Test
   void freeHeapIsKeptForWorkAlone() {
-    String before = free();
     HotSpotDiagnosticMXBean jvm =
         ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+    jvm.setVMOption("MinHeapFreeRatio", "20");
+    jvm.setVMOption("MaxHeapFreeRatio", "40");
     jvm.setVMOption("G1PeriodicGCInterval", "15000");
+    String before = free();
     AtomicLong allocated = new AtomicLong();
     IdleHeap heap = new IdleHeap(allocated::get);
     allocated.addAndGet(1L << 30);
