@@ -46,16 +46,45 @@ final class LmdbLibrary {
     if (loaded) {
       return;
     }
-    if (!Buffer.class.getModule().isOpen(Buffer.class.getPackageName(), Env.class.getModule())) {
+    if (!isAllowed()) {
       throw new StorageException(
           store,
           -1,
           "a store on disk needs a JVM started with --add-opens=java.base/java.nio=ALL-UNNAMED");
     }
-    if (System.getProperty(FOLDER) == null && System.getProperty(UNPACKED) == null) {
-      loadFromFirst(List.of(Path.of(System.getProperty("java.io.tmpdir", "/tmp")), store));
+    if (isOursToUnpack()) {
+      loadFromFirst(List.of(temporaryFolder(), store));
     }
     loaded = true;
+  }
+
+  /// Does the work of [#load] before a store is known. What stands in its way, that one tells.
+  static synchronized void preload() {
+    if (loaded || !isAllowed()) {
+      return;
+    }
+    try {
+      if (isOursToUnpack()) {
+        loadFromFirst(List.of(temporaryFolder()));
+      } else {
+        Meta.version();
+      }
+      loaded = true;
+    } catch (StorageException | LinkageError unfit) {
+      // The store's folder may serve.
+    }
+  }
+
+  private static boolean isAllowed() {
+    return Buffer.class.getModule().isOpen(Buffer.class.getPackageName(), Env.class.getModule());
+  }
+
+  private static boolean isOursToUnpack() {
+    return System.getProperty(FOLDER) == null && System.getProperty(UNPACKED) == null;
+  }
+
+  private static Path temporaryFolder() {
+    return Path.of(System.getProperty("java.io.tmpdir", "/tmp"));
   }
 
   private static void loadFromFirst(List<Path> folders) {

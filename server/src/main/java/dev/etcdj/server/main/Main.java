@@ -30,6 +30,10 @@ import org.slf4j.LoggerFactory;
 /// failed or could not be closed; after a signal, the signal's own (0 for the first process of a
 /// container).
 public final class Main {
+  static {
+    Preloading.begin(); // before the logger, which takes as long
+  }
+
   private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(Main.class);
   private static final int HEAP_LOOK_SECONDS = 10;
 
