@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"golang.org/x/sync/errgroup"
 )
 
 // Case is one row of the comparison.
@@ -91,6 +92,10 @@ var cases = []Case{
 	{Name: "watchlat", About: "put to event, 1 watcher, 200 puts/s", Run: watchLatency},
 	{Name: "cold", About: "put, 100 clients, first 10 s after start", Run: coldPuts, Fresh: true},
 	{Name: "coldget", About: "get linearizable, 100 clients, first 10 s after start", Run: coldGets, Fresh: true},
+	{Name: "keepalive50k", About: "keepalives of 50,000 leases, 100 clients", Load: manyKeepAlives, Fresh: true, MaxCost: 0.4},
+	{Name: "memory", About: "puts, transactions, gets and events, a minute each", Run: memoryUnderLoad, Fresh: true, Wanted: map[string]Bound{
+		"RSS after the puts": {2, true}, "RSS after the transactions": {2, true}, "RSS after the gets": {2, true},
+		"RSS after the events": {2, true}, "highest of these": {Max: 300}}},
 	{Name: "token", About: "put of a user, 100 clients", Run: tokenPuts, Fresh: true, Wanted: map[string]Bound{moreByToken: {Max: 3}}},
 	{Name: "tls", About: "put by TLS, 100 clients", Run: tlsPuts, Fresh: true, Secure: true, MaxCost: 1},
 	{Name: "handshake", About: "TLS handshake, 4 clients", Run: handshakes, Fresh: true, Secure: true, MaxCost: 1},
@@ -184,23 +189,36 @@ func lists(folder string, keys int, limit int64, clients int) func(*Bench) (Load
 
 func keepAlives(clients int) func(*Bench) (Load, error) {
 	return func(b *Bench) (Load, error) {
-		conn, err := dial(b.Endpoints[0])
-		if err != nil {
-			return Load{}, err
-		}
-		defer conn.Close()
-		leases := make([]int64, clients)
-		for i := range leases {
-			lease, err := pb.NewLeaseClient(conn).LeaseGrant(context.Background(), &pb.LeaseGrantRequest{TTL: 600})
-			if err != nil {
-				return Load{}, err
-			}
-			leases[i] = lease.ID
-		}
-		load := closedLoop(clients, func(i int) Source { return keepAliveSource(leases[i]) })
-		load.Streams = true
-		return load, nil
+		return b.renewing(clients, clients, 600)
 	}
+}
+
+func manyKeepAlives(b *Bench) (Load, error) { return b.renewing(100, leases, leaseTTL) }
+
+// renewing grants leases. Each client keeps its share of them alive, by turns.
+func (b *Bench) renewing(clients, leases int, ttl int64) (Load, error) {
+	conn, err := dial(b.Endpoints[0])
+	if err != nil {
+		return Load{}, err
+	}
+	defer conn.Close()
+	shares := make([]byTurns, clients)
+	var granting errgroup.Group
+	for i := range shares {
+		granting.Go(func() error {
+			for range leases / clients {
+				lease, err := pb.NewLeaseClient(conn).LeaseGrant(context.Background(), &pb.LeaseGrantRequest{TTL: ttl})
+				if err != nil {
+					return err
+				}
+				shares[i].sources = append(shares[i].sources, keepAliveSource(lease.ID))
+			}
+			return nil
+		})
+	}
+	load := closedLoop(clients, func(i int) Source { return &shares[i] })
+	load.Streams = true
+	return load, granting.Wait()
 }
 
 // coldPuts and coldGets measure from the moment the servers are ready, without a warm-up.

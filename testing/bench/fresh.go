@@ -61,7 +61,8 @@ func (b *Bench) asItComes(measure func() (Sample, error)) (Sample, error) {
 	s.Extras = append(s.Extras, Extra{"CPU per operation without the start", "µs", per(float64(s.Usage.CPU.Microseconds()), float64(s.Ops))})
 	s.Usage.CPU += start.CPU
 	s.Usage.Compiling += start.Compiling
-	s.Extras = append(s.Extras, Extra{"CPU until ready", "s", start.CPU.Seconds()})
+	s.Extras = append(s.Extras, Extra{"CPU until ready", "s", start.CPU.Seconds()},
+		Extra{"ready after", "s", b.Cluster.Startup.Seconds()})
 	return s, err
 }
 

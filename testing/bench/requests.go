@@ -15,6 +15,7 @@ const (
 	methodPut       = "/etcdserverpb.KV/Put"
 	methodRange     = "/etcdserverpb.KV/Range"
 	methodTxn       = "/etcdserverpb.KV/Txn"
+	methodSnapshot  = "/etcdserverpb.Maintenance/Snapshot"
 	methodKeepAlive = "/etcdserverpb.Lease/LeaseKeepAlive"
 	methodWatch     = "/etcdserverpb.Watch/Watch"
 )
@@ -119,6 +120,17 @@ func (m *mixed) Next() (string, []byte) {
 		return m.first.Next()
 	}
 	return m.second.Next()
+}
+
+// byTurns is one source after the other.
+type byTurns struct {
+	sources []Source
+	next    int
+}
+
+func (t *byTurns) Next() (string, []byte) {
+	t.next = (t.next + 1) % len(t.sources)
+	return t.sources[t.next].Next()
 }
 
 func putSource(folder string, keys int, random *rand.Rand) Source {

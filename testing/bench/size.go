@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"path/filepath"
@@ -16,6 +17,30 @@ const (
 	// millionFolder makes keys of 40 bytes: 28 of folder and 12 digits.
 	millionFolder = "a-folder-of-forty-byte-keys"
 )
+
+// memoryUnderLoad runs four loads on the same servers, without a compaction or a rest.
+func memoryUnderLoad(b *Bench) (Sample, error) {
+	b.Warmup, b.Seconds = 0, time.Minute
+	var all Sample
+	highest := 0.0
+	for _, c := range []Case{
+		{Name: "puts", Load: puts(100)}, {Name: "transactions", Load: txns(100)},
+		{Name: "gets", Load: gets(100, false)}, {Name: "events", Run: fanOut},
+	} {
+		s, err := b.Run(c)
+		if err = errors.Join(err, s.Failure); err != nil {
+			return all, err
+		}
+		rss := float64(s.Usage.RSS) / mib / float64(len(b.Cluster.Members))
+		highest = max(highest, rss)
+		all.Extras = append(all.Extras,
+			Extra{"RSS after the " + c.Name, "MiB", rss},
+			Extra{c.Name, "millions", float64(s.Ops) / 1e6},
+			Extra{"p99 of the " + c.Name, "ms", inMillis(s.Latency.Quantile(0.99))})
+	}
+	all.Extras = append(all.Extras, Extra{"highest of these", "MiB", highest})
+	return all, nil
+}
 
 // million loads a million keys, each by a put of its own.
 func million(b *Bench) (Sample, error) {

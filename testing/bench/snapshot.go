@@ -32,7 +32,7 @@ func bigSnapshot(b *Bench) (Sample, error) {
 	if err != nil {
 		return Sample{}, err
 	}
-	_, err = save(b.Endpoints[0], file)
+	size, err := save(b.Endpoints[0], file)
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return Sample{}, err
 	}
@@ -45,8 +45,7 @@ func bigSnapshot(b *Bench) (Sample, error) {
 		return Sample{}, err
 	}
 	began := time.Now()
-	// To nowhere: who saves is on another machine, and does not fill the members' disk.
-	size, failure := save(b.Endpoints[0], io.Discard)
+	failure := discard(b.Endpoints[0], size)
 	took := time.Since(began)
 	s, err := d.finish()
 	if err = errors.Join(err, failure, cache(path)); err != nil {
@@ -92,6 +91,19 @@ func save(endpoint string, to io.Writer) (size int64, err error) {
 		return size, fmt.Errorf("saving a snapshot: %w", err)
 	}
 	return size, nil
+}
+
+// discard asks for a snapshot of at least so many bytes and only counts them. Who saves is on another
+// machine: he fills neither the members' disk nor the heap of the process that times the puts.
+func discard(endpoint string, size int64) error {
+	run, err := StartLoad([]string{endpoint}, Load{Clients: 1, Conns: 1, Total: 1, ReplyBytes: size,
+		Source: func(int) Source { return newKeyed(methodSnapshot, &pb.SnapshotRequest{}, 0, nil) }})
+	if err != nil {
+		return err
+	}
+	run.Measure()
+	_, _, err = run.Wait()
+	return err
 }
 
 // restore runs the tool that lies beside the server.
