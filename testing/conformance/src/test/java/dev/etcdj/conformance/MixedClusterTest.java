@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -31,6 +32,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// catches up by the log, the third one late and by a snapshot. The lead goes round, and at the end
 /// of each turn HashKV of all is compared. `-DmixedOps=50000 -Dmixes=EEO,EOE,EOO,OEE,OEO,OOE` is
 /// the long run: E is etcd's, O ours, in the order in which they join.
+@EnabledIfSystemProperty(
+    named = "oracle.etcd",
+    matches = ".+",
+    disabledReason = "one of the longer suites: name a real etcd with -Doracle.etcd=FILE")
 class MixedClusterTest {
   private static final int OPS = Integer.getInteger("mixedOps", 600);
   private static final int TURNS = 6;
