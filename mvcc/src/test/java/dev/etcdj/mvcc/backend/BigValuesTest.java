@@ -69,8 +69,12 @@ class BigValuesTest {
   }
 
   private Backend open() {
+    return open(folder, LmdbOptions.DEFAULT.mapBytes());
+  }
+
+  private static Backend open(Path in, long mapBytes) {
     return LmdbBackend.open(
-        folder, LmdbOptions.DEFAULT.withUnsafeNoFsync(true), BackendOptions.of(() -> 0, () -> {}));
+        in, new LmdbOptions(mapBytes, 16, true), BackendOptions.of(() -> 0, () -> {}));
   }
 
   private static byte[] key(int row) {
@@ -212,6 +216,31 @@ class BigValuesTest {
     backend.defragment();
     assertTrue(backend.sizeInUseBytes() <= split, backend.sizeInUseBytes() + " after " + split);
     assertFalse(holds("2.1"));
+  }
+
+  @Test
+  void oneThatFindsNoRoomLeavesNoPieces() {
+    int kept = append(MIB);
+    long file = backend.sizeBytes();
+    backend.close();
+    backend = open(folder, file + MIB);
+    for (int i = 0; i < 3; i++) {
+      append(100_000);
+    }
+    long used = backend.sizeInUseBytes();
+
+    WriteBatch batch = backend.begin();
+    batch.delete(Bucket.KEY, key(kept));
+    batch.put(Bucket.KEY, key(next), new byte[30 * MIB]);
+    batch.publish();
+    CompletableFuture<Void> durable = backend.commit();
+    backend.doWork();
+    assertFalse(durable.isDone());
+    backend.close();
+
+    backend = open();
+    assertEquals(used, backend.sizeInUseBytes());
+    assertRows();
   }
 
   @Test
