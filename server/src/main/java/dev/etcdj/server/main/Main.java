@@ -38,7 +38,9 @@ public final class Main {
   private static final int HEAP_LOOK_SECONDS = 10;
 
   /// One for the process, also when its member starts again. Main thread only.
-  private static @Nullable IdleHeap heap;
+  private static @Nullable IdleHeap idleHeap;
+
+  private static @Nullable GrowingHeap growingHeap;
 
   private Main() {}
 
@@ -132,9 +134,11 @@ public final class Main {
       try {
         return failure.get(HEAP_LOOK_SECONDS, TimeUnit.SECONDS);
       } catch (TimeoutException e) {
-        // Not before the first look: its classes would make every start longer.
-        heap = heap == null ? IdleHeap.ofThisProcess() : heap;
-        heap.look();
+        // Not before the first look: their classes would make every start longer.
+        idleHeap = idleHeap == null ? IdleHeap.ofThisProcess() : idleHeap;
+        growingHeap = growingHeap == null ? GrowingHeap.ofThisProcess() : growingHeap;
+        idleHeap.look();
+        growingHeap.look();
       } catch (InterruptedException | ExecutionException e) {
         return e;
       }
