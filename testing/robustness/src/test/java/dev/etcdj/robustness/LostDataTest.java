@@ -1,6 +1,7 @@
 package dev.etcdj.robustness;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -80,9 +81,10 @@ class LostDataTest {
     int seen = member.logText().length();
     member.start();
     assertNotEquals(0, member.awaitExit(END));
-    List<String> reasons =
-        member.logText().substring(seen).lines().filter(line -> line.contains(cause)).toList();
-    assertEquals(1, reasons.size(), member.logText().substring(seen));
+    String said = member.logText().substring(seen);
+    List<String> reasons = said.lines().filter(line -> line.contains(cause)).toList();
+    assertEquals(1, reasons.size(), said);
+    assertFalse(said.contains(".java:"), "a stack trace: " + said);
     assertTrue(
         reasons.getFirst().contains("remove this member from the cluster, add it again"),
         reasons.getFirst());

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.AuthGrpc;
 import dev.etcdj.proto.etcdserverpb.AuthRoleAddRequest;
 import dev.etcdj.proto.etcdserverpb.AuthUserAddRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserGetRequest;
 import dev.etcdj.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.etcdj.proto.etcdserverpb.AuthUserListRequest;
 import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
@@ -99,7 +100,12 @@ final class Possessions {
     }
     var users =
         AuthGrpc.newBlockingStub(channel).userList(AuthUserListRequest.getDefaultInstance());
-    all.add("users " + users.getUsersList());
+    for (String user : users.getUsersList()) {
+      var found =
+          AuthGrpc.newBlockingStub(channel)
+              .userGet(AuthUserGetRequest.newBuilder().setName(user).build());
+      all.add("user %s with roles %s".formatted(user, found.getRolesList()));
+    }
     return all;
   }
 }
