@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// before the last writes, while the leader that knows better goes on.
 class LostDataTest {
   private static final Duration END = Duration.ofSeconds(60);
+  private static final Pattern FRAME = Pattern.compile("\\(\\w+\\.java:\\d+\\)");
 
   @TempDir private Path folder;
 
@@ -84,7 +86,7 @@ class LostDataTest {
     String said = member.logText().substring(seen);
     List<String> reasons = said.lines().filter(line -> line.contains(cause)).toList();
     assertEquals(1, reasons.size(), said);
-    assertFalse(said.contains(".java:"), "a stack trace: " + said);
+    assertFalse(FRAME.matcher(said).find(), "a stack trace: " + said);
     assertTrue(
         reasons.getFirst().contains("remove this member from the cluster, add it again"),
         reasons.getFirst());
