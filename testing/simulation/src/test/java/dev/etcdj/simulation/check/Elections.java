@@ -6,7 +6,9 @@ import dev.etcdj.server.raftnode.RaftView;
 import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.World;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 
 /// Raft's promises about terms: one leader in each, who is a voter, one vote of each member in
 /// each, and a leader commits by counting only what is of its own term (paper §5.4.2).
@@ -18,6 +20,11 @@ final class Elections {
   private final Map<Long, Integer> leaders = new HashMap<>();
   private final Map<Long, Long> firstOwnEntry = new HashMap<>();
   private final Map<Long, Long>[] votes;
+
+  /// Ids that some member has applied as a voter's. A learner may hear of its promotion by a
+  /// snapshot, and lead before its own store is replaced (seed 34638).
+  private final Set<Long> voters = new HashSet<>();
+
   private final RaftView[] before;
   private final long[] lastTickNanos;
   private final int[] silentTicks;
@@ -77,6 +84,11 @@ final class Elections {
     Broken.unless(
         now.committed() >= was.committed(), "commit never goes back", () -> was + " → " + now);
     committed = Math.max(committed, now.committed());
+    for (var other : member.replica().membership().members()) {
+      if (!other.learner()) {
+        voters.add(other.id());
+      }
+    }
     if (!now.isLeader()) {
       return;
     }
@@ -84,7 +96,7 @@ final class Elections {
     if (known == null) {
       var itself = member.replica().membership().member(member.id());
       Broken.unless(
-          itself == null || !itself.learner(),
+          itself == null || voters.contains(member.id()),
           "a learner never leads",
           () -> "member " + member.number() + " leads in term " + now.term());
       world.stats().elections++;
