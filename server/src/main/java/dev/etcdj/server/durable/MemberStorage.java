@@ -2,6 +2,7 @@ package dev.etcdj.server.durable;
 
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.BackendOptions;
+import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.mvcc.backend.ReadView;
@@ -28,6 +29,8 @@ import dev.etcdj.wal.io.RealFileStore;
 import dev.etcdj.wal.record.WalMetadata;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -206,6 +209,7 @@ public record MemberStorage(
         throw missing(dir.snap(), recovery.snapshot().index(), backend);
       }
       try (ReadView view = backend.read()) {
+        requireWhole(view, dir);
         List<Member> members = ClusterMembership.members(view);
         requireSameMember(recovery, members, view, dir);
         requireFewLearners(members, config);
@@ -220,6 +224,24 @@ public record MemberStorage(
     } catch (StartException | RuntimeException e) {
       recovery.wal().close();
       throw e;
+    }
+  }
+
+  /// Rows without a consistent index are left by an install that was cut off. The log names that
+  /// snapshot, and it has been installed again by now, unless the disk has lost a write that it had
+  /// synced. The log must not be applied to them.
+  private static void requireWhole(ReadView view, DataDir dir) throws StartException {
+    if (Meta.consistentIndex(view) > 0) {
+      return;
+    }
+    List<byte[]> found = new ArrayList<>();
+    for (Bucket bucket : EnumSet.complementOf(EnumSet.of(Bucket.META))) {
+      view.scan(bucket, new byte[0], null, (key, _) -> !found.add(key));
+    }
+    if (!found.isEmpty()) {
+      throw new StartException(
+          "%s was being replaced by a snapshot of which the log in %s has lost the record; %s"
+              .formatted(dir.db(), dir.wal(), MemberLog.REPAIR_MEMBER));
     }
   }
 

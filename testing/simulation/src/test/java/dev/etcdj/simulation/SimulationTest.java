@@ -8,6 +8,8 @@ import dev.etcdj.simulation.Simulation.Outcome;
 import dev.etcdj.simulation.world.Stats;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: every invariant of the design holds after every step of a cluster of 1 to 5 members
 /// whose disks, network, clocks and processes fail in seeded ways.
@@ -36,6 +38,14 @@ class SimulationTest {
     if (seeds >= DEFAULT_SEEDS) {
       requireVariety(result.stats());
     }
+  }
+
+  /// Those that a long run has found; `docs/track-record.md` says what they showed.
+  @ParameterizedTest
+  @ValueSource(longs = {34_638, 143_410})
+  void rareSeedsHold(long seed) {
+    Outcome outcome = Simulation.run(seed);
+    assertTrue(!outcome.failed(), outcome::report);
   }
 
   /// The test would be void if these did not happen.
