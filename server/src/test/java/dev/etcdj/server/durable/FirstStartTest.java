@@ -179,6 +179,17 @@ class FirstStartTest {
     assertTrue(String.valueOf(refused.getMessage()).contains("another cluster"));
   }
 
+  /// A member without a snapshot mark began to install one, and its disk lost the log's record.
+  @Test
+  void rowsWithoutAConsistentIndexAreRefused() throws Exception {
+    joinUpToTheFirstEntry(InitialCluster.of(config()).members());
+    WriteBatch batch = backend.begin();
+    Meta.removeApplied(batch);
+    batch.publish();
+    String said = assertThrows(StartException.class, () -> open(files)).getMessage();
+    assertTrue(said.contains("was being replaced") && said.contains("refetch"), said);
+  }
+
   /// Earlier versions wrote the first entries into a log that was in its place already.
   @Test
   void entriesWithoutATermBeginAnew() throws Exception {
