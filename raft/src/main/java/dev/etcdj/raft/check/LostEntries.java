@@ -1,8 +1,8 @@
 package dev.etcdj.raft.check;
 
-/// The leader knows that this member had entries which its log does not hold: it runs on an older
+/// Another member knows that this one had entries which its log does not hold: it runs on an older
 /// copy of its data, or on none. It may have voted and acknowledged what it has forgotten, so it
-/// can only come back as another member.
+/// must not go on with these data.
 public final class LostEntries extends RaftInvariantViolation {
   private static final long serialVersionUID = 1L;
 

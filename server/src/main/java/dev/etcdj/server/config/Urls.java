@@ -68,10 +68,19 @@ public final class Urls {
         : String.valueOf(url.getHost());
   }
 
-  /// The port of the URL, or `otherwise` when it has none.
+  /// The port of the URL, or `otherwise` when it has none. As in etcd, [#parse] takes any digits,
+  // so
+  /// it may be one that no socket has; the highest `int` stands for all that are higher.
   public static int port(URI url, int otherwise) {
     Matcher address = ADDRESS.matcher(String.valueOf(url.getRawAuthority()));
-    return address.matches() ? Integer.parseInt(address.group("port")) : otherwise;
+    if (!address.matches() || address.group("port").isEmpty()) {
+      return otherwise;
+    }
+    try {
+      return Integer.parseInt(address.group("port"));
+    } catch (NumberFormatException tooLong) {
+      return Integer.MAX_VALUE;
+    }
   }
 
   /// Whether `url` is `local://name`: an address inside this JVM, reached without a socket. Only

@@ -7,6 +7,7 @@
 /// member serves, `PeriodicCheck` and `CompactionHashCheck` on the leader.
 /// [dev.etcdj.server.corruption.CorruptionMonitor] starts these.
 /// [dev.etcdj.server.corruption.AutoRefetch] has a member act on its own alarm.
+/// [dev.etcdj.server.corruption.RollbackCheck] ends a member whose data are an older copy.
 ///
 /// | thread           | does                                    | waits for               |
 /// |------------------|-----------------------------------------|-------------------------|

@@ -21,6 +21,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 /// <root>/member/wal/<seq>-<index>.wal   the log
 /// <root>/member/snap/db                 the store
 /// <root>/member/snap/<index>.snap.db    a leader's snapshot that is to replace the store
+/// <root>/member/snap/watermarks         how far the other members were, see [Watermarks]
 /// <root>/member/snap/tmp*               leftovers, deleted at start
 /// ```
 ///

@@ -41,7 +41,11 @@ import org.jspecify.annotations.Nullable;
 /// @param install takes over what leaders send
 /// @param bootstrap the members of a cluster that is being made; null when there is one
 public record MemberStorage(
-    Backend backend, MemberLog log, SnapshotInstall install, @Nullable InitialCluster bootstrap) {
+    Backend backend,
+    MemberLog log,
+    SnapshotInstall install,
+    Watermarks watermarks,
+    @Nullable InitialCluster bootstrap) {
 
   /// Asks the members that may be running already.
   public interface Joining {
@@ -129,7 +133,7 @@ public record MemberStorage(
     }
     MemberLog log = recover(config, files, walConfig, logBytes, backend, install);
     if (log.promised() || config.cluster().state() == ClusterConfig.State.EXISTING) {
-      return new MemberStorage(backend, log, install, null);
+      return new MemberStorage(backend, log, install, Watermarks.read(files, dir.snap()), null);
     }
     InitialCluster again = again(config, log.metadata());
     log.wal().discard();
@@ -185,9 +189,14 @@ public record MemberStorage(
     List<Entry> entries = founds ? cluster.firstEntries() : List.of();
     HardState state = founds ? new HardState(1, 0, entries.size()) : HardState.EMPTY;
     WalMetadata metadata = new WalMetadata(cluster.self(), cluster.clusterId());
+    Watermarks watermarks = Watermarks.anew(files, dir.snap());
     Wal wal = Wal.create(files, dir.wal(), metadata, walConfig, entries, state);
     return new MemberStorage(
-        backend, MemberLog.fresh(wal, metadata, entries, state), install, founds ? cluster : null);
+        backend,
+        MemberLog.fresh(wal, metadata, entries, state),
+        install,
+        watermarks,
+        founds ? cluster : null);
   }
 
   private static MemberLog recover(

@@ -2,6 +2,7 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.server.corruption.EffectCheck;
 import dev.etcdj.server.corruption.PeerHashes;
+import dev.etcdj.server.corruption.RollbackCheck;
 import dev.etcdj.server.lease.LeaseRoutes;
 import dev.etcdj.server.peer.PeerServer;
 import dev.etcdj.server.replica.LeaderPriority;
@@ -20,6 +21,7 @@ final class PeerRoutes {
     new PromotionRoute(pipeline, replica.membership()).addTo(server);
     PeerHashes.serve(server, replica.membership(), replica.state()::kv);
     server.answer(EffectCheck.PATH, replica.effects()::serve);
+    server.answer(RollbackCheck.PATH, replica.rollbacks()::serve);
     server.answer(LeaderPriority.PATH, replica.leaderPriority()::serve);
     server.answer(StoreRoute.PATH, new StoreRoute(replica, copies)::serve);
     DowngradeRoute.serve(

@@ -357,6 +357,7 @@ public final class RunningMember implements AutoCloseable {
     } catch (IOException e) {
       throw new StartException(String.valueOf(e.getMessage()), e);
     }
+    StoreChecks.requireNoRollback(replica);
     LOG.atInfo()
         .addKeyValue("etcd-version", Version.ETCD)
         .addKeyValue("etcd-j-version", Version.OWN)

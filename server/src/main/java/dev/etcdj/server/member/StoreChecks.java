@@ -1,14 +1,17 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.corruption.AutoRefetch;
 import dev.etcdj.server.corruption.CorruptionMonitor;
 import dev.etcdj.server.corruption.InitialCheck;
 import dev.etcdj.server.corruption.PeerHashes;
+import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.peer.PeerClient;
 import dev.etcdj.server.propose.Connections;
 import dev.etcdj.server.replica.Replica;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /// Puts the comparisons of the members' stores together. No logic of its own.
@@ -36,6 +39,16 @@ final class StoreChecks {
             peers,
             check -> Thread.ofVirtual().name("corruption-check").start(check))
         .start(config.corruption(), replica.timers());
+  }
+
+  /// Once the peer port listens, and before anything drives the replica.
+  ///
+  /// @throws StartException when a running member knows of entries that this one has lost
+  static void requireNoRollback(Replica replica) throws StartException {
+    Optional<LostEntries> lost = replica.rollbacks().ask().join();
+    if (lost.isPresent()) {
+      throw new StartException(lost.get().getMessage() + "; " + MemberLog.REPAIR_MEMBER);
+    }
   }
 
   /// Has the member act on its own alarm, see [AutoRefetch].

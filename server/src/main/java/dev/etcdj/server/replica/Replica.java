@@ -18,6 +18,7 @@ import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.corruption.CorruptAlarm;
 import dev.etcdj.server.corruption.EffectCheck;
+import dev.etcdj.server.corruption.RollbackCheck;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.lease.LeadershipCheck;
@@ -82,6 +83,7 @@ public final class Replica implements AutoCloseable {
   private final LeaseRenewals renewals;
   private final LeaseExpirer expirer;
   private final EffectCheck effects;
+  private final RollbackCheck rollbacks;
   private final LeaseCheckpointer checkpointer;
 
   /// What a replica takes from outside instead of from the JVM.
@@ -190,6 +192,16 @@ public final class Replica implements AutoCloseable {
             seams.calls(),
             clock,
             new CorruptAlarm(proposer()));
+    this.rollbacks =
+        new RollbackCheck(
+            membership(),
+            // Who forces a new cluster accepts that entries are lost.
+            config.cluster().forceNew() ? Long.MAX_VALUE : storage.log().memory().lastIndex(),
+            applier()::appliedIndex,
+            storage.watermarks(),
+            wakeups.watermarks(),
+            seams.calls(),
+            clock);
     this.checkpointer = new LeaseCheckpointer(lessor(), leadership, proposer());
   }
 
@@ -303,6 +315,9 @@ public final class Replica implements AutoCloseable {
         new Driven(
             new FunctionAgent("wal-segments", preparer::doWork, Replica::never),
             wakeups.segments()),
+        new Driven(
+            new FunctionAgent("watermarks", storage.watermarks()::save, Replica::never),
+            wakeups.watermarks()),
         new Driven(applyLoop(), wakeups.apply()),
         new Driven(timers(), wakeups.timers()),
         new Driven(raft, wakeups.raft()));
@@ -321,6 +336,7 @@ public final class Replica implements AutoCloseable {
     machine.start();
     expirer.start(timers());
     effects.start(timers());
+    rollbacks.start(timers(), listener::failed);
     checkpointer.start(timers());
     timers().every(SPACE_LOOK_NANOS, diskWatch::look);
     leaderPriority.start(timers());
@@ -333,7 +349,13 @@ public final class Replica implements AutoCloseable {
               config.timing().electionTicks())
           .start(timers(), storage.bootstrap());
     }
-    new Publisher(config, membership().self(), proposer(), timers(), published).publish();
+    Runnable known =
+        () -> {
+          // At once, so that a copy from before this start is found however soon the member ends.
+          var _ = timers().after(0, rollbacks::report);
+          published.run();
+        };
+    new Publisher(config, membership().self(), proposer(), timers(), known).publish();
   }
 
   /// Where snapshots of the applied state come from.
@@ -398,6 +420,10 @@ public final class Replica implements AutoCloseable {
     return effects;
   }
 
+  public RollbackCheck rollbacks() {
+    return rollbacks;
+  }
+
   public LeaderPriority leaderPriority() {
     return leaderPriority;
   }
@@ -429,6 +455,7 @@ public final class Replica implements AutoCloseable {
   @Override
   public void close() {
     watches.close();
+    var _ = storage.watermarks().save();
     walWriter.close();
     state().kv().close();
     storage.backend().close();

@@ -10,6 +10,7 @@ public record Wakeups(
     Wakeup watch,
     Wakeup wal,
     Wakeup segments,
+    Wakeup watermarks,
     Wakeup apply,
     Wakeup timers,
     Wakeup raft) {
@@ -22,12 +23,14 @@ public record Wakeups(
         new Wakeup(),
         new Wakeup(),
         new Wakeup(),
+        new Wakeup(),
         new Wakeup());
   }
 
   /// Wakes all agents.
   public void all() {
-    for (Wakeup each : List.of(backend, compaction, watch, wal, segments, apply, timers, raft)) {
+    for (Wakeup each :
+        List.of(backend, compaction, watch, wal, segments, watermarks, apply, timers, raft)) {
       each.run();
     }
   }

@@ -1,9 +1,11 @@
 package dev.etcdj.server.peer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;
+import dev.etcdj.server.config.Urls;
 import dev.etcdj.server.http.EventLoops;
 import dev.etcdj.server.tls.Tls;
 import io.netty.channel.Channel;
@@ -15,13 +17,37 @@ import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantees from which address a member calls others with the gate
 /// [Feature#SET_MEMBER_LOCAL_ADDR]: the first of its peer URLs that is an address and neither a
 /// loopback nor all of them.
 class DialerTest {
+  /// MemberAdd takes such URLs, as etcd's does. Callers on the timers' thread would end the member.
+  @ParameterizedTest
+  @ValueSource(strings = {"http://127.0.0.1:99999", "http://127.0.0.1:99999999999", "http://:"})
+  void aPortThatNoSocketHasFailsTheCallAlone(String url) {
+    try (EventLoops loops = new EventLoops("dialer-test", 1)) {
+      Dialer dialer =
+          new Dialer(
+              loops,
+              new Tls(Tls.Kind.PEER, TlsConfig.NONE, InstantSource.system()),
+              PeerTimeouts.connecting(2_000),
+              null);
+      var dialed = dialer.dial(Urls.parse(url), dialer.nextLoop(), _ -> {});
+      assertThrows(ExecutionException.class, () -> dialed.get(5, TimeUnit.SECONDS));
+    }
+  }
+
+  @Test
+  void anEmptyPortIsThatOfTheScheme() {
+    assertEquals(80, Urls.port(Urls.parse("http://host:"), 80));
+  }
+
   @Test
   void connectionsComeFromTheAddressGiven() throws Exception {
     EventLoops loops = new EventLoops("dialer-test", 1);

@@ -4,16 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.etcdj.server.apply.Machine;
 import dev.etcdj.server.apply.ScriptedRaft;
+import dev.etcdj.server.membership.FixedMembership;
 import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.peer.PeerCalls;
 import dev.etcdj.server.propose.Timers;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -55,33 +55,6 @@ class LeaderPriorityTest {
     }
   }
 
-  private record Members(List<Member> members) implements Membership {
-    @Override
-    public long self() {
-      return LEADER;
-    }
-
-    @Override
-    public long clusterId() {
-      return CLUSTER;
-    }
-
-    @Override
-    public @Nullable Member member(long id) {
-      return members.stream().filter(member -> member.id() == id).findFirst().orElse(null);
-    }
-
-    @Override
-    public boolean isRemoved(long id) {
-      return false;
-    }
-
-    @Override
-    public @Nullable String clusterVersion() {
-      return null;
-    }
-  }
-
   private static Member member(long id, boolean learner) {
     return new Member(id, "m" + id, List.of(String.valueOf(id)), List.of(), learner);
   }
@@ -91,8 +64,11 @@ class LeaderPriorityTest {
         new LeaderPriority(
             own,
             raft,
-            new Members(
-                List.of(member(1, false), member(2, false), member(3, false), member(4, true))),
+            new FixedMembership(
+                LEADER,
+                CLUSTER,
+                List.of(member(1, false), member(2, false), member(3, false), member(4, true)),
+                Set.of()),
             id -> connectedSince.getOrDefault(id, 0L),
             () -> applied,
             disk,

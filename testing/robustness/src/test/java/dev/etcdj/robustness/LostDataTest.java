@@ -13,6 +13,7 @@ import dev.etcdj.proto.etcdserverpb.MemberAddRequest;
 import dev.etcdj.proto.etcdserverpb.MemberListRequest;
 import dev.etcdj.proto.etcdserverpb.MemberRemoveRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.server.offline.RefetchRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,10 +30,11 @@ import org.junit.jupiter.api.io.TempDir;
 /// (CLUS-12) or an older copy (RAFT-62), ends with one line that names cause and remedy; the others
 /// lose nothing; and the remedy works.
 ///
-/// Method: a follower of three is killed and its directory emptied, or replaced by a copy from
-/// before the last writes, while the leader that knows better goes on.
+/// Method: a member of three is killed and its directory emptied, or replaced by a copy from before
+/// the last writes, while the leader goes on or after all have been killed.
 class LostDataTest {
   private static final Duration END = Duration.ofSeconds(60);
+  private static final String OLDER_COPY = "the data directory is an older copy";
   private static final Pattern FRAME = Pattern.compile("\\(\\w+\\.java:\\d+\\)");
 
   @TempDir private Path folder;
@@ -59,7 +61,7 @@ class LostDataTest {
 
       delete(data);
       copy(copy, data);
-      ends(member, "is above the last index");
+      ends(member, OLDER_COPY);
 
       delete(data);
       ends(member, "has already been bootstrapped, but its data directory is empty");
@@ -79,9 +81,58 @@ class LostDataTest {
     }
   }
 
+  /// No leader is left that knows what it had acknowledged, and the copy is of the same run, as a
+  /// snapshot of a volume is.
+  @Test
+  void anOlderCopyIsFoundAfterAllHaveEnded() throws Exception {
+    try (ProcessCluster cluster = new ProcessCluster(folder, 3)) {
+      cluster.start();
+      put(cluster, 0, 20);
+      int lost = cluster.leader();
+      MemberProcess member = cluster.member(lost);
+      Path data = folder.resolve("m" + lost);
+      Path copy = folder.resolve("copy");
+      member.pause();
+      copy(data, copy);
+      member.resume();
+      put(cluster, 20, 40);
+      // Members report once a second.
+      Thread.sleep(3_000);
+      for (int i = 0; i < 3; i++) {
+        cluster.member(i).kill();
+      }
+      delete(data);
+      copy(copy, data);
+
+      int seen = member.logText().length();
+      member.start();
+      while (!member.logText().substring(seen).contains("starting an etcd server")) {
+        assertTrue(member.running(), member.logText());
+        Thread.sleep(50);
+      }
+      cluster.member((lost + 1) % 3).start();
+      hasEnded(member, seen, OLDER_COPY);
+      cluster.member((lost + 2) % 3).start();
+      cluster.member((lost + 2) % 3).awaitHealthy(END);
+      ends(member, OLDER_COPY);
+
+      var _ = RefetchRequest.write(data, null);
+      member.start();
+      cluster.awaitHealthy();
+      cluster.reconnect();
+      assertEquals(41, cluster.revision(lost));
+      cluster.compareMembers(41);
+    }
+  }
+
   private static void ends(MemberProcess member, String cause) throws Exception {
     int seen = member.logText().length();
     member.start();
+    hasEnded(member, seen, cause);
+  }
+
+  /// @param seen length of its log before its start
+  private static void hasEnded(MemberProcess member, int seen, String cause) throws Exception {
     assertNotEquals(0, member.awaitExit(END));
     String said = member.logText().substring(seen);
     List<String> reasons = said.lines().filter(line -> line.contains(cause)).toList();

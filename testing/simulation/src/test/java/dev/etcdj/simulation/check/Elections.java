@@ -7,19 +7,24 @@ import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.World;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Raft's promises about terms: one leader in each, who is a voter, one vote of each member in
+/// Raft's promises about terms: one leader in each, a voter whom voters elected, one vote of each
+// member in
 /// each, and a leader commits by counting only what is of its own term (paper §5.4.2).
 final class Elections {
   /// Two checks of the quorum, of which a transfer may put one off, and a little more.
   private static final int MOST_SILENT_TICKS = 33;
 
+  private record Candidacy(long term, long candidate) {}
+
   private final World world;
   private final Map<Long, Integer> leaders = new HashMap<>();
   private final Map<Long, Long> firstOwnEntry = new HashMap<>();
   private final Map<Long, Long>[] votes;
+  private final Map<Candidacy, Set<Long>> granted = new HashMap<>();
 
   /// Ids that some member has applied as a voter's. A learner may hear of its promotion by a
   /// snapshot, and lead before its own store is replaced (seed 34638).
@@ -99,6 +104,7 @@ final class Elections {
           itself == null || voters.contains(member.id()),
           "a learner never leads",
           () -> "member " + member.number() + " leads in term " + now.term());
+      requireElected(member, now);
       world.stats().elections++;
       world.trace().note("leads", member.number(), now.term(), now.committed());
     }
@@ -122,8 +128,29 @@ final class Elections {
     }
   }
 
+  /// Counts the votes again. Only a member that has applied all it knows to be committed has the
+  /// same voters in its store as in raft.
+  private void requireElected(Member member, RaftView now) {
+    if (member.replica().applier().appliedIndex() < now.committed()) {
+      return;
+    }
+    Set<Long> given = granted.getOrDefault(new Candidacy(now.term(), member.id()), Set.of());
+    List<Long> ids =
+        member.replica().membership().members().stream()
+            .filter(one -> !one.learner())
+            .map(one -> one.id())
+            .toList();
+    Broken.unless(
+        ids.stream().filter(id -> id == member.id() || given.contains(id)).count() > ids.size() / 2,
+        "a leader has a majority of its voters",
+        () -> "member " + member.number() + " has the votes of " + given + " among " + ids);
+  }
+
   void sent(Member member, Message message) {
     if (message instanceof Message.VoteResponse vote && !vote.reject()) {
+      granted
+          .computeIfAbsent(new Candidacy(vote.term(), vote.to()), _ -> new HashSet<>())
+          .add(member.id());
       Long given = votes[member.number()].putIfAbsent(vote.term(), vote.to());
       Broken.unless(
           given == null || given == vote.to(),

@@ -19,7 +19,7 @@ final class ClusterMutants {
               RAFT + "confchange/Configuration.java",
               "new JointQuorum(incoming, outgoing)",
               "new JointQuorum(incoming, IdSet.EMPTY)"),
-          Mutant.ofRaft(
+          Mutant.of(
               "a learner votes",
               RAFT + "Elections.java",
               ASKED,
@@ -27,6 +27,7 @@ final class ClusterMutants {
               RAFT + "Elections.java",
               COUNTED,
               countedWith("raft.members().learners()")),
+          // In a whole member the transport refuses a removed one before raft could count it.
           Mutant.ofRaft(
               "a removed member elects",
               RAFT + "Elections.java",
@@ -58,7 +59,7 @@ final class ClusterMutants {
               SERVER + "state/ClusterMembership.java",
               "replace(read(view));",
               "if (before.members.isEmpty()) replace(read(view));"),
-          Mutant.ofRaft(
+          Mutant.of(
               "a transfer without an up-to-date log",
               RAFT + "Leadership.java",
               "if (to.match() == log.lastIndex()) {",
@@ -66,7 +67,7 @@ final class ClusterMutants {
               RAFT + "Elections.java",
               "if (grant) {",
               "grant |= mayVote && request.context().equals(CAMPAIGN_TRANSFER); if (grant) {"),
-          Mutant.ofRaft(
+          Mutant.of(
               "a stale read after a transfer",
               RAFT + "LeaderReads.java",
               "if (raft.members().isOnlyVoter(id)) {",

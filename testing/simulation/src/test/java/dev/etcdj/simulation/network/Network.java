@@ -2,6 +2,7 @@ package dev.etcdj.simulation.network;
 
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.corruption.EffectCheck;
+import dev.etcdj.server.corruption.RollbackCheck;
 import dev.etcdj.server.lease.LeaseRoutes;
 import dev.etcdj.server.peer.PeerCalls;
 import dev.etcdj.server.peer.PeerTransport;
@@ -263,7 +264,7 @@ public final class Network {
             }
           };
       world.time().after(timeoutNanos, () -> once.done(0, new byte[0]));
-      if (!passes(member, to)) {
+      if (to == null || !passes(member, to)) {
         return;
       }
       PeerCalls.Answer back =
@@ -285,6 +286,8 @@ public final class Network {
                   to.replica().renewals().serveBatch(body, back);
                 } else if (path.equals(EffectCheck.PATH)) {
                   to.replica().effects().serve(body, back);
+                } else if (path.equals(RollbackCheck.PATH)) {
+                  to.replica().rollbacks().serve(body, back);
                 } else if (path.equals(LeaderPriority.PATH)) {
                   to.replica().leaderPriority().serve(body, back);
                 } else {

@@ -179,7 +179,8 @@ public final class Member {
       case "wal-sync" -> walPace;
       case "backend" -> backendPace;
       case "apply-loop" -> applyPace;
-      case "timers", "compaction", "wal-segments" -> new Pace(random.split(), 1_000, 100, 100);
+      case "timers", "compaction", "wal-segments", "watermarks" ->
+          new Pace(random.split(), 1_000, 100, 100);
       default -> new Pace(random.split(), 60, 20, 200);
     };
   }

@@ -129,6 +129,10 @@ final class Nemesis {
                 .raft()
                 .transferLeadership(target.id())
                 .thenAccept(moved -> world.stats().transfers += moved ? 1 : 0);
+        if (random.nextInt(3) == 0) {
+          // It may never hear that it has a successor.
+          cut(~(1 << member.number()), false);
+        }
       }
     }
   }

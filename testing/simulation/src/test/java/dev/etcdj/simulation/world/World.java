@@ -330,13 +330,14 @@ public final class World {
     return everyMember.get(number - 1);
   }
 
+  /// Null for one that was added and has not started yet.
   public Member memberAt(String peerUrl) {
     for (Member member : everyMember) {
       if (Configs.peerUrl(member.number()).equals(peerUrl)) {
         return member;
       }
     }
-    throw new IllegalArgumentException(peerUrl);
+    return null;
   }
 
   public Member anyMember(RandomGenerator random) {
