@@ -66,6 +66,8 @@ public final class StoreReplacement {
           STORE, -1, "a snapshot of entries up to " + index, "one up to " + contained);
     }
     Meta.removeApplied(unit);
+    // Before the others: a store with nothing but rows of this bucket would pass for a new one.
+    clear(Bucket.META);
     commit();
     for (Bucket bucket : Bucket.values()) {
       clear(bucket);

@@ -9,6 +9,7 @@ import dev.etcdj.mvcc.LeaseAttachments;
 import dev.etcdj.mvcc.WriteTxn;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.BackendOptions;
+import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.backend.WriteBatch;
@@ -20,9 +21,13 @@ import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Snapshot;
 import dev.etcdj.server.durable.DataDir;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -127,6 +132,34 @@ class StoreReplacementTest {
     assertEquals(5_000, applied(after));
     assertEquals(leaderHash, open(after).hash(0).hash());
     assertEquals(KEYS + 1, open(after).revision());
+  }
+
+  /// Should the log lose its record of the snapshot, a store without a consistent index is refused
+  /// for its other rows. With none left it must be empty, not remember a compaction.
+  @Test
+  void noMetaRowIsLeftWhenTheOthersAreGone() {
+    byte[] compaction = "finishedCompactRev".getBytes(StandardCharsets.US_ASCII);
+    MemoryBackend follower = new MemoryBackend(options());
+    fill(follower, "mine-", 10, 40);
+    WriteBatch unit = follower.begin();
+    unit.put(Bucket.META, compaction, new byte[17]);
+    unit.publish();
+    List<Boolean> compactedWhenEmpty = new ArrayList<>();
+    Runnable look =
+        () -> {
+          follower.doWork();
+          try (ReadView view = follower.read()) {
+            List<byte[]> keys = new ArrayList<>();
+            view.scan(Bucket.KEY, new byte[0], null, (key, _) -> !keys.add(key));
+            if (keys.isEmpty()) {
+              compactedWhenEmpty.add(view.get(Bucket.META, compaction) != null);
+            }
+          }
+        };
+    try (var reader = new SnapshotFiles.FileContents(BboltReader.open(file))) {
+      new StoreReplacement(follower, reader, look).run();
+    }
+    assertEquals(Set.of(false), Set.copyOf(compactedWhenEmpty));
   }
 
   @Test
