@@ -69,8 +69,7 @@ public final class Urls {
   }
 
   /// The port of the URL, or `otherwise` when it has none. As in etcd, [#parse] takes any digits,
-  // so
-  /// it may be one that no socket has; the highest `int` stands for all that are higher.
+  /// so it may be one that no socket has; the highest `int` stands for all that are higher.
   public static int port(URI url, int otherwise) {
     Matcher address = ADDRESS.matcher(String.valueOf(url.getRawAuthority()));
     if (!address.matches() || address.group("port").isEmpty()) {

@@ -12,8 +12,7 @@ import java.util.Map;
 import java.util.Set;
 
 /// Raft's promises about terms: one leader in each, a voter whom voters elected, one vote of each
-// member in
-/// each, and a leader commits by counting only what is of its own term (paper §5.4.2).
+/// member in each, and a leader commits by counting only what is of its own term (paper §5.4.2).
 final class Elections {
   /// Two checks of the quorum, of which a transfer may put one off, and a little more.
   private static final int MOST_SILENT_TICKS = 33;
