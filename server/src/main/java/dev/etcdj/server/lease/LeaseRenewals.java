@@ -154,7 +154,14 @@ public final class LeaseRenewals {
                 committed.await(() -> renew(id, false, true, callback, demoted), callback::failed);
               }
             },
-            () -> callback.failed(RpcError.NOT_PRIMARY_LESSOR.exception()));
+            () -> {
+              if (leader.raft().view().isLeader()) {
+                callback.failed(RpcError.NOT_PRIMARY_LESSOR.exception());
+              } else {
+                // An error would end the streams of keepalives at each transfer of leadership.
+                demoted.run();
+              }
+            });
   }
 
   private void renew(

@@ -72,7 +72,8 @@ public interface RaftHandle {
   /// Reading of the injected nano clock at the loop's last tick (LEASE-52).
   long lastTickNanos();
 
-  /// Whether the loop has stood still within its last two election timeouts. The others may have
-  /// another leader by now, and raft has not had the time to notice.
-  boolean wasPausedLately();
+  /// Whether the loop has stood still, or has offered its leadership to another member, within its
+  /// last two election timeouts. The others may have another leader by now, and raft has not had
+  /// the time to notice.
+  boolean mayHaveSuccessor();
 }

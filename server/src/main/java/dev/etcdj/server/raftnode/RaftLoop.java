@@ -384,6 +384,9 @@ public final class RaftLoop implements Agent, RaftHandle {
     boolean worked = false;
     while (pump.accepts() && node.hasReady()) {
       worked = true;
+      if (node.isTransferringLeadership()) {
+        schedule.beginDoubt();
+      }
       Ready ready = node.ready();
       publish(ready);
       if (!ready.readStates().isEmpty()) {
@@ -569,7 +572,7 @@ public final class RaftLoop implements Agent, RaftHandle {
   }
 
   @Override
-  public boolean wasPausedLately() {
-    return schedule.wasPausedLately();
+  public boolean mayHaveSuccessor() {
+    return schedule.mayHaveSuccessor();
   }
 }

@@ -33,19 +33,28 @@ final class TickSchedule {
   /// @return whether it is late by more than an interval
   boolean take(long now) {
     long late = now - nextNanos;
-    // The first check of the quorum after a pause still counts answers from before it.
-    int left = Math.max(0, doubtfulTicks - 1);
-    doubtfulTicks = late > PAUSE_TICKS * intervalNanos ? 2 * electionTicks : left;
+    if (late > PAUSE_TICKS * intervalNanos) {
+      beginDoubt();
+    } else {
+      int left = Math.max(0, doubtfulTicks - 1);
+      doubtfulTicks = left;
+    }
     lastNanos = now;
     nextNanos = Math.max(nextNanos + intervalNanos, now + intervalNanos / 2);
     return late > intervalNanos;
+  }
+
+  /// Another member may lead from now on without an election timeout having passed here. Only the
+  /// second check of the quorum shows it: the first still counts answers from before.
+  void beginDoubt() {
+    doubtfulTicks = 2 * electionTicks;
   }
 
   long lastNanos() {
     return lastNanos;
   }
 
-  boolean wasPausedLately() {
+  boolean mayHaveSuccessor() {
     return doubtfulTicks > 0;
   }
 }

@@ -28,7 +28,7 @@ public final class ScriptedRaft implements RaftHandle {
   public final List<Bytes> readIndexes = new ArrayList<>();
   public final List<ProposalListener> listeners = new ArrayList<>();
   public final List<Bytes> held = new ArrayList<>();
-  public volatile boolean pausedLately;
+  public volatile boolean mayHaveSuccessor;
   public volatile long lastTickNanos = Long.MAX_VALUE / 2;
   public volatile boolean accept = true;
   public volatile boolean hold;
@@ -182,7 +182,7 @@ public final class ScriptedRaft implements RaftHandle {
   }
 
   @Override
-  public boolean wasPausedLately() {
-    return pausedLately;
+  public boolean mayHaveSuccessor() {
+    return mayHaveSuccessor;
   }
 }

@@ -163,6 +163,20 @@ class LeaseRenewalsTest {
     // The next leader answers.
     machine.reads.onReadState(
         new ReadState(machine.applier.appliedIndex(), machine.raft.readIndexes.getLast()));
+    assertEquals(List.of(), outcomes);
+    machine.nanos.addAndGet(Machine.SECOND / 10);
+    var _ = machine.timers.doWork();
+    assertTrue(posts.getFirst().startsWith("http://one:2380"), posts::toString);
+  }
+
+  @Test
+  void aLeaderWhoseQuorumIsSilentRenewsNothing() {
+    lead();
+    addLeaderTwo();
+    grant(1, 10);
+    machine.raft.mayHaveSuccessor = true;
+    keepAlive(1);
+    machine.reads.stop();
     assertEquals(List.of("not a primary lessor"), outcomes);
   }
 
@@ -387,7 +401,7 @@ class LeaseRenewalsTest {
     lead();
     addLeaderTwo();
     grant(1, 10);
-    machine.raft.pausedLately = true;
+    machine.raft.mayHaveSuccessor = true;
     keepAlive(1);
     assertEquals(List.of(), outcomes);
     assertEquals(1, machine.raft.readIndexes.size());

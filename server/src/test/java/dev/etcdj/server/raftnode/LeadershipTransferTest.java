@@ -65,6 +65,20 @@ class LeadershipTransferTest {
     assertEquals(List.of(3L), toldToCampaign());
   }
 
+  /// Its successor gives leases one election timeout more, and it may lead on for two.
+  @Test
+  void aLeaderThatHearsNothingOfItsSuccessorDoubtsUntilItStepsDown() {
+    leadConnected();
+    acknowledge(2);
+    assertFalse(node.loop.mayHaveSuccessor());
+    var _ = transfer();
+    assertEquals(List.of(2L), toldToCampaign());
+    while (node.loop.view().isLeader()) {
+      assertTrue(node.loop.mayHaveSuccessor());
+      node.tick(1);
+    }
+  }
+
   @Test
   void aSuccessorThatIsNamedIsTheOneChosen() {
     leadConnected();

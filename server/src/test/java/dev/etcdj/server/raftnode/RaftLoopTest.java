@@ -465,12 +465,12 @@ class RaftLoopTest {
   void aPauseIsRememberedForTwoElectionTimeouts() {
     LoopHarness node = new LoopHarness(1L);
     node.lead();
-    assertFalse(node.loop.wasPausedLately());
+    assertFalse(node.loop.mayHaveSuccessor());
     node.nanos += 5 * LoopHarness.TICK;
     node.settle();
     node.tick(18);
-    assertTrue(node.loop.wasPausedLately());
+    assertTrue(node.loop.mayHaveSuccessor());
     node.tick(2);
-    assertFalse(node.loop.wasPausedLately());
+    assertFalse(node.loop.mayHaveSuccessor());
   }
 }

@@ -42,7 +42,7 @@ class SimulationTest {
 
   /// Those that a long run has found; `docs/track-record.md` says what they showed.
   @ParameterizedTest
-  @ValueSource(longs = {34_638, 143_410})
+  @ValueSource(longs = {2_642, 34_638, 54_989, 89_935, 143_410})
   void rareSeedsHold(long seed) {
     Outcome outcome = Simulation.run(seed);
     assertTrue(!outcome.failed(), outcome::report);
