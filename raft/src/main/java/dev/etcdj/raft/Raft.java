@@ -119,6 +119,7 @@ final class Raft {
       }
       return;
     }
+    leadership.tracker().tick(id);
     if (timer.quorumCheckDue()) {
       leadership.abortTransfer();
       if (config.options().checkQuorum()) {

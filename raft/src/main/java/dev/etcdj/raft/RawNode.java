@@ -334,6 +334,13 @@ public final class RawNode {
     return leadership != null && leadership.transferee() != 0;
   }
 
+  /// For how many ticks this node has led without hearing from a quorum; 0 when it does not lead.
+  /// A check of the quorum (RAFT-43) lets that grow to two election timeouts.
+  public long quorumSilentTicks() {
+    Leadership leadership = raft.leadership();
+    return leadership == null ? 0 : leadership.tracker().quorumSilentTicks();
+  }
+
   /// Asks for a [ReadState] with `context`. Without a leader, or when messages are lost, there is
   /// no answer and the caller must ask again (RAFT-76).
   public void readIndex(Bytes context) {

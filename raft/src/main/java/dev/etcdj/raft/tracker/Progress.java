@@ -22,6 +22,9 @@ public final class Progress {
   private boolean recentlyActive;
   private boolean emptyAppendDue;
 
+  /// Ticks of the leader since the member last answered.
+  private long silentTicks;
+
   public Progress(long id, long next, Inflights inflights) {
     this.id = id;
     this.next = next;
@@ -61,8 +64,18 @@ public final class Progress {
     return recentlyActive;
   }
 
+  /// The member has answered, or a new period begins in which it has not.
   public void recentlyActive(boolean active) {
     recentlyActive = active;
+    silentTicks = active ? 0 : silentTicks;
+  }
+
+  long silentTicks() {
+    return silentTicks;
+  }
+
+  void tick() {
+    silentTicks++;
   }
 
   /// Whether nothing may be sent until the member answers.

@@ -87,6 +87,25 @@ public final class ProgressTracker {
     return active;
   }
 
+  /// A tick of the leader `self` has passed.
+  public void tick(long self) {
+    for (Progress each : progress) {
+      if (each.id() != self) {
+        each.tick();
+      }
+    }
+  }
+
+  /// How many ticks one has to look back to find answers of a quorum of voters.
+  public long quorumSilentTicks() {
+    return Long.MAX_VALUE - quorum.committed(this::recency);
+  }
+
+  private long recency(long voter) {
+    Progress of = get(voter);
+    return of == null ? 0 : Long.MAX_VALUE - of.silentTicks();
+  }
+
   private Vote activity(long voter) {
     Progress of = get(voter);
     return of != null && of.recentlyActive() ? Vote.GRANTED : Vote.REJECTED;

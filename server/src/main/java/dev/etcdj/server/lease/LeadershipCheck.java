@@ -8,7 +8,7 @@ import dev.etcdj.server.read.ReadCallback;
 import java.util.function.LongSupplier;
 
 /// Makes sure that this member leads, not only that it did before its disk or process stalled
-/// (LEASE-52), or before it handed over to a successor of whom it has not heard.
+/// (LEASE-52), or before the others chose a successor of whom it has not heard.
 public final class LeadershipCheck {
   private static final int FRESH_TICKS = 3;
 

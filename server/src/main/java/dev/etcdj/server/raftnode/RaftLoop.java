@@ -39,6 +39,7 @@ public final class RaftLoop implements Agent, RaftHandle {
   private final Runnable wake;
   private final Runnable invoke;
   private final TickSchedule schedule;
+  private final LeaderDoubt doubt;
   private final LongAdder lateHeartbeats = new LongAdder();
 
   /// From peers and for reads. A full one drops: peers and readers ask again.
@@ -111,6 +112,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     this.wake = wake;
     this.invoke = invoke;
     this.schedule = new TickSchedule(ticks);
+    this.doubt = new LeaderDoubt(ticks);
     this.inbox = new MpscArrayQueue<>(capacity.count());
     this.proposals = new ProposalQueue(capacity.count(), capacity.proposalBytes());
     this.placesForMasses = capacity.count() - capacity.count() / 8;
@@ -201,10 +203,12 @@ public final class RaftLoop implements Agent, RaftHandle {
     if (schedule.nanosUntilDue(now) > 0) {
       return false;
     }
-    if (schedule.take(now) && view().isLeader()) {
+    long lateNanos = schedule.take(now);
+    if (lateNanos > schedule.intervalNanos() && view().isLeader()) {
       lateHeartbeats.increment();
     }
     node.tick();
+    doubt.tick(lateNanos, node.quorumSilentTicks());
     transfer.tick();
     leaderLoss.tick();
     pump.tick();
@@ -385,7 +389,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     while (pump.accepts() && node.hasReady()) {
       worked = true;
       if (node.isTransferringLeadership()) {
-        schedule.beginDoubt();
+        doubt.begin();
       }
       Ready ready = node.ready();
       publish(ready);
@@ -573,6 +577,6 @@ public final class RaftLoop implements Agent, RaftHandle {
 
   @Override
   public boolean mayHaveSuccessor() {
-    return schedule.mayHaveSuccessor();
+    return doubt.doubts();
   }
 }

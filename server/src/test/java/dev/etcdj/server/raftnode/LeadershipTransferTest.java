@@ -65,6 +65,25 @@ class LeadershipTransferTest {
     assertEquals(List.of(3L), toldToCampaign());
   }
 
+  /// Followers whose connections are refused elect at once.
+  @Test
+  void aLeaderDoubtsBeforeItHasMissedItsQuorumForAnElectionTimeout() {
+    leadConnected();
+    for (int tick = 0; tick < 30; tick++) {
+      acknowledge(2);
+      node.tick(1);
+      assertFalse(node.loop.mayHaveSuccessor());
+    }
+    acknowledge(2);
+    node.tick(7);
+    assertFalse(node.loop.mayHaveSuccessor());
+    node.tick(1);
+    assertTrue(node.loop.view().isLeader() && node.loop.mayHaveSuccessor());
+    acknowledge(3);
+    node.tick(1);
+    assertFalse(node.loop.mayHaveSuccessor());
+  }
+
   /// Its successor gives leases one election timeout more, and it may lead on for two.
   @Test
   void aLeaderThatHearsNothingOfItsSuccessorDoubtsUntilItStepsDown() {

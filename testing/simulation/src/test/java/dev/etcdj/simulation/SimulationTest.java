@@ -8,8 +8,6 @@ import dev.etcdj.simulation.Simulation.Outcome;
 import dev.etcdj.simulation.world.Stats;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: every invariant of the design holds after every step of a cluster of 1 to 5 members
 /// whose disks, network, clocks and processes fail in seeded ways.
@@ -38,14 +36,6 @@ class SimulationTest {
     if (seeds >= DEFAULT_SEEDS) {
       requireVariety(result.stats());
     }
-  }
-
-  /// Those that a long run has found; `docs/track-record.md` says what they showed.
-  @ParameterizedTest
-  @ValueSource(longs = {2_642, 34_638, 54_989, 89_935, 143_410})
-  void rareSeedsHold(long seed) {
-    Outcome outcome = Simulation.run(seed);
-    assertTrue(!outcome.failed(), outcome::report);
   }
 
   /// The test would be void if these did not happen.

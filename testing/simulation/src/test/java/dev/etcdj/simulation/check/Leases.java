@@ -16,13 +16,17 @@ public final class Leases {
   private static final String NOT_EARLY = "a lease does not expire early";
   private static final long SECOND = 1_000_000_000L;
 
+  /// A leader that is cut off renews by itself for an election timeout. It cannot answer for a
+  /// jump of its successor's clock in that time.
+  private static final long UNAWARE_NANOS = SECOND;
+
   private final World world;
   private final Map<Long, Long> promisedUntil = new HashMap<>();
   private final Map<Long, Long> endedAt = new HashMap<>();
   private final Set<Long> revokedByClient = new HashSet<>();
 
   /// The sum of all jumps up to a time of the world's.
-  private final TreeMap<Long, Long> jumped = new TreeMap<>(Map.of(-1L, 0L));
+  private final TreeMap<Long, Long> jumped = new TreeMap<>(Map.of(Long.MIN_VALUE, 0L));
 
   Leases(World world) {
     this.world = world;
@@ -42,7 +46,8 @@ public final class Leases {
   /// A client was told that its lease lives for `ttlSeconds` from some time after `askedNanos`.
   public void promised(long id, long askedNanos, long ttlSeconds) {
     long until =
-        withJumps(askedNanos)
+        withJumps(askedNanos - UNAWARE_NANOS)
+            + UNAWARE_NANOS
             + (long) (ttlSeconds * SECOND / (1 + world.scenario().clockSkew()))
             - 1_000;
     promisedUntil.merge(id, until, Math::max);

@@ -31,7 +31,8 @@ final class Nemesis {
       case 3 -> crashAll();
       case 4 -> shutDown(victim);
       case 5, 6 -> pause(victim);
-      case 7, 8 -> cut(1 << victim.number(), true);
+      case 7 -> cut(1 << victim.number(), true);
+      case 8 -> reject(victim);
       case 9 -> cut(1 << victim.number(), false);
       case 10 -> cut(random.nextInt(1 << (world.scenario().members() + 1)), true);
       case 11 -> lose();
@@ -115,6 +116,16 @@ final class Nemesis {
                 world.network().heal();
               }
             });
+  }
+
+  /// A firewall that refuses connections: to the others it looks as if the process had ended.
+  private void reject(Member victim) {
+    cut(1 << victim.number(), true);
+    for (Member other : world.members()) {
+      if (other != victim && other.isUp() && random.nextInt(4) > 0) {
+        other.replica().raft().reportGone(victim.id());
+      }
+    }
   }
 
   /// As MoveLeader does, but also to a member that is down, far behind or a learner.
