@@ -52,6 +52,12 @@ public final class LeadershipCheck {
             public void failed(EtcdException why) {
               doesNot.run();
             }
+
+            /// A leader that hands over because its disk stalls applies nothing.
+            @Override
+            public boolean readsStore() {
+              return false;
+            }
           });
     }
   }

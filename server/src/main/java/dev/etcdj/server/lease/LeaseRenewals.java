@@ -142,7 +142,7 @@ public final class LeaseRenewals {
 
   // ---- on the leader ----------------------------------------------------------------------------
 
-  /// Steps of LEASE-50..54. `demoted` runs when the leader has changed under it.
+  /// Steps of LEASE-50..54. `demoted` runs when this member may not lead any more.
   private void renewHere(long id, KeepAliveCallback callback, Runnable demoted) {
     leader
         .check()
@@ -154,14 +154,8 @@ public final class LeaseRenewals {
                 committed.await(() -> renew(id, false, true, callback, demoted), callback::failed);
               }
             },
-            () -> {
-              if (leader.raft().view().isLeader()) {
-                callback.failed(RpcError.NOT_PRIMARY_LESSOR.exception());
-              } else {
-                // An error would end the streams of keepalives at each transfer of leadership.
-                demoted.run();
-              }
-            });
+            // An error would end the streams of keepalives at each transfer of leadership.
+            demoted);
   }
 
   private void renew(

@@ -178,16 +178,26 @@ public final class LinearizableReads {
     if (ask != null) {
       var _ = raft.readIndex(ask);
     }
-    appliedWaits.await(state.index(), () -> release(answered));
+    List<ReadCallback> storeless = takeStoreless(answered.reads);
+    if (!storeless.isEmpty()) {
+      release(storeless);
+    }
+    appliedWaits.await(state.index(), () -> release(answered.reads));
   }
 
-  private void release(Round answered) {
-    settled(answered);
-    answered.reads.forEach(ReadCallback::ready);
+  private static List<ReadCallback> takeStoreless(List<ReadCallback> reads) {
+    List<ReadCallback> taken = new ArrayList<>();
+    reads.removeIf(read -> !read.readsStore() && taken.add(read));
+    return taken;
   }
 
-  private synchronized void settled(Round ended) {
-    outstanding -= ended.reads.size();
+  private void release(List<ReadCallback> reads) {
+    settled(reads);
+    reads.forEach(ReadCallback::ready);
+  }
+
+  private synchronized void settled(List<ReadCallback> reads) {
+    outstanding -= reads.size();
   }
 
   /// Ends the round in flight; the next one begins at once if reads wait.
@@ -260,7 +270,7 @@ public final class LinearizableReads {
 
   private void fail(Round ended, RpcError why) {
     failed.increment();
-    settled(ended);
+    settled(ended.reads);
     EtcdException error = why.exception();
     ended.reads.forEach(read -> read.failed(error));
   }

@@ -10,4 +10,10 @@ public interface ReadCallback {
 
   /// It may not.
   void failed(EtcdException why);
+
+  /// False for one that wants the quorum's answer alone, and is [#ready] however far the store is
+  /// behind.
+  default boolean readsStore() {
+    return true;
+  }
 }

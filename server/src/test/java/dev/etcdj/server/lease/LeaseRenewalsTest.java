@@ -177,7 +177,22 @@ class LeaseRenewalsTest {
     machine.raft.mayHaveSuccessor = true;
     keepAlive(1);
     machine.reads.stop();
-    assertEquals(List.of("not a primary lessor"), outcomes);
+    assertEquals(List.of(), outcomes);
+    machine.nanos.addAndGet(7 * Machine.SECOND);
+    var _ = machine.timers.doWork();
+    assertEquals(List.of("etcdserver: request timed out"), outcomes);
+  }
+
+  @Test
+  void aLeaderThatAppliesNothingRenewsOnceTheQuorumAnswers() {
+    lead();
+    addLeaderTwo();
+    grant(1, 10);
+    machine.raft.mayHaveSuccessor = true;
+    keepAlive(1);
+    machine.reads.onReadState(
+        new ReadState(machine.applier.appliedIndex() + 1, machine.raft.readIndexes.getLast()));
+    assertEquals(List.of("ttl 10"), outcomes);
   }
 
   @Test
