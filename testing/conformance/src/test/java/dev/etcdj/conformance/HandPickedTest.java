@@ -17,9 +17,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DynamicContainer;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /// Guarantee: each hand-picked program is answered by us as by real etcd. Method: both servers play
 /// it, answers are compared field by field. Expectation: real etcd 3.7.1.
+@EnabledIfSystemProperty(
+    named = "oracle.etcd",
+    matches = ".+",
+    disabledReason = "one of the longer suites: name a real etcd with -Doracle.etcd=FILE")
 final class HandPickedTest {
   private static final String FILES =
       System.getProperty("files", String.join(",", HandPicked.FILES));

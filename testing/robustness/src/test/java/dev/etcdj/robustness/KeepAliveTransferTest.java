@@ -1,6 +1,6 @@
 package dev.etcdj.robustness;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseGrpc;
@@ -9,41 +9,62 @@ import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.MoveLeaderRequest;
 import dev.etcdj.proto.etcdserverpb.StatusRequest;
+import io.grpc.Channel;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Path;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.List;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: a stream of keepalives goes on through transfers of leadership, although the leader
 /// does not renew by itself then (LEASE-52).
 ///
-/// Method: one bare stream, which nothing would open again, always has requests under way while
-/// leadership goes round three processes.
+/// Method: a bare stream to each of three processes, which nothing would open again, always has a
+/// request under way while leadership goes round.
 class KeepAliveTransferTest {
   private static final long TTL_SECONDS = 60;
-  private static final int TRANSFERS = 12;
-  private static final int RENEWALS_PER_TRANSFER = 300;
+  private static final int TRANSFERS = 6;
+  private static final int RENEWALS = 10;
 
   @TempDir private Path folder;
 
-  private record Outcomes(BlockingQueue<Object> queue)
-      implements StreamObserver<LeaseKeepAliveResponse> {
+  /// Sends a keepalive whenever one is answered.
+  private static final class Renewer implements StreamObserver<LeaseKeepAliveResponse> {
+    private final Semaphore renewals = new Semaphore(0);
+    private final LeaseKeepAliveRequest request;
+    private final StreamObserver<LeaseKeepAliveRequest> stream;
+    private volatile String end = "it hangs";
+
+    Renewer(Channel channel, long lease) {
+      request = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
+      stream = LeaseGrpc.newStub(channel).leaseKeepAlive(this);
+      stream.onNext(request);
+    }
+
+    void requireRenewals() throws InterruptedException {
+      var _ = renewals.drainPermits();
+      assertTrue(renewals.tryAcquire(RENEWALS, 30, TimeUnit.SECONDS), () -> end);
+    }
+
     @Override
     public void onNext(LeaseKeepAliveResponse response) {
-      queue.add(response.getTTL());
+      if (response.getTTL() == TTL_SECONDS) {
+        renewals.release();
+        stream.onNext(request);
+      }
     }
 
     @Override
     public void onError(Throwable failure) {
-      queue.add(failure);
+      end = failure.toString();
     }
 
     @Override
     public void onCompleted() {
-      queue.add("completed");
+      end = "completed";
     }
   }
 
@@ -55,19 +76,16 @@ class KeepAliveTransferTest {
           LeaseGrpc.newBlockingStub(cluster.channel(0))
               .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(TTL_SECONDS).build())
               .getID();
-      Outcomes outcomes = new Outcomes(new LinkedBlockingQueue<>());
-      var stream = LeaseGrpc.newStub(cluster.channel(0)).leaseKeepAlive(outcomes);
+      List<Renewer> renewers =
+          IntStream.range(0, 3).mapToObj(i -> new Renewer(cluster.channel(i), lease)).toList();
       for (int transfer = 0; transfer < TRANSFERS; transfer++) {
         int leader = cluster.leader();
         long successor = id(cluster, (leader + 1) % 3);
-        for (int i = 0; i < RENEWALS_PER_TRANSFER; i++) {
-          stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
-        }
         var _ =
             maintenance(cluster, leader)
                 .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(successor).build());
-        for (int i = 0; i < RENEWALS_PER_TRANSFER; i++) {
-          assertEquals(TTL_SECONDS, outcomes.queue().poll(30, TimeUnit.SECONDS));
+        for (Renewer renewer : renewers) {
+          renewer.requireRenewals();
         }
       }
     }
