@@ -27,6 +27,7 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -34,6 +35,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// however he is connected, and leaves the same behind. Method: both get the requests of
 /// `access.txt` from every caller in turn; after each request root looks at what could have
 /// changed. Expectation: real etcd 3.7.1.
+@EnabledIfSystemProperty(
+    named = "oracle.etcd",
+    matches = ".+",
+    disabledReason = "one of the longer suites: name a real etcd with -Doracle.etcd=FILE")
 final class AccessMatrixTest {
   private static final int PATIENCE_SECONDS = 20;
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);

@@ -39,6 +39,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// machine that has nothing else to do.
 @Timeout(600)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 class CrowdTest {
   private static final int SECONDS = Integer.getInteger("seconds", 3);
   private static final int CONNECTIONS = Integer.getInteger("connections", 300);

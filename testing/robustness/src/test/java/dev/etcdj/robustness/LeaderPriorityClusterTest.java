@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// Method: three member processes; one client puts without a pause through a member that is never
 /// killed.
+@Slow
 class LeaderPriorityClusterTest {
   private static final int PREFERRED = 2;
   private static final String HANDED_OVER = "handed over to a member of higher priority";

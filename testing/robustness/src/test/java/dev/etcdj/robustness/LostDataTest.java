@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// Method: a member of three is killed and its directory emptied, or replaced by a copy from before
 /// the last writes, while the leader goes on or after all have been killed.
+@Slow
 class LostDataTest {
   private static final Duration END = Duration.ofSeconds(60);
   private static final String OLDER_COPY = "the data directory is an older copy";

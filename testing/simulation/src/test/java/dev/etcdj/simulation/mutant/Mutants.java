@@ -68,8 +68,8 @@ final class Mutants {
           Mutant.of(
               "read before applied ≥ read index",
               SERVER + "read/LinearizableReads.java",
-              "appliedWaits.await(state.index(), () -> release(answered));",
-              "release(answered);"),
+              "appliedWaits.await(state.index(), () -> release(answered.reads));",
+              "release(answered.reads);"),
           Mutant.of(
               "lose a watch event between history and tail",
               MVCC + "watch/SyncedGroup.java",
