@@ -3,7 +3,6 @@ package dev.etcdj.server.logging;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /// Lets through, in each second, the first 100 lines of the same level and message, then every
@@ -14,21 +13,23 @@ public final class SamplingFilter extends Filter<ILoggingEvent> {
   private static final long FIRST = 100;
   private static final long THEN_EVERY = 100;
 
-  private final AtomicLongArray counts = new AtomicLongArray(COUNTERS);
-  private final AtomicLong second = new AtomicLong(-1);
+  /// A count in the low half, the second that it is of in the high half. Clearing all of them each
+  /// second would cost milliseconds in code that is not compiled, and raft's loop logs an election.
+  private final AtomicLongArray counters = new AtomicLongArray(COUNTERS);
 
   @Override
   public FilterReply decide(ILoggingEvent event) {
-    long now = event.getTimeStamp() / 1000;
-    if (second.getAndSet(now) != now) {
-      for (int i = 0; i < COUNTERS; i++) {
-        counts.set(i, 0);
-      }
-    }
+    long none = (event.getTimeStamp() / 1000) << Integer.SIZE;
     int hash = 31 * event.getLevel().hashCode() + String.valueOf(event.getMessage()).hashCode();
-    long count = counts.incrementAndGet(Math.floorMod(hash, COUNTERS));
+    int count =
+        (int) counters.accumulateAndGet(Math.floorMod(hash, COUNTERS), none, SamplingFilter::next);
     return count <= FIRST || (count - FIRST) % THEN_EVERY == 0
         ? FilterReply.NEUTRAL
         : FilterReply.DENY;
+  }
+
+  /// @param none what a counter of this second is before its first line
+  private static long next(long counter, long none) {
+    return (counter >>> Integer.SIZE == none >>> Integer.SIZE ? counter : none) + 1;
   }
 }

@@ -98,15 +98,16 @@ public final class Main {
           .log(ConfigException.Kind.START.logLine());
       return OptionalInt.of(1);
     }
-    Signals.onTerminate((name, number) -> stop(server, name, number));
+    Runnable closing = server::close;
+    Signals.onTerminate((name, number) -> stop(closing, name, number));
     String initDaemon = System.getenv("NOTIFY_SOCKET");
     if (initDaemon != null) {
       var _ = server.ready().thenRunAsync(() -> InitDaemon.notifyReady(initDaemon));
     }
     return switch (awaitFailure(server)) {
-      case MemberRemovedException _ -> OptionalInt.of(close(server::close, 0));
+      case MemberRemovedException _ -> OptionalInt.of(close(closing, 0));
       case MemberCorruptException _ ->
-          close(server::close, 0) == 0 && requestRefetch(config)
+          close(closing, 0) == 0 && requestRefetch(config)
               ? OptionalInt.empty()
               : OptionalInt.of(1);
       default -> OptionalInt.of(1);
@@ -145,10 +146,10 @@ public final class Main {
     }
   }
 
-  private static void stop(EtcdServer server, String signal, int number) {
+  private static void stop(Runnable closing, String signal, int number) {
     LOG.atInfo().addKeyValue("signal", signal).log("received signal; shutting down");
     int status = Signals.exitStatus(ProcessHandle.current().pid(), number);
-    Runtime.getRuntime().halt(close(server::close, status));
+    Runtime.getRuntime().halt(close(closing, status));
   }
 
   /// Ends what runs. A disk that fails now must not keep the process: nothing runs in it any more,

@@ -107,8 +107,9 @@ final class RemotePeer {
 
   /// Queues a message on the channel that carries it (peer protocol §3.4). Raft loop only;
   /// [#flush] ends the batch.
+  @SuppressWarnings("ReferenceEquality") // A record's `equals` is linked while a new leader waits.
   void queue(Message.Remote outgoing) {
-    if (outgoing instanceof Message.AppendResponse && !outgoing.equals(lastResponse)) {
+    if (outgoing instanceof Message.AppendResponse && outgoing != lastResponse) {
       return;
     }
     OutgoingStream appends = msgapp;

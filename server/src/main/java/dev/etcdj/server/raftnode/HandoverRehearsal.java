@@ -67,7 +67,12 @@ public final class HandoverRehearsal {
     log.setConfState(ConfState.ofVoters(VOTERS));
     Surroundings world = new Surroundings();
     return new RaftLoop(
-        new RawNode(RaftConfig.builder(id, log, codec, _ -> 0).unansweredCommits(true).build()),
+        new RawNode(
+            RaftConfig.builder(id, log, codec, _ -> 0)
+                .unansweredCommits(true)
+                // Unlike `TraceSink.NONE`, this has the lines formatted.
+                .trace((_, _, _) -> {})
+                .build()),
         new ReadyPump(id, log, append -> pending.add(append.done()), () -> {}, _ -> true, world),
         new LogCompactor(
             log,

@@ -19,7 +19,7 @@ public final class LeaderNews {
     } else {
       what = "changed leader from " + hex(before.leader()) + " to " + hex(now.leader());
     }
-    return Optional.of("raft.node: %s %s at term %d".formatted(hex(now.self()), what, now.term()));
+    return Optional.of("raft.node: " + hex(now.self()) + " " + what + " at term " + now.term());
   }
 
   private static String hex(long id) {

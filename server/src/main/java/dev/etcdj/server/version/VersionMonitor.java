@@ -68,7 +68,12 @@ public final class VersionMonitor {
   /// writes that have waited for a leader come first. Any thread; does not block.
   public void termBegan() {
     ReleaseNumber decided = number(membership.clusterVersion());
-    if (decided == null || !decided.equals(number(ownVersion)) || downgrade.target() != null) {
+    ReleaseNumber own = number(ownVersion);
+    // Not `equals`: a record's is linked at its first call, and the term's first writes wait here.
+    if (decided == null
+        || own == null
+        || decided.compareTo(own) != 0
+        || downgrade.target() != null) {
       decide();
     }
   }
