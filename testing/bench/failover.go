@@ -39,6 +39,9 @@ func ended(by syscall.Signal) fault {
 	}
 }
 
+// nothing is the control: its rounds show how long puts pause without any fault.
+func nothing(*Member) (func() error, error) { return func() error { return nil }, nil }
+
 func paused(m *Member) (func() error, error) {
 	return func() error { return m.process.Process.Signal(syscall.SIGCONT) }, m.process.Process.Signal(syscall.SIGSTOP)
 }
@@ -61,21 +64,34 @@ func stalledDisk(m *Member) (func() error, error) {
 	return func() error { return nil }, nil
 }
 
-var failures = []struct {
+type leaderFailure struct {
 	name  string
 	fault fault
-}{{"SIGTERM", ended(syscall.SIGTERM)}, {"SIGKILL", ended(syscall.SIGKILL)}, {"SIGSTOP", paused}, {"a stalled disk", stalledDisk}}
+	// bySignal is true when the moment of the fault is known, and a successor has to take over.
+	bySignal bool
+}
+
+var (
+	noFailure = leaderFailure{"no fault", nothing, false}
+	failures  = []leaderFailure{
+		{"SIGTERM", ended(syscall.SIGTERM), true},
+		{"SIGKILL", ended(syscall.SIGKILL), true},
+		{"SIGSTOP", paused, true},
+		{"a stalled disk", stalledDisk, false},
+	}
+)
 
 const (
 	anyPut     = "no put after "
 	loneWriter = "a writer waits after "
+	successor  = "a successor's first put after "
 )
 
 // failoverBounds wants no time above theirs.
 func failoverBounds() map[string]Bound {
 	bounds := map[string]Bound{}
 	for _, way := range failures {
-		for _, who := range []string{anyPut, loneWriter} {
+		for _, who := range []string{anyPut, loneWriter, successor} {
 			bounds[who+way.name+", median"] = Bound{1, true}
 			bounds[who+way.name+", worst"] = Bound{1, true}
 		}
@@ -86,7 +102,8 @@ func failoverBounds() map[string]Bound {
 // failover makes the leader of a running cluster fail in four ways, again and again, and takes the longest
 // time without an acknowledged put around each failure. Puts go to every member, in time and not in turn,
 // so that one that hangs holds up no other. That hides lost puts, so the same is taken for a lone writer at a
-// follower, who sends a put when the one before is answered.
+// follower, who sends a put when the one before is answered. Either may be a pause that has nothing to do with
+// the failure, so the time from a signal to the first put that is acknowledged in a later term is taken too.
 func failover(b *Bench) (Sample, error) {
 	if len(b.Cluster.Members) < 3 {
 		return Sample{}, errors.New("failover needs three members: --members 3")
@@ -95,7 +112,7 @@ func failover(b *Bench) (Sample, error) {
 	if err != nil {
 		return Sample{}, err
 	}
-	acks := &acknowledged{last: time.Now()}
+	acks := &acknowledged{last: time.Now(), terms: &terms{}}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	for _, m := range b.Cluster.Members {
@@ -103,19 +120,25 @@ func failover(b *Bench) (Sample, error) {
 	}
 	time.Sleep(failoverPutFor) // the first puts of new connections belong to no round
 	var extras []Extra
-	for _, way := range failures {
-		var gaps, waits []time.Duration
+	for _, way := range append(slices.Clone(failures), noFailure) {
+		var gaps, waits, successions []time.Duration
 		failedBefore := acks.failed.Load()
 		for range b.Failovers {
-			gap, wait, err := b.loseLeader(way.fault, acks)
+			o, err := b.loseLeader(way.fault, acks)
 			if err != nil {
 				return Sample{}, err
 			}
-			gaps, waits = append(gaps, gap), append(waits, wait)
+			if way.bySignal && o.succession <= 0 {
+				return Sample{}, fmt.Errorf("no put was acknowledged in a later term after %s", way.name)
+			}
+			gaps, waits, successions = append(gaps, o.gap), append(waits, o.wait), append(successions, o.succession)
 		}
 		time.Sleep(failoverPutFor)
 		extras = append(extras, medianAndWorst(anyPut+way.name, gaps)...)
 		extras = append(extras, medianAndWorst(loneWriter+way.name, waits)...)
+		if way.bySignal {
+			extras = append(extras, medianAndWorst(successor+way.name, successions)...)
+		}
 		extras = append(extras,
 			Extra{"puts failed at the other members after " + way.name, "a round", float64(acks.failed.Load()-failedBefore) / float64(len(gaps))})
 	}
@@ -132,51 +155,91 @@ func medianAndWorst(name string, times []time.Duration) []Extra {
 	}
 }
 
+// outage is what clients saw of one failure.
+type outage struct {
+	gap        time.Duration // the longest time without an acknowledged probe
+	wait       time.Duration // the same for the lone writer
+	succession time.Duration // from the fault to anybody's first put in a later term; 0 without one
+}
+
 // loseLeader has the fault befall the leader, watches the puts, and brings the member back.
-func (b *Bench) loseLeader(befall fault, acks *acknowledged) (gap, wait time.Duration, err error) {
+func (b *Bench) loseLeader(befall fault, acks *acknowledged) (o outage, err error) {
 	endpoints, err := b.Cluster.Endpoints()
 	if err != nil {
-		return 0, 0, err
+		return o, err
 	}
 	at := slices.IndexFunc(b.Cluster.Members, func(m *Member) bool { return hostPort(m.ClientURL) == endpoints[0] })
 	leader := b.Cluster.Members[at]
 	follower, err := dial(endpoints[1])
 	if err != nil {
-		return 0, 0, err
+		return o, err
 	}
 	defer follower.Close()
 	writing, stop := context.WithCancel(context.Background())
 	defer stop()
-	writer := &acknowledged{}
+	writer := &acknowledged{terms: acks.terms}
 	go writer.putInTurn(writing, pb.NewKVClient(follower))
 	if err := writer.awaitSteady(); err != nil {
-		return 0, 0, err
+		return o, err
 	}
 	acks.victim.Store(leader)
 	writer.take()
 	acks.take()
+	acks.terms.watch()
 	heal, err := befall(leader)
 	if err != nil {
-		return 0, 0, err
+		return o, err
 	}
 	err = acks.awaitSteady()
-	gap, wait = acks.take(), writer.take()
+	o = outage{acks.take(), writer.take(), acks.terms.untilLater()}
 	stop()
 	if err := errors.Join(err, heal()); err != nil {
-		return 0, 0, err
+		return o, err
 	}
 	if err := b.Cluster.AwaitReady(time.Minute); err != nil {
-		return 0, 0, err
+		return o, err
 	}
 	// Elections that the return may cause belong to no round.
 	time.Sleep(2 * time.Second)
-	return gap, wait, nil
+	return o, nil
+}
+
+// terms follows the terms in which puts are acknowledged.
+type terms struct {
+	sync.Mutex
+	highest uint64
+	since   time.Time
+	later   time.Duration
+}
+
+// watch begins to wait for a term above all that were seen.
+func (t *terms) watch() {
+	t.Lock()
+	defer t.Unlock()
+	t.since, t.later = time.Now(), 0
+}
+
+func (t *terms) saw(term uint64) {
+	t.Lock()
+	defer t.Unlock()
+	if term > t.highest && t.later == 0 {
+		t.later = time.Since(t.since)
+	}
+	t.highest = max(t.highest, term)
+}
+
+// untilLater is the time from watch to the first put of a later term, or 0.
+func (t *terms) untilLater() time.Duration {
+	t.Lock()
+	defer t.Unlock()
+	return t.later
 }
 
 // acknowledged keeps the longest time between two acknowledged puts of anybody.
 type acknowledged struct {
 	victim atomic.Pointer[Member] // of the last round
 	failed atomic.Int64           // puts that were sent to others
+	terms  *terms                 // shared by all who put
 
 	sync.Mutex
 	last    time.Time
@@ -184,7 +247,8 @@ type acknowledged struct {
 	count   int
 }
 
-func (a *acknowledged) now() {
+func (a *acknowledged) now(put *pb.PutResponse) {
+	a.terms.saw(put.Header.RaftTerm)
 	a.Lock()
 	defer a.Unlock()
 	a.longest = max(a.longest, time.Since(a.last))
@@ -230,8 +294,8 @@ func (a *acknowledged) putTo(ctx context.Context, m *Member) {
 			spared := a.victim.Load() != m
 			call, cancel := context.WithTimeout(ctx, failoverPutFor)
 			defer cancel()
-			if _, err := kv.Put(call, put); err == nil {
-				a.now()
+			if answer, err := kv.Put(call, put); err == nil {
+				a.now(answer)
 			} else if spared && a.victim.Load() != m {
 				a.failed.Add(1)
 			}
@@ -244,8 +308,8 @@ func (a *acknowledged) putInTurn(ctx context.Context, kv pb.KVClient) {
 	put := &pb.PutRequest{Key: key("failover", 1), Value: value(valueBytes, seeded(0))}
 	for ctx.Err() == nil {
 		call, cancel := context.WithTimeout(ctx, writerPatience)
-		if _, err := kv.Put(call, put); err == nil {
-			a.now()
+		if answer, err := kv.Put(call, put); err == nil {
+			a.now(answer)
 		}
 		cancel()
 	}
