@@ -265,6 +265,7 @@ public final class EffectCheck {
       return;
     }
     voting = true;
+    List<Member> members = membership.members();
     List<Member> others = others();
     Map<Long, Long> effects = new HashMap<>();
     effects.put(membership.self(), own.sumAt(slice.high()) - own.sumAt(slice.low()));
@@ -275,45 +276,36 @@ public final class EffectCheck {
           comparisons.computeIfAbsent(member.id(), _ -> new Comparison()),
           new long[] {slice.low(), slice.high()},
           sums -> {
-            if (sums != null && sums.length == 4) {
+            if (sums != null && sums.length == 4 && sums[0] == slice.low()) {
               effects.put(member.id(), sums[3] - sums[1]);
             }
             if (--missing[0] == 0) {
               voting = false;
-              count(slice, effects, others.size() + 1);
+              count(slice, new EffectVote(members, effects));
             }
           });
     }
   }
 
-  /// Those outside the majority are wrong. Without a majority anybody may be.
-  private void count(Slice slice, Map<Long, Long> effects, int members) {
-    Map<Long, List<Long>> idsByEffects = new HashMap<>();
-    effects.forEach(
-        (id, effect) -> idsByEffects.computeIfAbsent(effect, _ -> new ArrayList<>()).add(id));
-    List<Long> right =
-        idsByEffects.values().stream()
-            .filter(ids -> ids.size() > members / 2)
-            .findFirst()
-            .orElse(List.of());
-    if (idsByEffects.size() == 1
-        || (right.isEmpty() && effects.size() < members && ++votes < MAX_VOTES)) {
+  private void count(Slice slice, EffectVote vote) {
+    boolean decided = !vote.majority().isEmpty();
+    if (vote.isUnanimous() || (!decided && !vote.isComplete() && ++votes < MAX_VOTES)) {
       return;
     }
     votes = 0;
     differences.increment();
-    List<Long> wrong = effects.keySet().stream().filter(id -> !right.contains(id)).toList();
+    List<Long> wrong = vote.suspects();
     LOG.atError()
         .addKeyValue("first-index", slice.low() + 1)
         .addKeyValue("last-index", slice.high())
         .addKeyValue("leader-id", MemberIds.hex(membership.self()))
         .addKeyValue("member-ids", wrong.stream().map(MemberIds::hex).toList())
-        .addKeyValue("quorum-exist", !right.isEmpty())
+        .addKeyValue("quorum-exist", decided)
         .log("Detected log entries that have changed something else on another member");
-    if (right.isEmpty()) {
-      alarm.accept(NOBODY);
-    } else {
+    if (decided) {
       wrong.forEach(alarm::accept);
+    } else {
+      alarm.accept(NOBODY);
     }
   }
 }

@@ -34,9 +34,16 @@ final class EffectMessage {
     return Arrays.copyOfRange(all, HEAD, all.length);
   }
 
+  /// Where this member's sums begin between two of the `indexes`, as after a snapshot, that place
+  /// is told too. The entries up to the next index would not be compared otherwise.
   static byte[] answer(long[] indexes, EffectSums sums) {
-    ByteBuffer out = ByteBuffer.allocate(2 * Long.BYTES * indexes.length);
-    for (long index : indexes) {
+    ByteBuffer out = ByteBuffer.allocate(2 * Long.BYTES * (indexes.length + 1));
+    long first = sums.knownUpTo(0);
+    for (int at = 0; at < indexes.length; at++) {
+      long index = indexes[at];
+      if (at > 0 && indexes[at - 1] < first && first < index) {
+        out.putLong(first).putLong(sums.sumAt(first));
+      }
       if (sums.knows(index)) {
         out.putLong(index).putLong(sums.sumAt(index));
       }

@@ -32,7 +32,7 @@ public final class EffectSums {
 
   /// Forgets everything: the store holds the effects of the entries up to `index`, however it came
   /// by them.
-  void restart(long index) {
+  public void restart(long index) {
     base = index;
     last = index;
     keep(0);
@@ -41,7 +41,7 @@ public final class EffectSums {
   /// Adds what the entry `index` changed.
   ///
   /// @param effects without the place in the log, which members write at different times
-  void add(long index, WriteBatch effects) {
+  public void add(long index, WriteBatch effects) {
     if (index != last + 1) {
       restart(index);
       return;
