@@ -163,7 +163,7 @@ final class Refetch {
         highest = Math.max(highest, term.getAsLong());
       } else if (logged.term() == 0) {
         throw new StartException(
-            "member %s does not tell its term, and this member's log does not say how it voted: start that one first, or %s"
+            "member %s does not tell its term, and this member's log does not say how it voted: start that one first; if it is a member of etcd, which never tells, %s"
                 .formatted(MemberIds.hex(member.id()), MemberLog.REPLACE_MEMBER));
       }
     }

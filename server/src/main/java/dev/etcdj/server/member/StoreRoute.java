@@ -1,6 +1,7 @@
 package dev.etcdj.server.member;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
@@ -13,7 +14,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import org.jspecify.annotations.Nullable;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
 
 /// Gives a copy of this member's store to another member that begins anew (`Refetch`), and tells it
 /// the term. Numbers of 8 bytes, big-endian:
@@ -24,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 ///          2, cluster, copy, offset       → contents from there on, 1 MiB at most
 /// ```
 ///
-/// One copy is kept at a time, until a minute or two after its last part was read.
+/// A copy is kept until a minute or two after a part of it was last read. A new one takes the place
+/// of those that were read to their end, and among [#MAX_COPIES] of the least recently read.
 final class StoreRoute {
   static final String PATH = "/members/store";
   static final int TERM = 0;
@@ -33,18 +37,26 @@ final class StoreRoute {
   static final int PART_BYTES = 1 << 20;
   private static final long KEEP_NANOS = 60_000_000_000L;
 
+  /// As many members of seven can begin anew at once. Each copy is a file as large as the store.
+  private static final int MAX_COPIES = 3;
+
   private final Replica replica;
   private final Path folder;
 
+  /// By id; first the one that was not read for the longest time.
   @GuardedBy("this")
-  private @Nullable StoreSnapshot copy;
+  private final SequencedMap<Long, Kept> copies = new LinkedHashMap<>();
 
-  @GuardedBy("this")
-  private long copyId;
+  /// A copy that a member may be reading.
+  private static final class Kept {
+    private final StoreSnapshot file;
+    private boolean readLately;
+    private boolean readToItsEnd;
 
-  /// Parts that were read of it; tells whether somebody still reads.
-  @GuardedBy("this")
-  private long reads;
+    Kept(StoreSnapshot file) {
+      this.file = file;
+    }
+  }
 
   /// @param folder for the copy
   StoreRoute(Replica replica, Path folder) {
@@ -108,7 +120,10 @@ final class StoreRoute {
             .snapshots()
             .take()
             .thenApplyAsync(
-                taken -> StoreSnapshot.write(folder, taken.metadata(), taken.view()),
+                taken -> {
+                  makeRoom();
+                  return StoreSnapshot.write(folder, taken.metadata(), taken.view());
+                },
                 task -> Thread.ofVirtual().name("store-for-peer").start(task))
             .whenComplete(
                 (written, failure) -> {
@@ -127,41 +142,58 @@ final class StoreRoute {
                 });
   }
 
+  private synchronized void makeRoom() {
+    List.copyOf(copies.entrySet()).stream()
+        .filter(copy -> copy.getValue().readToItsEnd)
+        .forEach(copy -> forget(copy.getKey()));
+    if (copies.size() == MAX_COPIES) {
+      forget(copies.firstEntry().getKey());
+    }
+  }
+
   private synchronized long keep(StoreSnapshot written) {
+    // Another may have been written meanwhile.
+    makeRoom();
+    long id = replica.ids().next();
+    copies.put(id, new Kept(written));
+    forgetUnlessRead(id);
+    return id;
+  }
+
+  private void forgetUnlessRead(long id) {
+    var _ = replica.timers().after(KEEP_NANOS, () -> look(id));
+  }
+
+  private synchronized void look(long id) {
+    Kept copy = copies.get(id);
+    if (copy != null && copy.readLately) {
+      copy.readLately = false;
+      forgetUnlessRead(id);
+    } else {
+      forget(id);
+    }
+  }
+
+  private synchronized void forget(long id) {
+    Kept copy = copies.remove(id);
     if (copy != null) {
-      copy.close();
+      copy.file.close();
     }
-    copy = written;
-    copyId = replica.ids().next();
-    forgetUnlessRead(copyId, reads);
-    return copyId;
-  }
-
-  private void forgetUnlessRead(long id, long readsBefore) {
-    var _ = replica.timers().after(KEEP_NANOS, () -> look(id, readsBefore));
-  }
-
-  private synchronized void look(long id, long readsBefore) {
-    if (copy == null || id != copyId) {
-      return;
-    }
-    if (reads != readsBefore) {
-      forgetUnlessRead(id, reads);
-      return;
-    }
-    copy.close();
-    copy = null;
   }
 
   private synchronized void read(long id, long offset, PeerCalls.Answer answer) {
-    if (copy == null || id != copyId) {
+    Kept copy = copies.get(id);
+    if (copy == null) {
       refuse(answer, "the copy is gone");
       return;
     }
-    reads++;
     try {
-      answer.done(200, copy.read(offset, PART_BYTES));
-    } catch (IOException e) {
+      byte[] part = copy.file.read(offset, PART_BYTES);
+      copies.putLast(id, copy);
+      copy.readLately = true;
+      copy.readToItsEnd = offset + part.length >= copy.file.bytes();
+      answer.done(200, part);
+    } catch (IOException | StorageException e) {
       refuse(answer, e.toString());
     }
   }

@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.proto.etcdserverpb.AlarmRequest;
+import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.proto.etcdserverpb.HashKVRequest;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
@@ -19,6 +21,10 @@ import io.grpc.StatusRuntimeException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -161,6 +167,56 @@ class RefetchTest {
     delete(cluster.dataDir(DAMAGED));
     assertTrue(refetch().contains("all other voters have to run"));
     expectEverything();
+  }
+
+  /// Asks the first member as one does that begins anew.
+  private HttpResponse<byte[]> askForStore(long... numbers) throws Exception {
+    ByteBuffer body = ByteBuffer.allocate(Long.BYTES * numbers.length);
+    body.asLongBuffer().put(numbers);
+    try (HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+      return client.send(
+          HttpRequest.newBuilder(cluster.peerUrl(0).resolve("/members/store"))
+              .POST(HttpRequest.BodyPublishers.ofByteArray(body.array()))
+              .build(),
+          HttpResponse.BodyHandlers.ofByteArray());
+    }
+  }
+
+  private long openCopy() throws Exception {
+    HttpResponse<byte[]> answer = askForStore(1, 0);
+    assertEquals(200, answer.statusCode(), new String(answer.body(), UTF_8));
+    return ByteBuffer.wrap(answer.body()).getLong();
+  }
+
+  /// A store of this test is one part.
+  private boolean readsCopy(long id) throws Exception {
+    return askForStore(2, 0, id, 0).statusCode() == 200;
+  }
+
+  @Test
+  void threeMembersCanFetchFromOneAtOnce() throws Exception {
+    long[] copies = {openCopy(), openCopy(), openCopy(), openCopy()};
+    assertFalse(readsCopy(copies[0]), "the oldest of four");
+    assertTrue(readsCopy(copies[2]));
+    var _ = openCopy();
+    assertFalse(readsCopy(copies[2]), "it was read to its end");
+    assertTrue(readsCopy(copies[1]));
+    assertTrue(readsCopy(copies[3]));
+  }
+
+  @Test
+  void aCorruptMemberGivesNoCopy() throws Exception {
+    ManagedChannel channel = cluster.channel(0);
+    var _ =
+        MaintenanceGrpc.newBlockingStub(channel)
+            .alarm(
+                AlarmRequest.newBuilder()
+                    .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                    .setMemberID(cluster.server(0).memberId())
+                    .setAlarm(AlarmType.CORRUPT)
+                    .build());
+    channel.shutdownNow();
+    assertEquals("it is corrupt itself", new String(askForStore(1, 0).body(), UTF_8).strip());
   }
 
   @Test
