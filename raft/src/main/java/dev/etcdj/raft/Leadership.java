@@ -41,6 +41,9 @@ final class Leadership {
   /// No configuration change may be proposed until this index is applied (RAFT-90).
   private long pendingConfIndex;
 
+  /// Index of the last configuration change that was proposed in this term, 0 for none.
+  private long proposedConfIndex;
+
   /// Payload bytes proposed and not applied; an estimate that starts at 0 with each term.
   private long uncommittedBytes;
 
@@ -172,6 +175,9 @@ final class Leadership {
     if (exceedsUncommitted(payload)) {
       return Raft.PROPOSAL_DROPPED;
     }
+    if (pending != pendingConfIndex) {
+      proposedConfIndex = pending;
+    }
     pendingConfIndex = pending;
     for (Entry entry : admitted) {
       append(entry.type(), entry.data());
@@ -214,6 +220,10 @@ final class Leadership {
   /// Whether a change proposed now would have an effect.
   boolean takesConfChange() {
     return pendingConfIndex <= log.applied() && !raft.members().isJoint();
+  }
+
+  boolean hasUncommittedConfChange() {
+    return proposedConfIndex > log.committed();
   }
 
   private void append(EntryType type, Bytes data) {

@@ -145,6 +145,12 @@ public final class RawNode {
     return leadership == null || leadership.takesConfChange();
   }
 
+  /// Whether this node leads, and a change that it has taken in this term is not committed yet.
+  public boolean hasUncommittedConfChange() {
+    Leadership leadership = raft.leadership();
+    return leadership != null && leadership.hasUncommittedConfChange();
+  }
+
   /// Whether the whole log is committed, as far as this node knows.
   public boolean isCommitted() {
     return raft.log.committed() == raft.log.lastIndex();

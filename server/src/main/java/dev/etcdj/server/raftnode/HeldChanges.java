@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Changes of the members that came to the leader before the one ahead of them is applied. Raft
 /// would make empty entries of them (RAFT-90), and whoever proposed one would wait in vain.
+///
+/// One that meets an uncommitted change is refused instead (CLUS-62). Whoever judged that the
+/// majority survives it cannot have known of the other, and both together may cost the majority.
 @OwnedBy("raft-loop")
 final class HeldChanges {
   /// Most that are held; further ones are refused.
@@ -31,7 +34,7 @@ final class HeldChanges {
     if (!comesTooSoon(input)) {
       return false;
     }
-    if (held.size() < MOST) {
+    if (held.size() < MOST && !node.hasUncommittedConfChange()) {
       held.add(input);
     } else {
       input.listener().dropped();
@@ -63,6 +66,9 @@ final class HeldChanges {
 
   /// The next one whose time has come, or null.
   Input.@Nullable FromClient next() {
+    while (!held.isEmpty() && node.hasUncommittedConfChange()) {
+      held.remove().listener().dropped();
+    }
     return held.isEmpty() || !node.takesConfChange() ? null : held.remove();
   }
 

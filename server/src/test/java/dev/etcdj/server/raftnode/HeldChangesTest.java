@@ -58,28 +58,48 @@ class HeldChangesTest {
     assertEquals(EntryType.CONF_CHANGE, node.log.entries(3, 4, 1).getFirst().type());
   }
 
+  /// CLUS-62. Two voters that are added at once to two would leave no majority that runs.
   @Test
-  void thoseThatComeTogetherAreMadeOneByOne() {
+  void ofThoseThatComeTogetherOnlyTheFirstIsMade() {
     LoopHarness node = new LoopHarness(1L);
     node.lead();
+    int[] refused = {0};
     LongStream.range(10, 13)
-        .forEach(id -> assertTrue(node.loop.proposeConfChange(learner(id), () -> {})));
+        .forEach(id -> assertTrue(node.loop.proposeConfChange(learner(id), () -> refused[0]++)));
+    node.settle();
     node.loop.step(List.of(forwarded(13), forwarded(14)));
     node.settle();
     node.propose("is not held up");
-    EntryType change = EntryType.CONF_CHANGE;
-    assertEquals(List.of(change, EntryType.NORMAL, change, change, change, change), applyAll(node));
+    assertEquals(List.of(EntryType.CONF_CHANGE, EntryType.NORMAL), applyAll(node));
+    assertEquals(2, refused[0]);
+  }
+
+  /// A follower may apply a change, and answer its caller, before the leader has.
+  @Test
+  void oneThatFollowsACommittedChangeWaitsUntilThatIsApplied() {
+    LoopHarness node = withCommittedChange();
+    node.loop.step(List.of(forwarded(13), forwarded(14)));
+    node.settle();
+    assertEquals(List.of(EntryType.CONF_CHANGE, EntryType.CONF_CHANGE), applyAll(node));
   }
 
   @Test
   void thoseBeyondTheLimitAreRefused() {
-    LoopHarness node = new LoopHarness(1L);
-    node.lead();
+    LoopHarness node = withCommittedChange();
     int[] refused = {0};
-    for (int i = 0; i < HeldChanges.MOST + 3; i++) {
+    for (int i = 0; i < HeldChanges.MOST + 2; i++) {
       assertTrue(node.loop.proposeConfChange(learner(10 + i), () -> refused[0]++));
       node.settle();
     }
     assertEquals(2, refused[0]);
+  }
+
+  private static LoopHarness withCommittedChange() {
+    LoopHarness node = new LoopHarness(1L);
+    node.lead();
+    assertTrue(node.loop.proposeConfChange(learner(9), () -> {}));
+    node.settle();
+    node.sync();
+    return node;
   }
 }
