@@ -163,7 +163,7 @@ final class MemberRegistry implements AutoCloseable {
     watch.onCompleted();
   }
 
-  /// Asks one endpoint after the other, until one can be reached. For the last one it waits.
+  /// Asks one endpoint after the other, until one answers. For the last one it waits.
   private <R> R call(Function<ManagedChannel, R> request) {
     for (ManagedChannel endpoint : endpoints) {
       try {
@@ -172,13 +172,18 @@ final class MemberRegistry implements AutoCloseable {
         return answer;
       } catch (StatusRuntimeException e) {
         credentials = null;
-        if (endpoint.equals(endpoints.getLast())
-            || e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
+        if (endpoint.equals(endpoints.getLast()) || !isUnanswered(e)) {
           throw e;
         }
       }
     }
     throw new IllegalStateException("no endpoints");
+  }
+
+  /// Whether another endpoint, or a later attempt, may do better.
+  static boolean isUnanswered(StatusRuntimeException failure) {
+    Status.Code code = failure.getStatus().getCode();
+    return code == Status.Code.UNAVAILABLE || code == Status.Code.DEADLINE_EXCEEDED;
   }
 
   private <S extends AbstractStub<S>> S stub(S stub, ManagedChannel endpoint) {

@@ -2,7 +2,6 @@ package dev.etcdj.server.discovery;
 
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
 import dev.etcdj.server.config.RegistryConfig;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.util.function.Supplier;
@@ -95,8 +94,7 @@ public final class RegistryDiscovery {
       try {
         return request.get();
       } catch (StatusRuntimeException e) {
-        Status.Code code = e.getStatus().getCode();
-        if (code != Status.Code.UNAVAILABLE && code != Status.Code.DEADLINE_EXCEEDED) {
+        if (!MemberRegistry.isUnanswered(e)) {
           throw new IOException("discovery: " + e.getStatus().getDescription(), e);
         }
         LOG.atWarn()

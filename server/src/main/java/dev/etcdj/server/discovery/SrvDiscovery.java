@@ -2,6 +2,7 @@ package dev.etcdj.server.discovery;
 
 import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.IdentityConfig;
+import dev.etcdj.server.config.Urls;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -36,7 +37,7 @@ public final class SrvDiscovery {
 
   private SequencedMap<String, List<URI>> find(ClusterConfig.Srv domain) throws IOException {
     for (URI url : self.peerUrls()) {
-      ownAddresses.put(resolve(url.getHost(), url.getPort()), url);
+      ownAddresses.put(resolve(Urls.host(url), Urls.port(url, 0)), url);
     }
     String suffix = domain.service().isEmpty() ? "" : "-" + domain.service();
     List<String> failures = new ArrayList<>();
@@ -61,7 +62,13 @@ public final class SrvDiscovery {
     try {
       for (SrvRecords.Record record : SrvRecords.of(name)) {
         URI url = URI.create("%s://%s:%d".formatted(scheme, record.target(), record.port()));
-        URI own = ownAddresses.get(resolve(record.target(), record.port()));
+        InetSocketAddress address = new InetSocketAddress(record.target(), record.port());
+        if (address.isUnresolved()) {
+          failure = "lookup " + record.target() + ": no such host";
+          LOG.atWarn().addKeyValue("error", failure).log("passing over a target of an SRV record");
+          continue;
+        }
+        URI own = ownAddresses.get(address);
         if (own != null && !own.getScheme().equals(scheme)) {
           failure =
               "bootstrap at %s from DNS for %s has scheme mismatch with expected peer %s"

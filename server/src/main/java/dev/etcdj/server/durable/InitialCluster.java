@@ -119,7 +119,10 @@ public record InitialCluster(long self, long clusterId, List<Member> members) {
   private static void requireAdvertised(ServerConfig config, List<URI> own) throws StartException {
     List<String> listed = Urls.texts(own).stream().sorted().toList();
     List<String> advertised = Urls.texts(config.identity().peerUrls()).stream().sorted().toList();
-    if (listed.equals(advertised)) {
+    // One side may name the host, the other its address.
+    if (listed.equals(advertised)
+        || (listed.size() == advertised.size()
+            && Urls.resolved(listed).equals(Urls.resolved(advertised)))) {
       return;
     }
     List<String> missing = listed.stream().filter(url -> !advertised.contains(url)).toList();

@@ -15,13 +15,10 @@ import dev.etcdj.server.peer.PeerClient;
 import dev.etcdj.server.peer.PeerIdentity;
 import dev.etcdj.server.version.ReleaseNumber;
 import dev.etcdj.server.version.Version;
-import java.net.InetAddress;
 import java.net.URI;
-import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
@@ -124,32 +121,13 @@ record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
       }
     }
     // One side may name the host, the other its address.
-    Set<String> addresses = resolved(remote.peerUrls());
+    Set<String> addresses = Urls.resolved(remote.peerUrls());
     for (Member member : listed) {
-      if (addresses.equals(resolved(member.peerUrls()))) {
+      if (addresses.equals(Urls.resolved(member.peerUrls()))) {
         return member;
       }
     }
     return null;
-  }
-
-  private static Set<String> resolved(List<String> urls) {
-    Set<String> resolved = new HashSet<>();
-    for (String text : urls) {
-      URI url = URI.create(text);
-      String address = url.getRawAuthority();
-      if (url.getScheme().startsWith("http")) {
-        try {
-          address =
-              InetAddress.getByName(Urls.host(url)).getHostAddress() + ":" + Urls.port(url, 0);
-        } catch (UnknownHostException e) {
-          // Then it is equal to the same name alone.
-          address = url.getRawAuthority();
-        }
-      }
-      resolved.add(url.getScheme() + "://" + address);
-    }
-    return resolved;
   }
 
   /// CLUS-15: a member that is older than the cluster would not know what to do with its log.

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.IdentityConfig;
+import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.embed.UnlistedMembers;
 import dev.etcdj.testkit.FreePorts;
 import java.io.ByteArrayOutputStream;
@@ -32,6 +34,9 @@ class SrvDiscoveryTest {
 
   /// What the name server knows: by name, the ports at 127.0.0.1.
   private volatile Map<String, List<Integer>> records = Map.of();
+
+  /// The record with this port names a host that does not exist.
+  private static final int OF_UNKNOWN_HOST = 9;
 
   private DatagramSocket server = null;
 
@@ -87,7 +92,9 @@ class SrvDiscoveryTest {
       out.writeShort(33);
       out.writeShort(1);
       out.writeInt(60);
-      byte[] target = "\tlocalhost\0".getBytes(StandardCharsets.US_ASCII);
+      byte[] target =
+          (port == OF_UNKNOWN_HOST ? "\7invalid\0" : "\tlocalhost\0")
+              .getBytes(StandardCharsets.US_ASCII);
       out.writeShort(6 + target.length);
       out.writeShort(0);
       out.writeShort(0);
@@ -113,6 +120,30 @@ class SrvDiscoveryTest {
             "m1", List.of(URI.create("http://localhost:12380")),
             "1", List.of(URI.create("http://localhost:22380"))),
         find("", "http://127.0.0.1:12380"));
+  }
+
+  @Test
+  void aTargetWithoutAnAddressDoesNotHideThoseBehindIt() throws IOException {
+    records = Map.of("_etcd-server._tcp.example.test.", List.of(2380, OF_UNKNOWN_HOST, 22380));
+    assertEquals(
+        Map.of(
+            "m1", List.of(URI.create("http://localhost:2380")),
+            "0", List.of(URI.create("http://localhost:22380"))),
+        find("", "http://localhost:2380"));
+  }
+
+  /// CLUS-11: the record names the host, and the member advertises its address.
+  @Test
+  void aMemberMayAdvertiseTheAddressOfItsRecord() throws Exception {
+    records = Map.of("_etcd-server._tcp.example.test.", List.of(2380));
+    ServerConfig config =
+        ServerConfig.builder()
+            .identity(self -> self.advertisePeerUrls(List.of(URI.create("http://127.0.0.1:2380"))))
+            .cluster(cluster -> cluster.srvDomain("example.test"))
+            .build();
+    assertEquals(
+        List.of("http://localhost:2380"),
+        InitialCluster.of(config).members().getFirst().peerUrls());
   }
 
   @Test

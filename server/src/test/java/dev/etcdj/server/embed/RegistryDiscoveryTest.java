@@ -11,6 +11,8 @@ import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.testkit.FreePorts;
 import io.grpc.ManagedChannel;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,6 +24,7 @@ import org.jspecify.annotations.NullUnmarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantees that the members of a new cluster find each other in a registry (CLUS-35, CLUS-36).
@@ -107,6 +110,24 @@ class RegistryDiscoveryTest {
     assertEquals(other.join().clusterId(), one.clusterId());
     assertEquals("failed to join discovery cluster (discovery: cluster is full)", refusal(3));
     assertEquals(one, join(2), "who has a place keeps it");
+  }
+
+  @Test
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void anEndpointThatHangsIsPassedOver() throws Exception {
+    size("1");
+    try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      List<String> endpoints =
+          List.of("127.0.0.1:" + silent.getLocalPort(), registry.server(0).endpoint());
+      ServerConfig config =
+          ServerConfig.builder()
+              .cluster(
+                  cluster ->
+                      cluster.registry(
+                          r -> r.token("t").endpoints(endpoints).requestNanos(200_000_000)))
+              .build();
+      assertEquals(1, InitialCluster.of(config).members().size());
+    }
   }
 
   /// CLUS-37, as docs/divergence.md has it.
