@@ -6,6 +6,7 @@ import dev.etcdj.mvcc.backend.BulkIo;
 import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotResponse;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.read.ReadCallback;
 import dev.etcdj.server.snapshot.SnapshotSource;
 import dev.etcdj.server.wire.WireMessage;
@@ -14,12 +15,19 @@ import java.io.OutputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// One `Maintenance.Snapshot`: the state of one moment as a bbolt file in messages of 32 KiB, then
 /// its SHA-256 (MAINT-15..18).
 ///
-/// A virtual thread reads the file and is [#CHUNKS_AHEAD] messages ahead of the caller at most.
+/// A virtual thread reads the file and is [#CHUNKS_AHEAD] messages ahead of the caller at most. A
+/// caller that takes nothing for [#STALL_NANOS], or up to twice as long, loses the call: the rest
+/// of its file waits on this member's disk, and only a few backups run at once.
 final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallback {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotHandler.class);
+  private static final long STALL_NANOS = TimeUnit.MINUTES.toNanos(5);
   private static final int CHUNK_BYTES = 32 << 10;
   private static final int CHUNKS_AHEAD = 16;
 
@@ -37,6 +45,9 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
 
   /// Sent while there was no room in the transport. On the call's loop.
   private int unread;
+
+  /// Whether a message was sent since the last look. On the call's loop.
+  private boolean moved;
 
   /// Written on the call's loop, read by the thread that sends.
   private volatile boolean ended;
@@ -93,9 +104,32 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
                     operation.places.release();
                     call.failed(CallErrors.stopped());
                   } else {
+                    lookLater();
                     Thread.ofVirtual().name("snapshot-save").start(() -> send(source));
                   }
                 });
+  }
+
+  private void lookLater() {
+    var _ = context.timers().after(STALL_NANOS, () -> call.loop().execute(this::endIfStalled));
+  }
+
+  private void endIfStalled() {
+    if (call.hasEnded()) {
+      return;
+    }
+    if (moved) {
+      moved = false;
+      lookLater();
+    } else {
+      giveUp(RpcError.Code.DEADLINE_EXCEEDED, "the receiver has taken nothing for 5 minutes");
+    }
+  }
+
+  /// Any thread.
+  private void giveUp(RpcError.Code code, String why) {
+    LOG.atWarn().addKeyValue("error", why).log("failed to send database snapshot to client");
+    call.failed(new EtcdException(code, "etcdserver: cannot send the snapshot: " + why));
   }
 
   private void send(SnapshotSource source) {
@@ -106,7 +140,7 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
       call.loop().execute(call::complete);
     } catch (IOException | RuntimeException failure) {
       if (!ended) {
-        call.failed(CallErrors.stopped());
+        giveUp(RpcError.Code.INTERNAL, String.valueOf(failure.getMessage()));
       }
     } finally {
       operation.places.release();
@@ -213,6 +247,7 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
         return;
       }
       call.send(message);
+      moved = true;
       if (call.isReady()) {
         room.release();
       } else {

@@ -13,6 +13,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Carries bytes from one thread to another without making the writer wait long. They go through a
@@ -24,7 +25,11 @@ final class Spool {
   private static final int RING_BYTES = 2 * BulkIo.SLICE_BYTES;
   private static final long NANOS_PER_BYTE = 50;
 
+  /// What the file leaves of its disk: the member needs it for two segments of its log.
+  static final long SPARED_BYTES = 128 << 20;
+
   private final Path path;
+  private final LongSupplier freeBytes;
   private final long patienceNanos;
   private final byte[] ring = new byte[RING_BYTES];
 
@@ -47,8 +52,10 @@ final class Spool {
   private @Nullable IOException ended;
 
   /// @param path where the file is made, if one is needed
-  Spool(Path path, long patienceNanos) {
+  /// @param freeBytes of the disk there
+  Spool(Path path, LongSupplier freeBytes, long patienceNanos) {
     this.path = path;
+    this.freeBytes = freeBytes;
     this.patienceNanos = patienceNanos;
     this.patienceLeftNanos = patienceNanos;
   }
@@ -66,6 +73,9 @@ final class Spool {
       file = to;
     }
     int bytes = slice.remaining();
+    if (freeBytes.getAsLong() - bytes < SPARED_BYTES) {
+      throw new IOException("the receiver is slow, and the disk has no room for what waits for it");
+    }
     while (slice.hasRemaining()) {
       to.write(slice);
     }

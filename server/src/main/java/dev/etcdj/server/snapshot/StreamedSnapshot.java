@@ -41,8 +41,8 @@ final class StreamedSnapshot implements SnapshotSource {
     try {
       Outline outline = new Outline();
       StoreSnapshot.copy(view, new BboltWriter(file, outline));
-      var snapshot =
-          new StreamedSnapshot(taken.metadata(), outline, new Spool(file, patienceNanos));
+      Spool spool = new Spool(file, folder.toFile()::getUsableSpace, patienceNanos);
+      var snapshot = new StreamedSnapshot(taken.metadata(), outline, spool);
       maker.execute(() -> snapshot.make(view, file));
       return snapshot;
     } catch (RuntimeException | Error failure) {
