@@ -69,6 +69,23 @@ final class DirectoryLock {
     }
   }
 
+  /// For a process that may not write `file`, and so cannot have a backend open there.
+  ///
+  /// @throws StorageException when another process has the directory
+  static DirectoryLock takeShared(Path file) throws IOException {
+    Object id = id(file);
+    FileChannel channel = FileChannel.open(file);
+    try {
+      if (channel.tryLock(0, Long.MAX_VALUE, true) == null) {
+        throw new StorageException(file, -1, "in use by another process");
+      }
+      return new DirectoryLock(channel, id);
+    } catch (IOException | RuntimeException e) {
+      closeQuietly(channel);
+      throw e;
+    }
+  }
+
   @GuardedBy("HELD")
   private static DirectoryLock lock(Path file, FileChannel channel, Object id) throws IOException {
     try {

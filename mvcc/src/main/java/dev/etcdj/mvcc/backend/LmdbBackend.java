@@ -1,5 +1,8 @@
 package dev.etcdj.mvcc.backend;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// The backend on disk: one LMDB file `db` in a directory, one LMDB database per bucket.
@@ -37,6 +40,33 @@ public final class LmdbBackend extends BatchedBackend {
   public static Hold holdOwn(Path directory) {
     LmdbFile.requireOwn(directory);
     return hold(directory);
+  }
+
+  /// Whether `file` begins as the file of such a backend does, whole or not. Reads only.
+  ///
+  /// @throws dev.etcdj.proto.check.StorageException when it cannot be read
+  public static boolean isStore(Path file) {
+    return LmdbFileCheck.isLmdb(file);
+  }
+
+  /// Copies the file of a backend, whatever its name, so that it can be opened in `directory`.
+  ///
+  /// @throws dev.etcdj.proto.check.StorageException when a backend is open where it lies
+  public static void copyStore(Path file, Path directory) throws IOException {
+    Path real = file.toRealPath();
+    try (Hold _ = real.endsWith(LmdbFile.NAME) ? holdToRead(real.resolveSibling(".")) : () -> {};
+        InputStream contents = Files.newInputStream(real)) {
+      Files.copy(contents, directory.resolve(LmdbFile.NAME));
+    }
+  }
+
+  /// As [#hold], but adds no file, and works on a disk that is mounted read-only.
+  private static Hold holdToRead(Path directory) throws IOException {
+    Path lock = directory.resolve(DirectoryLock.NAME);
+    if (!Files.exists(lock)) {
+      return () -> {};
+    }
+    return Files.isWritable(lock) ? hold(directory) : DirectoryLock.takeShared(lock)::release;
   }
 
   /// Whether `file` is what [#hold] locks.

@@ -37,7 +37,7 @@ import org.lmdbjava.Txn;
 /// Keys and values go in and out of LMDB as direct buffers: a byte array would be copied through
 /// native memory of its own for each call.
 final class LmdbFile {
-  private static final String NAME = "db";
+  static final String NAME = "db";
 
   /// Names that begin so are removed when the directory is opened.
   private static final String COPY = "db.tmp";

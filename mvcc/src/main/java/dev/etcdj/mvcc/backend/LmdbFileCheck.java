@@ -112,18 +112,29 @@ final class LmdbFileCheck {
   ///
   /// @throws StorageException when it is the file of something else
   static void requireLmdb(Path file) {
-    ByteBuffer head = ByteBuffer.allocate(HEADER_BYTES + 4).order(ByteOrder.LITTLE_ENDIAN);
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-      while (head.hasRemaining() && channel.read(head) >= 0) {}
-    } catch (NoSuchFileException none) {
-      return;
-    } catch (IOException e) {
-      throw new StorageException(file, -1, "cannot be read", e);
-    }
+    ByteBuffer head = head(file);
     if (!head.hasRemaining() && head.getInt(HEADER_BYTES) != MAGIC) {
       throw new StorageException(
           file, HEADER_BYTES, "is no store of this program, or its head is damaged");
     }
+  }
+
+  /// Whether `file` begins as a file of LMDB does, whole or not.
+  static boolean isLmdb(Path file) {
+    return head(file).getInt(HEADER_BYTES) == MAGIC;
+  }
+
+  /// Not filled when the file is short or missing.
+  private static ByteBuffer head(Path file) {
+    ByteBuffer head = ByteBuffer.allocate(HEADER_BYTES + 4).order(ByteOrder.LITTLE_ENDIAN);
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+      while (head.hasRemaining() && channel.read(head) >= 0) {}
+    } catch (NoSuchFileException none) {
+      return head;
+    } catch (IOException e) {
+      throw new StorageException(file, -1, "cannot be read", e);
+    }
+    return head;
   }
 
   private void run(long mapBytes) {

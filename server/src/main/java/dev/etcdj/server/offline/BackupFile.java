@@ -2,6 +2,7 @@ package dev.etcdj.server.offline;
 
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.backend.Bucket;
+import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.snapshot.FileDigest;
@@ -16,7 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /// A bbolt file with a store in it: from `snapshot save`, with a digest behind it, or copied out of
-/// a data directory of etcd's, without (MAINT-16).
+/// a data directory of etcd's, without (MAINT-16). A store of our own is made into one first.
 public final class BackupFile implements AutoCloseable {
   private static final int SECTOR_BYTES = 512;
 
@@ -32,7 +33,8 @@ public final class BackupFile implements AutoCloseable {
   /// @throws StorageException when it is no whole bbolt file
   public static BackupFile open(Path file) throws OfflineException {
     require(file, "stat");
-    return new BackupFile(file, BboltReader.open(file));
+    return new BackupFile(
+        file, LmdbBackend.isStore(file) ? StoreExport.read(file) : BboltReader.open(file));
   }
 
   /// @param call that etcdutl makes and names when the file cannot be had

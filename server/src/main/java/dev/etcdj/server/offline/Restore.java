@@ -15,10 +15,8 @@ import dev.etcdj.wal.io.RealFileStore;
 import dev.etcdj.wal.record.WalMetadata;
 import dev.etcdj.wal.record.WalSnapshot;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -81,9 +79,9 @@ public final class Restore {
     } catch (IOException e) {
       throw new OfflineException("cannot write " + target.root() + ": " + e.getMessage(), e);
     } finally {
-      delete(building);
+      Folders.delete(building);
       if (made && !Files.exists(target.snap())) {
-        delete(target.root());
+        Folders.delete(target.root());
       }
     }
     log("restored snapshot", target);
@@ -145,18 +143,32 @@ public final class Restore {
         .addKeyValue("local-member-id", MemberIds.hex(cluster.self()))
         .addKeyValue("members", confState.voters().stream().map(MemberIds::hex).toList())
         .log("restored the store as a new cluster's");
-    boolean walInside = target.wal().equals(new DataDir(target.root()).wal());
-    try (Wal wal =
+    boolean walInside =
+        target
+            .wal()
+            .toAbsolutePath()
+            .normalize()
+            .equals(new DataDir(target.root()).wal().toAbsolutePath().normalize());
+    Path walDir = walInside ? parts.wal() : target.wal();
+    Wal wal =
         Wal.create(
             files,
-            walInside ? parts.wal() : target.wal(),
+            walDir,
             new WalMetadata(cluster.self(), cluster.clusterId()),
-            new WalConfig(config.storage().walSegmentBytes(), false))) {
-      wal.append(new WalSnapshot(index, TERM, confState), List.of(), new HardState(TERM, 0, index));
-      wal.sync();
+            new WalConfig(config.storage().walSegmentBytes(), false));
+    try {
+      try (wal) {
+        wal.append(
+            new WalSnapshot(index, TERM, confState), List.of(), new HardState(TERM, 0, index));
+        wal.sync();
+      }
+      files.syncDirectory(building.resolve("member"));
+      files.rename(building.resolve("member"), target.root().resolve("member"));
+    } catch (IOException | RuntimeException e) {
+      // Only a log that was made here: one that `create` refuses is somebody else's.
+      Folders.delete(walDir);
+      throw e;
     }
-    files.syncDirectory(building.resolve("member"));
-    files.rename(building.resolve("member"), target.root().resolve("member"));
     files.syncDirectory(target.root());
   }
 
@@ -167,18 +179,5 @@ public final class Restore {
         .addKeyValue("data-dir", target.root().toString())
         .addKeyValue("snap-dir", target.snap().toString())
         .log(what);
-  }
-
-  private static void delete(Path folder) {
-    if (!Files.exists(folder)) {
-      return;
-    }
-    try (Stream<Path> all = Files.walk(folder)) {
-      for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot remove " + folder, e);
-    }
   }
 }

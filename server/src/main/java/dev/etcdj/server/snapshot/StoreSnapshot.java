@@ -47,7 +47,7 @@ public final class StoreSnapshot implements SnapshotSource {
   }
 
   /// Gives `writer` all that `view` shows, and closes it.
-  static void copy(ReadView view, BboltWriter writer) {
+  public static void copy(ReadView view, BboltWriter writer) {
     try (writer) {
       for (Bucket bucket : Bucket.values()) {
         writer.bucket(bucket.text());

@@ -1,5 +1,6 @@
 package dev.etcdj.server.offline;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -38,6 +39,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.GZIPInputStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -67,6 +69,10 @@ class RestoreTest {
   }
 
   private ServerConfig config(Path dataDir) throws Exception {
+    return config(dataDir, null);
+  }
+
+  private ServerConfig config(Path dataDir, @Nullable Path walDir) throws Exception {
     return ServerConfig.builder()
         .identity(
             identity ->
@@ -77,7 +83,7 @@ class RestoreTest {
         .cluster(cluster -> cluster.initialMembers("restored=" + peer))
         .clients(clients -> clients.url("http://127.0.0.1:0"))
         .peers(peers -> peers.url(peer.toString()))
-        .storage(storage -> storage.dataDir(dataDir).walSegmentBytes(1 << 20))
+        .storage(storage -> storage.dataDir(dataDir).walDir(walDir).walSegmentBytes(1 << 20))
         .build();
   }
 
@@ -123,6 +129,52 @@ class RestoreTest {
     // Cut off behind the last step: all is there.
     Files.move(building.resolve("member"), made.resolve("member"));
     serving(config, channel -> assertEquals(ETCDS_HASH, hash(channel).getHash()));
+  }
+
+  @Test
+  void aMembersOwnStoreIsReadAsABackupOnceTheMemberHasEnded() throws Exception {
+    ServerConfig first = config(folder.resolve("first"));
+    new Restore(first, backup, 0).run(true);
+    Path store = folder.resolve("first/member/snap/db");
+    serving(
+        first,
+        _ -> {
+          var inUse = assertThrows(OfflineException.class, () -> HistoryHash.of(store, 0));
+          assertTrue(inUse.getMessage().contains("in use"), inUse.getMessage());
+        });
+    byte[] before = Files.readAllBytes(store);
+    assertEquals(ETCDS_HASH, HistoryHash.of(store, 0).hash());
+    assertArrayEquals(before, Files.readAllBytes(store));
+
+    ServerConfig second = config(folder.resolve("second"));
+    new Restore(second, Files.copy(store, folder.resolve("copied.db")), 0).run(false);
+    serving(second, channel -> assertEquals(ETCDS_HASH, hash(channel).getHash()));
+  }
+
+  @Test
+  void theUsualPlaceOfTheLogMayBeSpeltOtherwise() throws Exception {
+    Path made = folder.resolve("made");
+    ServerConfig config = config(made, folder.resolve("./made/member/wal"));
+    new Restore(config, backup, 0).run(true);
+    serving(config, channel -> assertEquals(ETCDS_HASH, hash(channel).getHash()));
+  }
+
+  @Test
+  void aFailedRestoreRemovesItsOwnLogAndNoOther() throws Exception {
+    Path made = folder.resolve("made");
+    Path log = folder.resolve("log");
+    // In the way of the last step.
+    Path obstacle = made.resolve("member/obstacle");
+    Restore failing = new Restore(config(made, obstacle), backup, 0);
+    assertThrows(OfflineException.class, () -> failing.run(true));
+    assertFalse(Files.exists(made));
+
+    new Restore(config(folder.resolve("first"), log), backup, 0).run(true);
+    Restore second = new Restore(config(made, made.resolve("../log")), backup, 0);
+    assertThrows(StorageException.class, () -> second.run(true));
+    serving(
+        config(folder.resolve("first"), log),
+        channel -> assertEquals(ETCDS_HASH, hash(channel).getHash()));
   }
 
   @Test

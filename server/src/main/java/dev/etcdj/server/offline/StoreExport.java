@@ -1,0 +1,50 @@
+package dev.etcdj.server.offline;
+
+import dev.etcdj.mvcc.backend.BackendOptions;
+import dev.etcdj.mvcc.backend.LmdbBackend;
+import dev.etcdj.mvcc.backend.LmdbOptions;
+import dev.etcdj.mvcc.backend.ReadView;
+import dev.etcdj.mvcc.bbolt.BboltReader;
+import dev.etcdj.mvcc.bbolt.BboltWriter;
+import dev.etcdj.mvcc.schema.Meta;
+import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.server.snapshot.StoreSnapshot;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/// Makes of a member's own store the backup that the member would have sent, in a temporary file.
+/// Opening a store writes to it, so a copy is opened.
+final class StoreExport {
+  private StoreExport() {}
+
+  /// The backup's file has no name any more, and goes when the reader is closed.
+  ///
+  /// @throws OfflineException when the store is in use, damaged or not whole, or room is short
+  static BboltReader read(Path store) throws OfflineException {
+    try {
+      Path folder = Files.createTempDirectory("etcdutl-j");
+      try {
+        LmdbBackend.copyStore(store, folder);
+        return BboltReader.open(export(folder));
+      } finally {
+        Folders.delete(folder);
+      }
+    } catch (IOException | StorageException e) {
+      throw new OfflineException("cannot make a backup of " + store + ": " + e.getMessage(), e);
+    }
+  }
+
+  private static Path export(Path folder) throws IOException {
+    Path backup = folder.resolve("backup");
+    BackendOptions options = BackendOptions.of(() -> 0, () -> {});
+    try (LmdbBackend backend = LmdbBackend.open(folder, LmdbOptions.DEFAULT, options);
+        ReadView view = backend.read()) {
+      if (Meta.consistentIndex(view) == 0) {
+        throw new IOException("it is new, or its replacement by a snapshot was cut off");
+      }
+      StoreSnapshot.copy(view, BboltWriter.create(backup));
+    }
+    return backup;
+  }
+}
