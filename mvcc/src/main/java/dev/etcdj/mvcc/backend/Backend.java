@@ -43,6 +43,9 @@ public interface Backend extends AutoCloseable {
   /// has no other thread to wait for, always asks before it begins a write batch.
   boolean hasRoom();
 
+  /// For how long no write batch has fitted, 0 while one does. Any thread.
+  long stallNanos();
+
   /// How much there is room for, how much is taken, and whether that is getting short. Any thread;
   /// never waits.
   BackendSpace space();

@@ -58,6 +58,10 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   @GuardedBy("lock")
   private long published;
 
+  /// When the active memtable became full behind a frozen one.
+  @GuardedBy("lock")
+  private long fullSinceNanos;
+
   @GuardedBy("lock")
   private long forced;
 
@@ -131,6 +135,9 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
       position = ++published;
       Memtable view = filling.view(position);
       boolean freeze = isActiveFull() && state.frozen == null;
+      if (!freeze && isActiveFull()) {
+        fullSinceNanos = options.nanoClock().getAsLong();
+      }
       state =
           freeze
               ? new State(nextMemtable(), view, state.engine, state.disk)
@@ -167,6 +174,16 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
     lock.lock();
     try {
       return !isActiveFull() || state.frozen == null || failure != null || closed;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @Override
+  public final long stallNanos() {
+    lock.lock();
+    try {
+      return hasRoom() ? 0 : options.nanoClock().getAsLong() - fullSinceNanos;
     } finally {
       lock.unlock();
     }

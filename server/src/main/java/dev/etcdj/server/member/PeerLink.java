@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 record PeerLink(RunningMember member) implements PeerEvents {
   @Override
   public int received(List<Message> messages) {
-    return member.replica().raft().step(messages);
+    return member.replica().receive(messages);
   }
 
   @Override

@@ -69,6 +69,11 @@ final class FileBackend implements Backend {
   }
 
   @Override
+  public long stallNanos() {
+    return 0;
+  }
+
+  @Override
   public BackendSpace space() {
     return new BackendSpace(sizeBytes(), sizeBytes(), sizeBytes(), null);
   }

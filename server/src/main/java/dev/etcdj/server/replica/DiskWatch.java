@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Looks after the disks: has it said when there is no room, and has a member that leads hand
-/// leadership over when its store stands still for want of room, when its log has waited for the
-/// disk for longer than an election takes, or when its syncs have been slow for seconds. Whatever
-/// the leader alone does would wait with it.
+/// leadership over when its store stands still for want of room, when its log or the writes to its
+/// store have waited for the disk for longer than an election takes, or when the syncs of its log
+/// have been slow for seconds. Whatever the leader alone does would wait with it.
 ///
 /// Where all members fare alike, each would hand over to the next for ever, and writes that wait
 /// for a transfer would never get through; so each pause is twice as long as the one before.
@@ -20,6 +20,9 @@ final class DiskWatch {
   private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
   private static final long FIRST_PAUSE_NANOS = 1_000_000_000L;
   private static final long LONGEST_PAUSE_NANOS = 64 * FIRST_PAUSE_NANOS;
+
+  /// The pauses begin anew after this time without trouble: a slow disk is well between its stalls.
+  private static final long CALM_NANOS = 10_000_000_000L;
 
   /// A disk that stalls now and then would have leadership leave again and again.
   static final long TRUST_NANOS = 300_000_000_000L;
@@ -57,11 +60,11 @@ final class DiskWatch {
   synchronized void look() {
     space.look();
     String reason = reason();
+    long now = nanoClock.getAsLong();
     if (reason == null) {
-      pauseNanos = 0;
+      pauseNanos = now - troubleNanos < CALM_NANOS ? pauseNanos : 0;
       return;
     }
-    long now = nanoClock.getAsLong();
     troubleNanos = now;
     if (!raft.view().isLeader() || (pauseNanos > 0 && now - lastNanos < pauseNanos)) {
       return;
@@ -86,9 +89,13 @@ final class DiskWatch {
       return "the p99 of the log's syncs has been above --leader-fsync-limit for %ds"
           .formatted(SlowSyncs.SECONDS);
     }
-    long stall = raft.syncStallNanos();
-    return stall > electionNanos
-        ? "the disk of the log has not answered for " + stall / 1_000_000 + "ms"
+    String ofLog = stall("log", raft.syncStallNanos());
+    return ofLog != null ? ofLog : stall("store", space.stallNanos());
+  }
+
+  private @Nullable String stall(String of, long nanos) {
+    return nanos > electionNanos
+        ? "the disk of the " + of + " has not answered for " + nanos / 1_000_000 + "ms"
         : null;
   }
 

@@ -6,6 +6,7 @@ import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.raft.RaftConfig;
 import dev.etcdj.raft.RawNode;
 import dev.etcdj.raft.ReadState;
+import dev.etcdj.raft.message.Message;
 import dev.etcdj.raft.trace.TraceSink;
 import dev.etcdj.server.agent.Agent;
 import dev.etcdj.server.agent.ChainedAgent;
@@ -72,6 +73,9 @@ public final class Replica implements AutoCloseable {
   private final long tickNanos;
   private final long electionNanos;
 
+  /// Last of the entries by which `--force-new-cluster` has removed the others, else 0.
+  private final long forcedIndex;
+
   private final WatchHub watches;
   private final Directory directory;
   private final WalWriter walWriter;
@@ -120,6 +124,7 @@ public final class Replica implements AutoCloseable {
     this.listener = listener;
     this.electionNanos = config.timing().electionNanos();
     this.tickNanos = config.timing().heartbeatNanos();
+    this.forcedIndex = config.cluster().forceNew() ? storage.log().memory().lastIndex() : 0;
     long self = storage.log().metadata().nodeId();
     LongSupplier clock = seams.nanoClock();
 
@@ -148,7 +153,9 @@ public final class Replica implements AutoCloseable {
             new StateMachine.Drive(clock, wakeups.apply(), wakeups.timers()),
             listener);
     watches.attach(state().kv());
-    this.diskWatch = new DiskWatch(space(), raft, syncs::isSlow, electionNanos, clock);
+    this.diskWatch =
+        new DiskWatch(
+            space(), raft, now -> syncs.isSlow(now, raft.syncStallNanos()), electionNanos, clock);
     this.leaderPriority =
         new LeaderPriority(
             config.timing().leaderPriority(),
@@ -356,6 +363,22 @@ public final class Replica implements AutoCloseable {
           published.run();
         };
     new Publisher(config, membership().self(), proposer(), timers(), known).publish();
+  }
+
+  /// Hands what other members have sent to raft. Any thread.
+  ///
+  /// Members that a forced cluster has left behind may still run. Their logs have other entries of
+  /// the same term where this one has their removal, so raft must not hear them, not even before
+  /// the removal is applied (`LostDataTest`).
+  ///
+  /// @return how many were taken
+  public int receive(List<Message> messages) {
+    if (forcedIndex == 0) {
+      return raft.step(messages);
+    }
+    return applier().appliedIndex() < forcedIndex
+        ? 0
+        : raft.step(messages.stream().filter(one -> !membership().isRemoved(one.from())).toList());
   }
 
   /// Where snapshots of the applied state come from.

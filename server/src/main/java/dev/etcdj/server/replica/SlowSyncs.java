@@ -41,10 +41,15 @@ final class SlowSyncs implements WalWriter.WalMetrics {
   }
 
   /// To be asked at least once a second.
-  boolean isSlow(long nowNanos) {
+  ///
+  /// @param stallNanos for how long the sync that is under way has lasted, 0 without one
+  boolean isSlow(long nowNanos, long stallNanos) {
     if (nowNanos - windowBeganNanos >= WINDOW_NANOS) {
       windowBeganNanos = nowNanos;
-      boolean slow = 100 * slowSyncs.getAndSet(0) > syncs.getAndSet(0);
+      long ended = syncs.getAndSet(0);
+      // A sync may take so long that none ends in a window.
+      boolean goesOn = slowWindows > 0 && ended == 0 && stallNanos > 0;
+      boolean slow = 100 * slowSyncs.getAndSet(0) > ended || goesOn;
       slowWindows = slow ? Math.min(SECONDS, slowWindows + 1) : 0;
     }
     return slowWindows == SECONDS;

@@ -139,6 +139,11 @@ public final class StoreSpace {
     return isStoreStuck() || logDisk.shortage() != null;
   }
 
+  /// For how long the store has taken nothing, because a commit does not end; 0 while it does.
+  public long stallNanos() {
+    return state.backend().stallNanos();
+  }
+
   private boolean isStoreStuck() {
     BackendSpace.Shortage found = state.backend().space().shortage();
     return found != null && found.kind() != BackendSpace.Kind.MAP_NEARLY_FULL;

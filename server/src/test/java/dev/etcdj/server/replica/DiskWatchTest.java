@@ -11,6 +11,7 @@ import dev.etcdj.server.apply.Machine;
 import dev.etcdj.server.apply.ScriptedRaft;
 import dev.etcdj.wal.WalWriter;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// A member that leads without room on its disks hands leadership over, at once and not without
@@ -36,7 +37,14 @@ class DiskWatchTest {
           },
           nanos.get());
   private final DiskWatch watch =
-      new DiskWatch(machine.space, raft, syncs::isSlow, SECOND, nanos::get);
+      new DiskWatch(
+          machine.space, raft, now -> syncs.isSlow(now, raft.syncStallNanos), SECOND, nanos::get);
+
+  @BeforeEach
+  void commitTheBootstrap() {
+    nanos.incrementAndGet();
+    while (backend.doWork()) {}
+  }
 
   private void lookAfter(long seconds) {
     nanos.addAndGet(seconds * SECOND);
@@ -81,6 +89,12 @@ class DiskWatchTest {
     lookAfter(1);
     machine.logShortage = "the disk is full";
     lookAfter(1);
+    assertEquals(7, raft.transfers, "a moment of calm does not end the pause");
+
+    machine.logShortage = null;
+    lookAfter(10);
+    machine.logShortage = "the disk is full";
+    lookAfter(1);
     assertEquals(8, raft.transfers, "a new shortage is a new reason");
   }
 
@@ -106,6 +120,36 @@ class DiskWatchTest {
     assertEquals(1, raft.transfers);
     sync(10, 0);
     assertEquals(1, raft.transfers);
+  }
+
+  @Test
+  void secondsInWhichASlowSyncGoesOnCountAsSlow() {
+    for (int second = 0; second < SlowSyncs.SECONDS; second++) {
+      assertEquals(0, raft.transfers);
+      if (second % 2 == 0) {
+        syncs.fsynced(2 * SECOND);
+      }
+      raft.syncStallNanos = SECOND;
+      lookAfter(1);
+    }
+    assertEquals(1, raft.transfers);
+  }
+
+  @Test
+  void aLeaderWhoseStoreHasTakenNothingForAnElectionTimeoutGoes() {
+    while (backend.hasRoom()) {
+      lookAfter(2);
+      WriteBatch more = backend.begin();
+      more.put(Bucket.META, new byte[1], new byte[100]);
+      more.publish();
+    }
+    lookAfter(1);
+    assertEquals(0, raft.transfers);
+    lookAfter(1);
+    assertEquals(1, raft.transfers);
+    while (backend.doWork()) {}
+    lookAfter(10);
+    assertEquals(1, raft.transfers, "the commit has ended");
   }
 
   private void sync(int seconds, int slowOfHundred) {

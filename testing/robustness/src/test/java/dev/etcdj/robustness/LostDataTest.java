@@ -126,6 +126,36 @@ class LostDataTest {
     }
   }
 
+  /// Who forces a new cluster knows that the copy is old, and may not reach the others to end them.
+  @Test
+  void aNewClusterCanBeForcedOnAnOlderCopyWhileTheOthersRun() throws Exception {
+    try (ProcessCluster cluster = new ProcessCluster(folder, 3)) {
+      cluster.start();
+      put(cluster, 0, 20);
+      MemberProcess member = cluster.member(0);
+      Path data = folder.resolve("m0");
+      Path copy = folder.resolve("copy");
+      member.terminate();
+      copy(data, copy);
+      member.start();
+      member.awaitHealthy(END);
+      put(cluster, 20, 40);
+      // Members report once a second.
+      Thread.sleep(3_000);
+      member.kill();
+      delete(data);
+      copy(copy, data);
+      ends(member, OLDER_COPY);
+
+      member.flags("--force-new-cluster");
+      member.start();
+      member.awaitHealthy(END);
+      cluster.reconnect();
+      put(cluster, 20, 21);
+      assertEquals(22, cluster.revision(0));
+    }
+  }
+
   private static void ends(MemberProcess member, String cause) throws Exception {
     int seen = member.logText().length();
     member.start();
