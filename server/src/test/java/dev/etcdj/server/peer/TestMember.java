@@ -10,6 +10,7 @@ import dev.etcdj.server.http.ConnectionLimit;
 import dev.etcdj.server.http.EventLoops;
 import dev.etcdj.server.http.ListenPoint;
 import dev.etcdj.server.http.Versions;
+import dev.etcdj.server.membership.FixedMembership;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.snapshot.SnapshotSource;
@@ -76,7 +77,7 @@ final class TestMember implements PeerEvents, AutoCloseable {
             loops,
             new ConnectionLimit("peer", 100, ConnectionCounts.NONE),
             transport,
-            new Members(),
+            membership(),
             new TestVersions());
     try {
       SocketAddress address =
@@ -91,7 +92,13 @@ final class TestMember implements PeerEvents, AutoCloseable {
   }
 
   Membership membership() {
-    return new Members();
+    return new FixedMembership(
+        id,
+        CLUSTER,
+        List.of(
+            new Member(1, "one", List.of("http://a:1"), List.of("http://a:2"), false),
+            new Member(-2L, "", List.of("http://<b>:1"), List.of(), true)),
+        removed);
   }
 
   Versions versions() {
@@ -235,41 +242,6 @@ final class TestMember implements PeerEvents, AutoCloseable {
     @Override
     public @Nullable String storage() {
       return "3.7.0";
-    }
-  }
-
-  /// As much of the member list as the peer port reads.
-  private final class Members implements Membership {
-    @Override
-    public long self() {
-      return id;
-    }
-
-    @Override
-    public long clusterId() {
-      return CLUSTER;
-    }
-
-    @Override
-    public List<Member> members() {
-      return List.of(
-          new Member(1, "one", List.of("http://a:1"), List.of("http://a:2"), false),
-          new Member(-2L, "", List.of("http://<b>:1"), List.of(), true));
-    }
-
-    @Override
-    public @Nullable Member member(long id) {
-      return null;
-    }
-
-    @Override
-    public boolean isRemoved(long id) {
-      return removed.contains(id);
-    }
-
-    @Override
-    public @Nullable String clusterVersion() {
-      return null;
     }
   }
 }
