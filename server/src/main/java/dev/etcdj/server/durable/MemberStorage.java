@@ -77,6 +77,7 @@ public record MemberStorage(
             config.storage().walFiles());
     try {
       if (RefetchMark.exists(dir.root())) {
+        requireNotForced(config);
         dir.prepare();
         new Refetch(config, dir, files, walConfig, joining.running()).run();
       }
@@ -100,6 +101,15 @@ public record MemberStorage(
       }
     } catch (StorageException e) {
       throw new StartException(e.getMessage() + MemberLog.remedy(e), e);
+    }
+  }
+
+  /// It would take the data of a majority that runs, and then serve them beside it. The flag may be
+  /// left from long ago, when a member begins anew by itself.
+  private static void requireNotForced(ServerConfig config) throws StartException {
+    if (config.cluster().forceNew()) {
+      throw new StartException(
+          "this member is to fetch everything from its cluster: start it without --force-new-cluster");
     }
   }
 

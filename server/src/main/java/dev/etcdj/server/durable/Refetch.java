@@ -96,10 +96,12 @@ final class Refetch {
     Member self = self(mark, members);
     HardState promised = promised(mark, self, members, taken);
     removeFiles(dir.snap(), copy);
-    removeFiles(dir.wal(), copy);
+    // A log is made beside its folder and takes its place, which must not be that of a link.
+    Path walDir = Files.isSymbolicLink(dir.wal()) ? dir.wal().toRealPath() : dir.wal();
+    removeFiles(walDir, copy);
     var _ = new SnapshotFiles(dir.snap()).keep(state.index(), copy, () -> 0);
     try (Wal wal =
-        Wal.create(files, dir.wal(), new WalMetadata(self.id(), taken.clusterId()), walConfig)) {
+        Wal.create(files, walDir, new WalMetadata(self.id(), taken.clusterId()), walConfig)) {
       WalSnapshot begin =
           new WalSnapshot(state.index(), state.term(), ClusterMembership.confState(members));
       wal.append(begin, List.of(), promised);

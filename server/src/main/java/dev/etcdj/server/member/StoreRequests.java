@@ -47,7 +47,7 @@ record StoreRequests(PeerClient client) implements RunningCluster {
       }
     }
     throw new StartException(
-        "no other member gives a copy of its store%s; a majority has to run without this member"
+        "no other member gives a copy of its store%s; a majority has to run without this member, and --initial-cluster has to list it"
             .formatted(refusals));
   }
 

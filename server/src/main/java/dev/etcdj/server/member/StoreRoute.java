@@ -93,12 +93,8 @@ final class StoreRoute {
   }
 
   /// A request that changes nothing goes through the log first: when it is applied here, so is all
-  /// that the leader had before.
+  /// that the leader had before, an alarm for this member included.
   private void open(PeerCalls.Answer answer) {
-    if (replica.state().alarms().isActive(replica.membership().self(), AlarmType.CORRUPT)) {
-      refuse(answer, "it is corrupt itself");
-      return;
-    }
     var _ =
         replica
             .proposer()
@@ -108,10 +104,16 @@ final class StoreRoute {
                 result -> {
                   if (result instanceof ApplyResult.Refused(var why)) {
                     refuse(answer, why.text());
+                  } else if (isCorrupt()) {
+                    refuse(answer, "it is corrupt itself");
                   } else {
                     copy(answer);
                   }
                 });
+  }
+
+  private boolean isCorrupt() {
+    return replica.state().alarms().isActive(replica.membership().self(), AlarmType.CORRUPT);
   }
 
   private void copy(PeerCalls.Answer answer) {

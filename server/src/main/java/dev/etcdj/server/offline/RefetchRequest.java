@@ -9,6 +9,7 @@ import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.HardState;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.RefetchMark;
+import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.state.ClusterMembership;
 import dev.etcdj.wal.Wal;
@@ -37,12 +38,14 @@ public final class RefetchRequest {
     DataDir inside = new DataDir(dataDir);
     DataDir dir = walDir == null ? inside : new DataDir(dataDir, walDir);
     try {
-      Files.createDirectories(dir.snap());
+      dir.prepare();
       LmdbBackend.hold(dir.snap()).close();
       List<String> urls = peerUrls(dir);
       RefetchMark mark = ofLog(dir, urls);
       mark.write(dataDir);
       return mark.promised().term() > 0;
+    } catch (StartException e) {
+      throw new OfflineException(String.valueOf(e.getMessage()), e);
     } catch (IOException e) {
       throw new OfflineException("cannot write " + dataDir + ": " + e, e);
     }

@@ -27,6 +27,7 @@ import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -166,7 +167,29 @@ class RefetchTest {
   void aMemberThatHasLostEverythingComesBack() throws Exception {
     delete(cluster.dataDir(DAMAGED));
     assertTrue(refetch().contains("all other voters have to run"));
+    assertEquals(
+        "rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(member())));
     expectEverything();
+  }
+
+  @Test
+  void itDoesNotMakeAClusterOfItsOwnWithWhatItFetches() throws Exception {
+    var _ = refetch();
+    StartException refused =
+        assertThrows(
+            StartException.class,
+            () -> cluster.begin(DAMAGED, all -> all.cluster(own -> own.forceNew(true))));
+    assertTrue(refused.getMessage().endsWith("without --force-new-cluster"), refused.getMessage());
+    expectEverything();
+  }
+
+  @Test
+  void aLogBehindALinkStaysOnItsDisk() throws Exception {
+    Path elsewhere = Files.move(member().resolve("wal"), folder.resolve("elsewhere"));
+    Files.createSymbolicLink(member().resolve("wal"), elsewhere);
+    var _ = refetch();
+    expectEverything();
+    assertTrue(Files.isSymbolicLink(member().resolve("wal")));
   }
 
   /// Asks the first member as one does that begins anew.
