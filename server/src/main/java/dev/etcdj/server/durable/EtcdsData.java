@@ -5,6 +5,8 @@ import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
+import dev.etcdj.server.membership.Member;
+import dev.etcdj.server.membership.MemberJson;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,7 +18,8 @@ final class EtcdsData {
   private EtcdsData() {}
 
   static StartException refusal(DataDir dir, ServerConfig config) {
-    long members = members(dir.db());
+    List<Member> known = members(dir.db());
+    int members = known.size();
     Path target = beside(dir.root());
     List<String> command = new ArrayList<>(List.of("bin/etcdutl-j", "snapshot", "restore"));
     if (members > 1) {
@@ -29,21 +32,21 @@ final class EtcdsData {
     if (walDir != null) {
       command.addAll(List.of("--wal-dir", beside(walDir).toString()));
     }
-    command.addAll(
-        List.of(
-            "--name",
-            config.identity().name(),
-            "--initial-cluster",
-            config.cluster().initialMembers().entrySet().stream()
-                .flatMap(
-                    member ->
-                        Urls.texts(member.getValue()).stream()
-                            .map(url -> member.getKey() + "=" + url))
-                .collect(Collectors.joining(",")),
-            "--initial-cluster-token",
-            config.cluster().token(),
-            "--initial-advertise-peer-urls",
-            String.join(",", Urls.texts(config.identity().peerUrls()))));
+    String name = config.identity().name();
+    List<String> own = Urls.texts(config.identity().peerUrls());
+    command.addAll(List.of("--name", name, "--initial-cluster"));
+    if (members > 1) {
+      // All must be told the same, and the flags of members that were added one by one differ.
+      command.add(
+          known.stream()
+              .filter(member -> member.started() && !member.learner())
+              .map(member -> listed(member.name(), member.peerUrls()))
+              .collect(Collectors.joining(",")));
+    } else {
+      command.addAll(
+          List.of(listed(name, own), "--initial-cluster-token", config.cluster().token()));
+    }
+    command.addAll(List.of("--initial-advertise-peer-urls", String.join(",", own)));
     String first =
         members > 1
             ? ("Its cluster has %d members, and all must begin with the same backup: take one while"
@@ -65,16 +68,20 @@ final class EtcdsData {
     return folder.resolveSibling(folder.getFileName() + ".etcd-j");
   }
 
-  /// How many members the store knows; 0 when it cannot tell.
-  private static long members(Path db) {
-    long members = 0;
+  private static String listed(String name, List<String> urls) {
+    return urls.stream().map(url -> name + "=" + url).collect(Collectors.joining(","));
+  }
+
+  /// The members that the store knows; none when it cannot tell.
+  private static List<Member> members(Path db) {
+    List<Member> members = new ArrayList<>();
     try (BboltReader reader = BboltReader.open(db)) {
       BboltReader.Cursor row = reader.cursor(Bucket.MEMBERS.text());
       while (row.next()) {
-        members++;
+        members.add(MemberJson.decode(row.value()));
       }
-    } catch (StorageException damaged) {
-      return 0;
+    } catch (StorageException | IllegalArgumentException damaged) {
+      return List.of();
     }
     return members;
   }

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.mvcc.bbolt.BboltWriter;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.membership.Member;
+import dev.etcdj.server.membership.MemberJson;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +27,9 @@ class EtcdsDataTest {
     try (BboltWriter writer = BboltWriter.create(dir.db())) {
       writer.bucket("members");
       for (byte id = 1; id <= members; id++) {
-        writer.put(new byte[] {id}, new byte[0]);
+        List<String> urls = List.of("http://10.0.0." + id + ":2380");
+        writer.put(
+            new byte[] {id}, MemberJson.encode(new Member(id, "m" + id, urls, urls, id > 3)));
       }
       writer.finish();
     }
@@ -51,8 +55,13 @@ class EtcdsDataTest {
         refusal(1));
   }
 
+  /// The flags are those of a founder, to whom two voters and a learner were added.
   @Test
   void severalMembersBeginWithOneBackup() throws Exception {
-    assertTrue(refusal(3).startsWith("bin/etcdutl-j snapshot restore backup.db --data-dir /m1"));
+    assertEquals(
+        "bin/etcdutl-j snapshot restore backup.db --data-dir /m1.etcd-j --name m1 --initial-cluster"
+            + " m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380"
+            + " --initial-advertise-peer-urls http://10.0.0.1:2380",
+        refusal(4));
   }
 }
