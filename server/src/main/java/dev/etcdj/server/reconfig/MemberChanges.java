@@ -77,7 +77,13 @@ public final class MemberChanges {
     succession.settle(
         id,
         () -> {
-          var _ = propose(Kind.REMOVE_NODE, id, new byte[0], callback);
+          // Another change may have been made while leadership moved.
+          RpcError refusal = guard.refusalToRemove(id);
+          if (refusal == null) {
+            var _ = propose(Kind.REMOVE_NODE, id, new byte[0], callback);
+          } else {
+            callback.done(new ApplyResult.Refused(refusal.exception()));
+          }
         });
   }
 

@@ -91,6 +91,18 @@ class MemberChangesTest {
   }
 
   @Test
+  void aLeadersRemovalIsJudgedAgainAfterTheHandOver() {
+    changes.add(List.of("http://a:1", "http://b:1"), false, _ -> {});
+    machine.run();
+    MemberChanges lenient = machine.memberChanges(false);
+    lenient.remove(ScriptedRaft.SELF, results::add);
+    lenient.remove(0x7b97771442acae57L, _ -> {});
+    machine.run();
+    machine.advance(5 * Machine.SECOND);
+    assertEquals(RpcError.MEMBER_NOT_ENOUGH_STARTED.text(), refusal());
+  }
+
+  @Test
   void aLeaderIsRemovedUnderAnother() {
     changes.add(List.of("http://a:1"), false, _ -> {});
     machine.run();
