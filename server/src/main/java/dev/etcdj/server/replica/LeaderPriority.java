@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,8 +24,8 @@ import org.slf4j.LoggerFactory;
 ///
 /// A leader asks the other voters for their priorities now and then, and hands over to the one with
 /// the highest if that is above its own. A member that has not applied what was committed a moment
-/// ago, or whose disk was in trouble lately, does not tell its own. Members of etcd cannot: they
-/// have the default priority.
+/// ago, that is corrupt, or whose disk was in trouble lately, does not tell its own. Members of
+/// etcd cannot: they have the default priority.
 ///
 /// Leadership cannot go back and forth for this: a leader has led for a while before it hands over,
 /// and its successor has been connected for as long. Each pause of a member is twice as long as the
@@ -53,7 +54,7 @@ public final class LeaderPriority {
   private final Membership membership;
   private final Connections connections;
   private final LongSupplier appliedIndex;
-  private final DiskWatch disk;
+  private final BooleanSupplier healthy;
   private final PeerCalls peers;
   private final LongSupplier nanoClock;
   private final LongAdder handOvers = new LongAdder();
@@ -75,14 +76,14 @@ public final class LeaderPriority {
   }
 
   /// @param own this member's priority
-  /// @param disk tells whether this member's disk lets it lead
+  /// @param healthy tells whether this member's disk and store let it lead
   LeaderPriority(
       int own,
       RaftHandle raft,
       Membership membership,
       Connections connections,
       LongSupplier appliedIndex,
-      DiskWatch disk,
+      BooleanSupplier healthy,
       PeerCalls peers,
       LongSupplier nanoClock) {
     this.own = own;
@@ -90,7 +91,7 @@ public final class LeaderPriority {
     this.membership = membership;
     this.connections = connections;
     this.appliedIndex = appliedIndex;
-    this.disk = disk;
+    this.healthy = healthy;
     this.peers = peers;
     this.nanoClock = nanoClock;
   }
@@ -167,7 +168,7 @@ public final class LeaderPriority {
         || asked.getLong() != membership.self()) {
       // A URL may have passed to another member, even of another cluster.
       answer.done(400, new byte[0]);
-    } else if (appliedIndex.getAsLong() < asked.getLong() || !disk.isTrusted()) {
+    } else if (appliedIndex.getAsLong() < asked.getLong() || !healthy.getAsBoolean()) {
       answer.done(503, new byte[0]);
     } else {
       answer.done(200, new byte[] {(byte) own});

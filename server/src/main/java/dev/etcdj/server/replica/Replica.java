@@ -3,6 +3,7 @@ package dev.etcdj.server.replica;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.watch.WatchHub;
+import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.raft.RaftConfig;
 import dev.etcdj.raft.RawNode;
 import dev.etcdj.raft.ReadState;
@@ -163,7 +164,7 @@ public final class Replica implements AutoCloseable {
             membership(),
             seams.peers()::activeSince,
             applier()::appliedIndex,
-            diskWatch,
+            () -> diskWatch.isTrusted() && !state().alarms().isActive(self, AlarmType.CORRUPT),
             seams.calls(),
             clock);
     this.snapshots = new SnapshotTaker(applyLoop(), state());
@@ -367,9 +368,9 @@ public final class Replica implements AutoCloseable {
 
   /// Hands what other members have sent to raft. Any thread.
   ///
-  /// Members that a forced cluster has left behind may still run. Their logs have other entries of
-  /// the same term where this one has their removal, so raft must not hear them, not even before
-  /// the removal is applied (`LostDataTest`).
+  /// Members that a forced cluster has left behind may still run, and have added others. Their
+  /// logs have other entries where this one has their removal, so raft must not hear them, not even
+  /// before the removal is applied (`LostDataTest`).
   ///
   /// @return how many were taken
   public int receive(List<Message> messages) {
@@ -378,7 +379,8 @@ public final class Replica implements AutoCloseable {
     }
     return applier().appliedIndex() < forcedIndex
         ? 0
-        : raft.step(messages.stream().filter(one -> !membership().isRemoved(one.from())).toList());
+        : raft.step(
+            messages.stream().filter(one -> membership().member(one.from()) != null).toList());
   }
 
   /// Where snapshots of the applied state come from.

@@ -71,7 +71,7 @@ class LeaderPriorityTest {
                 Set.of()),
             id -> connectedSince.getOrDefault(id, 0L),
             () -> applied,
-            disk,
+            disk::isTrusted,
             new Others(),
             nanos::get);
     priority.start(timers);
