@@ -98,8 +98,10 @@ class MemberChangesTest {
     lenient.remove(ScriptedRaft.SELF, results::add);
     lenient.remove(0x7b97771442acae57L, _ -> {});
     machine.run();
+    int entries = machine.raft.log.size();
     machine.advance(5 * Machine.SECOND);
     assertEquals(RpcError.MEMBER_NOT_ENOUGH_STARTED.text(), refusal());
+    assertEquals(entries, machine.raft.log.size(), "it was proposed");
   }
 
   @Test
