@@ -10,6 +10,7 @@ import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.snapshot.StoreSnapshot;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -24,14 +25,26 @@ final class StoreExport {
   static BboltReader read(Path store) throws OfflineException {
     try {
       Path folder = Files.createTempDirectory("etcdutl-j");
+      // The copy holds all values: it must not stay after Ctrl-C either.
+      Thread cleaner = new Thread(() -> deleteWhileWritten(folder), "export-end");
+      Runtime.getRuntime().addShutdownHook(cleaner);
       try {
         LmdbBackend.copyStore(store, folder);
         return BboltReader.open(export(folder));
       } finally {
-        Folders.delete(folder);
+        deleteWhileWritten(folder);
       }
     } catch (IOException | StorageException e) {
       throw new OfflineException("cannot make a backup of " + store + ": " + e.getMessage(), e);
+    }
+  }
+
+  /// The export goes on while the process ends, and may add a file to the folder meanwhile.
+  private static synchronized void deleteWhileWritten(Path folder) {
+    try {
+      Folders.delete(folder);
+    } catch (UncheckedIOException added) {
+      Folders.delete(folder);
     }
   }
 
