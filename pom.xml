@@ -30,6 +30,7 @@
 
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
+    <jar-plugin.version>3.5.1</jar-plugin.version>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
@@ -271,7 +272,7 @@
         <plugin>
           <!-- The default of Maven 3.8 writes the time and the user into a jar. -->
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.5.1</version>
+          <version>${jar-plugin.version}</version>
         </plugin>
         <plugin>
           <!-- Lists what is in a release; bin/dist calls it. -->
@@ -348,6 +349,17 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- Later versions hand a module's jar to the jar tool of Maven's own JDK, whatever the toolchain,
+           and an older one cannot read our descriptors. The launchers and bin/dist run Maven on JDK 25. -->
+      <id>maven-on-an-older-jdk</id>
+      <activation>
+        <jdk>(,25)</jdk>
+      </activation>
+      <properties>
+        <jar-plugin.version>2.4</jar-plugin.version>
+      </properties>
+    </profile>
     <!-- Error Prone and NullAway over what is shipped; generated code and tests do not take part. -->
     <profile>
       <id>error-prone</id>
