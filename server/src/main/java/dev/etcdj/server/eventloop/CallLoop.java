@@ -33,9 +33,10 @@ public final class CallLoop implements CallExecutor, Runnable {
   private static final long MOST_NANOS_PER_TURN = 100_000_000;
   private static final int TASKS_PER_CLOCK_READING = 4;
 
-  // For background tasks. What they cause, encoding aside, costs about as much again in flushes.
-  private static final long BACKGROUND_NANOS_PER_TURN = 200_000;
-  private static final int REST_PER_WORK = 10;
+  // Background tasks run in slices, and the loop looks at its sockets between two slices. A slice
+  // lasts half as long as the loop spent on other work before it, within these bounds.
+  private static final long MIN_SLICE_NANOS = 200_000;
+  private static final long MAX_SLICE_NANOS = 10_000_000;
 
   private static final FastThreadLocal<CallLoop> CURRENT =
       new FastThreadLocal<>() {
@@ -55,11 +56,16 @@ public final class CallLoop implements CallExecutor, Runnable {
   private long leftNanos;
   private boolean left;
   private final Queue<Runnable> background = new ArrayDeque<>();
+  private final Runnable beginSlice = this::beginSlice;
+  private final Runnable continueSlice = this::runBackground;
   private boolean backgroundScheduled;
+  private long sliceRequestedNanos;
+  private long sliceEndNanos;
 
   private CallLoop(@Nullable EventExecutor executor) {
     this.executor = executor;
     this.clock = executor == null ? Ticker.systemTicker() : executor.ticker();
+    this.sliceEndNanos = clock.nanoTime();
   }
 
   /// The loop of the current thread.
@@ -146,9 +152,8 @@ public final class CallLoop implements CallExecutor, Runnable {
     return executor.schedule(() -> runSafely(task), delayNanos, TimeUnit.NANOSECONDS);
   }
 
-  /// Runs `task` when its turn comes among work that can wait: the loop does a little of it at a
-  /// time and rests from it in between, so that it takes a share of the machine however much there
-  /// is. On the loop only. Bounded by the calls: each has one task here at most.
+  /// Runs `task` as background work, which gets all the time that the loop has left, and a third of
+  /// a busy loop. On the loop only. Bounded by the calls: each has one task here at most.
   @Override
   public void enqueueBackground(Runnable task) {
     if (executor == null) {
@@ -156,30 +161,45 @@ public final class CallLoop implements CallExecutor, Runnable {
       return;
     }
     background.add(task);
-    scheduleBackground(1);
+    scheduleBackground();
   }
 
-  private void scheduleBackground(long delayNanos) {
-    if (!backgroundScheduled && executor != null) {
-      backgroundScheduled = true;
-      executor.schedule(this::runBackground, delayNanos, TimeUnit.NANOSECONDS);
+  private void scheduleBackground() {
+    if (backgroundScheduled || executor == null) {
+      return;
+    }
+    backgroundScheduled = true;
+    long now = clock.nanoTime();
+    if (now - sliceEndNanos < 0) {
+      // Behind the flushes that the tasks have caused, so that the slice pays for those too.
+      executor.execute(continueSlice);
+    } else {
+      sliceRequestedNanos = now;
+      executor.schedule(beginSlice, 1, TimeUnit.NANOSECONDS);
     }
   }
 
+  private void beginSlice() {
+    long now = clock.nanoTime();
+    long waited = now - sliceRequestedNanos;
+    sliceEndNanos = now + Math.clamp(waited / 2, MIN_SLICE_NANOS, MAX_SLICE_NANOS);
+    runBackground();
+  }
+
+  /// Runs at least one task. A task that is queued meanwhile runs after the next flush.
   private void runBackground() {
-    long began = clock.nanoTime();
-    long spent = 0;
-    while (spent < BACKGROUND_NANOS_PER_TURN) {
-      Runnable task = background.poll();
-      if (task == null) {
-        break;
+    try {
+      for (int waiting = background.size(); waiting > 0; waiting--) {
+        runSafely(background.remove());
+        if (clock.nanoTime() - sliceEndNanos >= 0) {
+          break;
+        }
       }
-      runSafely(task);
-      spent = clock.nanoTime() - began;
-    }
-    backgroundScheduled = false;
-    if (!background.isEmpty()) {
-      scheduleBackground(REST_PER_WORK * spent);
+    } finally {
+      backgroundScheduled = false;
+      if (!background.isEmpty()) {
+        scheduleBackground();
+      }
     }
   }
 

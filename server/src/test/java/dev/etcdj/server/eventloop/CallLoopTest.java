@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.netty.channel.ManualIoEventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.concurrent.FastThreadLocal;
 import io.netty.util.concurrent.MockTicker;
 import io.netty.util.concurrent.Ticker;
 import java.util.ArrayList;
@@ -97,6 +98,44 @@ final class CallLoopTest {
       loop.runNow();
       assertEquals(10 * socketMillis, done[0] - before, 20);
     }
+    shutDown(loop, clock);
+  }
+
+  @Test
+  void backgroundTasksGetAllOfAnIdleLoopAndAThirdOfABusyOne() {
+    MockTicker clock = Ticker.newMockTicker();
+    ManualIoEventLoop loop =
+        new ManualIoEventLoop(null, Thread.currentThread(), NioIoHandler.newFactory(), clock);
+    int[] done = {0};
+    loop.execute(
+        () -> {
+          CallLoop calls = CallLoop.current();
+          calls.enqueueBackground(
+              new Runnable() {
+                @Override
+                public void run() {
+                  clock.advance(100, TimeUnit.MICROSECONDS);
+                  if (++done[0] < 1_000) {
+                    calls.enqueueBackground(this);
+                  }
+                }
+              });
+        });
+    loop.runNow();
+    for (int turn = 1; turn <= 10; turn++) {
+      clock.advance(1, TimeUnit.NANOSECONDS);
+      loop.runNow();
+      assertEquals(2 * turn, done[0], "an idle loop runs a slice in every turn");
+    }
+    clock.advance(10, TimeUnit.MILLISECONDS);
+    loop.runNow();
+    assertEquals(20 + 50, done[0], "10 ms of other work are followed by a slice of 5 ms");
+    shutDown(loop, clock);
+  }
+
+  private static void shutDown(ManualIoEventLoop loop, MockTicker clock) {
+    // The next test on this thread must not find this loop's CallLoop.
+    FastThreadLocal.removeAll();
     loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     for (int i = 0; i < 1_000 && !loop.isTerminated(); i++) {
       clock.advance(1, TimeUnit.SECONDS);
