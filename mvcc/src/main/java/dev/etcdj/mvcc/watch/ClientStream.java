@@ -33,7 +33,10 @@ final class ClientStream implements WatchStream {
   private final Queue<Long> progressAsked = new ArrayDeque<>();
 
   private long nextAutoId;
-  private boolean unsyncedTurn;
+  /// Bytes of events that synced watchers may send before the unsynced ones get their next turn.
+  /// Both get the same share of the stream, although a response from history is much longer.
+  private long syncedCreditBytes;
+
   private boolean closed;
   private final WatchHub hub;
 
@@ -146,9 +149,13 @@ final class ClientStream implements WatchStream {
   public @Nullable WatchMessage poll() {
     assert owner.isCurrent() : owner;
     inbox.disarm();
+    clientReady();
     while (!closed) {
       long told = marked.marked();
       WatchMessage message = next();
+      if (syncedSender.isIdle() && !unsyncedSender.hasFollowing() && !inbox.hasMarks()) {
+        marked.backlog.stop();
+      }
       if (message != null) {
         if (message instanceof WatchMessage.Events events) {
           hub.sent(events.events().size());
@@ -170,6 +177,22 @@ final class ClientStream implements WatchStream {
   }
 
   @Override
+  public void clientFull() {
+    assert owner.isCurrent() : owner;
+    if (!marked.backlog.isClientFull()) {
+      marked.backlog.clientFull(hub.nanoClock.getAsLong());
+    }
+  }
+
+  @Override
+  public void clientReady() {
+    assert owner.isCurrent() : owner;
+    if (marked.backlog.isClientFull()) {
+      marked.backlog.clientReady(hub.nanoClock.getAsLong());
+    }
+  }
+
+  @Override
   public boolean isBehind() {
     assert owner.isCurrent() : owner;
     return unsyncedSender.hasWork();
@@ -187,16 +210,26 @@ final class ClientStream implements WatchStream {
       return message;
     }
     syncedSender.take(inbox.takeMarks());
-    unsyncedTurn = !unsyncedTurn;
-    message = unsyncedTurn ? unsyncedSender.next() : null;
+    message = syncedCreditBytes <= 0 ? nextUnsynced() : null;
     if (message == null) {
       message = syncedSender.next(limit());
+      if (syncedCreditBytes > 0 && message instanceof WatchMessage.Events events) {
+        syncedCreditBytes -= Fragments.encodedBytes(events);
+      }
     }
     if (message == null) {
       message = askedProgress();
     }
     // Even after its turn: a synced watcher may just have become unsynced.
-    return message != null ? message : unsyncedSender.next();
+    return message != null ? message : nextUnsynced();
+  }
+
+  private @Nullable WatchMessage nextUnsynced() {
+    WatchMessage message = unsyncedSender.next();
+    if (message instanceof WatchMessage.Events events) {
+      syncedCreditBytes = Fragments.encodedBytes(events);
+    }
+    return message;
   }
 
   /// Up to which revision synced watchers may be sent events: not past one at which progress was
@@ -221,6 +254,10 @@ final class ClientStream implements WatchStream {
   /// The watcher needs history. Earlier requests for progress are not answered any more, since an
   /// answer would speak for this watcher too (WATCH-74).
   void toUnsynced(StoreWatcher watcher) {
+    watcher.following |= watcher.entry != null;
+    if (watcher.following) {
+      marked.backlog.start(hub.nanoClock.getAsLong());
+    }
     watcher.entry = null;
     progressAsked.clear();
     unsyncedSender.add(watcher);

@@ -28,6 +28,9 @@ final class StoreWatcher {
   /// already; the stream sees that when it takes the entry's marks.
   @Nullable SyncedEntry entry;
 
+  /// Whether the watcher has ever been synced. If it is behind now, it did not ask for that.
+  boolean following;
+
   boolean cancelled;
 
   /// Events were sent since the last progress notification was due (WATCH-72).

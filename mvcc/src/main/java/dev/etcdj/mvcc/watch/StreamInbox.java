@@ -118,6 +118,10 @@ final class StreamInbox {
     return ARMED.compareAndSet(this, true, false);
   }
 
+  boolean hasMarks() {
+    return pushed != null;
+  }
+
   boolean isEmpty() {
     return pushed == null && granted == null && !ticked;
   }

@@ -6,6 +6,7 @@ import dev.etcdj.proto.check.Check;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The synced watchers of all streams. Takes each committed revision into the recent events and
@@ -53,9 +54,12 @@ final class SyncedGroup {
 
   /// Scratch of [#committed].
   @GuardedBy("this")
-  private final List<StreamInbox> touched = new ArrayList<>();
+  private final List<MarkedStream> touched = new ArrayList<>();
 
-  SyncedGroup(RecentEvents recent) {
+  private final LongSupplier nanoClock;
+
+  SyncedGroup(RecentEvents recent, LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
     this.recent = recent;
   }
 
@@ -73,13 +77,13 @@ final class SyncedGroup {
 
   /// Takes in what a commit changed. Runs on the apply loop.
   void committed(long revision, List<StoreEvent> events) {
-    for (StreamInbox inbox : mark(revision, events)) {
-      inbox.signal();
+    for (MarkedStream stream : mark(revision, events)) {
+      stream.inbox.signal();
     }
   }
 
   /// @return the streams to wake, outside the lock
-  private synchronized List<StreamInbox> mark(long revision, List<StoreEvent> events) {
+  private synchronized List<MarkedStream> mark(long revision, List<StoreEvent> events) {
     Check.that(revision > last, "watchers are given revision %d after %d", revision, last);
     unwatched = open > 0 ? 0 : unwatched + 1;
     if (unwatched > MAX_UNWATCHED) {
@@ -98,11 +102,17 @@ final class SyncedGroup {
         concerned.clear();
       }
     }
-    last = revision;
     if (touched.isEmpty()) {
+      last = revision;
       return List.of();
     }
-    List<StreamInbox> toWake = List.copyOf(touched);
+    // Before `last` moves, so that no stream sends the revision before its backlog has started.
+    long now = nanoClock.getAsLong();
+    for (MarkedStream stream : touched) {
+      stream.backlog.start(now);
+    }
+    last = revision;
+    List<MarkedStream> toWake = List.copyOf(touched);
     touched.clear();
     return toWake;
   }
@@ -129,7 +139,7 @@ final class SyncedGroup {
       end(entry, revision);
     }
     if (entry.stream.touch(revision)) {
-      touched.add(entry.stream.inbox);
+      touched.add(entry.stream);
     }
   }
 

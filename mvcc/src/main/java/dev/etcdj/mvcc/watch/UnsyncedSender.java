@@ -28,6 +28,9 @@ final class UnsyncedSender {
 
   private boolean yielded;
 
+  /// How many of `unsynced` are following watchers.
+  private int following;
+
   UnsyncedSender(ClientStream stream, WatchHub hub, StreamInbox inbox, MarkedStream marked) {
     this.stream = stream;
     this.hub = hub;
@@ -38,6 +41,12 @@ final class UnsyncedSender {
 
   void add(StoreWatcher watcher) {
     unsynced.add(watcher);
+    following += watcher.following ? 1 : 0;
+  }
+
+  /// Whether a watcher that has been synced waits here.
+  boolean hasFollowing() {
+    return following > 0;
   }
 
   boolean hasWork() {
@@ -71,6 +80,7 @@ final class UnsyncedSender {
       if (watcher == null) {
         return null;
       }
+      following -= watcher.following ? 1 : 0;
       WatchMessage message = watcher.cancelled ? null : slice(watcher);
       if (message != null) {
         return message;
@@ -102,7 +112,7 @@ final class UnsyncedSender {
     if (!found || (batch.lacksPrevious() && batch.isEmpty())) {
       ask(watcher);
     } else if (!tryMarkSynced(watcher)) {
-      unsynced.add(watcher);
+      add(watcher);
     }
     // The revision is read last: history may just have been read to the end.
     return batch.isEmpty() ? null : stream.events(watcher, group.last(), batch.wires());
@@ -138,6 +148,7 @@ final class UnsyncedSender {
   /// Waits for history; the watcher goes first when it comes.
   private void ask(StoreWatcher watcher) {
     unsynced.addFirst(watcher);
+    following += watcher.following ? 1 : 0;
     asked = true;
     EventFilter forPrevious = watcher.prevKv ? watcher.filter : null;
     hub.requests.ask(new HistoryRequest(inbox, watcher.next, forPrevious));

@@ -23,6 +23,14 @@ public interface WatchStream extends AutoCloseable {
   /// not read stops calling; nothing is prepared for it until it calls again.
   @Nullable WatchMessage poll();
 
+  /// Reports that the client has no room for a message, so that the stream waits for the client
+  /// and not for the server (see [WatchHub#backlogNanos]). A caller that stops polling before
+  /// [#poll] has returned null must call this.
+  void clientFull();
+
+  /// Reports that the client has room again. [#poll] implies it.
+  void clientReady();
+
   /// Whether one of its watchers is unsynced, so that there is history to send beside new changes.
   boolean isBehind();
 

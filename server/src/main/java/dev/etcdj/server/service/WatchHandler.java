@@ -13,23 +13,31 @@ import dev.etcdj.server.wire.WireMessage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// One `Watch` stream: takes messages from its [WatchStream] only while the client has room, so a
-/// client that does not read holds nothing here. Requests are taken one by one, and not while
-/// answers wait.
+/// One `Watch` stream. It takes messages from its [WatchStream] in turns, and a turn begins only
+/// when the client has room. So a client that does not read holds the messages of one turn, which
+/// [WatchSendBudget] bounds. Requests are taken one by one, and not while their responses wait.
 final class WatchHandler
     implements StreamHandler<WatchRequest>, StreamCall.MessageSource, ReadCallback, Runnable {
-  /// What may wait here for a client that does not read, beside one message.
+  /// What every stream may queue without the shared budget, beside one message.
   private static final int QUEUED_BYTES = 8 << 10;
 
   private final WatchOperations.Watch operation;
   private final ServiceContext context;
+  private final WatchSendBudget budget;
   private final StreamCall call;
   private final Access access;
   private final WatchStream stream;
   // Several wake-ups before the loop gets to send are one.
   private final AtomicBoolean woken = new AtomicBoolean();
-  private final Runnable catchUp = this::catchUp;
-  private boolean catchUpQueued;
+  private final Runnable backgroundTurn = this::backgroundTurn;
+  private boolean backgroundQueued;
+
+  /// Bytes of all messages that were taken from the stream.
+  private long polledBytes;
+
+  /// What this stream holds of the budget, until the transport has room again.
+  private long acquiredBytes;
+
   private boolean wantsRequest;
 
   /// What the present round of sending has sent, and how many events.
@@ -41,7 +49,12 @@ final class WatchHandler
   private @Nullable WatchRequest held;
 
   WatchHandler(
-      WatchOperations.Watch operation, ServiceContext context, StreamCall call, Access access) {
+      WatchOperations.Watch operation,
+      ServiceContext context,
+      WatchSendBudget budget,
+      StreamCall call,
+      Access access) {
+    this.budget = budget;
     this.operation = operation;
     this.context = context;
     this.call = call;
@@ -62,22 +75,28 @@ final class WatchHandler
   public void run() {
     woken.set(false);
     if (stream.isBehind()) {
-      queueCatchUp();
+      queueBackgroundTurn();
     } else {
       sendAll();
     }
   }
 
-  private void queueCatchUp() {
-    if (!catchUpQueued) {
-      catchUpQueued = true;
-      call.loop().enqueueBackground(catchUp);
+  private void queueBackgroundTurn() {
+    if (!backgroundQueued) {
+      backgroundQueued = true;
+      call.loop().enqueueBackground(backgroundTurn);
     }
   }
 
-  private void catchUp() {
-    catchUpQueued = false;
-    sendAll();
+  /// Runs after the transport has flushed the last turn. Only now does a full queue mean that the
+  /// client has no room; before, the messages were waiting for this event loop.
+  private void backgroundTurn() {
+    backgroundQueued = false;
+    if (call.isReady()) {
+      sendAll();
+    } else if (!call.hasEnded()) {
+      stream.clientFull();
+    }
   }
 
   // ---- requests ---------------------------------------------------------------------------------
@@ -186,42 +205,66 @@ final class WatchHandler
   /// it at once: waits for its turn instead.
   @Override
   public void onReady() {
+    stream.clientReady();
+    releaseBudget();
     wake();
   }
 
-  /// Sends what there is and the client has room for; of the past one message.
+  /// Sends one turn of messages if the client has room.
   private void sendAll() {
     if (call.hasEnded()) {
       return;
     }
     call.open();
+    if (!call.isReady()) {
+      queueBackgroundTurn();
+      return;
+    }
     long began = context.watchTimes().begin();
-    boolean behind = sendAllThereIs();
+    boolean more = sendTurn();
     if (sent != null) {
       context.watchTimes().sent(began, sent, events);
       sent = null;
       events = 0;
     }
-    if (behind) {
-      queueCatchUp();
+    if (more) {
+      queueBackgroundTurn();
     }
-  }
-
-  /// @return whether there is more of the past
-  private boolean sendAllThereIs() {
-    boolean more = true;
-    while (more && call.isReady()) {
-      more = call.sendNext(this);
-      // With nothing at hand the stream waits for history, and wakes this when it comes.
-      if (more && stream.isBehind()) {
-        return true;
-      }
-    }
-    if (!more && wantsRequest) {
+    // A stream that always has more to send must still take requests.
+    if (wantsRequest && stream.acceptsControl()) {
       wantsRequest = false;
       call.request(1);
     }
-    return false;
+  }
+
+  /// @return whether there may be more. If not, the stream wakes this handler when there is
+  private boolean sendTurn() {
+    releaseBudget();
+    long turnBegin = polledBytes;
+    do {
+      if (!call.sendNext(this)) {
+        return false;
+      }
+    } while (call.isReady() && polledBytes - turnBegin < WatchSendBudget.MAX_TURN_BYTES);
+
+    long fullAt = polledBytes;
+    long allowed = budget.turnBytes();
+    boolean more = true;
+    while (more && polledBytes - turnBegin < allowed && !call.hasEnded()) {
+      more = call.sendNext(this);
+    }
+    if (!call.hasEnded()) {
+      acquiredBytes = polledBytes - fullAt;
+      budget.acquire(acquiredBytes);
+    }
+    return more;
+  }
+
+  private void releaseBudget() {
+    if (acquiredBytes > 0) {
+      budget.release(acquiredBytes);
+      acquiredBytes = 0;
+    }
   }
 
   @Override
@@ -231,7 +274,9 @@ final class WatchHandler
       return null;
     }
     count(message);
-    return WatchReply.of(context.headers(), message);
+    WatchReply reply = WatchReply.of(context.headers(), message);
+    polledBytes += reply.serializedSize();
+    return reply;
   }
 
   private void count(WatchMessage message) {
@@ -254,6 +299,7 @@ final class WatchHandler
 
   @Override
   public void onEnd() {
+    releaseBudget();
     stream.close();
   }
 }

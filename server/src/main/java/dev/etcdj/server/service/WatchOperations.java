@@ -13,6 +13,7 @@ final class WatchOperations {
     private static final ByteString LEAST_KEY = ByteString.copyFrom(new byte[1]);
 
     private final ServiceContext context;
+    private final WatchSendBudget sendBudget;
 
     Watch(ServiceContext context) {
       super(
@@ -21,6 +22,7 @@ final class WatchOperations {
           LearnerPolicy.REFUSED,
           false);
       this.context = context;
+      this.sendBudget = new WatchSendBudget(context.watches().options().ringBytes() / 2);
     }
 
     /// An empty key stands for the least key (WATCH-10).
@@ -41,7 +43,7 @@ final class WatchOperations {
 
     @Override
     protected StreamHandler<WatchRequest> open(StreamCall call, Access access) {
-      return new WatchHandler(this, context, call, access);
+      return new WatchHandler(this, context, sendBudget, call, access);
     }
   }
 }

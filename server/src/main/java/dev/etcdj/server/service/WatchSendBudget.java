@@ -1,0 +1,36 @@
+package dev.etcdj.server.service;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Limits the bytes that all watch streams together queue in their transports beyond the small
+/// queue that each stream has. A stream with a backlog uses the budget to send many events with one
+/// flush.
+///
+/// A stream whose client stops reading keeps the bytes of its last turn. Each turn gets only a
+/// fraction of what is free, so the budget lasts for many such streams. When it is used up, streams
+/// flush after each message: that costs more CPU, but no stream waits. Thread-safe.
+final class WatchSendBudget {
+  /// A dozen events of 20 KB. A larger flush saves no more CPU and delays the loop's other calls.
+  static final int MAX_TURN_BYTES = 256 << 10;
+
+  private static final int SHARES = 32;
+
+  private final AtomicLong freeBytes;
+
+  WatchSendBudget(long bytes) {
+    this.freeBytes = new AtomicLong(bytes);
+  }
+
+  /// A stream may add messages to a full queue until it has added this many bytes.
+  long turnBytes() {
+    return Math.clamp(freeBytes.get() / SHARES, 0, MAX_TURN_BYTES);
+  }
+
+  void acquire(long bytes) {
+    freeBytes.addAndGet(-bytes);
+  }
+
+  void release(long bytes) {
+    freeBytes.addAndGet(bytes);
+  }
+}
