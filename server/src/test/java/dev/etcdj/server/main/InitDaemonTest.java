@@ -1,47 +1,38 @@
 package dev.etcdj.server.main;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.netty.bootstrap.Bootstrap;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.SimpleChannelInboundHandler;
-import io.netty.channel.epoll.EpollDomainDatagramChannel;
-import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.channel.unix.DomainDatagramPacket;
-import io.netty.channel.unix.DomainSocketAddress;
-import java.nio.charset.StandardCharsets;
+import java.io.IOException;
 import java.nio.file.Path;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/// What systemd hears, at a socket of its kind.
+/// Guarantee: a datagram socket like systemd's receives `READY=1`, by path and by abstract name.
 class InitDaemonTest {
-  @Test
-  void systemdIsTold(@TempDir Path folder) throws Exception {
-    String socket = folder.resolve("notify").toString();
-    CompletableFuture<String> heard = new CompletableFuture<>();
-    EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
-    try {
-      new Bootstrap()
-          .group(loop)
-          .channel(EpollDomainDatagramChannel.class)
-          .handler(
-              new SimpleChannelInboundHandler<DomainDatagramPacket>() {
-                @Override
-                protected void channelRead0(ChannelHandlerContext ctx, DomainDatagramPacket said) {
-                  heard.complete(said.content().toString(StandardCharsets.US_ASCII));
-                }
-              })
-          .bind(new DomainSocketAddress(socket))
-          .sync();
+  @TempDir Path folder;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "@"})
+  void systemdIsTold(String prefix) throws Exception {
+    String socket = prefix + folder.resolve("notify");
+    try (NotifySocket systemd = new NotifySocket(socket)) {
       InitDaemon.notifyReady(socket);
-      assertEquals("READY=1", heard.get(10, TimeUnit.SECONDS));
-    } finally {
-      loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+      assertEquals("READY=1", systemd.awaitMessage());
     }
+  }
+
+  @Test
+  void aFailureNamesItsCause() {
+    String missing = folder.resolve("missing").toString();
+    assertTrue(failure(missing).startsWith("sendto: "), failure(missing));
+    assertEquals("the name is longer than 108 bytes", failure("/" + "x".repeat(108)));
+  }
+
+  private static String failure(String socket) {
+    return assertThrows(IOException.class, () -> InitDaemon.send(socket, "READY=1")).getMessage();
   }
 }
