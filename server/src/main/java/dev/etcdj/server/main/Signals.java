@@ -1,5 +1,10 @@
 package dev.etcdj.server.main;
 
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.io.IOException;
+import java.lang.foreign.FunctionDescriptor;
 import java.lang.reflect.Proxy;
 import java.util.Map;
 
@@ -10,6 +15,11 @@ import java.util.Map;
 /// that cannot be turned off; so it is looked up.
 final class Signals {
   private static final Map<String, String> WORDS = Map.of("TERM", "terminated", "INT", "interrupt");
+
+  /// A shell reports a process that a signal killed as this plus the signal's number.
+  private static final int KILLED = 128;
+
+  private static final long SIG_DFL = 0;
 
   /// Receives a signal's name in etcd's words and its number.
   @FunctionalInterface
@@ -22,16 +32,44 @@ final class Signals {
   /// What a process ends with after a signal. The first process of a container cannot die from one,
   /// and what started the container takes another status than 0 for a failure; etcd does the same.
   static int exitStatus(long pid, int number) {
-    return pid == 1 ? 0 : 128 + number;
+    return pid == 1 ? 0 : KILLED + number;
   }
 
-  /// Replaces the JVM's handling of both signals.
-  @SuppressWarnings("ReferenceEquality") // Identity is what a listener is compared by.
+  /// Exits at once. With the status of a signal, the process is killed by that signal, as etcd is:
+  /// systemd counts death by SIGTERM as a clean stop, but exit code 143 as a failure.
+  static void exit(int status) {
+    try {
+      if (status > KILLED) {
+        int number = status - KILLED;
+        Libc.call("signal", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG), number, SIG_DFL);
+        Libc.call("raise", FunctionDescriptor.of(JAVA_INT, JAVA_INT), number);
+      }
+    } catch (IOException e) {
+      // The exit code below names the signal, too.
+    } finally {
+      Runtime.getRuntime().halt(status);
+    }
+  }
+
+  /// Lets SIGTERM, SIGINT and SIGHUP kill the process at once, until [#onTerminate] is called. The
+  /// JVM's own handler would turn the signal into an exit code.
+  static void exitOnSignal() {
+    Handler exit = (_, number) -> exit(exitStatus(ProcessHandle.current().pid(), number));
+    handle(WORDS, exit);
+    handle(Map.of("HUP", "hangup"), exit);
+  }
+
+  /// Replaces the handling of SIGTERM and SIGINT.
   static void onTerminate(Handler handler) {
+    handle(WORDS, handler);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // Identity is what a listener is compared by.
+  private static void handle(Map<String, String> words, Handler handler) {
     try {
       Class<?> signalType = Class.forName("sun.misc.Signal");
       Class<?> handlerType = Class.forName("sun.misc.SignalHandler");
-      for (Map.Entry<String, String> word : WORDS.entrySet()) {
+      for (Map.Entry<String, String> word : words.entrySet()) {
         Object signal = signalType.getConstructor(String.class).newInstance(word.getKey());
         int number = (int) signalType.getMethod("getNumber").invoke(signal);
         Object listener =
