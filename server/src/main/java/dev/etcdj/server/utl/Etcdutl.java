@@ -2,12 +2,15 @@ package dev.etcdj.server.utl;
 
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.config.ConfigException;
+import dev.etcdj.server.config.ProcessText;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.logging.ProcessLog;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /// The offline tool as a process. Exit status, as etcdutl's: 0; 1 when something is refused or
@@ -38,6 +41,10 @@ public final class Etcdutl {
     List<String> rest = new ArrayList<>(line);
     UtlCommand command = UtlCommands.ALL.getFirst();
     try {
+      Optional<String> undecoded = ProcessText.problem(line, Map.of());
+      if (undecoded.isPresent()) {
+        return fail(undecoded.get());
+      }
       command = command(rest);
       run(command, rest);
       return 0;
@@ -83,7 +90,7 @@ public final class Etcdutl {
   }
 
   private static String usage(UtlCommand command) {
-    return UtlUsage.of(command, UtlCommands.ALL, UtlCommands.GLOBAL);
+    return UtlUsage.of(command, UtlCommands.ALL, UtlCommands.OWN, UtlCommands.GLOBAL);
   }
 
   /// Takes the words that call a command out of `rest`: the first that are neither flags nor their

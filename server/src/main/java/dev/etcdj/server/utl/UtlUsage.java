@@ -11,7 +11,9 @@ final class UtlUsage {
   private UtlUsage() {}
 
   /// @param all every command, from which those of a group are taken
-  static String of(UtlCommand command, List<UtlCommand> all, List<UtlFlag> global) {
+  /// @param additional the commands that etcdutl does not have; the root's usage lists them apart
+  static String of(
+      UtlCommand command, List<UtlCommand> all, List<UtlCommand> additional, List<UtlFlag> global) {
     String called = ("etcdutl " + command.name()).strip();
     List<UtlCommand> children =
         all.stream()
@@ -21,11 +23,10 @@ final class UtlUsage {
     lines.add("Usage:");
     lines.add("  " + (children.isEmpty() ? line(called, command) : called + " [command]"));
     if (!children.isEmpty()) {
-      lines.add("");
-      lines.add("Available Commands:");
-      for (UtlCommand child : children) {
-        lines.add("  " + pad(child.word(), NAME_COLUMNS) + " " + child.help());
-      }
+      list("Available Commands:", children, lines);
+    }
+    if (command.name().isEmpty()) {
+      list("Additional Commands:", additional, lines);
     }
     lines.add("");
     lines.add("Flags:");
@@ -45,6 +46,14 @@ final class UtlUsage {
       lines.add("Use \"" + called + " [command] --help\" for more information about a command.");
     }
     return String.join("\n", lines) + "\n";
+  }
+
+  private static void list(String title, List<UtlCommand> commands, List<String> lines) {
+    lines.add("");
+    lines.add(title);
+    for (UtlCommand command : commands) {
+      lines.add("  " + pad(command.word(), NAME_COLUMNS) + " " + command.help());
+    }
   }
 
   private static String line(String called, UtlCommand command) {

@@ -57,7 +57,21 @@ class UtlGoldenTest {
       }
       assertSame(recorded, theirs);
     }
-    assertSame(recorded, session(calls, UtlGoldenTest::run));
+    String ours = session(calls, UtlGoldenTest::run);
+    assertSame(recorded, ours.replaceAll(". Additional Commands:\n(. {3}.*\n)+.\n", ""));
+  }
+
+  @Test
+  void theHelpListsTheCommandsThatEtcdutlDoesNotHave() {
+    String help = run(List.of("--help"));
+    assertTrue(help.contains("> Additional Commands:\n>   refetch "), help);
+  }
+
+  @Test
+  void aPathThatTheJvmCouldNotDecodeIsRefused() throws IOException {
+    String backup = prepare().getFirst().toString();
+    String answer = run(List.of("snapshot", "restore", backup, "--data-dir=" + folder + "/\uFFFD"));
+    assertTrue(answer.startsWith("! Error: the value of --data-dir is not "), answer);
   }
 
   @Test
