@@ -57,7 +57,8 @@ final class CollectedBody implements Route.Body {
     }
   }
 
-  private void call() {
+  /// Calls the handler with what has been collected.
+  void call() {
     int mark = head.uri().indexOf('?');
     String query = mark < 0 ? "" : head.uri().substring(mark + 1);
     HttpCall call =

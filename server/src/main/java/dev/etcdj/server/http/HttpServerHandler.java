@@ -5,13 +5,16 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultHttpResponse;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
@@ -23,6 +26,7 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.QueryStringDecoder;
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.handler.timeout.IdleStateHandler;
@@ -103,10 +107,18 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
           "http-idle",
           new IdleStateHandler(options.idleNanos(), 0, 0, TimeUnit.NANOSECONDS));
     }
-    pipeline.addAfter(
-        previous,
-        "http-codec",
-        new HttpServerCodec(MAX_LINE_BYTES, MAX_HEADER_BYTES, MAX_PIECE_BYTES));
+    pipeline.addAfter(previous, "http-codec", new HttpServerCodec(decoderConfig()));
+  }
+
+  /// Like Go, it takes a bare LF in the head, which scripts with `nc` send, and a Content-Length
+  /// that is repeated with the same value.
+  private static HttpDecoderConfig decoderConfig() {
+    return new HttpDecoderConfig()
+        .setMaxInitialLineLength(MAX_LINE_BYTES)
+        .setMaxHeaderSize(MAX_HEADER_BYTES)
+        .setMaxChunkSize(MAX_PIECE_BYTES)
+        .setStrictLineParsing(false)
+        .setAllowDuplicateContentLengths(true);
   }
 
   @Override
@@ -170,7 +182,10 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
         return;
       }
       keepAlive = false;
-      answer(HttpReply.error(400, "400 Bad Request").closing());
+      answer(
+          part.decoderResult().cause() instanceof TooLongHttpHeaderException
+              ? HttpReply.error(431, "431 Request Header Fields Too Large")
+              : HttpReply.error(400, "400 Bad Request"));
       return;
     }
     if (part instanceof HttpRequest head) {
@@ -191,7 +206,11 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
           new DefaultFullHttpResponse(
               HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE, Unpooled.EMPTY_BUFFER));
     }
+    RequestTarget.toOriginForm(head);
     HttpReply decided = decidedBeforeRouting(head);
+    if (decided == null) {
+      decided = RequestTarget.redirect(head, options.router());
+    }
     if (decided != null) {
       body = discardThen(decided);
       requestRead();
@@ -202,14 +221,22 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
       case Router.UnknownPath unknown -> body = discardThen(HttpReply.notFound());
       case Router.WrongMethod wrong ->
           body = discardThen(HttpReply.methodNotAllowed(wrong.allowed()));
-      case Router.Found(Route.Buffered route) ->
-          body = collectThen(head, route.maxBodyBytes(), route.handler());
+      case Router.Found(Route.Buffered route) -> {
+        allowHalfClosure(true);
+        body = collectThen(head, route.maxBodyBytes(), route.handler());
+      }
       case Router.Found(Route.Streamed route) -> body = route.opener().open(this, head);
     }
     // The codec hands over the body, or its empty end, as a message of its own.
     if (state != State.TAKEN_OVER) {
       requestRead();
     }
+  }
+
+  /// A client such as `nc` closes its side after the request and still waits for the response. For
+  /// a streamed request the same event means that the client has left.
+  private void allowHalfClosure(boolean allowed) {
+    ctx.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, allowed);
   }
 
   /// What a web page is told before its path is looked at, or null.
@@ -301,13 +328,15 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
 
   @Override
   public Route.Body discardThen(HttpReply reply) {
-    return new DiscardedBody(this, reply);
+    return new DiscardedBody(this, () -> reply(reply));
   }
 
   @Override
   public Route.Body collectThen(HttpRequest head, int maxBytes, Route.Handler handler) {
-    return new CollectedBody(
-        this, ctx.channel().remoteAddress(), head, pathOf(head.uri()), maxBytes, handler);
+    CollectedBody collected =
+        new CollectedBody(
+            this, ctx.channel().remoteAddress(), head, pathOf(head.uri()), maxBytes, handler);
+    return maxBytes == 0 ? new DiscardedBody(this, collected::call) : collected;
   }
 
   @Override
@@ -351,6 +380,7 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
   private void finish(ChannelFuture written, boolean close) {
     body = null;
     streaming = false;
+    allowHalfClosure(false);
     if (close && !bodyComplete) {
       state = State.LINGERING;
       written.addListener(this::linger);
@@ -392,6 +422,11 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
     if (event instanceof IdleStateEvent) {
       if (reading && state == State.READING && !streaming) {
         ConnectionLimit.end(context.channel(), ConnectionCounts.End.SILENT);
+      }
+    } else if (event == ChannelInputShutdownEvent.INSTANCE) {
+      keepAlive = false;
+      if (state != State.ANSWERING) {
+        context.close();
       }
     } else if (event == Drain.INSTANCE) {
       keepAlive = false;

@@ -9,6 +9,9 @@ import java.util.concurrent.CompletableFuture;
 /// What serves a path. Called on event loops: nothing here blocks.
 public sealed interface Route {
   /// Serves requests whose bodies are small enough to be held.
+  ///
+  /// @param maxBodyBytes a longer body gets status 413. With 0 the handler reads no body, and one
+  ///     that a client sends anyway is discarded
   record Buffered(int maxBodyBytes, Handler handler) implements Route {}
 
   /// Serves requests piece by piece as they arrive.

@@ -63,6 +63,11 @@ public final class Router {
         : new WrongMethod(String.join(", ", new TreeMap<>(byMethod).keySet()));
   }
 
+  /// Whether only the paths below `path` are served, and not `path` itself.
+  boolean isSubtreeRoot(String path) {
+    return !routes.containsKey(path) && routes.containsKey(path + "/");
+  }
+
   private @Nullable Map<String, Route> find(String path) {
     Map<String, Route> exact = routes.get(path);
     if (exact != null) {

@@ -188,12 +188,13 @@ class ClientPortTest {
   }
 
   @Test
-  void bodiesAreBounded() throws IOException {
+  void anEndlessBodyIsNotReadToItsEnd() throws IOException {
     String answer =
         exchange(
             "GET /health HTTP/1.1\r\nHost: x\r\nContent-Length: 100000000\r\n\r\n"
-                + "x".repeat(70000));
-    assertTrue(answer.startsWith("HTTP/1.1 413 "), answer);
+                + "x".repeat(300_000));
+    assertTrue(answer.startsWith("HTTP/1.1 200 "), answer);
+    assertTrue(answer.contains("\r\nconnection: close\r\n"), answer);
   }
 
   @Test
