@@ -16,12 +16,19 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /// Puts a log file aside when it is large: `etcd.log` becomes `etcd-2026-12-01T09-30-00.000.log`,
 /// as etcd names it, perhaps compressed, and old ones are deleted by number and age.
@@ -34,6 +41,7 @@ final class FileRotation<E> extends ContextAwareBase implements RollingPolicy, T
   private final InstantSource clock;
   private final String prefix;
   private final String suffix;
+  private final Pattern backupName;
   private boolean started;
 
   FileRotation(Path file, LogConfig.Rotation settings, InstantSource clock) {
@@ -44,6 +52,9 @@ final class FileRotation<E> extends ContextAwareBase implements RollingPolicy, T
     int dot = name.lastIndexOf('.');
     this.prefix = (dot < 0 ? name : name.substring(0, dot)) + "-";
     this.suffix = dot < 0 ? "" : name.substring(dot);
+    this.backupName =
+        Pattern.compile(
+            Pattern.quote(prefix) + "(?<time>.{23})" + Pattern.quote(suffix) + "(\\.gz)?");
   }
 
   @Override
@@ -62,28 +73,46 @@ final class FileRotation<E> extends ContextAwareBase implements RollingPolicy, T
         compressor.setContext(getContext());
         var _ = compressor.asyncCompress(old.toString(), old + ".gz", "");
       }
-      deleteOld();
+      deleteOld(zone);
     } catch (IOException e) {
       throw new RolloverFailure("cannot put aside " + file, e);
     }
   }
 
-  private void deleteOld() throws IOException {
-    List<Path> old = new ArrayList<>();
-    try (DirectoryStream<Path> files =
-        Files.newDirectoryStream(file.resolveSibling(""), prefix + "*" + suffix + "*")) {
-      files.forEach(old::add);
-    }
-    // Their names tell their order.
-    old.sort(Comparator.reverseOrder());
-    Instant oldest = clock.instant().minus(Duration.ofDays(settings.maxDays()));
-    for (int i = 0; i < old.size(); i++) {
-      boolean tooMany = settings.maxBackups() > 0 && i >= settings.maxBackups();
-      if (tooMany
-          || (settings.maxDays() > 0
-              && Files.getLastModifiedTime(old.get(i)).toInstant().isBefore(oldest))) {
-        Files.deleteIfExists(old.get(i));
+  private void deleteOld(ZoneId zone) throws IOException {
+    // Newest first. A file and its compressed copy are one backup.
+    Map<LocalDateTime, List<Path>> backups = new TreeMap<>(Comparator.reverseOrder());
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(file.resolveSibling(""))) {
+      for (Path other : files) {
+        rotatedAt(other)
+            .ifPresent(time -> backups.computeIfAbsent(time, _ -> new ArrayList<>()).add(other));
       }
+    }
+    Instant oldest = clock.instant().minus(Duration.ofDays(settings.maxDays()));
+    int newer = 0;
+    for (Map.Entry<LocalDateTime, List<Path>> backup : backups.entrySet()) {
+      boolean tooMany = settings.maxBackups() > 0 && newer >= settings.maxBackups();
+      boolean tooOld =
+          settings.maxDays() > 0 && backup.getKey().atZone(zone).toInstant().isBefore(oldest);
+      if (tooMany || tooOld) {
+        for (Path old : backup.getValue()) {
+          Files.deleteIfExists(old);
+        }
+      }
+      newer++;
+    }
+  }
+
+  /// The time in the name of a backup; empty for every other file.
+  private Optional<LocalDateTime> rotatedAt(Path other) {
+    Matcher name = backupName.matcher(String.valueOf(other.getFileName()));
+    if (!name.matches() || !Files.isRegularFile(other)) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(LocalDateTime.parse(name.group("time"), STAMP));
+    } catch (DateTimeParseException notOurs) {
+      return Optional.empty();
     }
   }
 

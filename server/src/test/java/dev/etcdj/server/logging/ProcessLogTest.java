@@ -135,6 +135,47 @@ class ProcessLogTest {
         old().stream().map(ProcessLogTest::name).toList());
   }
 
+  @Test
+  void rotationDeletesNoFileThatItDidNotName() throws IOException {
+    List<String> others =
+        List.of(
+            "etcd-audit.log.1",
+            "etcd-backup.log",
+            "etcd-0.log",
+            "etcd-2020-01-01T00-00-00.000.log.keep",
+            "etcd-2020-13-01T00-00-00.000.log",
+            "etcd-audit-2020-01-01T00-00-00.000.log");
+    for (String other : others) {
+      Files.writeString(folder.resolve(other), "not ours");
+    }
+    rotate("etcd.log", new Rotation(1, 1, 1, false, false));
+    assertEquals(
+        Stream.concat(others.stream(), Stream.of("etcd-2026-01-10T00-00-00.000.log"))
+            .sorted()
+            .toList(),
+        old().stream().map(ProcessLogTest::name).toList());
+  }
+
+  /// The compression of a file takes a while, and both names exist until it ends.
+  @Test
+  void aFileAndItsCompressedCopyAreOneBackupAndTheNameTellsTheAge() throws IOException {
+    for (String day : List.of("01T00-00-00.000", "09T00-00-00.000", "09T00-00-00.000.gz")) {
+      Files.writeString(folder.resolve("etcd-[1]-2026-01-" + day), "ours");
+    }
+    rotate("etcd-[1]", new Rotation(1, 5, 2, false, false));
+    assertEquals(
+        List.of(
+            "etcd-[1]-2026-01-09T00-00-00.000",
+            "etcd-[1]-2026-01-09T00-00-00.000.gz",
+            "etcd-[1]-2026-01-10T00-00-00.000"),
+        old().stream().map(ProcessLogTest::name).toList());
+  }
+
+  private void rotate(String name, Rotation settings) throws IOException {
+    Path file = Files.writeString(folder.resolve(name), "full");
+    new FileRotation<>(file, settings, () -> Instant.parse("2026-01-10T00:00:00Z")).rollover();
+  }
+
   private List<Path> old() throws IOException {
     try (Stream<Path> files = Files.list(folder)) {
       return files.filter(file -> name(file).startsWith("etcd-")).sorted().toList();
