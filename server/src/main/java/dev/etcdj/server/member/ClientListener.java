@@ -3,7 +3,6 @@ package dev.etcdj.server.member;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.debug.DebugVars;
 import dev.etcdj.server.debug.FlightRecordings;
-import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.gateway.Gateway;
 import dev.etcdj.server.grpc.GrpcServices;
 import dev.etcdj.server.http.ConnectionLimit;
@@ -109,35 +108,8 @@ final class ClientListener implements AutoCloseable {
     loops.whenLost(listener);
   }
 
-  /// Clients come only once the cluster knows this member, but a taken address is told at once.
-  ///
-  /// @throws StartException when an address is taken
-  void requireFree() throws StartException {
-    for (List<URI> urls : List.of(config.clients().urls(), config.http().urls())) {
-      for (URI url : urls) {
-        try {
-          points(List.of(url)).getFirst().requireFree();
-        } catch (IOException e) {
-          throw new StartException(
-              "listen %s: bind: %s".formatted(networkAddress(url), reason(e)), e);
-        }
-      }
-    }
-  }
-
   private List<ListenPoint> points(List<URI> urls) throws IOException {
     return ListenPoint.of(urls, config.clients().sharedPorts());
-  }
-
-  private static String networkAddress(URI url) {
-    return url.getScheme().startsWith("unix")
-        ? "unix " + url.getSchemeSpecificPart().substring(2)
-        : "tcp " + url.getAuthority();
-  }
-
-  private static String reason(IOException e) {
-    String text = String.valueOf(e.getMessage());
-    return text.contains("in use") ? "address already in use" : text;
   }
 
   /// Health and metrics are asked for before the member is ready, too.

@@ -143,6 +143,7 @@ public final class RunningMember implements AutoCloseable {
     } catch (IllegalArgumentException e) {
       throw new StartException(String.valueOf(e.getMessage()), e);
     }
+    ListenAddresses.requireFree(config);
     boolean refetches = RefetchMark.exists(config.storage().dataDir());
     RunningMember member = new RunningMember(config, tokens, memory, seams);
     try {
@@ -341,7 +342,6 @@ public final class RunningMember implements AutoCloseable {
   }
 
   private void begin(boolean refetched) throws StartException {
-    clients.requireFree();
     StoreChecks.begin(config, replica, transport.client());
     try {
       List<ListenPoint> points =

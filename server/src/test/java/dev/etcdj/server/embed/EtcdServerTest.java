@@ -14,12 +14,14 @@ import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.member.RunningMember.Seams;
+import dev.etcdj.testkit.FreePorts;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -38,14 +40,17 @@ class EtcdServerTest {
   @TempDir Path folder;
 
   private ServerConfig config(URI clients) throws Exception {
+    return settings(clients).build();
+  }
+
+  private ServerConfig.Builder settings(URI clients) {
     return ServerConfig.builder()
         .identity(
             identity ->
                 identity.advertiseClientUrls(List.of(clients)).advertisePeerUrls(List.of(ANY_PORT)))
         .storage(storage -> storage.dataDir(folder))
         .clients(listen -> listen.urls(List.of(clients)))
-        .peers(listen -> listen.urls(List.of(ANY_PORT)))
-        .build();
+        .peers(listen -> listen.urls(List.of(ANY_PORT)));
   }
 
   @Test
@@ -89,8 +94,19 @@ class EtcdServerTest {
           "listen tcp 127.0.0.1:%d: bind: address already in use".formatted(url.getPort()),
           refused.getMessage());
     }
-    // The folder is free again: nothing holds its lock.
+    assertFalse(Files.exists(folder.resolve("member")));
     EtcdServer.start(config(ANY_PORT)).close();
+  }
+
+  @Test
+  void onePortForClientsAndMetricsIsRefusedBeforeAnythingIsStored() throws Exception {
+    URI url = URI.create("http://127.0.0.1:" + FreePorts.next());
+    ServerConfig config = settings(url).http(http -> http.metricsUrls(List.of(url))).build();
+    StartException refused = assertThrows(StartException.class, () -> EtcdServer.start(config));
+    assertEquals(
+        "listen tcp 127.0.0.1:%d: bind: address already in use".formatted(url.getPort()),
+        refused.getMessage());
+    assertFalse(Files.exists(folder.resolve("member")));
   }
 
   @Test
