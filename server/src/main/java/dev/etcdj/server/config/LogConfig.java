@@ -65,7 +65,7 @@ public record LogConfig(
     }
 
     public Builder outputs(List<String> value) {
-      outputs = List.copyOf(value);
+      outputs = value.isEmpty() ? List.of("default") : List.copyOf(value);
       return this;
     }
 
@@ -119,14 +119,23 @@ public record LogConfig(
           () ->
               "--log-outputs requires a single file path when --log-rotate-config-json is defined");
       try {
-        JsonObject json = JsonParser.parseString(rotation).getAsJsonObject();
+        // Go's JSON decoder ignores the case of keys, and values that are null.
+        JsonObject json = new JsonObject();
+        for (var field : JsonParser.parseString(rotation).getAsJsonObject().entrySet()) {
+          if (!field.getValue().isJsonNull()) {
+            json.add(field.getKey().toLowerCase(Locale.ROOT), field.getValue());
+          }
+        }
         return new Rotation(
             number(json, "maxsize", 100),
             number(json, "maxage", 0),
             number(json, "maxbackups", 0),
             json.has("localtime") && json.get("localtime").getAsBoolean(),
             json.has("compress") && json.get("compress").getAsBoolean());
-      } catch (JsonParseException | IllegalStateException | NumberFormatException e) {
+      } catch (JsonParseException
+          | IllegalStateException
+          | UnsupportedOperationException
+          | NumberFormatException e) {
         throw new ConfigException(
             ConfigException.Kind.CHECK,
             "improperly formatted log rotation config: " + e.getMessage());

@@ -20,6 +20,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import org.slf4j.LoggerFactory;
 
@@ -32,7 +33,20 @@ public final class ProcessLog {
 
   private static final String JOURNAL_SOCKET = "/run/systemd/journal/socket";
 
+  /// Whether [#use] has succeeded. Main thread only.
+  private static boolean configured;
+
   private ProcessLog() {}
+
+  /// Logs as a member does by default, unless [#use] has set something else. A process calls it
+  /// when it fails before it has read its log settings.
+  public static void useDefaultsIfUnset() {
+    if (!configured) {
+      apply(
+          (LoggerContext) LoggerFactory.getILoggerFactory(),
+          new LogConfig("info", LogConfig.Format.JSON, List.of("stderr"), null));
+    }
+  }
 
   /// From now on, all lines follow `settings`.
   ///
@@ -46,6 +60,7 @@ public final class ProcessLog {
       }
     }
     apply((LoggerContext) LoggerFactory.getILoggerFactory(), settings);
+    configured = true;
   }
 
   private static void requireJournal() throws ConfigException {

@@ -8,6 +8,7 @@ import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.server.flags.ConfigLoader;
+import dev.etcdj.server.logging.ExitLog;
 import dev.etcdj.server.logging.JavaUtilLogging;
 import dev.etcdj.server.logging.Markers;
 import dev.etcdj.server.logging.ProcessLog;
@@ -69,12 +70,13 @@ public final class Main {
   /// The grammar's refusals are for a person at a terminal; a check's are a log line like any
   /// other.
   private static void refuse(ConfigException e) {
+    ProcessLog.useDefaultsIfUnset();
     switch (e.kind()) {
       case GRAMMAR -> {
         System.err.println(e.getMessage());
         System.err.print(ConfigLoader.usage());
       }
-      case CHECK -> LOG.atWarn().addKeyValue("error", e.getMessage()).log(e.kind().logLine());
+      case CHECK -> ExitLog.atWarn(LOG).addKeyValue("error", e.getMessage()).log(e.kind().logLine());
       case START -> fatal("error", e);
       case SHADOWED -> fatal("environment-variable", e);
     }
@@ -96,6 +98,10 @@ public final class Main {
           .addMarker(Markers.FATAL)
           .addKeyValue("error", e.getMessage())
           .log(ConfigException.Kind.START.logLine());
+      return OptionalInt.of(1);
+    } catch (RuntimeException | Error e) {
+      // Uncaught, it would miss the log, and threads that have started would keep the process.
+      LOG.atError().addMarker(Markers.FATAL).setCause(e).log("failed to start");
       return OptionalInt.of(1);
     }
     Runnable closing = server::close;
@@ -123,7 +129,7 @@ public final class Main {
       LOG.atError()
           .addMarker(Markers.FATAL)
           .addKeyValue("error", e.getMessage())
-          .log("cannot fetch everything anew");
+          .log("cannot request a refetch of all data");
       return false;
     }
   }

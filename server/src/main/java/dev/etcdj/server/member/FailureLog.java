@@ -4,6 +4,7 @@ import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.server.corruption.MemberCorruptException;
 import dev.etcdj.server.durable.MemberLog;
+import dev.etcdj.server.logging.ExitLog;
 import dev.etcdj.server.logging.Markers;
 import dev.etcdj.server.membership.MemberRemovedException;
 import org.slf4j.Logger;
@@ -18,12 +19,12 @@ final class FailureLog {
 
   static void write(Throwable cause) {
     if (cause instanceof MemberRemovedException) {
-      LOG.atWarn().addKeyValue("error", cause.getMessage()).log("server error");
+      ExitLog.atWarn(LOG).addKeyValue("error", cause.getMessage()).log("server error");
       LOG.warn("data-dir used by this member must be removed");
       return;
     }
     if (cause instanceof MemberCorruptException) {
-      LOG.atWarn().addKeyValue("error", cause.getMessage()).log("server error");
+      ExitLog.atWarn(LOG).addKeyValue("error", cause.getMessage()).log("server error");
       return;
     }
     LoggingEventBuilder line = LOG.atError().addMarker(Markers.FATAL);

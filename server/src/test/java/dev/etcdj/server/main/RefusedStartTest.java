@@ -1,0 +1,84 @@
+package dev.etcdj.server.main;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Guarantee: a process that refuses to start says why, whether or not it has read its log settings
+/// and whatever its log level is. Method: the real process, because it sets up its own logging.
+class RefusedStartTest {
+  /// Refused after everything that these tests are about, so that no member ever listens.
+  private static final String GUARD = "--tls-min-version=none";
+
+  @TempDir Path folder;
+
+  @Test
+  void beforeTheLogSettingsAreRead() throws Exception {
+    assertRefused(
+        "for ETCD_QUOTA_BACKEND_BYTES: parse error",
+        Map.of("ETCD_QUOTA_BACKEND_BYTES", "8G"),
+        GUARD);
+    assertRefused("open absent.yml: no such file", Map.of(), "--config-file=absent.yml");
+  }
+
+  @Test
+  void atALogLevelThatHidesWarnings() throws Exception {
+    assertRefused("unexpected TLS version", Map.of(), GUARD, "--log-level=fatal");
+  }
+
+  @Test
+  void withAnEmptyListOfLogOutputs() throws Exception {
+    assertRefused("unexpected TLS version", Map.of(), GUARD, "--log-outputs=");
+  }
+
+  @Test
+  void aBusyPeerPortLeavesNoDataDirectory() throws Exception {
+    try (ServerSocket busy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String address = "127.0.0.1:" + busy.getLocalPort();
+      assertRefused(
+          "listen tcp " + address + ": bind: address already in use",
+          Map.of(),
+          "--data-dir=data",
+          "--listen-peer-urls=http://" + address,
+          "--listen-client-urls=http://127.0.0.1:0",
+          "--advertise-client-urls=http://127.0.0.1:0");
+    }
+    assertFalse(Files.exists(folder.resolve("data")));
+  }
+
+  private void assertRefused(String reason, Map<String, String> variables, String... arguments)
+      throws Exception {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx512m"));
+    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+    // A logback file on the class path must not replace the process's own defaults.
+    command.add("-Dlogback.configurationFile=none.xml");
+    command.add(Main.class.getName());
+    command.addAll(List.of(arguments));
+    Path output = folder.resolve("output");
+    ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
+    builder.environment().keySet().removeIf(name -> name.startsWith("ETCD_"));
+    builder.environment().putAll(variables);
+    Process process = builder.redirectError(output.toFile()).start();
+    try {
+      assertTrue(process.waitFor(2, TimeUnit.MINUTES), "the process did not exit");
+    } finally {
+      process.destroyForcibly();
+    }
+    String printed = Files.readString(output);
+    assertTrue(printed.contains(reason), () -> "printed: " + printed);
+    assertEquals(1, process.exitValue(), printed);
+  }
+}
