@@ -2,6 +2,7 @@ package dev.etcdj.server.main;
 
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.config.ConfigException;
+import dev.etcdj.server.config.ProcessText;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.corruption.MemberCorruptException;
 import dev.etcdj.server.durable.DataDir;
@@ -17,6 +18,7 @@ import dev.etcdj.server.offline.OfflineException;
 import dev.etcdj.server.offline.RefetchRequest;
 import dev.etcdj.server.version.Version;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -46,9 +48,14 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] arguments) {
+    Signals.exitOnSignal();
     JavaUtilLogging.redirect();
     ServerConfig config;
     try {
+      Optional<String> undecoded = ProcessText.problem(List.of(arguments), System.getenv());
+      if (undecoded.isPresent()) {
+        throw new ConfigException(ConfigException.Kind.CHECK, undecoded.get());
+      }
       switch (new ConfigLoader(System.getenv(), Version.text(), ProcessLog::use).load(arguments)) {
         case ConfigLoader.Request.Print(String text) -> {
           System.out.print(text);
@@ -76,7 +83,8 @@ public final class Main {
         System.err.println(e.getMessage());
         System.err.print(ConfigLoader.usage());
       }
-      case CHECK -> ExitLog.atWarn(LOG).addKeyValue("error", e.getMessage()).log(e.kind().logLine());
+      case CHECK ->
+          ExitLog.atWarn(LOG).addKeyValue("error", e.getMessage()).log(e.kind().logLine());
       case START -> fatal("error", e);
       case SHADOWED -> fatal("environment-variable", e);
     }
@@ -155,7 +163,7 @@ public final class Main {
   private static void stop(Runnable closing, String signal, int number) {
     LOG.atInfo().addKeyValue("signal", signal).log("received signal; shutting down");
     int status = Signals.exitStatus(ProcessHandle.current().pid(), number);
-    Runtime.getRuntime().halt(close(closing, status));
+    Signals.exit(close(closing, status));
   }
 
   /// Ends what runs. A disk that fails now must not keep the process: nothing runs in it any more,
