@@ -1,17 +1,17 @@
 // Bench compares real etcd and etcd-j: it starts one after the other with the same flags in the same
 // folder, drives both with the same load, and prints what clients saw and what the servers used up.
 //
-// Read in this order: main, cases, bench, load, h2, servers, usage, report.
+// For the Kubernetes replay read replaycommand and the package replay. For the other cases read in
+// this order: main, sides, cases, bench, load, h2, servers, usage, report, page.
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -22,32 +22,51 @@ const (
 	us     = "etcd-j"
 )
 
-// options are the command line.
+// options are the command line of the cases.
 type options struct {
+	setup
 	cases     []Case
-	members   []int
-	rounds    int
 	failovers int
-	warmup    time.Duration
-	seconds   time.Duration
-	sides     []Side
-	folder    string
-	basePort  int
 	markdown  string
-	profile   string
-	keep      bool
 }
 
+// errReported makes the program exit with status 1 without a further message.
+var errReported = errors.New("the failure is already reported")
+
 func main() {
-	o, err := parse()
-	if err == nil {
-		err = compare(o)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
+	if err := run(os.Args[1:]); err != nil {
+		if !errors.Is(err, errReported) {
+			fmt.Fprintln(os.Stderr, err)
+		}
 		os.Exit(1)
 	}
 }
+
+func run(args []string) error {
+	if len(args) > 0 {
+		switch args[0] {
+		case "replay":
+			return replayCommand(args[1:])
+		case "delivery":
+			return deliveryCommand(args[1:])
+		case "corpus":
+			return corpusCommand(args[1:])
+		}
+	}
+	o, err := parse()
+	if err != nil {
+		return err
+	}
+	return compare(o)
+}
+
+const usage = `usage: testing/bench/run replay [flags]     the load of a Kubernetes control plane
+       testing/bench/run delivery [flags]   a short replay that checks delivery, not speed
+       testing/bench/run corpus [flags]     records the replay's values from a kube-apiserver
+       testing/bench/run [flags]            the cases below
+
+Each of the first three lists its flags with --help.
+`
 
 func parse() (o options, err error) {
 	var list []string
@@ -55,28 +74,16 @@ func parse() (o options, err error) {
 		list = append(list, fmt.Sprintf("  %-10s %s", c.Name, c.About))
 	}
 	flag.Usage = func() {
-		fmt.Fprintf(os.Stderr, "usage: testing/bench/run [flags]\n\ncases:\n%s\n\nflags:\n", strings.Join(list, "\n"))
+		fmt.Fprintf(os.Stderr, "%s\ncases:\n%s\n\nflags:\n", usage, strings.Join(list, "\n"))
 		flag.PrintDefaults()
 	}
 	names := flag.String("cases", "put1,put100,get,sget,txn,keepalive", "which cases, or `all`")
-	members := flag.String("members", "1", "cluster sizes, e.g. 1,3")
-	only := flag.String("only", "", "measure one side only: us or etcd")
-	ourCommand := flag.String("us", os.Getenv("ETCDJ_BENCH_US"), "command that starts etcd-j")
-	theirCommand := flag.String("etcd", os.Getenv("ETCDJ_BENCH_ETCD"), "command that starts real etcd")
-	javaOptions := flag.String("java-options", "", "extra JVM options for etcd-j")
-	warmup := flag.Float64("warmup", 10, "seconds of load before a case is measured")
-	seconds := flag.Float64("seconds", 10, "seconds measured per case and round")
-	flag.IntVar(&o.rounds, "rounds", 3, "how often each side is started and measured")
+	o.setup = setup{rounds: 3, warmup: 10 * time.Second, seconds: 10 * time.Second}
+	finish := o.register(flag.CommandLine)
 	flag.IntVar(&o.failovers, "failovers", 30, "how often the leader fails in each way, in the case failover")
-	flag.StringVar(&o.folder, "folder", "", "where both sides keep their data; must be on a real disk")
-	flag.IntVar(&o.basePort, "base-port", 26000, "first of the ports used, two per member, three with TLS")
-	flag.StringVar(&o.markdown, "markdown", "", "`file` to write the tables to as Markdown")
-	flag.StringVar(&o.profile, "profile", "", "`folder` for CPU profiles of etcd-j, one per case")
-	flag.BoolVar(&o.keep, "keep", false, "leave the last servers' data and output in the folder")
+	flag.StringVar(&o.markdown, "markdown", "", "`file` to write all figures to as Markdown")
 	flag.Parse()
 
-	o.warmup = time.Duration(*warmup * float64(time.Second))
-	o.seconds = time.Duration(*seconds * float64(time.Second))
 	for name := range strings.SplitSeq(*names, ",") {
 		if name == "all" {
 			o.cases = append(o.cases, cases...)
@@ -88,40 +95,8 @@ func parse() (o options, err error) {
 		}
 		o.cases = append(o.cases, c)
 	}
-	for size := range strings.SplitSeq(*members, ",") {
-		n, err := strconv.Atoi(size)
-		if err != nil || n < 1 || n > 9 {
-			return o, fmt.Errorf("--members: %q is no cluster size", size)
-		}
-		o.members = append(o.members, n)
-	}
-	if *only != "us" {
-		o.sides = append(o.sides, Side{Name: theirs, Command: strings.Fields(*theirCommand)})
-	}
-	if *only != "etcd" {
-		side := Side{Name: us, Command: strings.Fields(*ourCommand)}
-		if *javaOptions != "" {
-			side.Env = append(side.Env, "ETCDJ_JAVA_OPTIONS="+*javaOptions)
-		}
-		o.sides = append(o.sides, side)
-	}
-	for _, side := range o.sides {
-		if len(side.Command) == 0 {
-			return o, fmt.Errorf("no command for %s: start the bench by testing/bench/run", side.Name)
-		}
-	}
-	if o.folder == "" {
-		o.folder = filepath.Join(os.TempDir(), "etcd-j-bench")
-	}
-	if o.profile != "" {
-		if o.profile, err = filepath.Abs(o.profile); err != nil {
-			return o, err
-		}
-		if err := os.MkdirAll(o.profile, 0o755); err != nil {
-			return o, err
-		}
-	}
-	return o, checkDisk(o.folder)
+	err = finish()
+	return o, err
 }
 
 // checkDisk refuses a folder in memory, where an fsync costs nothing.
@@ -165,19 +140,14 @@ func compare(o options) error {
 	return os.WriteFile(o.markdown, []byte(head+reports.String()), 0o644)
 }
 
-// measure runs all rounds of one cluster size. The sides take turns, and the one that begins changes
-// with each round, so that a machine that grows slower or faster favours neither.
+// measure runs all rounds of one cluster size. The sides take turns.
 func measure(o options, members int) ([]*Row, error) {
 	var rows []*Row
 	for _, c := range o.cases {
 		rows = append(rows, &Row{Case: c, Members: members, Sides: map[string]*Result{}})
 	}
 	for round := range o.rounds {
-		sides := slices.Clone(o.sides)
-		if round%2 == 1 {
-			slices.Reverse(sides)
-		}
-		for _, side := range sides {
+		for _, side := range o.sidesOf(round) {
 			if err := runSide(o, side, members, round, rows); err != nil {
 				return nil, fmt.Errorf("%s: %w", side.Name, err)
 			}
@@ -202,9 +172,11 @@ func runSide(o options, side Side, members, round int, rows []*Row) (err error) 
 				shared.Cluster.Stop()
 				shared = nil
 			}
-			if b, err = newBench(o, side, members, row.Case.Secure); err != nil {
+			side.Secure = row.Case.Secure
+			if b, err = o.newBench(side, members); err != nil {
 				return err
 			}
+			b.Failovers = o.failovers
 			shared = b
 		}
 		if o.profile != "" {
@@ -236,9 +208,8 @@ func progress(side Side, round int, row *Row, s Sample) {
 		per(float64(s.Ops), s.Elapsed.Seconds()), millis(s.Latency.Quantile(0.99)), short(cost), compiling, loadAverage())
 }
 
-func newBench(o options, side Side, members int, secure bool) (*Bench, error) {
-	side.Secure = secure
-	cluster, err := StartCluster(side, members, o.basePort, filepath.Join(o.folder, "data"))
+func (o *setup) newBench(side Side, members int) (*Bench, error) {
+	cluster, err := StartCluster(side, members, o.basePort, o.dataDir())
 	if err != nil {
 		return nil, err
 	}
@@ -248,7 +219,7 @@ func newBench(o options, side Side, members int, secure bool) (*Bench, error) {
 		cluster.Stop()
 		return nil, err
 	}
-	return &Bench{Cluster: cluster, Endpoints: endpoints, Warmup: o.warmup, Seconds: o.seconds, Failovers: o.failovers, filled: map[string]bool{}}, nil
+	return &Bench{Cluster: cluster, Endpoints: endpoints, Warmup: o.warmup, Seconds: o.seconds, filled: map[string]bool{}}, nil
 }
 
 func loadAverage() string {

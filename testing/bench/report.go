@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -70,11 +71,15 @@ func per(a, b float64) float64 {
 }
 
 // table is printed as aligned text or as Markdown.
-type table struct{ rows [][]string }
+type table struct {
+	rows   [][]string
+	labels int // columns that are aligned left; 0 for two
+}
 
 func (t *table) add(cells ...string) { t.rows = append(t.rows, cells) }
 
 func (t *table) print(w io.Writer, markdown bool) {
+	labels := cmp.Or(t.labels, 2)
 	widths := make([]int, len(t.rows[0]))
 	for _, row := range t.rows {
 		for i, cell := range row {
@@ -85,7 +90,7 @@ func (t *table) print(w io.Writer, markdown bool) {
 		var line []string
 		for i, cell := range row {
 			pad := strings.Repeat(" ", widths[i]-len([]rune(cell)))
-			if i < 2 {
+			if i < labels {
 				line = append(line, cell+pad)
 			} else {
 				line = append(line, pad+cell)
@@ -97,7 +102,7 @@ func (t *table) print(w io.Writer, markdown bool) {
 		}
 		fmt.Fprintln(w, "| "+strings.Join(line, " | ")+" |")
 		if n == 0 {
-			fmt.Fprintln(w, "|"+strings.Repeat("---|", 2)+strings.Repeat("--:|", len(row)-2))
+			fmt.Fprintln(w, "|"+strings.Repeat("---|", labels)+strings.Repeat("--:|", len(row)-labels))
 		}
 	}
 	fmt.Fprintln(w)

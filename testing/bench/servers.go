@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -24,7 +26,10 @@ type Side struct {
 	Name    string
 	Command []string // what to run; the flags follow
 	Env     []string
-	Secure  bool // reached by TLS too
+	Secure  bool     // reached by TLS too
+	PKI     *PKI     // with Secure: clients and peers use mutual TLS; nil for self-signed certificates
+	Flags   []string // further flags of each member
+	Quota   int64    // --quota-backend-bytes; 0 for 8 GiB
 }
 
 // Cluster is a running cluster of one side, with fresh data of its own.
@@ -60,12 +65,16 @@ func StartCluster(side Side, members, basePort int, dir string) (*Cluster, error
 		return nil, err
 	}
 	c := &Cluster{Side: side, Dir: dir}
+	peerScheme := "http"
+	if side.PKI != nil {
+		peerScheme = "https"
+	}
 	for i := range members {
 		name := fmt.Sprintf("m%d", i)
 		c.Members = append(c.Members, &Member{
 			Name: name, cluster: c, DataDir: filepath.Join(dir, name),
 			ClientURL: fmt.Sprintf("http://127.0.0.1:%d", basePort+2*i),
-			PeerURL:   fmt.Sprintf("http://127.0.0.1:%d", basePort+2*i+1),
+			PeerURL:   fmt.Sprintf("%s://127.0.0.1:%d", peerScheme, basePort+2*i+1),
 			SecureURL: fmt.Sprintf("https://127.0.0.1:%d", basePort+2*members+i),
 		})
 	}
@@ -94,15 +103,18 @@ func (m *Member) Start() error {
 	var secure []string
 	if m.cluster.Side.Secure {
 		listen += "," + m.SecureURL
-		secure = append(secure, "--auto-tls")
+		secure = []string{"--auto-tls"}
+		if pki := m.cluster.Side.PKI; pki != nil {
+			secure = pki.memberFlags()
+		}
 	}
 	args := append(m.cluster.Side.Command[1:len(m.cluster.Side.Command):len(m.cluster.Side.Command)],
 		"--name", m.Name, "--data-dir", m.DataDir,
 		"--listen-client-urls", listen, "--advertise-client-urls", m.ClientURL,
 		"--listen-peer-urls", m.PeerURL, "--initial-advertise-peer-urls", m.PeerURL,
 		"--initial-cluster", strings.Join(initial, ","), "--initial-cluster-state", "new",
-		"--quota-backend-bytes", "8589934592", "--log-level", "warn")
-	args = append(args, secure...)
+		"--quota-backend-bytes", fmt.Sprint(cmp.Or(m.cluster.Side.Quota, 8<<30)), "--log-level", "warn")
+	args = slices.Concat(args, secure, m.cluster.Side.Flags)
 	log, err := os.OpenFile(m.DataDir+".log", os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
@@ -149,6 +161,18 @@ func (c *Cluster) AwaitReady(limit time.Duration) error {
 			if time.Now().After(deadline) {
 				return fmt.Errorf("%s %s is not healthy after %v: %s", c.Side.Name, m.Name, limit, m.lastWords())
 			}
+		}
+	}
+	return nil
+}
+
+// exited returns an error when a member's process is no longer running.
+func (c *Cluster) exited() error {
+	for _, m := range c.Members {
+		select {
+		case <-m.ended:
+			return fmt.Errorf("%s has exited: %s", m.Name, m.lastWords())
+		default:
 		}
 	}
 	return nil

@@ -129,10 +129,13 @@ func restart(m *Member, keys int64) (time.Duration, error) {
 // allocated is how much disk a file or folder takes, holes and preallocation as the disk counts them.
 func allocated(path string) (bytes int64, err error) {
 	err = filepath.WalkDir(path, func(_ string, entry fs.DirEntry, err error) error {
-		if err != nil {
-			return err
+		var info fs.FileInfo
+		if err == nil {
+			info, err = entry.Info()
 		}
-		info, err := entry.Info()
+		if entry != nil && errors.Is(err, fs.ErrNotExist) {
+			return nil // a running member has just deleted the file
+		}
 		if err != nil {
 			return err
 		}

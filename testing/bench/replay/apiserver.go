@@ -1,0 +1,273 @@
+package replay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+	"golang.org/x/sync/errgroup"
+)
+
+// These are kube-apiserver's values, except for the rate of consistent reads, which is assumed.
+const (
+	progressEvery       = 100 * time.Millisecond
+	consistentReadLimit = 3 * time.Second
+	consistentReadEvery = time.Second
+	listAttempts        = 5
+)
+
+// apiServer has a client per busy kind, as kube-apiserver has, and one for all idle kinds.
+type apiServer struct {
+	name    string
+	clients [kindCount]*clientv3.Client
+	idle    *clientv3.Client
+	current [watchedKinds]atomic.Pointer[watch] // nil while the kind is being listed
+
+	leaseLock    sync.Mutex
+	lease        clientv3.LeaseID
+	leaseKeys    int
+	leaseGranted time.Time
+}
+
+func (r *run) newAPIServer(name string) (s *apiServer, err error) {
+	s = &apiServer{name: name}
+	for k := range s.clients {
+		if s.clients[k], err = r.connect(); err != nil {
+			return nil, err
+		}
+	}
+	s.idle, err = r.connect()
+	return s, err
+}
+
+// connect makes a client that is closed at the end of the run.
+func (r *run) connect() (*clientv3.Client, error) {
+	client, err := clientv3.New(clientv3.Config{Endpoints: r.Endpoints, TLS: r.TLS, DialTimeout: requestTimeout, Logger: zap.NewNop()})
+	if err == nil {
+		r.clients = append(r.clients, client)
+	}
+	return client, err
+}
+
+func (s *apiServer) eventLease(ctx context.Context) (clientv3.LeaseID, error) {
+	s.leaseLock.Lock()
+	defer s.leaseLock.Unlock()
+	if s.leaseKeys == keysPerLease || time.Since(s.leaseGranted) > leaseReuse {
+		granted, err := s.clients[events].Grant(ctx, eventLifeSeconds+int64(leaseReuse.Seconds()))
+		if err != nil {
+			return clientv3.NoLease, err
+		}
+		s.lease, s.leaseKeys, s.leaseGranted = granted.ID, 0, time.Now()
+	}
+	s.leaseKeys++
+	return s.lease, nil
+}
+
+// watch is a running watch. Its goroutine owns the history until `ended` is closed.
+type watch struct {
+	history
+	client *clientv3.Client
+	seen   atomic.Int64 // the revision of the last event or progress notification
+	ended  chan struct{}
+}
+
+func openWatch(ctx context.Context, client *clientv3.Client, prefix string, after int64) clientv3.WatchChan {
+	return client.Watch(clientv3.WithRequireLeader(ctx), prefix, clientv3.WithPrefix(), clientv3.WithRev(after+1),
+		clientv3.WithPrevKV(), clientv3.WithProgressNotify())
+}
+
+// watch records the events after h.after until the context is cancelled.
+func (r *run) watch(ctx context.Context, client *clientv3.Client, h history) *watch {
+	h.opened = r.now()
+	w := &watch{history: h, client: client, ended: make(chan struct{})}
+	w.seen.Store(h.after)
+	r.mu.Lock()
+	r.watches = append(r.watches, w)
+	r.mu.Unlock()
+	responses := openWatch(ctx, client, prefixes[h.kind], h.after)
+	r.watching.Go(func() {
+		defer close(w.ended)
+		for response := range responses {
+			if err := response.Err(); err != nil && ctx.Err() == nil {
+				w.failure = err
+				return
+			}
+			w.seen.Store(w.receive(&response, r.now()))
+		}
+		if ctx.Err() == nil {
+			w.failure = errors.New("the watch was closed")
+		}
+	})
+	return w
+}
+
+// receive records a response and returns the revision up to which the watch is complete.
+func (h *history) receive(response *clientv3.WatchResponse, now time.Duration) int64 {
+	for _, e := range response.Events {
+		c := change{key: hashKey(e.Kv.Key), revision: e.Kv.ModRevision, deleted: e.Type == mvccpb.DELETE,
+			checksum: checksum(e.Kv.Value), prev: versionOf(e.PrevKv)}
+		h.events = append(h.events, event{c, now, h.progress})
+	}
+	if response.IsProgressNotify() {
+		h.progress = max(h.progress, response.Header.Revision)
+	}
+	return h.reached()
+}
+
+func idlePrefix(number int) string { return fmt.Sprintf("/registry/example.com/kind%03d/", number) }
+
+func (r *run) watchIdle(ctx context.Context, s *apiServer, prefix string, after int64) {
+	responses := openWatch(ctx, s.idle, prefix, after)
+	r.watching.Go(func() {
+		err := errors.New("the watch was closed")
+		for response := range responses {
+			if len(response.Events) > 0 {
+				r.fault(foreignEvent, fmt.Sprintf("%s on %s got %s", s.name, prefix, response.Events[0].Kv.Key))
+			}
+			if response.Err() != nil {
+				err = response.Err()
+			}
+		}
+		if ctx.Err() == nil {
+			r.fault(endedWatch, fmt.Sprintf("%s on %s: %v", s.name, prefix, err))
+		}
+	})
+}
+
+// watchAll opens the watches of an API server that is already running when the load begins.
+func (r *run) watchAll(ctx context.Context, s *apiServer, after int64, restarts bool) {
+	for k := range watchedKinds {
+		s.current[k].Store(r.watch(ctx, s.clients[k], history{owner: s.name, kind: k, after: after, stopped: restarts}))
+	}
+	for i := range idleKinds {
+		r.watchIdle(ctx, s, idlePrefix(i), after)
+	}
+}
+
+// start lists every kind at one revision and watches it from there, as a starting API server does.
+func (r *run) start(ctx context.Context, s *apiServer) error {
+	began := r.now()
+	revision, err := currentRevision(ctx, s.idle)
+	if err != nil {
+		return err
+	}
+	var starting errgroup.Group
+	for k := range watchedKinds {
+		starting.Go(func() error {
+			l, err := r.list(ctx, s.clients[k], prefixes[k], revision)
+			if err != nil {
+				return err
+			}
+			l.kind = k
+			r.mu.Lock()
+			r.lists = append(r.lists, l)
+			r.result.ListBytes += l.bytes
+			r.result.ListTime = r.now() - began
+			r.mu.Unlock()
+			w, err := r.watchFromPast(ctx, s.clients[k], history{owner: s.name + " after its start", kind: k, after: revision})
+			s.current[k].Store(w)
+			return err
+		})
+	}
+	for i := range idleKinds {
+		starting.Go(func() error {
+			l, err := r.list(ctx, s.idle, idlePrefix(i), revision)
+			if err != nil {
+				return err
+			}
+			if l.found.keys > 0 {
+				r.fault(wrongList, idlePrefix(i)+" is not empty")
+			}
+			r.watchIdle(ctx, s, idlePrefix(i), revision)
+			return nil
+		})
+	}
+	return starting.Wait()
+}
+
+func (r *run) watchFromPast(ctx context.Context, client *clientv3.Client, h history) (w *watch, err error) {
+	if h.backlogEnd, err = currentRevision(ctx, client); err != nil {
+		return nil, err
+	}
+	return r.watch(ctx, client, h), nil
+}
+
+func (r *run) list(ctx context.Context, client *clientv3.Client, prefix string, revision int64) (listing, error) {
+	l := listing{revision: revision}
+	ctx, cancel := context.WithTimeout(ctx, r.Warmup+r.Duration+r.Drain-r.now())
+	defer cancel()
+	for from, failures := prefix, 0; ; {
+		page, err := client.Get(ctx, from, clientv3.WithRange(clientv3.GetPrefixRangeEnd(prefix)),
+			clientv3.WithRev(revision), clientv3.WithLimit(r.PageSize))
+		if err != nil {
+			if failures++; !isTemporary(err) || failures == listAttempts || !sleep(ctx, time.Second) {
+				return l, fmt.Errorf("list of %s: %w", prefix, err)
+			}
+			continue
+		}
+		for _, kv := range page.Kvs {
+			l.found.add(hashKey(kv.Key), versionOf(kv))
+			l.bytes += int64(len(kv.Value))
+		}
+		if !page.More || len(page.Kvs) == 0 {
+			return l, nil
+		}
+		from = string(page.Kvs[len(page.Kvs)-1].Key) + "\x00"
+	}
+}
+
+func currentRevision(ctx context.Context, client *clientv3.Client) (int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	for {
+		response, err := client.Get(ctx, "/registry/health")
+		if err == nil {
+			return response.Header.Revision, nil
+		}
+		if !isTemporary(err) || !sleep(ctx, progressEvery) {
+			return 0, fmt.Errorf("cannot read the current revision: %w", err)
+		}
+	}
+}
+
+// await sends progress requests until the watch has reached the revision.
+func (w *watch) await(ctx context.Context, revision int64) error {
+	for w.seen.Load() < revision {
+		// The request goes to the stream of the context's metadata, which must be the watch's.
+		if err := w.client.RequestProgress(clientv3.WithRequireLeader(ctx)); err != nil {
+			return err
+		}
+		select {
+		case <-w.ended:
+			return errors.New("the watch has ended")
+		case <-ctx.Done():
+			return fmt.Errorf("the watch is %d revisions behind", revision-w.seen.Load())
+		case <-time.After(progressEvery):
+		}
+	}
+	return nil
+}
+
+// consistentReads waits for one kind's watch after the other, as a read from the API server's cache does.
+func (r *run) consistentReads(ctx context.Context, s *apiServer) {
+	for n, due := 0, r.Warmup; due < r.Warmup+r.Duration && r.sleepUntil(ctx, due); n++ {
+		if w := s.current[n%int(watchedKinds)].Load(); w != nil {
+			reading, cancel := context.WithTimeout(ctx, consistentReadLimit)
+			revision, err := currentRevision(reading, w.client)
+			if err == nil {
+				err = w.await(reading, revision)
+			}
+			cancel()
+			if s.current[w.kind].Load() == w { // else the API server was stopped meanwhile
+				r.note(&r.result.ConsistentReads, err)
+			}
+		}
+		due = max(due+consistentReadEvery, r.now())
+	}
+}

@@ -1,0 +1,248 @@
+package replay
+
+import (
+	"cmp"
+	"fmt"
+	"hash/maphash"
+	"slices"
+	"time"
+)
+
+// version identifies a stored value. The zero version is a key that does not exist.
+type version struct {
+	revision int64
+	checksum uint32
+}
+
+// change is what one write did, as its writer knows it or as an event reports it.
+type change struct {
+	key      uint64 // a hash
+	revision int64
+	deleted  bool
+	checksum uint32
+	prev     version
+}
+
+func (c change) after() version {
+	if c.deleted {
+		return version{}
+	}
+	return version{c.revision, c.checksum}
+}
+
+type write struct {
+	change
+	due time.Duration
+}
+
+type failedWrite struct {
+	due     time.Duration
+	refused bool
+}
+
+// ledger has all writes of one kind.
+type ledger struct {
+	initial      digest
+	acknowledged []write
+	failed       map[change]failedWrite // by the change without its revision
+}
+
+func (l *ledger) record(c change, due time.Duration, err error) {
+	switch {
+	case err != nil:
+		if l.failed == nil {
+			l.failed = map[change]failedWrite{}
+		}
+		l.failed[c] = failedWrite{due, isRefusal(err)}
+	case c.revision > 0:
+		l.acknowledged = append(l.acknowledged, write{c, due})
+	}
+}
+
+// digest stands for a set of keys with their versions, in any order.
+type digest struct {
+	keys int
+	sum  uint64
+}
+
+type keyVersion struct {
+	key uint64
+	version
+}
+
+func (d *digest) add(key uint64, v version) {
+	if v != (version{}) {
+		d.keys++
+		d.sum += maphash.Comparable(keySeed, keyVersion{key, v})
+	}
+}
+
+func (d *digest) remove(key uint64, v version) {
+	if v != (version{}) {
+		d.keys--
+		d.sum -= maphash.Comparable(keySeed, keyVersion{key, v})
+	}
+}
+
+type listing struct {
+	kind     kind
+	revision int64
+	found    digest
+	bytes    int64
+}
+
+type event struct {
+	change
+	arrived  time.Duration
+	progress int64 // the highest progress notification before the event
+}
+
+// history is everything that one watch has received.
+type history struct {
+	owner      string
+	kind       kind
+	after      int64 // the watch asked for the revisions after this one
+	backlogEnd int64 // for a watch that begins in the past, the store's revision when it was opened
+	opened     time.Duration
+	stopped    bool // the replay closes it before the end
+	events     []event
+	progress   int64
+	failure    error // why the server ended it
+}
+
+func (h *history) String() string { return h.owner + " on " + prefixes[h.kind] }
+
+func (h *history) reached() int64 {
+	if len(h.events) == 0 {
+		return max(h.after, h.progress)
+	}
+	return max(h.progress, h.events[len(h.events)-1].revision)
+}
+
+// committed is every write of a kind that is known to be applied, in the order of revisions.
+type committed []write
+
+// settle adds to the acknowledged writes those that failed at their writer and that a watch has seen.
+// After a timeout that is legal, and every other watch must then see the write too.
+func (l *ledger) settle(histories []*history, faults *Faults) committed {
+	writes := committed(l.acknowledged)
+	writes.sort()
+	var applied committed
+	for _, h := range histories {
+		for _, e := range h.events {
+			sent := e.change
+			sent.revision = 0
+			failed, ok := l.failed[sent]
+			if !ok {
+				continue
+			}
+			if _, acknowledged := writes.find(e.revision); acknowledged {
+				continue
+			}
+			delete(l.failed, sent)
+			applied = append(applied, write{e.change, failed.due})
+			if failed.refused {
+				faults.add(appliedRefusal, fmt.Sprintf("revision %d of %s", e.revision, prefixes[h.kind]))
+			}
+		}
+	}
+	writes = append(writes, applied...)
+	writes.sort()
+	return writes
+}
+
+func (c committed) sort() {
+	slices.SortFunc(c, func(a, b write) int { return cmp.Compare(a.revision, b.revision) })
+}
+
+func (c committed) find(revision int64) (int, bool) {
+	return slices.BinarySearchFunc(c, revision, func(w write, r int64) int { return cmp.Compare(w.revision, r) })
+}
+
+// check compares a watch with the writes up to the revision last. It returns how many events the
+// watch should have received, and how many of them it has.
+func (c committed) check(h *history, last int64, faults *Faults) (expected, delivered int) {
+	if h.failure != nil {
+		faults.add(endedWatch, fmt.Sprintf("%v: %v", h, h.failure))
+	}
+	if h.stopped {
+		last = min(last, h.reached())
+	}
+	report := func(f Fault, revision int64) { faults.add(f, fmt.Sprintf("revision %d at %v", revision, h)) }
+	received := make([]bool, len(c))
+	var highest int64
+	for _, e := range h.events {
+		i, known := c.find(e.revision)
+		switch {
+		case !known || e.revision <= h.after:
+			report(foreignEvent, e.revision)
+			continue
+		case received[i]:
+			report(repeatedEvent, e.revision)
+			continue
+		case e.revision < highest:
+			report(unorderedEvent, e.revision)
+		case e.revision <= e.progress:
+			report(earlyProgress, e.revision)
+		}
+		received[i], highest = true, max(highest, e.revision)
+		if w := c[i]; e.key != w.key || e.deleted != w.deleted || e.checksum != w.checksum {
+			report(wrongEvent, e.revision)
+		} else if e.prev != w.prev {
+			report(wrongPrevKV, e.revision)
+		}
+	}
+	for i, w := range c {
+		if w.revision <= h.after || w.revision > last {
+			continue
+		}
+		if expected++; received[i] {
+			delivered++
+		} else {
+			report(missingEvent, w.revision)
+		}
+	}
+	return expected, delivered
+}
+
+// checkList compares a list with the state that the writes had produced at its revision.
+func (c committed) checkList(initial digest, l listing, faults *Faults) {
+	state := initial
+	for _, w := range c {
+		if w.revision <= l.revision {
+			state.remove(w.key, w.prev)
+			state.add(w.key, w.after())
+		}
+	}
+	if state != l.found {
+		faults.add(wrongList, fmt.Sprintf("%s at revision %d: %d keys listed, %d written",
+			prefixes[l.kind], l.revision, l.found.keys, state.keys))
+	}
+}
+
+// level is how much later than a watch that ran all along an event may reach one that has caught up.
+const level = 100 * time.Millisecond
+
+// caughtUp finds the first event beyond its backlog that h received as soon as the steady watch did.
+func (h *history) caughtUp(steady *history) (index int, ok bool) {
+	for i, e := range h.events {
+		if e.revision <= h.backlogEnd {
+			continue
+		}
+		j, found := slices.BinarySearchFunc(steady.events, e.revision, func(e event, r int64) int { return cmp.Compare(e.revision, r) })
+		if !found || e.arrived <= steady.events[j].arrived+level {
+			return i, true
+		}
+	}
+	return 0, false
+}
+
+// appendLags appends the lag of each event from the index on whose write was due after the warm-up.
+func (c committed) appendLags(lags []time.Duration, h *history, from int, warmup time.Duration) []time.Duration {
+	for _, e := range h.events[from:] {
+		if i, known := c.find(e.revision); known && c[i].due >= warmup {
+			lags = append(lags, e.arrived-max(c[i].due, h.opened))
+		}
+	}
+	return lags
+}

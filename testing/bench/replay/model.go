@@ -1,0 +1,90 @@
+// Package replay plays the load of a Kubernetes control plane against a running cluster, through
+// etcd's own Go client, and checks everything that its watches and lists return.
+//
+// The load is an open loop: each write has a time at which it is due, and its latency and the lag
+// of its event count from that time. Writes and events are recorded while the load runs and compared
+// after it, so the comparison takes no CPU from the servers.
+//
+// Read in this order: model, run, objects, fill, writes, apiserver, check, result.
+package replay
+
+import "math"
+
+// Size is a cluster in a busy hour. Rates are per second.
+type Size struct {
+	Nodes, Pods, Events, APIServers int // Events is the number that is stored
+	LeaseRate, NodeRate             float64
+	PodRate, EventRate              float64
+}
+
+const (
+	eventLifeSeconds = 3600
+	podsPerNamespace = 3000
+	idleKinds        = 100 // kinds that every API server watches and nobody writes
+)
+
+// anchors come from Kubernetes' scalability thresholds and the published figures of large clusters.
+var anchors = []struct{ nodes, pods, podRate, eventRate, apiServers float64 }{
+	{0, 0, 0, 0, 3},
+	{5_000, 150_000, 700, 300, 3},
+	{30_000, 300_000, 1_750, 750, 5},
+	{100_000, 900_000, 3_500, 1_500, 10},
+}
+
+// SizeOf interpolates between the anchors, and continues the last line beyond them.
+func SizeOf(nodes int) Size {
+	n, i := float64(nodes), 1
+	for i < len(anchors)-1 && anchors[i].nodes < n {
+		i++
+	}
+	low, high := anchors[i-1], anchors[i]
+	between := func(a, b float64) float64 { return a + (b-a)*(n-low.nodes)/(high.nodes-low.nodes) }
+	eventRate := between(low.eventRate, high.eventRate)
+	return Size{
+		Nodes:      nodes,
+		Pods:       int(math.Round(between(low.pods, high.pods))),
+		Events:     int(math.Round(eventRate * eventLifeSeconds)),
+		APIServers: int(math.Round(between(low.apiServers, high.apiServers))),
+		LeaseRate:  n / 10,
+		NodeRate:   n / 300,
+		PodRate:    between(low.podRate, high.podRate),
+		EventRate:  eventRate,
+	}
+}
+
+// WithPods keeps the rates and changes the number of pods. Stored events change in proportion.
+func (s Size) WithPods(pods int) Size {
+	s.Events = s.Events * pods / s.Pods
+	s.Pods = pods
+	return s
+}
+
+// WriteRate is the sum of all kinds.
+func (s Size) WriteRate() float64 { return s.LeaseRate + s.NodeRate + s.PodRate + s.EventRate }
+
+// Capacity searches for the largest number of nodes that is carried. It doubles or halves from the
+// first size, then bisects until the bounds are within 15 % or it has made maxRuns runs. A bound
+// that it did not find is 0.
+func Capacity(first, maxRuns int, carries func(nodes int) (bool, error)) (carried, notCarried int, err error) {
+	nodes := first
+	for range maxRuns {
+		ok, err := carries(nodes)
+		if err != nil {
+			return 0, 0, err
+		}
+		if ok {
+			carried = nodes
+		} else {
+			notCarried = nodes
+		}
+		if notCarried == 0 {
+			nodes = 2 * carried
+		} else {
+			nodes = (carried + notCarried) / 200 * 100
+		}
+		if nodes <= carried || notCarried > 0 && notCarried*100 <= carried*115 {
+			break
+		}
+	}
+	return carried, notCarried, nil
+}

@@ -1,0 +1,195 @@
+package replay
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// A size is carried only when the 99th percentiles are below these limits.
+const (
+	writeLimit = 100 * time.Millisecond
+	lagLimit   = 500 * time.Millisecond
+)
+
+// Fault is a way in which a server breaks a guarantee of its API, at any speed.
+type Fault int
+
+const (
+	endedWatch Fault = iota
+	missingEvent
+	repeatedEvent
+	unorderedEvent
+	wrongEvent
+	wrongPrevKV
+	foreignEvent
+	earlyProgress
+	wrongList
+	appliedRefusal
+	faultCount
+)
+
+var faultTexts = [faultCount]struct{ guarantee, broken string }{
+	{"no watch ends", "watches ended"},
+	{"every event arrives", "events missing"},
+	{"no event arrives twice", "events repeated"},
+	{"events arrive in order", "events out of order"},
+	{"events have the written key and value", "events with a wrong key or value"},
+	{"events have the right prev_kv", "events with a wrong prev_kv"},
+	{"watches get only their own events", "events that the watch did not ask for"},
+	{"progress notifications follow their events", "events after their progress notification"},
+	{"lists show the state at their revision", "wrong lists"},
+	{"no refused write is applied", "refused writes that were applied"},
+}
+
+// Faults counts each fault and keeps its first example.
+type Faults [faultCount]struct {
+	count   int
+	example string
+}
+
+func (f *Faults) add(fault Fault, example string) {
+	if f[fault].count++; f[fault].count == 1 {
+		f[fault].example = example
+	}
+}
+
+// Calls counts the requests of one type.
+type Calls struct {
+	Succeeded, Failed int
+	FirstError        error
+}
+
+func (c *Calls) note(err error) {
+	if err == nil {
+		c.Succeeded++
+	} else if c.Failed++; c.Failed == 1 {
+		c.FirstError = err
+	}
+}
+
+// Percentiles summarize latencies.
+type Percentiles struct{ P50, P99, Max time.Duration }
+
+func percentiles(all []time.Duration) Percentiles {
+	if len(all) == 0 {
+		return Percentiles{}
+	}
+	slices.Sort(all)
+	return Percentiles{all[len(all)/2], all[len(all)*99/100], all[len(all)-1]}
+}
+
+// Result is what one run has seen.
+type Result struct {
+	FillTime time.Duration
+
+	Writes, WarmupWrites Calls
+	NotSent              int // writes that were still waiting for a free request when the load ended
+	WriteLatency         Percentiles
+
+	Reads, ConsistentReads, Compactions, Starts Calls
+	ExpiredEvents                               int
+
+	ExpectedEvents, DeliveredEvents int
+	// Lag leaves out the late watcher, and the backlog of a started API server that has caught up.
+	Lag    Percentiles
+	Faults Faults
+
+	ListBytes int64
+	ListTime  time.Duration
+	// StartCatchUp and LateCatchUp are the times that a watch of pods from the past took to catch
+	// up, or else to receive its last event.
+	StartCatchUp, LateCatchUp time.Duration
+}
+
+// EndedWatches is the number of watches that the server has ended.
+func (r *Result) EndedWatches() int { return r.Faults[endedWatch].count }
+
+func (r *run) evaluate(last int64) {
+	result := &r.result
+	var lags []time.Duration
+	for k := range watchedKinds {
+		var histories []*history
+		for _, w := range r.watches {
+			if w.kind == k {
+				histories = append(histories, &w.history)
+			}
+		}
+		writes := r.ledgers[k].settle(histories, &result.Faults)
+		steady := &r.servers[1].current[k].Load().history
+		for _, h := range histories {
+			expected, delivered := writes.check(h, last, &result.Faults)
+			result.ExpectedEvents += expected
+			result.DeliveredEvents += delivered
+			from := 0
+			if h.backlogEnd > 0 && len(h.events) > 0 {
+				from = result.noteCatchUp(h, steady)
+			}
+			if h.owner != lateWatcher {
+				lags = writes.appendLags(lags, h, from, r.Warmup)
+			}
+		}
+		for _, l := range r.lists {
+			if l.kind == k {
+				writes.checkList(r.ledgers[k].initial, l, &result.Faults)
+			}
+		}
+	}
+	result.Lag, result.WriteLatency = percentiles(lags), percentiles(r.latencies)
+}
+
+// noteCatchUp returns the index of the first event whose lag counts: 0 when the watch never caught up.
+func (r *Result) noteCatchUp(h, steady *history) int {
+	index, ok := h.caughtUp(steady)
+	at := h.events[len(h.events)-1]
+	if ok {
+		at = h.events[index]
+	}
+	if h.owner == lateWatcher {
+		r.LateCatchUp = at.arrived - h.opened
+	} else if h.kind == pods {
+		r.StartCatchUp = at.arrived - h.opened
+	}
+	return index
+}
+
+// Check is one condition of the verdict. It has passed when Problem is empty.
+type Check struct{ Name, Problem, Example string }
+
+func check(name string, failed bool, problem, example string) Check {
+	if !failed {
+		return Check{Name: name}
+	}
+	return Check{name, problem, example}
+}
+
+func (c Calls) check(name, problem string) Check {
+	return check(name, c.Failed > 0, fmt.Sprintf("%s: %d", problem, c.Failed), fmt.Sprint(c.FirstError))
+}
+
+// DeliveryChecks are the conditions that hold on a machine of any speed.
+func (r *Result) DeliveryChecks() []Check {
+	checks := []Check{
+		check("the load produces events", r.Writes.Succeeded == 0 || r.ExpectedEvents == 0, "no write succeeded", ""),
+		r.Starts.check("an API server starts", "failed starts of an API server"),
+		r.Compactions.check("compactions succeed", "failed compactions"),
+	}
+	for fault, found := range r.Faults {
+		text := faultTexts[fault]
+		checks = append(checks, check(text.guarantee, found.count > 0, fmt.Sprintf("%s: %d", text.broken, found.count), found.example))
+	}
+	return checks
+}
+
+// Verdict returns the reasons why the size is not carried, and none when it is.
+func (r *Result) Verdict() []Check {
+	below := func(name string, p99, limit time.Duration) Check {
+		return check(name, p99 >= limit, fmt.Sprintf("%s %d ms", name, p99.Milliseconds()), fmt.Sprintf("the limit is %v", limit))
+	}
+	checks := append(r.DeliveryChecks(),
+		r.Writes.check("no write fails", "writes refused or timed out"),
+		check("every write is sent", r.NotSent > 0, fmt.Sprintf("writes not sent in time: %d", r.NotSent), ""),
+		below("write p99", r.WriteLatency.P99, writeLimit),
+		below("watch lag p99", r.Lag.P99, lagLimit))
+	return slices.DeleteFunc(checks, func(c Check) bool { return c.Problem == "" })
+}

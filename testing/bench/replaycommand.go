@@ -1,0 +1,255 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"strings"
+	"time"
+
+	"dev.etcdj/bench/corpus"
+	"dev.etcdj/bench/replay"
+)
+
+// replayOptions are the command line of the Kubernetes replay.
+type replayOptions struct {
+	setup
+	nodes                    []int
+	pods, events, apiServers int
+	tls, fat                 bool
+	capacityRuns             int
+	memberFlags              []string
+	config                   replay.Config // without size and endpoints
+}
+
+func parseReplay(command string, args []string) (*replayOptions, error) {
+	o := &replayOptions{setup: setup{rounds: 1, warmup: 10 * time.Second, seconds: time.Minute, section: "replay"}}
+	flags := flag.NewFlagSet("testing/bench/run "+command, flag.ExitOnError)
+	finish := o.register(flags)
+	nodes := flags.String("nodes", "5000", "cluster sizes, which set the rates and the amount of data, e.g. 5000,30000")
+	flags.IntVar(&o.pods, "pods", 0, "pods stored, at unchanged rates (default: as the size says)")
+	flags.IntVar(&o.events, "events", -1, "events stored; -1 for those of an hour, in proportion to --pods")
+	flags.IntVar(&o.apiServers, "api-servers", 0, "API servers, at least 2 (default: as the size says)")
+	flags.BoolVar(&o.tls, "tls", false, "mutual TLS for clients and between members")
+	flags.BoolVar(&o.fat, "fat", false, "pods and nodes of 50 KB instead of 10 KB")
+	flags.IntVar(&o.capacityRuns, "capacity", 0, "search for the largest size that is carried, from --nodes, in at most this many `runs` per side")
+	flags.BoolVar(&o.config.Restart, "restart", true, "one API server starts again during the run, and lists everything")
+	flags.Int64Var(&o.config.PageSize, "page-size", 10_000, "keys per page of a list")
+	compactions := flags.Int("compactions", 3, "compactions during the measured seconds, at equal intervals")
+	behind := flags.Float64("behind", 0, "one more watch of pods begins this many `seconds` in the past")
+	drain := flags.Float64("drain", 30, "`seconds` after the load that a list may take, and then the watches")
+	memberFlags := flags.String("member-flags", "", "further flags for the members of each side")
+	flags.Parse(args)
+
+	var err error
+	if o.nodes, err = numbers("nodes", *nodes, 10, 1_000_000); err != nil {
+		return nil, err
+	}
+	if err := finish(); err != nil {
+		return nil, err
+	}
+	c := &o.config
+	c.Warmup, c.Duration = o.warmup, o.seconds
+	c.Behind, c.Drain = time.Duration(*behind*float64(time.Second)), time.Duration(*drain*float64(time.Second))
+	if *compactions > 0 {
+		// Rounded up, so that no further compaction is due just before the end.
+		c.CompactEvery = o.seconds/time.Duration(*compactions) + 1
+	}
+	switch {
+	case o.pods < 0 || o.events < -1 || o.capacityRuns < 0 || *compactions < 0 || c.Behind < 0 || c.Drain <= 0 || c.PageSize < 1:
+		return nil, errors.New("--pods, --events, --capacity, --compactions and --behind must not be negative; --drain and --page-size must be positive")
+	case o.apiServers < 0 || o.apiServers == 1:
+		return nil, errors.New("--api-servers must be at least 2: one keeps watching while another starts")
+	case c.Behind >= c.Warmup+c.Duration:
+		return nil, errors.New("--behind must be shorter than --warmup and --seconds together")
+	case *compactions > 0 && c.Behind > min(c.CompactEvery, c.Duration/2):
+		return nil, errors.New("--behind is too long for the interval of the compactions: add --compactions 0, or raise --seconds")
+	}
+	// kubeadm sets the same interval.
+	o.memberFlags = append(strings.Fields(*memberFlags), "--watch-progress-notify-interval", "5s")
+	if c.Corpus, err = corpus.Load(); err == nil && o.fat {
+		c.Corpus = c.Corpus.Fat()
+	}
+	// The generator shares the cores with the servers, so it spends memory to collect less often.
+	debug.SetGCPercent(400)
+	debug.SetMemoryLimit(4 << 30)
+	return o, err
+}
+
+func (o *replayOptions) size(nodes int) replay.Size {
+	size := replay.SizeOf(nodes)
+	if o.pods > 0 {
+		size = size.WithPods(o.pods)
+	}
+	if o.events >= 0 {
+		size.Events = o.events
+	}
+	if o.apiServers > 0 {
+		size.APIServers = o.apiServers
+	}
+	return size
+}
+
+// played is one run of the replay on one side, with what the processes used after the warm-up.
+type played struct {
+	*replay.Result
+	servers      Usage
+	generatorCPU time.Duration
+	elapsed      time.Duration
+	diskBytes    int64 // of all members, at the end
+}
+
+func replayCommand(args []string) error {
+	o, err := parseReplay("replay", args)
+	if err != nil {
+		return err
+	}
+	if o.capacityRuns > 0 {
+		return o.searchCapacity()
+	}
+	var tables strings.Builder
+	for _, members := range o.members {
+		for _, nodes := range o.nodes {
+			runs := map[string][]played{}
+			for round := range o.rounds {
+				for _, side := range o.sidesOf(round) {
+					p, err := o.play(side, members, nodes)
+					if err != nil {
+						return err
+					}
+					runs[side.Name] = append(runs[side.Name], p)
+				}
+			}
+			o.report(os.Stdout, members, nodes, runs, false)
+			o.report(&tables, members, nodes, runs, true)
+		}
+	}
+	return o.publish(tables.String())
+}
+
+// play runs the replay once, on a new cluster.
+func (o *replayOptions) play(side Side, members, nodes int) (p played, err error) {
+	config := o.config
+	config.Size = o.size(nodes)
+	side.Secure, side.Flags, side.Quota = o.tls, o.memberFlags, 64<<30
+	if o.tls {
+		dir := o.dataDir() + "-pki"
+		defer os.RemoveAll(dir)
+		if side.PKI, err = NewPKI(dir); err != nil {
+			return p, err
+		}
+		config.TLS = side.PKI.Client
+	}
+	b, err := o.newBench(side, members)
+	if err != nil {
+		return p, err
+	}
+	defer b.Cluster.Stop()
+	for _, m := range b.Cluster.Members {
+		url := m.ClientURL
+		if o.tls {
+			url = m.SecureURL
+		}
+		config.Endpoints = append(config.Endpoints, url)
+	}
+	if o.profile != "" {
+		b.Profile = filepath.Join(o.profile, fmt.Sprintf("replay-%d-%d", nodes, members))
+	}
+	var measuring error
+	config.Measure = func() func() {
+		profile, err1 := b.startProfile()
+		servers, err2 := b.Cluster.Usage()
+		generator, err3 := processUsage(os.Getpid())
+		began := time.Now()
+		return func() {
+			serversAfter, err4 := b.Cluster.Usage()
+			generatorAfter, err5 := processUsage(os.Getpid())
+			p.servers, p.generatorCPU, p.elapsed = serversAfter.Minus(servers), generatorAfter.CPU-generator.CPU, time.Since(began)
+			measuring = errors.Join(err1, err2, err3, err4, err5, profile.stop())
+		}
+	}
+	p.Result, err = replay.Run(context.Background(), config)
+	if err = errors.Join(b.Cluster.exited(), err, measuring); err != nil {
+		return p, fmt.Errorf("%s, %d nodes: %w", side.Name, nodes, err)
+	}
+	p.log(side, members, nodes)
+	p.diskBytes, err = allocated(b.Cluster.Dir)
+	return p, err
+}
+
+func (o *replayOptions) searchCapacity() error {
+	t := &table{}
+	t.add("cluster", "server", "capacity, nodes", "writes/s", "smallest size not carried", "why not")
+	for _, members := range o.members {
+		for _, side := range o.sides {
+			reasons := map[int]string{}
+			carried, notCarried, err := replay.Capacity(o.nodes[0], o.capacityRuns, func(nodes int) (bool, error) {
+				var runs []played
+				for range o.rounds {
+					p, err := o.play(side, members, nodes)
+					if err != nil {
+						return false, err
+					}
+					runs = append(runs, p)
+				}
+				reasons[nodes] = reasonsOf(runs)
+				return 2*carriedRounds(runs) > len(runs), nil
+			})
+			if err != nil {
+				return err
+			}
+			cells := []string{o.cluster(members), side.Name, "none found", "", "none found", reasons[notCarried]}
+			if carried > 0 {
+				cells[2], cells[3] = grouped(carried), figure(o.size(carried).WriteRate())
+			}
+			if notCarried > 0 {
+				cells[4] = grouped(notCarried)
+			}
+			t.add(cells...)
+		}
+	}
+	t.print(os.Stdout, false)
+	var markdown strings.Builder
+	t.print(&markdown, true)
+	return o.publish(markdown.String())
+}
+
+// deliveryFlags make a run of under a minute that a slow machine passes too. Later flags override them.
+const deliveryFlags = "--only us --members 3 --tls --nodes 500 --pods 3000 --events 2000 --page-size 1000 " +
+	"--warmup 5 --seconds 30 --compactions 2 --behind 5 --drain 60"
+
+// deliveryCommand checks that every event arrives. It does not judge speed.
+func deliveryCommand(args []string) error {
+	o, err := parseReplay("delivery", append(strings.Fields(deliveryFlags), args...))
+	if err != nil {
+		return err
+	}
+	var checks []replay.Check
+	for _, side := range o.sides {
+		p, err := o.play(side, o.members[0], o.nodes[0])
+		if err != nil {
+			checks = append(checks, replay.Check{Name: "the replay runs", Problem: err.Error()})
+			continue
+		}
+		o.report(os.Stderr, o.members[0], o.nodes[0], map[string][]played{side.Name: {p}}, false)
+		checks = append(checks, p.DeliveryChecks()...)
+	}
+	failed := 0
+	for _, c := range checks {
+		if c.Problem == "" {
+			fmt.Println("ok", c.Name)
+		} else {
+			failed++
+			fmt.Printf("FAILED %s: %s\n", c.Name, describe(c))
+		}
+	}
+	fmt.Printf("%d passed, %d failed\n", len(checks)-failed, failed)
+	if failed > 0 {
+		return errReported
+	}
+	return nil
+}

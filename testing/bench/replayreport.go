@@ -1,0 +1,151 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"dev.etcdj/bench/replay"
+)
+
+func (p played) cpuPerWrite() float64 {
+	return per(float64(p.servers.CPU.Microseconds()), float64(p.Writes.Succeeded))
+}
+func (p played) writeP99() float64    { return inMillis(p.WriteLatency.P99) }
+func (p played) lagP99() float64      { return inMillis(p.Lag.P99) }
+func (p played) listSeconds() float64 { return p.ListTime.Seconds() }
+
+func describe(c replay.Check) string {
+	if c.Example == "" {
+		return c.Problem
+	}
+	return fmt.Sprintf("%s (%s)", c.Problem, c.Example)
+}
+
+// log writes the verdict of a run to stderr, with an example of each problem.
+func (p played) log(side Side, members, nodes int) {
+	verdict := "carried"
+	problems := p.Verdict()
+	if len(problems) > 0 {
+		verdict = "not carried"
+	}
+	fmt.Fprintf(os.Stderr, "%s %s, %d member(s), %d nodes: %s; filled in %.1f s, write p99 %s ms, lag p99 %s ms, %s µs CPU/write (compilers %.0f %%), load %s\n",
+		time.Now().Format(time.TimeOnly), side.Name, members, nodes, verdict, p.FillTime.Seconds(), short(p.writeP99()), short(p.lagP99()),
+		short(p.cpuPerWrite()), 100*per(float64(p.servers.Compiling), float64(p.servers.CPU)), loadAverage())
+	for _, c := range problems {
+		fmt.Fprintln(os.Stderr, "  "+describe(c))
+	}
+	for name, calls := range map[string]replay.Calls{"writes of the warm-up": p.WarmupWrites, "reads": p.Reads, "consistent reads": p.ConsistentReads} {
+		if calls.Failed > 0 {
+			fmt.Fprintf(os.Stderr, "  outside the verdict, %d %s failed (%v)\n", calls.Failed, name, calls.FirstError)
+		}
+	}
+}
+
+func carriedRounds(runs []played) (carried int) {
+	for _, p := range runs {
+		if len(p.Verdict()) == 0 {
+			carried++
+		}
+	}
+	return carried
+}
+
+// reasonsOf gives the problems of the first round that was not carried.
+func reasonsOf(runs []played) string {
+	for _, p := range runs {
+		var reasons []string
+		for _, c := range p.Verdict() {
+			reasons = append(reasons, c.Problem)
+		}
+		if len(reasons) > 0 {
+			return strings.Join(reasons, "; ")
+		}
+	}
+	return ""
+}
+
+func (o *replayOptions) cluster(members int) string {
+	text := countMembers(members)
+	if o.tls {
+		text += " with mutual TLS"
+	}
+	return text
+}
+
+func (o *replayOptions) title(members, nodes int) string {
+	size, objects := o.size(nodes), "10 KB"
+	if o.fat {
+		objects = "50 KB"
+	}
+	return fmt.Sprintf("%s nodes (%s writes/s), %s pods of %s, %s stored events, %d API servers; %s; %g s",
+		grouped(nodes), figure(size.WriteRate()), grouped(size.Pods), objects, grouped(size.Events), size.APIServers,
+		o.cluster(members), o.seconds.Seconds())
+}
+
+// report prints one size, with a column per side and the median of the rounds in each cell.
+func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string][]played, markdown bool) {
+	t := &table{labels: 1}
+	cells := func(name string, cell func(side string, runs []played) string) {
+		row := []string{name}
+		for _, side := range []string{theirs, us} {
+			if len(runs[side]) > 0 {
+				row = append(row, cell(side, runs[side]))
+			}
+		}
+		t.add(row...)
+	}
+	measured := func(name string, value func(played) float64) {
+		cells(name, func(_ string, runs []played) string { return figure(medianOf(runs, value)) })
+	}
+	counted := func(name string, count func(played) int) {
+		cells(name, func(_ string, runs []played) string {
+			return grouped(int(medianOf(runs, func(p played) float64 { return float64(count(p)) }) + 0.5))
+		})
+	}
+	cells("", func(side string, _ []played) string { return side })
+	cells("rounds carried", func(_ string, runs []played) string { return fmt.Sprintf("%d of %d", carriedRounds(runs), len(runs)) })
+	measured("writes/s acknowledged", func(p played) float64 { return float64(p.Writes.Succeeded) / max(p.elapsed, o.seconds).Seconds() })
+	counted("writes refused, timed out or not sent", func(p played) int { return p.Writes.Failed + p.NotSent })
+	measured("write p50, ms", func(p played) float64 { return inMillis(p.WriteLatency.P50) })
+	measured("write p99, ms", played.writeP99)
+	measured("watch lag p50, ms", func(p played) float64 { return inMillis(p.Lag.P50) })
+	measured("watch lag p99, ms", played.lagP99)
+	counted("watch events delivered", func(p played) int { return p.DeliveredEvents })
+	counted("watch events missing", func(p played) int { return p.ExpectedEvents - p.DeliveredEvents })
+	counted("watches ended", played.EndedWatches)
+	counted("consistent reads that failed", func(p played) int { return p.ConsistentReads.Failed })
+	if o.config.Restart {
+		measured("an API server's list, MB", func(p played) float64 { return float64(p.ListBytes) / 1e6 })
+		measured("an API server's list, s", played.listSeconds)
+		measured("its watch of pods catches up, s", func(p played) float64 { return p.StartCatchUp.Seconds() })
+	}
+	if o.config.Behind > 0 {
+		measured(fmt.Sprintf("a watch from %g s in the past catches up, s", o.config.Behind.Seconds()),
+			func(p played) float64 { return p.LateCatchUp.Seconds() })
+	}
+	counted("keys deleted by lease expiry", func(p played) int { return p.ExpiredEvents })
+	measured("CPU per write, all members, µs", played.cpuPerWrite)
+	measured("CPU per write, load generator, µs", func(p played) float64 {
+		return per(float64(p.generatorCPU.Microseconds()), float64(p.Writes.Succeeded))
+	})
+	measured("RSS per member with mapped files, MiB", func(p played) float64 { return float64(p.servers.RSS) / mib / float64(members) })
+	measured("data directory per member, MiB", func(p played) float64 { return float64(p.diskBytes) / mib / float64(members) })
+
+	fmt.Fprintf(w, "%s:\n\n", o.title(members, nodes))
+	t.print(w, markdown)
+	for _, side := range o.sides {
+		if reasons := reasonsOf(runs[side.Name]); reasons != "" {
+			fmt.Fprintf(w, "Not carried by %s: %s.\n\n", side.Name, reasons)
+		}
+	}
+}
+
+func countMembers(members int) string {
+	if members == 1 {
+		return "1 member"
+	}
+	return fmt.Sprint(members, " members")
+}
