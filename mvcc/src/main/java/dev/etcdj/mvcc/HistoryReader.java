@@ -14,8 +14,9 @@ import java.util.function.Predicate;
 final class HistoryReader {
   private static final int SLICE_ROWS = 1000;
 
-  /// Ends a slice of large values early, so that little is held at once.
-  private static final int SLICE_BYTES = 4 << 20;
+  /// Ends a slice of large values early. A visitor that stops wastes the rest of its slice, and
+  /// watchers stop after each megabyte.
+  private static final int SLICE_BYTES = 64 << 10;
 
   private final Backend backend;
   private final Predicate<StoreEvent> visitor;

@@ -245,7 +245,7 @@ final class ClientStream implements WatchStream {
   }
 
   /// Makes a message of gathered events; of a large one the first fragment.
-  WatchMessage events(StoreWatcher watcher, long revision, List<byte[]> wires) {
+  WatchMessage events(StoreWatcher watcher, long revision, List<EncodedEvent> wires) {
     watcher.sentSinceTick = true;
     var whole = new WatchMessage.Events(watcher.id, revision, wires, false);
     return watcher.fragment ? fragments.split(whole) : whole;

@@ -3,6 +3,8 @@ package dev.etcdj.mvcc.watch;
 import dev.etcdj.proto.check.OwnedBy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Gathers the events of one response to an unsynced watcher: whole revisions, up to a number of
 /// them (WATCH-46) and a size that keeps the event loop's turn short.
@@ -13,7 +15,7 @@ final class EventBatch {
   private final StoreWatcher watcher;
   private final int maxRevisions;
   private final long compacted;
-  private final List<byte[]> wires = new ArrayList<>();
+  private final List<EncodedEvent> wires = new ArrayList<>();
   private int revisions;
   private long bytes;
   private boolean lacksPrevious;
@@ -27,9 +29,10 @@ final class EventBatch {
 
   /// Adds what the watcher wants of `at`.
   ///
+  /// @param withPrevious gives an event with prev_kv, or null when that is not at hand
   /// @return false when nothing of `at` was taken, because the batch is full or a previous value
   ///     must be looked up first
-  boolean take(RevisionEvents at) {
+  boolean take(RevisionEvents at, Function<WatchEvent, @Nullable EncodedEvent> withPrevious) {
     if (revisions == maxRevisions || bytes >= MAX_BYTES) {
       return false;
     }
@@ -38,7 +41,7 @@ final class EventBatch {
       if (!watcher.filter.wants(event)) {
         continue;
       }
-      byte[] wire = watcher.prevKv ? event.knownWithPrevious() : event.wire();
+      EncodedEvent wire = watcher.prevKv ? withPrevious.apply(event) : event.wire();
       if (wire == null) {
         wires.subList(before, wires.size()).clear();
         lacksPrevious = true;
@@ -49,7 +52,7 @@ final class EventBatch {
         wire = event.wire();
       }
       wires.add(wire);
-      bytes += wire.length;
+      bytes += wire.size();
     }
     if (wires.size() > before) {
       revisions++;
@@ -66,7 +69,7 @@ final class EventBatch {
     return lacksPrevious;
   }
 
-  List<byte[]> wires() {
+  List<EncodedEvent> wires() {
     return wires;
   }
 }

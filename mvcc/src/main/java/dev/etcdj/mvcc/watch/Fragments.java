@@ -27,7 +27,7 @@ final class Fragments {
 
   /// The first part of `whole`, or all of it when it is short enough.
   WatchMessage.Events split(WatchMessage.Events whole) {
-    List<byte[]> events = whole.events();
+    List<EncodedEvent> events = whole.events();
     if (events.size() < 2 || encodedBytes(whole) < maxResponseBytes) {
       return whole;
     }
@@ -51,7 +51,7 @@ final class Fragments {
   /// Size of the encoded `WatchResponse`, never below the real one.
   static long encodedBytes(WatchMessage.Events message) {
     long bytes = fixedBytes(message);
-    for (byte[] event : message.events()) {
+    for (EncodedEvent event : message.events()) {
       bytes += eventBytes(event);
     }
     return bytes;
@@ -71,7 +71,7 @@ final class Fragments {
     return HEADER_BYTES + 1 + WatchEvent.varintBytes(message.revision()) + id;
   }
 
-  private static long eventBytes(byte[] event) {
-    return 1 + WatchEvent.varintBytes(event.length) + event.length;
+  private static long eventBytes(EncodedEvent event) {
+    return 1 + WatchEvent.varintBytes(event.size()) + event.size();
   }
 }

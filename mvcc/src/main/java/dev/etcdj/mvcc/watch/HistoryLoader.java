@@ -144,34 +144,36 @@ final class HistoryLoader {
     }
   }
 
-  /// Looks up the previous values of what a watcher will see next in `chunk`.
+  /// Looks up the previous values of what a watcher will see next in `chunk`, for whole revisions
+  /// and up to the size of a chunk: a chunk of deletions is small, but their previous values are
+  // not.
   ///
   /// @return events looked at
   private int resolve(EventFilter filter, long from, HistoryChunk chunk) {
     int looked = 0;
-    for (int i = chunk.indexOf(from); i < chunk.revisions.length; i++) {
+    long bytes = 0;
+    for (int i = chunk.indexOf(from); i < chunk.revisions.length && bytes < chunkBytes; i++) {
       for (WatchEvent event : chunk.revisions[i].events) {
         if (filter.wants(event)) {
-          cache.charge(chunk, event.resolvePrevious(history));
+          bytes += event.resolvePrevious(history);
           looked++;
         }
       }
     }
+    cache.charge(chunk, bytes);
     return looked;
   }
 
+  /// A stream looks previous values of recent events up by itself, except while the store is being
+  /// replaced. This lookup waits for the new store.
   private void resolveRecent(EventFilter filter, long from) {
-    int looked = 0;
-    for (long revision = from; looked < LOOKUPS_PER_STEP; revision++) {
-      RevisionEvents at = group.recent.get(revision);
-      if (at == null) {
-        return;
-      }
-      for (WatchEvent event : at.events) {
-        if (filter.wants(event)) {
-          group.recent.charge(event.resolvePrevious(history));
-          looked++;
-        }
+    RevisionEvents at = group.recent.get(from);
+    if (at == null) {
+      return;
+    }
+    for (WatchEvent event : at.events) {
+      if (filter.wants(event)) {
+        group.recent.charge(event.resolvePrevious(history));
       }
     }
   }

@@ -112,7 +112,7 @@ final class HistorySource implements WatchEvent.Values {
 
     private void finishOpen() {
       if (!open.isEmpty()) {
-        RevisionEvents made = new RevisionEvents(openRevision, open, WatchEvent::encoded);
+        RevisionEvents made = new RevisionEvents(openRevision, open);
         done.add(made);
         bytes += made.weight();
         open.clear();

@@ -56,9 +56,9 @@ final class RecentEvents {
   }
 
   /// Wire form of an event with prev_kv, looked up once for all that ask.
-  byte[] wireWithPrevious(WatchEvent event, WatchEvent.Values values) {
+  EncodedEvent wireWithPrevious(WatchEvent event, WatchEvent.Values values) {
     charge(event.resolvePrevious(values));
-    byte[] known = event.knownWithPrevious();
+    EncodedEvent known = event.knownWithPrevious();
     return known != null ? known : event.encodeWithPrevious(values);
   }
 

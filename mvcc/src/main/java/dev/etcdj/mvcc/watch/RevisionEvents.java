@@ -3,7 +3,6 @@ package dev.etcdj.mvcc.watch;
 import dev.etcdj.mvcc.StoreEvent;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// All events of one revision, in execution order. Thread-safe: immutable, but for what is made
@@ -14,14 +13,13 @@ final class RevisionEvents {
 
   /// The wire form of a single event, the usual case, as a list that all watchers share. Read by
   /// every stream; if two make it at once, either will do.
-  private volatile @Nullable List<byte[]> single;
+  private volatile @Nullable List<EncodedEvent> single;
 
-  /// @param as how an event is held
-  RevisionEvents(long revision, List<StoreEvent> from, Function<StoreEvent, WatchEvent> as) {
+  RevisionEvents(long revision, List<StoreEvent> from) {
     this.revision = revision;
     this.events = new WatchEvent[from.size()];
     for (int i = 0; i < events.length; i++) {
-      events[i] = as.apply(from.get(i));
+      events[i] = new WatchEvent(from.get(i));
       assert events[i].revision() == revision : events[i].revision() + " in " + revision;
     }
   }
@@ -37,12 +35,12 @@ final class RevisionEvents {
   /// The wire form of the events that `filter` lets through.
   ///
   /// @param prevKv with previous values, which are looked up in `values` unless known
-  List<byte[]> wiresFor(
+  List<EncodedEvent> wiresFor(
       EventFilter filter, boolean prevKv, RecentEvents recent, WatchEvent.Values values) {
     if (events.length == 1 && !prevKv) {
       return filter.wants(events[0]) ? single() : List.of();
     }
-    List<byte[]> wires = new ArrayList<>();
+    List<EncodedEvent> wires = new ArrayList<>();
     for (WatchEvent event : events) {
       if (filter.wants(event)) {
         wires.add(prevKv ? recent.wireWithPrevious(event, values) : event.wire());
@@ -51,8 +49,8 @@ final class RevisionEvents {
     return wires;
   }
 
-  private List<byte[]> single() {
-    List<byte[]> made = single;
+  private List<EncodedEvent> single() {
+    List<EncodedEvent> made = single;
     if (made == null) {
       made = List.of(events[0].wire());
       single = made;

@@ -91,7 +91,7 @@ final class SyncedGroup {
       last = revision;
       return List.of();
     }
-    RevisionEvents made = new RevisionEvents(revision, events, WatchEvent::new);
+    RevisionEvents made = new RevisionEvents(revision, events);
     recent.add(made);
     if (index.size() > 0) {
       for (WatchEvent event : made.events) {

@@ -73,7 +73,7 @@ final class SyncedSender {
     }
     while (watcher.next <= to) {
       RevisionEvents at = group.recent.get(watcher.next);
-      List<byte[]> wires = at == null ? null : wires(at, watcher);
+      List<EncodedEvent> wires = at == null ? null : wires(at, watcher);
       if (at == null || wires == null) {
         toUnsynced(watcher);
         return null;
@@ -91,7 +91,7 @@ final class SyncedSender {
 
   /// Null when previous values cannot be looked up because the store is being replaced, which may
   /// take long: watch-sync waits for the new one, not the event loop.
-  private @Nullable List<byte[]> wires(RevisionEvents at, StoreWatcher watcher) {
+  private @Nullable List<EncodedEvent> wires(RevisionEvents at, StoreWatcher watcher) {
     if (!watcher.prevKv) {
       return at.wiresFor(watcher.filter, false, group.recent, history);
     }

@@ -127,17 +127,33 @@ final class UnsyncedSender {
     long end = Math.min(last, watcher.next + RECENT_SLICE - 1);
     while (watcher.next <= end) {
       RevisionEvents at = group.recent.get(watcher.next);
-      if (at == null || !batch.take(at)) {
+      if (at == null || !batch.take(at, this::recentWithPrevious)) {
         return;
       }
       watcher.next++;
     }
   }
 
+  /// Looks the previous value up here, as for a synced watcher. If watch-sync did it, newer events
+  /// would arrive meanwhile, and a watcher of a busy range would never become synced again.
+  ///
+  /// @return null while the store is being replaced
+  private @Nullable EncodedEvent recentWithPrevious(WatchEvent event) {
+    EncodedEvent known = event.knownWithPrevious();
+    if (known != null || !hub.history.tryHold()) {
+      return known;
+    }
+    try {
+      return group.recent.wireWithPrevious(event, hub.history);
+    } finally {
+      hub.history.release();
+    }
+  }
+
   private static void gather(StoreWatcher watcher, EventBatch batch, HistoryChunk chunk) {
     for (int i = chunk.indexOf(watcher.next); i < chunk.revisions.length; i++) {
       RevisionEvents at = chunk.revisions[i];
-      if (!batch.take(at)) {
+      if (!batch.take(at, WatchEvent::knownWithPrevious)) {
         watcher.next = at.revision;
         return;
       }

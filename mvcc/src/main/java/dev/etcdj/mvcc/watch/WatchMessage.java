@@ -16,8 +16,8 @@ public sealed interface WatchMessage {
   /// All events of one or more whole revisions for one watcher (WATCH-44..46), or a fragment of
   /// them (`fragment`: more parts follow, WATCH-90).
   ///
-  /// @param events wire-form `mvccpb.Event`s, shared between watchers: read only
-  record Events(long watchId, long revision, List<byte[]> events, boolean fragment)
+  /// @param events shared between watchers
+  record Events(long watchId, long revision, List<EncodedEvent> events, boolean fragment)
       implements WatchMessage {}
 
   /// The watcher was cancelled at the client's request (WATCH-60).

@@ -11,6 +11,9 @@
 /// costs positions only: its watchers leave the synced group after 128 marks and are not looked at
 /// again until it polls.
 ///
+/// `WatchHub.backlogNanos` tells the server when it is the reason that watchers are behind, so that
+/// it can slow writers down; `StreamBacklog` measures that for one stream.
+///
 /// | thread     | owns                         | receives             | hands over                |
 /// |------------|------------------------------|----------------------|---------------------------|
 /// | apply-loop | nothing, see the locks       | committed revisions  | marks to `StreamInbox`    |
@@ -18,7 +21,7 @@
 /// | watch-sync | `HistoryLoader`              | requests for history | grants to `StreamInbox`   |
 ///
 /// The apply loop waits for the lock of `SyncedGroup` only. An event loop waits for the leaf locks
-/// below, and for the store when a synced watcher with prev_kv gets an event whose previous value
+/// below, and for the store when a watcher with prev_kv gets a recent event whose previous value
 /// nobody has looked up yet; this happens once per event for all watchers. Only watch-sync waits
 /// for the disk.
 ///

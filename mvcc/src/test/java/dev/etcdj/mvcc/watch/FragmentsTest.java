@@ -15,17 +15,14 @@ import org.junit.jupiter.api.Test;
 
 /// Large responses fall into parts by their encoded size, compared with protobuf's own.
 class FragmentsTest {
-  private static List<byte[]> events(int... lengths) {
-    List<byte[]> events = new ArrayList<>();
+  private static List<EncodedEvent> events(int... lengths) {
+    List<EncodedEvent> events = new ArrayList<>();
     for (int length : lengths) {
       byte[] kv = new byte[length];
-      events.add(
-          Event.newBuilder()
-              .setKv(
-                  dev.etcdj.proto.mvccpb.KeyValue.newBuilder()
-                      .setKey(com.google.protobuf.ByteString.copyFrom(kv)))
-              .build()
-              .toByteArray());
+      var keyValue =
+          dev.etcdj.proto.mvccpb.KeyValue.newBuilder()
+              .setKey(com.google.protobuf.ByteString.copyFrom(kv));
+      events.add(new EncodedEvent(false, keyValue.build().toByteArray(), null));
     }
     return events;
   }
@@ -41,8 +38,8 @@ class FragmentsTest {
                     .setRevision(m.revision()))
             .setWatchId(m.watchId())
             .setFragment(m.fragment());
-    for (byte[] event : m.events()) {
-      response.addEvents(Event.parseFrom(event));
+    for (EncodedEvent event : m.events()) {
+      response.addEvents(Event.parseFrom(event.toByteArray()));
     }
     return response.build().getSerializedSize();
   }
@@ -81,7 +78,7 @@ class FragmentsTest {
         lengths[i] = 1 + random.nextInt(random.nextInt(9) == 0 ? 900 : 150);
       }
       var whole = new WatchMessage.Events(random.nextInt(3) - 1, round + 1, events(lengths), false);
-      List<byte[]> joined = new ArrayList<>();
+      List<EncodedEvent> joined = new ArrayList<>();
       List<WatchMessage.Events> parts = parts(600, whole);
       for (WatchMessage.Events part : parts) {
         assertEquals(whole.watchId(), part.watchId());

@@ -185,7 +185,7 @@ final class Rig {
     };
   }
 
-  static String text(byte[] wire) {
+  static String text(EncodedEvent wire) {
     var event = parse(wire);
     String before =
         event.hasPrevKv()
@@ -203,9 +203,9 @@ final class Rig {
     return what + "#" + event.getKv().getModRevision() + before;
   }
 
-  static dev.etcdj.proto.mvccpb.Event parse(byte[] wire) {
+  static dev.etcdj.proto.mvccpb.Event parse(EncodedEvent wire) {
     try {
-      return dev.etcdj.proto.mvccpb.Event.parseFrom(wire);
+      return dev.etcdj.proto.mvccpb.Event.parseFrom(wire.toByteArray());
     } catch (InvalidProtocolBufferException e) {
       throw new AssertionError(e);
     }

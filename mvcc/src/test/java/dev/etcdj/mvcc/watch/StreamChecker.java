@@ -125,7 +125,7 @@ final class StreamChecker {
     assertTrue(!m.events().isEmpty(), "empty response"); // WATCH-56
     int revisions = 0;
     long before = open == null ? 0 : w.lastRevision;
-    for (byte[] wire : m.events()) {
+    for (EncodedEvent wire : m.events()) {
       var got = Rig.parse(wire);
       StoreEvent expected = take(w);
       assertNotNull(expected, () -> "nothing expected, got " + Rig.text(wire));

@@ -293,13 +293,13 @@ class WatchStreamTest {
     assertEquals(3, kv.getModRevision());
     assertEquals(0, kv.getCreateRevision());
     // PUT is the default and not written out; DELETE is.
-    assertEquals(0x12, put.events().get(0)[0]);
+    assertEquals(0x12, put.events().get(0).toByteArray()[0]);
     assertEquals(
         List.of(8, 1, 0x12),
         List.of(
-            (int) delete.events().get(0)[0],
-            (int) delete.events().get(0)[1],
-            (int) delete.events().get(0)[2]));
+            (int) delete.events().get(0).toByteArray()[0],
+            (int) delete.events().get(0).toByteArray()[1],
+            (int) delete.events().get(0).toByteArray()[2]));
   }
 
   @Test

@@ -99,7 +99,7 @@ class WatchStressTest {
       }
       for (var m = stream.poll(); m != null; m = stream.poll()) {
         if (m instanceof WatchMessage.Events e) {
-          for (byte[] wire : e.events()) {
+          for (EncodedEvent wire : e.events()) {
             assertEquals(next++, Rig.parse(wire).getKv().getModRevision());
           }
         }

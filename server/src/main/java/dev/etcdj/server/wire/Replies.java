@@ -254,7 +254,7 @@ public final class Replies {
     return nestedSize(field, bytes.length);
   }
 
-  private static int nestedSize(int field, int length) {
+  static int nestedSize(int field, int length) {
     return capped(
         CodedOutputStream.computeTagSize(field)
             + CodedOutputStream.computeUInt32SizeNoTag(length)

@@ -1,6 +1,8 @@
 package dev.etcdj.server.wire;
 
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.WireFormat;
+import dev.etcdj.mvcc.watch.EncodedEvent;
 import dev.etcdj.mvcc.watch.WatchMessage;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
 import java.io.IOException;
@@ -16,7 +18,7 @@ public record WatchReply(
     long compactRevision,
     byte[] cancelReason,
     boolean fragment,
-    List<byte[]> events,
+    List<EncodedEvent> events,
     int size)
     implements WireMessage {
   private static final byte[] NO_REASON = new byte[0];
@@ -29,7 +31,7 @@ public record WatchReply(
       long compactRevision,
       byte[] cancelReason,
       boolean fragment,
-      List<byte[]> events) {
+      List<EncodedEvent> events) {
     this(
         header,
         watchId,
@@ -102,7 +104,7 @@ public record WatchReply(
       long compactRevision,
       byte[] reason,
       boolean fragment,
-      List<byte[]> events) {
+      List<EncodedEvent> events) {
     int size = Replies.bytesSize(WatchResponse.HEADER_FIELD_NUMBER, header);
     size += Replies.int64Size(WatchResponse.WATCH_ID_FIELD_NUMBER, watchId);
     // Each flag: a one-byte tag and one byte.
@@ -112,7 +114,7 @@ public record WatchReply(
       size += Replies.bytesSize(WatchResponse.CANCEL_REASON_FIELD_NUMBER, reason);
     }
     for (int i = 0; i < events.size(); i++) {
-      size += Replies.bytesSize(WatchResponse.EVENTS_FIELD_NUMBER, events.get(i));
+      size += Replies.nestedSize(WatchResponse.EVENTS_FIELD_NUMBER, events.get(i).size());
     }
     return size;
   }
@@ -140,7 +142,10 @@ public record WatchReply(
       out.writeBool(WatchResponse.FRAGMENT_FIELD_NUMBER, true);
     }
     for (int i = 0; i < events.size(); i++) {
-      out.writeByteArray(WatchResponse.EVENTS_FIELD_NUMBER, events.get(i));
+      EncodedEvent event = events.get(i);
+      out.writeTag(WatchResponse.EVENTS_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+      out.writeUInt32NoTag(event.size());
+      event.writeTo(out);
     }
   }
 }

@@ -185,8 +185,8 @@ final class Watching extends Client {
       case WatchMessage.CreateFailed failed -> throw new Broken(NEXT, "refused: " + failed);
       case WatchMessage.Events events -> {
         long last = 0;
-        for (byte[] wire : events.events()) {
-          last = expect(wire, events.revision());
+        for (var event : events.events()) {
+          last = expect(event.toByteArray(), events.revision());
         }
         long upTo = last;
         StoreEvent more = coming();
