@@ -1,6 +1,7 @@
 package dev.etcdj.server.wire;
 
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import dev.etcdj.proto.check.InvariantViolation;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
@@ -120,7 +121,8 @@ public final class EntryDecoder {
   }
 
   private static CodedInputStream input(byte[] data) {
-    CodedInputStream in = CodedInputStream.newInstance(data);
+    // Protobuf aliases only input that it knows to be immutable; from a bare array it copies.
+    CodedInputStream in = UnsafeByteOperations.unsafeWrap(data).newCodedInput();
     in.enableAliasing(true);
     in.setRecursionLimit(MAX_DEPTH);
     return in;

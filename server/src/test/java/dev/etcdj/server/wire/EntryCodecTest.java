@@ -13,6 +13,7 @@ import dev.etcdj.proto.etcdserverpb.RequestHeader;
 import dev.etcdj.server.auth.AuthInfo;
 import dev.etcdj.server.state.Command;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -103,5 +104,17 @@ class EntryCodecTest {
     assertEquals(
         new EntryHeader(InternalRaftRequest.PUT_FIELD_NUMBER, 0, AuthInfo.NONE),
         EntryDecoder.header(InternalRaftRequest.newBuilder().setPut(PUT).build().toByteArray()));
+  }
+
+  @Test
+  void aDecodedValueIsNotCopiedOutOfItsEntry() throws Exception {
+    PutRequest put = PutRequest.newBuilder().setValue(ByteString.copyFromUtf8("#")).build();
+    byte[] entry =
+        EntryEncoder.encode(
+            InternalRaftRequest.PUT_FIELD_NUMBER, put.toByteArray(), 1, AuthInfo.NONE);
+    Command.Put decoded = (Command.Put) EntryDecoder.command(entry);
+
+    Arrays.fill(entry, (byte) 'x');
+    assertEquals("x", decoded.op().value().toStringUtf8());
   }
 }
