@@ -185,6 +185,16 @@ public final class KvStore implements AutoCloseable {
     return timed(() -> read(txn -> RangeReader.read(txn, query)));
   }
 
+  /// The next keys of a range that is read in chunks: as [#range], but `count` is only the number
+  /// of keys returned. At an older revision a count visits every key near one that has changed
+  /// since, which for a chunk costs more than reading it. Any thread.
+  ///
+  /// @param query in key order, without filters, not count-only
+  /// @throws dev.etcdj.proto.status.EtcdException FUTURE_REV, COMPACTED
+  public RangeResult rangeChunk(RangeQuery query) {
+    return timed(() -> read(txn -> RangeReader.readChunk(txn, query)));
+  }
+
   /// What [#range] will touch at most; costs O(log n) itself. Any thread.
   public RangeCost estimate(RangeQuery query) {
     return RangeReader.cost(state, query);

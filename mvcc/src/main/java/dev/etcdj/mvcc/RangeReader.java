@@ -95,7 +95,14 @@ final class RangeReader {
     return new RangeResult(from.revision(), kvs, totals.count(), totals.more());
   }
 
-  /// The same without copying what is stored.
+  /// See [KvStore#rangeChunk].
+  static RangeResult readChunk(ReadTxn from, RangeQuery query) {
+    List<byte[]> kvs = new ArrayList<>();
+    boolean more = reader(from, query, new CopyCollector(from, kvs)).collectPage();
+    return new RangeResult(from.revision(), kvs, kvs.size(), more);
+  }
+
+  /// The same as [#read] without copying what is stored.
   ///
   /// @return to be closed, which closes `from`
   static RangeView open(SnapshotReadTxn from, RangeQuery query) {
@@ -139,6 +146,10 @@ final class RangeReader {
   }
 
   private static Totals answer(ReadTxn from, RangeQuery query, Collector into) {
+    return reader(from, query, into).run();
+  }
+
+  private static RangeReader reader(ReadTxn from, RangeQuery query, Collector into) {
     if (query.revision() > from.revision()) {
       throw RpcError.FUTURE_REV.exception();
     }
@@ -146,7 +157,7 @@ final class RangeReader {
       throw RpcError.COMPACTED.exception();
     }
     long at = query.revision() <= 0 ? IndexView.NEWEST : query.revision();
-    return new RangeReader(from, query, at, into).run();
+    return new RangeReader(from, query, at, into);
   }
 
   private Totals run() {
@@ -158,18 +169,26 @@ final class RangeReader {
 
   /// Keys in order up to the limit: O(log n + limit).
   private Totals page() {
+    boolean more = collectPage();
+    return new Totals(more ? count() : collector.size(), more);
+  }
+
+  /// @return whether a key follows the last one that was collected
+  private boolean collectPage() {
     long limit = query.limit();
+    boolean[] more = {false};
     from.index()
         .scan(
             range,
             at,
             entry -> {
-              add(entry);
-              return collector.size() != limit;
+              more[0] = limit > 0 && collector.size() == limit;
+              if (!more[0]) {
+                add(entry);
+              }
+              return !more[0];
             });
-    boolean full = collector.size() == limit;
-    long count = full ? count() : collector.size();
-    return new Totals(count, full && count > limit);
+    return more[0];
   }
 
   private Totals arranged() {

@@ -1,6 +1,7 @@
 package dev.etcdj.server.service;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.txn.RangeQuery;
 import dev.etcdj.mvcc.txn.RangeResult;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
@@ -100,7 +101,7 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
   public void onReady() {
     if (!queued) {
       queued = true;
-      call.loop().enqueue(this);
+      call.loop().enqueueBackground(this);
     }
   }
 
@@ -122,7 +123,9 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
 
   private void sendChunk(RangeQuery asked) {
     long keys = Math.min(chunkKeys, left);
-    RangeResult result = context.stores().kv().range(chunk(asked, keys));
+    RangeQuery chunk = chunk(asked, keys);
+    KvStore store = context.stores().kv();
+    RangeResult result = begun ? store.rangeChunk(chunk) : store.range(chunk);
     if (!begun) {
       begun = true;
       // An older revision stays as asked, the current one is pinned (KV-57).
