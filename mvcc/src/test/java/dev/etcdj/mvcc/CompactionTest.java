@@ -165,6 +165,30 @@ class CompactionTest {
         fixture.store.compactionHashes().stream().map(HashResult::hashRevision).toList());
   }
 
+  @Test
+  void withoutAPauseSlicesWaitOnlyForCommitsAndNotForLong() {
+    StoreFixture unpaced = new StoreFixture(10, 0);
+    for (int i = 0; i < 100; i++) {
+      unpaced.put("key", "value");
+    }
+    unpaced.compact(100);
+    assertTrue(unpaced.store.doWork());
+    assertTrue(unpaced.store.doWork());
+
+    while (!unpaced.backend.isCommitting()) {
+      unpaced.put("other", "value");
+    }
+    assertFalse(unpaced.store.doWork());
+    unpaced.nanos += 10_000_000;
+    assertTrue(unpaced.store.doWork());
+    assertFalse(unpaced.store.doWork());
+
+    unpaced.sync();
+    unpaced.nanos += unpaced.store.nanosUntilDue();
+    assertTrue(unpaced.store.doWork());
+    assertTrue(unpaced.store.doWork());
+  }
+
   /// KV-114: what follows an unfinished compaction leaves no hash.
   @Test
   void onlyACompactionAfterAFinishedOneLeavesAHash() {

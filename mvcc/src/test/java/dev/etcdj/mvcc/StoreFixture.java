@@ -24,12 +24,18 @@ final class StoreFixture {
   KvStore store;
   final List<List<StoreEvent>> events = new ArrayList<>();
   final int batchLimit;
+  private final long sleepNanos;
 
   StoreFixture() {
     this(1000);
   }
 
   StoreFixture(int compactionBatchLimit) {
+    this(compactionBatchLimit, 10_000_000);
+  }
+
+  StoreFixture(int compactionBatchLimit, long compactionSleepNanos) {
+    sleepNanos = compactionSleepNanos;
     batchLimit = compactionBatchLimit;
     backend = new MemoryBackend(backendOptions());
     open();
@@ -52,7 +58,7 @@ final class StoreFixture {
               }
               events.add(List.copyOf(changes));
             },
-            new KvStore.Options(batchLimit, 10_000_000, () -> nanos += nanosPerLook, () -> {}));
+            new KvStore.Options(batchLimit, sleepNanos, () -> nanos += nanosPerLook, () -> {}));
   }
 
   /// Ends without a commit and opens what was durable; with `random` maybe more than that.

@@ -43,6 +43,10 @@ public interface Backend extends AutoCloseable {
   /// has no other thread to wait for, always asks before it begins a write batch.
   boolean hasRoom();
 
+  /// Whether a frozen memtable waits for its commit, so that writers have only the active one left.
+  /// Any thread.
+  boolean isCommitting();
+
   /// For how long no write batch has fitted, 0 while one does. Any thread.
   long stallNanos();
 

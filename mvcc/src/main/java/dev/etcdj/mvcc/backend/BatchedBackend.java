@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -30,8 +31,10 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
     }
   }
 
-  /// How often a defragmentation pauses for the last readers of the old file.
-  private static final int READER_PAUSES = 200;
+  /// How often a defragmentation checks whether the last readers have left the old file.
+  private static final int READER_POLLS = 200;
+
+  private static final long READER_POLL_NANOS = 1_000_000;
 
   private record Waiter(long position, CompletableFuture<Void> durable) {}
 
@@ -177,6 +180,11 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
     } finally {
       lock.unlock();
     }
+  }
+
+  @Override
+  public final boolean isCommitting() {
+    return state.frozen != null;
   }
 
   @Override
@@ -417,8 +425,8 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
       committing.unlock();
     }
     if (old != null) {
-      for (int i = 0; i < READER_PAUSES && !before.isReleased(); i++) {
-        BulkIo.pause();
+      for (int i = 0; i < READER_POLLS && !before.isReleased(); i++) {
+        LockSupport.parkNanos(READER_POLL_NANOS);
       }
       BulkIo.free(old, before.isReleased());
     }
@@ -463,7 +471,7 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
     while (!begun.copySlice()) {
       committing.unlock();
       try {
-        BulkIo.pause();
+        BulkIo.endSlice();
       } finally {
         committing.lock();
       }

@@ -5,23 +5,23 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /// How files as large as the store are handled on the disk of the log. Written or freed at one go,
 /// gigabytes keep a sync of the log waiting for half a second (bench cases `snapshot`, `defrag`).
+/// So they are synced in slices, and a sync of the log waits for one slice at most.
 public final class BulkIo {
-  /// Written and synced between two pauses.
+  /// Written between two syncs.
   public static final int SLICE_BYTES = 256 << 10;
 
   private static final long FREED_BYTES = 4 << 20;
-  private static final long PAUSE_NANOS = 1_000_000;
 
   private BulkIo() {}
 
-  /// Leaves the disk to others for a moment.
-  public static void pause() {
-    LockSupport.parkNanos(PAUSE_NANOS);
+  /// Lets waiting threads run, and returns at once if there are none. Bulk work runs on virtual
+  /// threads, which are not preempted: a walk over the store would keep its carrier for seconds.
+  public static void endSlice() {
+    Thread.yield();
   }
 
   /// Opens a file that is about to lose its name, so that its blocks stay until [#free].
@@ -47,7 +47,7 @@ public final class BulkIo {
     try (held) {
       for (long size = held.size() - FREED_BYTES; unused && size > 0; size -= FREED_BYTES) {
         held.truncate(size).force(true);
-        pause();
+        endSlice();
       }
     } catch (IOException ignored) {
       // The rest goes at once.

@@ -65,7 +65,7 @@ public final class BboltWriter implements AutoCloseable {
       }
       if (slice.limit() == BulkIo.SLICE_BYTES) {
         channel.force(false);
-        BulkIo.pause();
+        BulkIo.endSlice();
       }
     }
 

@@ -11,14 +11,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Removes superseded rows behind the compacted revision, one compaction at a time, a slice of rows
-/// per step with a pause in between.
+/// per step. While the backend commits, slices are spaced out, so that removals do not fill the one
+/// memtable that writers have left. Otherwise only the configured pause lies between two slices.
 ///
 /// At most one compaction waits behind the running one, and a later one replaces it: the later one
 /// removes all that the earlier would have, and only a compaction whose predecessor had finished
 /// leaves a hash (KV-114), so nothing is lost. A client that compacts in a loop queues nothing.
 public final class Compactor {
-  /// Pause before a backend without room is asked again.
-  private static final long ROOM_NANOS = 10_000_000;
+  /// The backend does not report the end of a commit, so the compactor checks this often.
+  private static final long POLL_NANOS = 1_000_000;
+
+  /// Longest wait for a commit while the backend has room: under a load that keeps it committing,
+  /// compaction must still go on.
+  private static final long MAX_COMMIT_WAIT_NANOS = 10_000_000;
 
   /// A slice ends after this long, however few rows it has walked: a thousand can be a gigabyte,
   /// and their view would stay open, and their processor taken, for a second.
@@ -46,6 +51,9 @@ public final class Compactor {
 
   @OwnedBy("compaction")
   private long runBeganNanos;
+
+  @OwnedBy("compaction")
+  private long commitWaitEndNanos;
 
   /// When the next slice may run. Written by the agent, read by its runner.
   private volatile long dueNanos;
@@ -172,14 +180,15 @@ public final class Compactor {
       }
       run = new CompactionRun(backend, next);
       runBeganNanos = nanoClock.getAsLong();
+      commitWaitEndNanos = runBeganNanos;
       running = run;
     }
     long began = nanoClock.getAsLong();
     if (began - dueNanos < 0) {
       return false;
     }
-    if (!backend.hasRoom()) {
-      dueNanos = began + ROOM_NANOS; // nobody tells when there is room again
+    if (!backend.hasRoom() || (backend.isCommitting() && began - commitWaitEndNanos < 0)) {
+      dueNanos = began + POLL_NANOS;
       return false;
     }
     boolean more =
@@ -189,6 +198,7 @@ public final class Compactor {
     // The pause stands between two slices of one compaction (KV-104). The next compaction does not
     // wait for it: whether it leaves a hash depends on this one having finished.
     dueNanos = more ? now + sleepNanos : now;
+    commitWaitEndNanos = now + MAX_COMMIT_WAIT_NANOS;
     if (!more) {
       finish(run);
     }

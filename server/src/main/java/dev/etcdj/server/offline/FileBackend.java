@@ -69,6 +69,11 @@ final class FileBackend implements Backend {
   }
 
   @Override
+  public boolean isCommitting() {
+    return false;
+  }
+
+  @Override
   public long stallNanos() {
     return 0;
   }

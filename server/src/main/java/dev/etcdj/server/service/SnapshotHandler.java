@@ -2,7 +2,6 @@ package dev.etcdj.server.service;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.etcdj.mvcc.backend.BulkIo;
 import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotResponse;
 import dev.etcdj.proto.status.EtcdException;
@@ -30,11 +29,6 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
   private static final long STALL_NANOS = TimeUnit.MINUTES.toNanos(5);
   private static final int CHUNK_BYTES = 32 << 10;
   private static final int CHUNKS_AHEAD = 16;
-
-  private static final int CHUNKS_PER_PAUSE = 2;
-
-  /// How long pauses are made after a write: about a tenth of a second.
-  private static final int PAUSES_PER_WRITE = 100;
 
   private final MaintenanceOperations.Snapshot operation;
   private final ServiceContext context;
@@ -167,8 +161,6 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
 
     private byte[] chunk = chunks[0];
     private int sent;
-    private long revision = context.stores().kv().revision();
-    private int pausesLeft;
     private int filled;
     private long remaining;
 
@@ -201,22 +193,6 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
       sendBlob(UnsafeByteOperations.unsafeWrap(chunk, 0, filled));
       filled = 0;
       chunk = chunks[++sent % chunks.length];
-      if (sent % CHUNKS_PER_PAUSE == 0) {
-        yieldToWrites();
-      }
-    }
-
-    /// At full speed a backup takes the processors from the puts (bench case `snapshot`).
-    private void yieldToWrites() {
-      long now = context.stores().kv().revision();
-      if (now != revision) {
-        revision = now;
-        pausesLeft = PAUSES_PER_WRITE;
-      }
-      if (pausesLeft > 0) {
-        pausesLeft--;
-        BulkIo.pause();
-      }
     }
 
     /// Sends what is left, then the digest.

@@ -80,7 +80,7 @@ final class Spool {
       to.write(slice);
     }
     to.force(false);
-    BulkIo.pause();
+    BulkIo.endSlice();
     lock.lock();
     try {
       requireOpen();

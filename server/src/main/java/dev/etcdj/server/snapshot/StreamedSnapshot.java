@@ -53,11 +53,8 @@ final class StreamedSnapshot implements SnapshotSource {
 
   /// Keeps of a file its head and its length.
   private static final class Outline implements BboltWriter.Sink {
-    private static final int SLICES_PER_PAUSE = 2;
-
     private byte[] head = {};
     private long bytes;
-    private int slices;
 
     @Override
     public void write(ByteBuffer slice, long offset) {
@@ -65,9 +62,8 @@ final class StreamedSnapshot implements SnapshotSource {
       if (offset == 0) {
         head = new byte[slice.remaining()];
         slice.get(head);
-      } else if (++slices % SLICES_PER_PAUSE == 0) {
-        BulkIo.pause();
       }
+      BulkIo.endSlice();
     }
   }
 
