@@ -41,8 +41,10 @@ final class TestServer implements AutoCloseable {
   }
 
   /// Starts another one beside it.
-  static TestServer startAnother() {
-    return start(freePort(), freePort());
+  ///
+  /// @param flags further ones; `{client}` stands for its client URL
+  static TestServer startAnother(String... flags) {
+    return start(freePort(), freePort(), flags);
   }
 
   private static int freePort() {
@@ -53,7 +55,7 @@ final class TestServer implements AutoCloseable {
     }
   }
 
-  private static TestServer start(int clientPort, int peerPort) {
+  private static TestServer start(int clientPort, int peerPort, String... flags) {
     String program = System.getProperty("etcdj.test.server", System.getProperty("oracle.etcd", ""));
     Assumptions.assumeFalse(
         program.isBlank(), "no server: set -Detcdj.test.server=… or -Doracle.etcd=…");
@@ -71,6 +73,7 @@ final class TestServer implements AutoCloseable {
               "--listen-peer-urls=" + peer,
               "--initial-advertise-peer-urls=" + peer,
               "--initial-cluster=n1=" + peer));
+      Stream.of(flags).forEach(flag -> command.add(flag.replace("{client}", client)));
       Process process =
           new ProcessBuilder(command)
               .redirectErrorStream(true)

@@ -79,10 +79,8 @@ final class SocketCarrier implements CallCarrier {
 
     @Override
     public Socket dial() throws IOException {
-      Socket plain = new Socket();
+      Socket plain = endpoint.connect(timeoutMillis);
       try {
-        plain.connect(endpoint.address(), timeoutMillis);
-        plain.setTcpNoDelay(true);
         return tls == null ? plain : secured(plain, tls);
       } catch (IOException e) {
         plain.close();

@@ -64,7 +64,8 @@ public final class Transport implements AutoCloseable {
     }
     List<Endpoint> parsed = endpoints.stream().map(Endpoint::parse).toList();
     TlsOptions tls = tls(parsed, options.tls);
-    return options.quickStart
+    // A gRPC channel has one type of socket for all its endpoints.
+    return options.quickStart || parsed.stream().anyMatch(e -> e.socketFile().isPresent())
         ? SocketCarrier.open(parsed, options, tls)
         : GrpcCarrier.open(parsed, options, tls);
   }

@@ -3,6 +3,7 @@ package dev.etcdj.client.transport;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: endpoints are read as etcd's clients read them, and a bad one is named.
@@ -18,8 +19,21 @@ class EndpointTest {
   }
 
   @Test
+  void readsTheFormsOfASocketFile() {
+    assertEquals(Optional.of("/run/e.sock"), Endpoint.parse("unix:///run/e.sock").socketFile());
+    assertEquals(Optional.of("/run/e.sock"), Endpoint.parse("unix:/run/e.sock").socketFile());
+    assertEquals(Optional.of("e.sock"), Endpoint.parse("unix:e.sock").socketFile());
+    assertEquals(Optional.empty(), Endpoint.parse("unix:2379").socketFile());
+    assertEquals(Endpoint.Tls.UNSAID, Endpoint.parse("unix://e.sock").tls());
+    Endpoint secure = Endpoint.parse("unixs://run/localhost:1");
+    assertEquals(Optional.of("run/localhost:1"), secure.socketFile());
+    assertEquals("localhost", secure.host());
+    assertEquals(Endpoint.Tls.ON, secure.tls());
+  }
+
+  @Test
   void namesABadOne() {
-    for (String bad : new String[] {"h:port", "h:70000", "ftp://h:1", "", ":1"}) {
+    for (String bad : new String[] {"h:port", "h:70000", "ftp://h:1", "", ":1", "unix://"}) {
       IllegalArgumentException error =
           assertThrows(IllegalArgumentException.class, () -> Endpoint.parse(bad));
       assertEquals(-1, String.valueOf(error.getMessage()).indexOf('\n'));

@@ -82,11 +82,11 @@ final class ClusterReader {
   private void findGiven() {
     Map<String, CompletableFuture<StatusResponse>> asked = new HashMap<>();
     for (String endpoint : endpoints) {
-      String authority = Endpoint.parse(endpoint).authority();
+      String address = address(endpoint);
       long announcing =
           members.stream()
               .flatMap(member -> member.clientUrls().stream().distinct())
-              .filter(url -> Endpoint.parse(url).authority().equals(authority))
+              .filter(url -> address(url).equals(address))
               .count();
       // Members that announce a loopback address may all announce the same one.
       if (announcing != 1) {
@@ -101,6 +101,11 @@ final class ClusterReader {
             // Whose it is remains unknown; the member is asked where it announces itself.
           }
         });
+  }
+
+  private static String address(String text) {
+    Endpoint endpoint = Endpoint.parse(text);
+    return endpoint.socketFile().orElse(endpoint.authority());
   }
 
   private CompletableFuture<StatusResponse> status(String endpoint) {
@@ -131,7 +136,7 @@ final class ClusterReader {
       asked.cancel(true);
       return new MemberReading(member, endpoint, null, page, String.valueOf(e.getMessage()));
     } catch (IOException e) {
-      noMetrics = "no metrics: " + e.getMessage();
+      noMetrics = "no metrics: " + EndpointDiagnosis.cause(e);
     }
     StatusResponse status;
     try {
@@ -150,8 +155,11 @@ final class ClusterReader {
             "member " + Long.toHexString(answering) + " answers at its endpoint");
   }
 
-  private String metricsUrl(String text) {
+  private String metricsUrl(String text) throws IOException {
     Endpoint endpoint = Endpoint.parse(text);
+    if (endpoint.socketFile().isPresent()) {
+      throw new IOException("they are not read from a Unix domain socket");
+    }
     boolean secure =
         endpoint.tls() == Endpoint.Tls.ON || (endpoint.tls() == Endpoint.Tls.UNSAID && tls != null);
     return (secure ? "https://" : "http://") + endpoint.authority() + "/metrics";

@@ -51,6 +51,7 @@ public final class DefragCommand implements CtlCommand {
       Session.get(session.client().maintenance().defragment(endpoint));
     } catch (EtcdException e) {
       problem = ErrorText.of(e);
+      session.explain(endpoint, problem);
     }
     String took = GoDuration.format(Duration.ofNanos(System.nanoTime() - start));
     String member = " etcd member[" + endpoint + "]. took " + took;

@@ -46,6 +46,7 @@ public final class EndpointHashKvCommand implements CtlCommand {
                     session.client().maintenance().hashKv(endpoint, arguments.number("rev")))));
       } catch (EtcdException e) {
         lastError = ErrorText.of(e);
+        session.explain(endpoint, lastError);
         session
             .console()
             .errorLine("Failed to get the hash of endpoint " + endpoint + " (" + lastError + ")");

@@ -65,6 +65,7 @@ public final class EndpointHealthCommand implements CtlCommand {
     } finally {
       clients.forEach(Client::close);
     }
+    answers.forEach(health -> session.explain(health.endpoint(), health.error()));
     session.printer().health(answers);
     if (!answers.stream().allMatch(Health::healthy)) {
       throw new Failure(Failure.ERROR, "unhealthy cluster");

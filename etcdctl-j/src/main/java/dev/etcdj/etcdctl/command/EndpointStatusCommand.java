@@ -42,6 +42,7 @@ public final class EndpointStatusCommand implements CtlCommand {
             new EndpointAnswer.Status(
                 endpoint, Session.get(session.client().maintenance().status(endpoint))));
       } catch (EtcdException e) {
+        session.explain(endpoint, ErrorText.of(e));
         session
             .console()
             .errorLine(

@@ -11,12 +11,20 @@ import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
 import dev.etcdj.etcdctl.output.Printer;
 import dev.etcdj.etcdctl.text.ErrorText;
+import dev.etcdj.etcdctl.text.LogLine;
+import dev.etcdj.etcdctl.text.RawText;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import java.io.File;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +39,12 @@ public final class Session implements AutoCloseable {
   private @Nullable Client client;
   private @Nullable Printer printer;
   private @Nullable List<String> endpoints;
+
+  /// The endpoints for which a client was opened.
+  private final Set<String> contacted = new LinkedHashSet<>();
+
+  /// This session and those with other clusters.
+  private final List<Session> sessions = new ArrayList<>(List.of(this));
 
   /// What requests carry; read by the client's threads.
   private volatile @Nullable String token;
@@ -95,6 +109,7 @@ public final class Session implements AutoCloseable {
         new GlobalFlags(
             new Arguments(Map.copyOf(given), here.flags(), here.positional(), here.executed()));
     other.printer = printer();
+    sessions.add(other);
     return other;
   }
 
@@ -119,6 +134,7 @@ public final class Session implements AutoCloseable {
     } catch (IllegalArgumentException e) {
       throw new Failure(Failure.BAD_CONNECTION, String.valueOf(e.getMessage()));
     }
+    contacted.addAll(endpoints);
     try {
       if (token == null) {
         token = Login.token(open, globals().arguments(), console);
@@ -186,6 +202,11 @@ public final class Session implements AutoCloseable {
     if (path.isEmpty()) {
       throw new Failure(Failure.BAD_ARGS, "empty string is passed to --" + name + " option");
     }
+    if (!RawText.isNative(path)) {
+      throw new Failure(
+          Failure.BAD_ARGS,
+          "open " + path + ": the JVM cannot encode this name; use a symbolic link");
+    }
     File file = new File(path);
     if (!file.exists()) {
       throw new Failure(Failure.BAD_ARGS, "open " + path + ": no such file or directory");
@@ -232,22 +253,78 @@ public final class Session implements AutoCloseable {
     }
   }
 
-  /// The same failure, and on a terminal also what keeps each endpoint from answering. Programs
-  /// that read the text get etcdctl's, which names neither.
+  /// The same failure. When it means that no response came, the endpoints are tried again first,
+  /// and the cause is reported for each: on a terminal below the error, else in a log line before
+  /// it, so that the last line is etcdctl's.
   public Failure explained(Failure failure) {
-    java.io.Console terminal = System.console();
-    boolean unanswered =
-        failure.text().endsWith(RpcError.CONTEXT_DEADLINE_EXCEEDED.text())
-            || failure.text().startsWith("rpc error: code = Unavailable");
-    if (!unanswered || client == null || terminal == null || !terminal.isTerminal()) {
+    if (!isUnanswered(failure.text())) {
+      return failure;
+    }
+    Map<String, Optional<String>> causes = new LinkedHashMap<>();
+    for (Session session : sessions) {
+      causes.putAll(session.diagnose(List.copyOf(session.contacted)));
+    }
+    if (!isTerminal()) {
+      causes.forEach(this::report);
       return failure;
     }
     StringBuilder text = new StringBuilder(failure.text());
-    for (String endpoint : endpoints()) {
-      text.append("\n  ").append(endpoint).append(": ");
-      text.append(EndpointDiagnosis.of(endpoint, tls()));
-    }
+    causes.forEach((endpoint, cause) -> text.append('\n').append(forPerson(endpoint, cause)));
     return new Failure(failure.exitCode(), text.toString());
+  }
+
+  /// Reports why `endpoint` cannot be reached, when `error` means that no response came from it.
+  /// For commands that go on with other endpoints.
+  void explain(String endpoint, String error) {
+    if (isUnanswered(error)) {
+      diagnose(List.of(endpoint)).forEach(this::report);
+      contacted.clear(); // the command's last failure needs no second report
+    }
+  }
+
+  private static boolean isUnanswered(String error) {
+    return error.contains(RpcError.CONTEXT_DEADLINE_EXCEEDED.text())
+        || error.contains("rpc error: code = Unavailable");
+  }
+
+  private static boolean isTerminal() {
+    java.io.Console terminal = System.console();
+    return terminal != null && terminal.isTerminal();
+  }
+
+  /// Tries all endpoints at the same time.
+  private Map<String, Optional<String>> diagnose(List<String> suspects) {
+    Map<String, CompletableFuture<Optional<String>>> running = new LinkedHashMap<>();
+    for (String endpoint : suspects) {
+      TlsOptions tls = tls();
+      Duration timeout = globals().duration("dial-timeout");
+      running.put(
+          endpoint,
+          CompletableFuture.supplyAsync(
+              () -> EndpointDiagnosis.of(endpoint, tls, timeout), Thread::startVirtualThread));
+    }
+    Map<String, Optional<String>> causes = new LinkedHashMap<>();
+    running.forEach((endpoint, cause) -> causes.put(endpoint, cause.join()));
+    return causes;
+  }
+
+  private void report(String endpoint, Optional<String> cause) {
+    if (isTerminal()) {
+      console.errorLine(forPerson(endpoint, cause));
+    } else if (cause.isPresent()) {
+      console.errorLine(
+          LogLine.of(
+              "warn",
+              "retrying of unary invoker failed",
+              List.of(Map.entry("target", endpoint), Map.entry("error", cause.get()))));
+    }
+  }
+
+  private static String forPerson(String endpoint, Optional<String> cause) {
+    return "  "
+        + endpoint
+        + ": "
+        + cause.orElse("the connection works, but no response came in time");
   }
 
   @Override

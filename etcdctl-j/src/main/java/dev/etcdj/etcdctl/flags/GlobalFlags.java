@@ -7,10 +7,8 @@ import static dev.etcdj.etcdctl.flags.Flag.text;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.text.GoDuration;
-import dev.etcdj.etcdctl.text.GoText;
+import dev.etcdj.etcdctl.text.LogLine;
 import java.time.Duration;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -150,12 +148,7 @@ public record GlobalFlags(Arguments arguments) {
   }
 
   private static String logLine(String level, String message, String variable) {
-    String time =
-        DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSS'Z'", Locale.ROOT)
-            .withZone(ZoneOffset.UTC)
-            .format(java.time.Instant.now());
-    return "{\"level\":\"%s\",\"ts\":\"%s\",\"msg\":\"%s\",\"environment-variable\":%s}"
-        .formatted(level, time, message, GoText.quote(variable));
+    return LogLine.of(level, message, List.of(Map.entry("environment-variable", variable)));
   }
 
   /// The values in force as `ETCDCTL_NAME=value` lines, for `--debug`.
