@@ -3,6 +3,7 @@ package dev.etcdj.etcdctl;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.etcdctl.console.Console;
+import dev.etcdj.etcdctl.console.ProcessInput;
 import dev.etcdj.proto.etcdserverpb.DeleteRangeResponse;
 import dev.etcdj.proto.etcdserverpb.PutResponse;
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
@@ -40,7 +41,8 @@ final class CtlAotTraining {
 
   /// With the argument `tls`, also a command over TLS.
   public static void main(String[] args) throws Exception {
-    System.getenv().forEach((_, _) -> {}); // as every command does; the rehearsals have their own
+    // Every command does this; the training commands have an environment of their own.
+    ProcessInput.environment(System.getenv()).forEach((_, _) -> {});
     try (ServerSocket listening = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
       Thread.ofPlatform().daemon().start(() -> serve(listening));
       String endpoint = "--endpoints=127.0.0.1:" + listening.getLocalPort();

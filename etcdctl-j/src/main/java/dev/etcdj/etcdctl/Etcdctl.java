@@ -4,6 +4,7 @@ import dev.etcdj.etcdctl.command.CtlCommand;
 import dev.etcdj.etcdctl.command.Session;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.console.ProcessInput;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.flags.FlagParser;
@@ -12,6 +13,7 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /// The command line client.
 public final class Etcdctl {
@@ -19,14 +21,24 @@ public final class Etcdctl {
 
   /// Runs one command and ends the process with its exit code.
   public static void main(String[] args) {
+    List<String> arguments;
+    Map<String, String> environment;
+    try {
+      arguments = ProcessInput.arguments(List.of(args));
+      environment = ProcessInput.environment(System.getenv());
+    } catch (Failure failure) {
+      System.err.println("Error: " + failure.text());
+      System.exit(failure.exitCode());
+      return;
+    }
     Console console =
         new Console(
             System.in,
             new FileOutputStream(FileDescriptor.out),
             new FileOutputStream(FileDescriptor.err),
-            System.getenv());
+            environment);
     Runtime.getRuntime().addShutdownHook(new Interruption(console, Thread.currentThread()));
-    int exit = run(List.of(args), console);
+    int exit = run(arguments, console);
     // Nothing is left to tidy that the end of the process does not.
     Runtime.getRuntime().halt(exit);
   }

@@ -41,16 +41,16 @@ final class ContestEntry {
   private volatile CompletableFuture<?> entering = CompletableFuture.completedFuture(null);
 
   /// @param kind begins the text of errors
-  ContestEntry(LeaseSession session, String name, String kind) {
+  ContestEntry(LeaseSession session, ByteString name, String kind) {
     this.session = session;
     this.contest = contest(name);
-    this.key = ByteString.copyFromUtf8(name + "/" + Long.toHexString(session.leaseId()));
+    this.key = name.concat(ByteString.copyFromUtf8("/" + Long.toHexString(session.leaseId())));
     this.kind = kind;
   }
 
   /// The keys of all who take part.
-  static KeyRange contest(String name) {
-    return KeyRange.prefix(ByteString.copyFromUtf8(name + "/"));
+  static KeyRange contest(ByteString name) {
+    return KeyRange.prefix(name.concat(ByteString.copyFromUtf8("/")));
   }
 
   /// Asks for the key that wins.

@@ -19,6 +19,11 @@ public final class Election {
 
   /// The election called `name`.
   public Election(LeaseSession session, String name) {
+    this(session, ByteString.copyFromUtf8(name));
+  }
+
+  /// The election called `name`, which may be any bytes.
+  public Election(LeaseSession session, ByteString name) {
     this.entry = new ContestEntry(session, name, "election");
   }
 

@@ -1,5 +1,6 @@
 package dev.etcdj.client.concurrency;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.client.kv.GetResponse;
 import dev.etcdj.client.kv.KeyRange;
 import dev.etcdj.client.kv.KeyValue;
@@ -50,6 +51,11 @@ public final class LeaderWatch implements AutoCloseable {
 
   /// Follows the election called `name`.
   public LeaderWatch(Kv kv, Watch watch, String name) {
+    this(kv, watch, ByteString.copyFromUtf8(name));
+  }
+
+  /// Follows the election called `name`, which may be any bytes.
+  public LeaderWatch(Kv kv, Watch watch, ByteString name) {
     this.kv = kv;
     this.watch = watch;
     this.contest = ContestEntry.contest(name);

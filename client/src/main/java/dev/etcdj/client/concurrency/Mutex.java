@@ -18,6 +18,11 @@ public final class Mutex {
 
   /// The lock called `name`.
   public Mutex(LeaseSession session, String name) {
+    this(session, ByteString.copyFromUtf8(name));
+  }
+
+  /// The lock called `name`, which may be any bytes.
+  public Mutex(LeaseSession session, ByteString name) {
     this.entry = new ContestEntry(session, name, "mutex");
   }
 

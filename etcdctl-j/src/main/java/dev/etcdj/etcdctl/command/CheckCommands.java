@@ -1,6 +1,5 @@
 package dev.etcdj.etcdctl.command;
 
-import com.google.protobuf.ByteString;
 import dev.etcdj.client.kv.DeleteRequest;
 import dev.etcdj.client.kv.GetRequest;
 import dev.etcdj.client.kv.KeyRange;
@@ -9,6 +8,7 @@ import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.text.GoText;
+import dev.etcdj.etcdctl.text.RawText;
 import dev.etcdj.proto.status.EtcdException;
 import java.util.List;
 import java.util.Locale;
@@ -211,7 +211,7 @@ public final class CheckCommands {
   }
 
   private static KeyRange range(String prefix) {
-    return KeyRange.prefix(ByteString.copyFromUtf8(prefix));
+    return KeyRange.prefix(RawText.bytes(prefix));
   }
 
   /// Deletes what was put, and frees its space when asked to.

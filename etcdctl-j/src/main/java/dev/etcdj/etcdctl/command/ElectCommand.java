@@ -11,6 +11,7 @@ import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.output.Printer;
+import dev.etcdj.etcdctl.text.RawText;
 import dev.etcdj.proto.status.EtcdException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -65,8 +66,8 @@ public final class ElectCommand implements CtlCommand {
       Arguments arguments, CompletableFuture<Void> interrupted, Session session) {
     LeaseSession lease = session.await(session.client().session(TTL_SECONDS));
     try {
-      Election election = new Election(lease, arguments.at(0));
-      ByteString value = ByteString.copyFromUtf8(arguments.at(1));
+      Election election = new Election(lease, RawText.bytes(arguments.at(0)));
+      ByteString value = RawText.bytes(arguments.at(1));
       Ownership leadership = Turn.await(election.campaign(value), interrupted, session);
       session
           .printer()
@@ -80,7 +81,8 @@ public final class ElectCommand implements CtlCommand {
   private static void observe(
       String election, CompletableFuture<Void> interrupted, Session session) {
     Client client = session.client();
-    try (LeaderWatch leaders = new LeaderWatch(client.kv(), client.watch(), election)) {
+    try (LeaderWatch leaders =
+        new LeaderWatch(client.kv(), client.watch(), RawText.bytes(election))) {
       while (true) {
         CompletableFuture<GetResponse> next = leaders.next();
         Session.get(CompletableFuture.anyOf(next, interrupted));

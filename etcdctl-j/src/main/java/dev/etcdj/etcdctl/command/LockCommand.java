@@ -9,6 +9,7 @@ import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.output.Printer;
 import dev.etcdj.etcdctl.text.GoText;
+import dev.etcdj.etcdctl.text.RawText;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +47,7 @@ public final class LockCommand implements CtlCommand {
     CompletableFuture<Void> interrupted = session.console().interruption().expect();
     LeaseSession lease = session.await(session.client().session(arguments.number("ttl")));
     try {
-      Mutex mutex = new Mutex(lease, arguments.at(0));
+      Mutex mutex = new Mutex(lease, RawText.bytes(arguments.at(0)));
       Ownership lock = Turn.await(mutex.lock(), interrupted, session);
       if (!program.isEmpty()) {
         return execute(program, lock);
@@ -64,11 +65,13 @@ public final class LockCommand implements CtlCommand {
   }
 
   private static int execute(List<String> program, Ownership lock) {
-    ProcessBuilder builder = new ProcessBuilder(program).inheritIO();
+    ProcessBuilder builder =
+        ChildProcess.builder(
+            program,
+            Map.of(
+                "ETCD_LOCK_KEY", RawText.decode(lock.key()),
+                "ETCD_LOCK_REV", Long.toString(lock.header().revision())));
     builder.redirectInput(ProcessBuilder.Redirect.PIPE);
-    Map<String, String> environment = builder.environment();
-    environment.put("ETCD_LOCK_KEY", lock.key().toStringUtf8());
-    environment.put("ETCD_LOCK_REV", Long.toString(lock.header().revision()));
     try {
       Process process = builder.start();
       process.getOutputStream().close();

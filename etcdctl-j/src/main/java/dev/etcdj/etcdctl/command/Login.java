@@ -36,7 +36,12 @@ final class Login {
       return null;
     }
     try {
-      return Session.get(client.auth().authenticate(user, password));
+      return Session.get(
+          client
+              .auth()
+              .authenticate(
+                  Parse.utf8(user, Failure.BAD_CONNECTION),
+                  Parse.utf8(password, Failure.BAD_CONNECTION)));
     } catch (EtcdException e) {
       if (e.text().equals(RpcError.AUTH_NOT_ENABLED.text())) {
         return null;

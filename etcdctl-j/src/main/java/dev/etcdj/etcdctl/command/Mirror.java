@@ -17,6 +17,7 @@ import dev.etcdj.client.watch.WatchResponse;
 import dev.etcdj.client.watch.Watcher;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.text.ErrorText;
+import dev.etcdj.etcdctl.text.RawText;
 import dev.etcdj.proto.status.RpcError;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,9 +43,9 @@ final class Mirror {
   Mirror(Client from, Client to, String prefix, String destinationPrefix, int maxOps) {
     this.from = from;
     this.to = to;
-    this.prefix = ByteString.copyFromUtf8(prefix);
+    this.prefix = RawText.bytes(prefix);
     this.range = KeyRange.prefix(this.prefix);
-    this.destinationPrefix = ByteString.copyFromUtf8(destinationPrefix);
+    this.destinationPrefix = RawText.bytes(destinationPrefix);
     this.maxOps = maxOps;
   }
 

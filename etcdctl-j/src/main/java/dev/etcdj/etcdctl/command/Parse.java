@@ -5,6 +5,7 @@ import dev.etcdj.client.kv.KeyRange;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.text.GoText;
+import dev.etcdj.etcdctl.text.RawText;
 import java.util.Locale;
 
 /// Arguments that several commands read alike.
@@ -16,6 +17,24 @@ final class Parse {
     if (arguments.size() != wanted) {
       throw new Failure(Failure.BAD_ARGS, complaint);
     }
+  }
+
+  /// A name or a password. The API has them as strings, which must be UTF-8.
+  ///
+  /// @throws Failure with `exitCode` and etcdctl's text when it is not
+  static String utf8(String text, int exitCode) {
+    if (!RawText.isUtf8(text)) {
+      throw new Failure(
+          exitCode,
+          "rpc error: code = Internal desc = grpc: error while marshaling: string field contains"
+              + " invalid UTF-8");
+    }
+    return text;
+  }
+
+  /// The name of a user or a role that is argument `index`.
+  static String name(Arguments arguments, int index) {
+    return utf8(arguments.at(index), Failure.ERROR);
   }
 
   /// A lease id in hexadecimal.
@@ -60,7 +79,7 @@ final class Parse {
           Failure.BAD_ARGS,
           "too many arguments, only accept one argument when `--prefix` or `--from-key` is set");
     }
-    ByteString key = ByteString.copyFromUtf8(arguments.at(0));
+    ByteString key = RawText.bytes(arguments.at(0));
     if (prefix) {
       return KeyRange.prefix(key);
     }
@@ -68,7 +87,7 @@ final class Parse {
       return KeyRange.from(key);
     }
     return arguments.size() > 1
-        ? KeyRange.of(key, ByteString.copyFromUtf8(arguments.at(1)))
+        ? KeyRange.of(key, RawText.bytes(arguments.at(1)))
         : KeyRange.single(key);
   }
 }

@@ -1,6 +1,7 @@
 package dev.etcdj.etcdctl.command;
 
 import dev.etcdj.etcdctl.console.Console;
+import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.console.LineReader;
 
 /// Passwords that are typed, or come from another program.
@@ -14,7 +15,11 @@ final class Password {
     java.io.Console terminal = System.console();
     if (terminal != null && terminal.isTerminal()) {
       char[] typed = terminal.readPassword();
-      return typed == null ? "" : new String(typed);
+      String password = typed == null ? "" : new String(typed);
+      if (password.indexOf('\uFFFD') >= 0) { // the JVM has replaced bytes
+        throw new Failure(Failure.BAD_ARGS, "the password is not valid UTF-8");
+      }
+      return password;
     }
     String line = new LineReader(console.in()).next();
     console.line("");

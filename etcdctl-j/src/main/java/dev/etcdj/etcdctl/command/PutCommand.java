@@ -6,6 +6,7 @@ import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.text.RawText;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -64,7 +65,7 @@ public final class PutCommand implements CtlCommand {
           Failure.BAD_ARGS, "put command needs only 1 argument when 'ignore-value' is set");
     }
     return new PutRequest(
-        ByteString.copyFromUtf8(arguments.at(0)),
+        RawText.bytes(arguments.at(0)),
         ignoreValue ? ByteString.EMPTY : value(arguments, console),
         lease,
         arguments.is("prev-kv"),
@@ -74,7 +75,7 @@ public final class PutCommand implements CtlCommand {
 
   private static ByteString value(Arguments arguments, @Nullable Console console) {
     if (arguments.size() > 1) {
-      return ByteString.copyFromUtf8(arguments.at(1));
+      return RawText.bytes(arguments.at(1));
     }
     ByteString read = ByteString.EMPTY;
     if (console != null) {

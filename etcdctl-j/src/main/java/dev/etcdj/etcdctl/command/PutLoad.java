@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.etcdj.client.Client;
 import dev.etcdj.etcdctl.text.ErrorText;
+import dev.etcdj.etcdctl.text.RawText;
 import dev.etcdj.proto.status.EtcdException;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,7 +57,7 @@ final class PutLoad implements AutoCloseable {
     for (int i = 0; i < Math.min(atOnce, MAX_CONNECTIONS); i++) {
       clients.add(session.open(session.endpoints()));
     }
-    this.prefix = ByteString.copyFromUtf8(prefix);
+    this.prefix = RawText.bytes(prefix);
     this.keyBytes = keyBytes;
     this.value = ByteString.copyFrom(new byte[valueBytes]);
     this.atOnce = atOnce;

@@ -7,6 +7,7 @@ import dev.etcdj.client.kv.KeyRange;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.text.RawText;
 import java.util.List;
 import java.util.Locale;
 
@@ -22,7 +23,7 @@ public final class RoleCommands {
         "Adds a new role",
         (arguments, session) -> {
           Parse.count(arguments, 1, "role add command requires role name as its argument");
-          String role = arguments.at(0);
+          String role = Parse.name(arguments, 0);
           session
               .printer()
               .changed(
@@ -39,7 +40,7 @@ public final class RoleCommands {
         "Deletes a role",
         (arguments, session) -> {
           Parse.count(arguments, 1, "role delete command requires role name as its argument");
-          String role = arguments.at(0);
+          String role = Parse.name(arguments, 0);
           session
               .printer()
               .changed(
@@ -56,7 +57,7 @@ public final class RoleCommands {
         "Gets detailed information of a role",
         (arguments, session) -> {
           Parse.count(arguments, 1, "role get command requires role name as its argument");
-          String role = arguments.at(0);
+          String role = Parse.name(arguments, 0);
           session.printer().role(role, session.await(session.client().auth().role(role)));
         });
   }
@@ -92,7 +93,7 @@ public final class RoleCommands {
                 "role grant command requires role name, permission type, and key [endkey] as its"
                     + " argument");
           }
-          String role = arguments.at(0);
+          String role = Parse.name(arguments, 0);
           RolePermission permission =
               new RolePermission(access(arguments.at(1)), range(arguments, 2));
           session
@@ -122,7 +123,7 @@ public final class RoleCommands {
                 "role revoke-permission command requires role name and key [endkey] as its"
                     + " argument");
           }
-          String role = arguments.at(0);
+          String role = Parse.name(arguments, 0);
           KeyRange range = range(arguments, 1);
           session
               .printer()
@@ -139,7 +140,7 @@ public final class RoleCommands {
     return "Permission of range ["
         + key
         + ", "
-        + (end.equals(KeyRange.all().end()) ? "<open ended>" : end.toStringUtf8() + ")");
+        + (end.equals(KeyRange.all().end()) ? "<open ended>" : RawText.decode(end) + ")");
   }
 
   private static Access access(String type) {
@@ -153,7 +154,7 @@ public final class RoleCommands {
   /// The range that argument `first`, the one behind it and the two flags stand for. An empty key
   /// means the first of all keys.
   private static KeyRange range(Arguments arguments, int first) {
-    ByteString key = ByteString.copyFromUtf8(arguments.at(first));
+    ByteString key = RawText.bytes(arguments.at(first));
     boolean prefix = arguments.is("prefix");
     boolean fromKey = arguments.is("from-key");
     boolean alone = arguments.size() == first + 1;
@@ -169,7 +170,7 @@ public final class RoleCommands {
           "unexpected endkey argument with " + (prefix ? "--prefix" : "--from-key") + " flag");
     }
     if (!alone) {
-      return KeyRange.of(key, ByteString.copyFromUtf8(arguments.at(first + 1)));
+      return KeyRange.of(key, RawText.bytes(arguments.at(first + 1)));
     }
     return prefix ? KeyRange.prefix(key) : fromKey ? KeyRange.from(key) : KeyRange.single(key);
   }

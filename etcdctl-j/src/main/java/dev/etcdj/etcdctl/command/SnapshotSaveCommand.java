@@ -6,11 +6,13 @@ import dev.etcdj.client.maintenance.SnapshotReader.Part;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.text.ErrorText;
+import dev.etcdj.etcdctl.text.RawText;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -53,7 +55,7 @@ public final class SnapshotSaveCommand implements CtlCommand {
     }
     String version;
     try {
-      version = save(Path.of(name), session);
+      version = save(name, session);
     } catch (EtcdException e) {
       throw new Failure(Failure.INTERRUPTED, ErrorText.of(e));
     } catch (NoSuchFileException e) {
@@ -65,7 +67,7 @@ public final class SnapshotSaveCommand implements CtlCommand {
               + e.getFile()
               + ": no such file or directory)");
     } catch (IOException e) {
-      throw new Failure(Failure.INTERRUPTED, "could not write snapshot: " + e);
+      throw new Failure(Failure.INTERRUPTED, "could not write snapshot: " + reason(e));
     }
     session.console().line("Snapshot saved at " + name);
     if (!version.isEmpty()) {
@@ -74,8 +76,15 @@ public final class SnapshotSaveCommand implements CtlCommand {
     return 0;
   }
 
-  private static String save(Path file, Session session) throws IOException {
-    Path part = Path.of(file + ".part");
+  private static String reason(IOException failure) {
+    return failure instanceof AccessDeniedException
+        ? failure.getMessage() + ": permission denied"
+        : String.valueOf(failure.getMessage());
+  }
+
+  private static String save(String name, Session session) throws IOException {
+    Path file = RawText.path(name);
+    Path part = RawText.path(name + ".part");
     try (FileChannel out = create(part)) {
       String version = copy(session, out);
       out.force(true);

@@ -9,6 +9,7 @@ import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.FlagParser;
 import dev.etcdj.etcdctl.text.GoText;
+import dev.etcdj.etcdctl.text.RawText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -130,7 +131,7 @@ final class TxnText {
     Matcher word = WORD.matcher(line);
     while (word.find()) {
       if (word.group(1) != null) {
-        words.add(unescape(word.group(1), line).toStringUtf8());
+        words.add(RawText.decode(unescape(word.group(1), line)));
       } else {
         words.add(word.group(2) != null ? word.group(2) : word.group(3));
       }

@@ -33,7 +33,7 @@ public final class UserCommands {
             Flag.bool("no-password", "Create a user without password (CN based auth only)")),
         (arguments, session) -> {
           Parse.count(arguments, 1, "user add command requires user name as its argument");
-          String user = arguments.at(0);
+          String user = Parse.name(arguments, 0);
           String password = arguments.text("new-user-password");
           boolean noPassword = arguments.is("no-password");
           int colon = user.indexOf(':');
@@ -46,7 +46,9 @@ public final class UserCommands {
           }
           Auth auth = session.client().auth();
           CompletableFuture<ResponseHeader> added =
-              noPassword ? auth.addUserWithoutPassword(user) : auth.addUser(user, password);
+              noPassword
+                  ? auth.addUserWithoutPassword(user)
+                  : auth.addUser(user, Parse.utf8(password, Failure.ERROR));
           session.printer().changed(session.await(added), "User " + user + " created");
         });
   }
@@ -59,7 +61,7 @@ public final class UserCommands {
         "Deletes a user",
         (arguments, session) -> {
           Parse.count(arguments, 1, "user delete command requires user name as its argument");
-          String user = arguments.at(0);
+          String user = Parse.name(arguments, 0);
           session
               .printer()
               .changed(
@@ -77,7 +79,7 @@ public final class UserCommands {
         List.of(Flag.bool("detail", "Show permissions of roles granted to the user")),
         (arguments, session) -> {
           Parse.count(arguments, 1, "user get command requires user name as its argument");
-          String user = arguments.at(0);
+          String user = Parse.name(arguments, 0);
           Auth auth = session.client().auth();
           UserResponse response = session.await(auth.user(user));
           if (!arguments.is("detail")) {
@@ -113,11 +115,12 @@ public final class UserCommands {
         List.of(INTERACTIVE),
         (arguments, session) -> {
           Parse.count(arguments, 1, "user passwd command requires user name as its argument");
-          String password = newPassword(arguments, session);
+          String user = Parse.name(arguments, 0);
+          String password = Parse.utf8(newPassword(arguments, session), Failure.ERROR);
           session
               .printer()
               .changed(
-                  session.await(session.client().auth().changePassword(arguments.at(0), password)),
+                  session.await(session.client().auth().changePassword(user, password)),
                   "Password updated");
         });
   }
@@ -131,8 +134,8 @@ public final class UserCommands {
         (arguments, session) -> {
           Parse.count(
               arguments, 2, "user grant command requires user name and role name as its argument");
-          String user = arguments.at(0);
-          String role = arguments.at(1);
+          String user = Parse.name(arguments, 0);
+          String role = Parse.name(arguments, 1);
           session
               .printer()
               .changed(
@@ -150,8 +153,8 @@ public final class UserCommands {
         (arguments, session) -> {
           Parse.count(
               arguments, 2, "user revoke-role requires user name and role name as its argument");
-          String user = arguments.at(0);
-          String role = arguments.at(1);
+          String user = Parse.name(arguments, 0);
+          String role = Parse.name(arguments, 1);
           session
               .printer()
               .changed(
@@ -165,7 +168,7 @@ public final class UserCommands {
     if (!arguments.is("interactive")) {
       return Password.word(session.console());
     }
-    String user = arguments.at(0);
+    String user = Parse.name(arguments, 0);
     String password = Password.ask("Password of " + user + ": ", session.console());
     if (password.isEmpty()) {
       throw new Failure(Failure.BAD_ARGS, "empty password");

@@ -79,12 +79,14 @@ final class WatchPrinter {
   }
 
   private int execute(Event event, long revision) {
-    ProcessBuilder builder = new ProcessBuilder(program).inheritIO();
-    Map<String, String> environment = builder.environment();
-    environment.put("ETCD_WATCH_REVISION", Long.toString(revision));
-    environment.put("ETCD_WATCH_EVENT_TYPE", GoText.quote(event.type().name()));
-    environment.put("ETCD_WATCH_KEY", GoText.quote(event.kv().key()));
-    environment.put("ETCD_WATCH_VALUE", GoText.quote(event.kv().value()));
+    ProcessBuilder builder =
+        ChildProcess.builder(
+            program,
+            Map.of(
+                "ETCD_WATCH_REVISION", Long.toString(revision),
+                "ETCD_WATCH_EVENT_TYPE", GoText.quote(event.type().name()),
+                "ETCD_WATCH_KEY", GoText.quote(event.kv().key()),
+                "ETCD_WATCH_VALUE", GoText.quote(event.kv().value())));
     String problem;
     try {
       int status = builder.start().waitFor();

@@ -1,12 +1,12 @@
 package dev.etcdj.etcdctl.command;
 
-import com.google.protobuf.ByteString;
 import dev.etcdj.client.kv.KeyRange;
 import dev.etcdj.client.watch.WatchRequest;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.text.GoText;
+import dev.etcdj.etcdctl.text.RawText;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -26,12 +26,12 @@ final class WatchText {
   /// @throws Failure with exit 128 when the arguments make no sense
   static WatchRequest request(Arguments arguments, Console console) {
     List<String> keys = keys(arguments, console);
-    KeyRange range = KeyRange.single(ByteString.copyFromUtf8(keys.getFirst()));
+    KeyRange range = KeyRange.single(RawText.bytes(keys.getFirst()));
     if (keys.size() == 2) {
       if (arguments.is("prefix")) {
         throw new Failure(Failure.BAD_ARGS, "`range_end` and `--prefix` are mutually exclusive");
       }
-      range = KeyRange.of(range.key(), ByteString.copyFromUtf8(keys.get(1)));
+      range = KeyRange.of(range.key(), RawText.bytes(keys.get(1)));
     } else if (arguments.is("prefix")) {
       range = KeyRange.prefix(range.key());
     }

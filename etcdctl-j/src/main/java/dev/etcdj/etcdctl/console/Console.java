@@ -1,6 +1,7 @@
 package dev.etcdj.etcdctl.console;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.etcdctl.text.RawText;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
 /// What surrounds a command: its streams and its environment. Output is buffered until `flush`.
+/// All text is [RawText].
 public final class Console {
   private final InputStream in;
   private final PrintStream out;
@@ -44,12 +46,12 @@ public final class Console {
 
   /// Prints text.
   public void print(String text) {
-    out.print(text);
+    out.writeBytes(RawText.encode(text));
   }
 
   /// Prints a line.
   public void line(String text) {
-    out.print(text);
+    out.writeBytes(RawText.encode(text));
     out.print('\n');
   }
 
@@ -65,7 +67,7 @@ public final class Console {
   /// Prints a line on standard error, behind everything printed so far.
   public void errorLine(String text) {
     flush();
-    err.print(text);
+    err.writeBytes(RawText.encode(text));
     err.print('\n');
     err.flush();
   }

@@ -1,9 +1,9 @@
 package dev.etcdj.etcdctl.console;
 
+import dev.etcdj.etcdctl.text.RawText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /// Lines of an input, read no further than asked. A last line without its end does not count.
@@ -23,7 +23,7 @@ public final class LineReader {
     try {
       for (int b = in.read(); b >= 0; b = in.read()) {
         if (b == '\n') {
-          return line.toString(StandardCharsets.UTF_8);
+          return RawText.decode(line.toByteArray());
         }
         line.write(b);
       }

@@ -39,7 +39,7 @@ public final class GoText {
 
   /// Quotes a text.
   public static String quote(String text) {
-    return quote(ByteString.copyFromUtf8(text));
+    return quote(RawText.bytes(text));
   }
 
   /// Quotes a list as `["a" "b"]`.
@@ -101,7 +101,7 @@ public final class GoText {
     while (at < body.length()) {
       int codePoint = body.codePointAt(at);
       if (codePoint != '\\') {
-        out.writeBytes(Character.toString(codePoint).getBytes(StandardCharsets.UTF_8));
+        out.writeBytes(RawText.encode(Character.toString(codePoint)));
         at += Character.charCount(codePoint);
       } else {
         at = unescapeOne(body, at + 1, out);

@@ -1,0 +1,59 @@
+package dev.etcdj.etcdctl.command;
+
+import dev.etcdj.etcdctl.text.RawText;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/// Prepares the program that `lock` or `watch` runs. It gets its arguments and variables as the
+/// bytes that were given, and the caller's locale.
+final class ChildProcess {
+  /// Set by `bin/etcdctl-j`, which changes `LC_ALL` for the JVM.
+  private static final String CALLER_LC_ALL = "ETCDJ_CALLER_LC_ALL";
+
+  /// Takes a count, that many variables, and a command; all with octal escapes.
+  private static final String UNESCAPE_AND_RUN =
+      """
+      count=$1; shift; words=()
+      for word; do printf -v word %b "$word"; words+=("$word"); done
+      export "${words[@]:0:count}"
+      exec -- "${words[@]:count}"
+      """;
+
+  private ChildProcess() {}
+
+  /// A builder whose process shares this one's streams.
+  ///
+  /// @param variables what to add to the environment; at least one
+  static ProcessBuilder builder(List<String> program, Map<String, String> variables) {
+    ProcessBuilder builder = new ProcessBuilder(program).inheritIO();
+    Map<String, String> environment = builder.environment();
+    String locale = environment.remove(CALLER_LC_ALL);
+    if (locale != null) {
+      environment.compute("LC_ALL", (_, _) -> locale.isEmpty() ? null : locale);
+    }
+    if (program.stream().allMatch(RawText::isNative)
+        && variables.values().stream().allMatch(RawText::isNative)) {
+      environment.putAll(variables);
+      return builder;
+    }
+    // The JVM cannot pass these bytes on. Bash can, and the launcher needs it anyway.
+    List<String> command = new ArrayList<>(List.of("bash", "-c", UNESCAPE_AND_RUN, "etcdctl"));
+    command.add(Integer.toString(variables.size()));
+    variables.forEach((name, value) -> command.add(escape(name + "=" + value)));
+    program.forEach(word -> command.add(escape(word)));
+    return builder.command(command);
+  }
+
+  private static String escape(String text) {
+    StringBuilder escaped = new StringBuilder();
+    for (byte b : RawText.encode(text)) {
+      if (b < 0 || b == '\\') {
+        escaped.append("\\0").append(Integer.toOctalString(b & 0xff));
+      } else {
+        escaped.append((char) b);
+      }
+    }
+    return escaped.toString();
+  }
+}
