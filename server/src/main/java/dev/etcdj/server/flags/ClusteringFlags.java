@@ -82,7 +82,7 @@ final class ClusteringFlags {
               TEXT,
               "0",
               "History to keep: a time such as 5m, bare hours, or a number of revisions; 0: all.",
-              (all, v) -> all.compaction(c -> c.autoRetention(v))),
+              (all, v) -> all.compaction(c -> c.autoRetention(v))).defaultFor(""),
           Setting.idle(
               "v2-deprecation",
               oneOf(

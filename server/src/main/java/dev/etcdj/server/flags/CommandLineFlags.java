@@ -45,6 +45,9 @@ record CommandLineFlags(List<Given<?>> given, boolean help, List<String> rest) {
         value = sides[1];
       } else if (flag.isSwitch()) {
         value = "true";
+      } else if (Flags.isIgnored(flag)
+          && (at == arguments.size() || arguments.get(at).startsWith("-"))) {
+        value = "";
       } else if (at < arguments.size()) {
         value = arguments.get(at++);
       } else {

@@ -6,6 +6,7 @@ import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.LogConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.flags.Setting.Given;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -106,22 +107,29 @@ public final class ConfigLoader {
   }
 
   private ServerConfig fromFile(Path file) throws ConfigException {
-    LOG.atInfo()
-        .addKeyValue("path", file)
-        .log(
-            "Loading server configuration; flags and environment variables beside --config-file are"
-                + " ignored");
     ServerConfig.Builder settings = ServerConfig.builder();
     List<Given<?>> given = new ArrayList<>();
     // Only on a command line must a member that is told where to listen also be told what to say.
     Flags.named("advertise-client-urls").ifPresent(flag -> given.add(flag.given(flag.byDefault())));
     given.addAll(ConfigFile.read(file));
     settle(settings, given);
+    LOG.atInfo()
+        .addKeyValue("path", file)
+        .log(
+            "loaded server configuration, other configuration command line flags and environment"
+                + " variables will be ignored if provided");
     return finish(settings, given);
   }
 
   private void settle(ServerConfig.Builder settings, List<Given<?>> given) throws ConfigException {
-    given.forEach(each -> each.giveTo(settings));
+    for (Given<?> each : given) {
+      try {
+        each.giveTo(settings);
+      } catch (InvalidPathException e) {
+        throw new ConfigException(
+            Kind.CHECK, "invalid path for %s: %s".formatted(each.flag().name(), e.getReason()));
+      }
+    }
     logging.use(settings.buildLogs());
   }
 
@@ -131,6 +139,7 @@ public final class ConfigLoader {
     given.forEach(each -> last.put(each.flag().name(), each));
     AdvertisedUrls.complete(last, settings);
     for (Given<?> each : last.values()) {
+      warnIfOld(each.flag());
       Setting.Effect effect = each.flag().effect();
       if (effect.kind() == Setting.Effect.Kind.FULL || !each.isChange()) {
         continue;
@@ -154,5 +163,14 @@ public final class ConfigLoader {
       }
     }
     return config;
+  }
+
+  private static void warnIfOld(Setting<?> flag) {
+    Flags.deprecation(flag).ifPresent(LOG::warn);
+    if (Flags.isIgnored(flag)) {
+      LOG.atWarn()
+          .addKeyValue("flag-name", flag.name())
+          .log("flag is no longer supported - ignoring");
+    }
   }
 }

@@ -11,7 +11,7 @@ enum FileForm {
   TEXT("string") {
     @Override
     @Nullable String text(Object value) {
-      return value instanceof String text ? text : null;
+      return value instanceof String || value instanceof Character ? value.toString() : null;
     }
   },
   NUMBER("number") {
@@ -30,14 +30,18 @@ enum FileForm {
   BOOL("bool") {
     @Override
     @Nullable String text(Object value) {
+      if (value instanceof Character letter) {
+        return Boolean.toString(letter == 'y' || letter == 'Y');
+      }
       return value instanceof Boolean ? value.toString() : null;
     }
   },
   LIST("list of strings") {
     @Override
     @Nullable String text(Object value) {
-      return value instanceof List<?> list && list.stream().allMatch(String.class::isInstance)
-          ? list.stream().map(String.class::cast).collect(Collectors.joining(","))
+      return value instanceof List<?> list
+              && list.stream().allMatch(each -> TEXT.text(each) != null)
+          ? list.stream().map(String::valueOf).collect(Collectors.joining(","))
           : null;
     }
   };

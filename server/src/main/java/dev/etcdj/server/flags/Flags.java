@@ -45,6 +45,15 @@ final class Flags {
           "test.coverprofile",
           "test.outputdir");
 
+  /// etcd's warning for each deprecated flag.
+  private static final Map<String, String> DEPRECATED =
+      Map.of(
+          "max-snapshots",
+          "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.",
+          "v2-deprecation",
+          "--v2-deprecation is deprecated and scheduled for removal in v3.8. The default value is"
+              + " enforced, ignoring user input.");
+
   private static final Map<String, Setting<?>> BY_NAME = new HashMap<>();
 
   static {
@@ -72,6 +81,16 @@ final class Flags {
     String newName = name.substring(OLD_PREFIX.length());
     return Optional.<Setting<?>>ofNullable(BY_NAME.get(newName))
         .or(() -> Feature.ofOldFlag(newName).map(feature -> gate(name, feature)));
+  }
+
+  /// Whether it is a flag of etcd 0.x. Such a flag needs no value.
+  static boolean isIgnored(Setting<?> flag) {
+    return IGNORED.contains(flag.name());
+  }
+
+  /// The warning for a deprecated flag.
+  static Optional<String> deprecation(Setting<?> flag) {
+    return Optional.ofNullable(DEPRECATED.get(flag.name()));
   }
 
   private static Setting<Boolean> gate(String name, Feature feature) {

@@ -18,8 +18,21 @@ final class GoNumbers {
   ///
   /// @throws IllegalArgumentException `parse error` or `value out of range`
   static long parse(String text, long min, long max) {
+    if (min == 0 && (text.startsWith("-") || text.startsWith("+"))) {
+      throw new IllegalArgumentException("parse error");
+    }
+    BigInteger value = parse(text);
+    if (value.compareTo(BigInteger.valueOf(min)) < 0
+        || value.compareTo(BigInteger.valueOf(max)) > 0) {
+      throw new IllegalArgumentException("value out of range");
+    }
+    return value.longValue();
+  }
+
+  /// @throws IllegalArgumentException `parse error`
+  static BigInteger parse(String text) {
     Matcher number = NUMBER.matcher(text);
-    if (!number.matches() || (min == 0 && !number.group(1).isEmpty())) {
+    if (!number.matches()) {
       throw new IllegalArgumentException("parse error");
     }
     BigInteger value =
@@ -27,14 +40,7 @@ final class GoNumbers {
             .add(group(number, "binary", 2))
             .add(group(number, "octal", 8))
             .add(group(number, "decimal", 10));
-    if (number.group(1).equals("-")) {
-      value = value.negate();
-    }
-    if (value.compareTo(BigInteger.valueOf(min)) < 0
-        || value.compareTo(BigInteger.valueOf(max)) > 0) {
-      throw new IllegalArgumentException("value out of range");
-    }
-    return value.longValue();
+    return number.group(1).equals("-") ? value.negate() : value;
   }
 
   private static BigInteger group(Matcher number, String name, int radix) {

@@ -145,7 +145,7 @@ final class MemberFlags {
               UINT32,
               "4294967295",
               "Most calls at once on one connection.",
-              (all, v) -> all.grpc(c -> c.maxConcurrentStreams(v))),
+              (all, v) -> all.grpc(c -> c.maxConcurrentStreams(v))).defaultFor(0L),
           Setting.of(
               "grpc-keepalive-min-time",
               DURATION,

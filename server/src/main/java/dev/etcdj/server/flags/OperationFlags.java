@@ -108,7 +108,7 @@ final class OperationFlags {
               DURATION,
               "300ms",
               "Log requests that take longer, with the stage that took longest.",
-              (all, v) -> all.timing(c -> c.slowRequestNanos(v))));
+              (all, v) -> all.timing(c -> c.slowRequestNanos(v))).defaultFor(0L));
 
   static final List<Setting<?>> UPKEEP =
       List.of(
@@ -135,13 +135,13 @@ final class OperationFlags {
               COUNT,
               "1000",
               "Entries removed per step of a compaction.",
-              (all, v) -> all.compaction(c -> c.batchLimit(v))),
+              (all, v) -> all.compaction(c -> c.batchLimit(v))).defaultFor(0),
           Setting.of(
               "compaction-sleep-interval",
               DURATION,
               "10ms",
               "Pause between steps of a compaction.",
-              (all, v) -> all.compaction(c -> c.sleepNanos(v))),
+              (all, v) -> all.compaction(c -> c.sleepNanos(v))).defaultFor(0L),
           Setting.of(
               "watch-progress-notify-interval",
               DURATION,
@@ -183,7 +183,7 @@ final class OperationFlags {
               LONG_COUNT,
               "5000",
               "Entries kept in memory for followers that are a little behind.",
-              (all, v) -> all.storage(c -> c.snapshotCatchupEntries(v))));
+              (all, v) -> all.storage(c -> c.snapshotCatchupEntries(v))).defaultFor(0L));
 
   static final List<Setting<?>> UNSAFE =
       List.of(

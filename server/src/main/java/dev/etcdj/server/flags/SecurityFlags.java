@@ -52,7 +52,7 @@ final class SecurityFlags {
                   "",
                   "Certificates of clients that are revoked.",
                   (c, v) -> c.revoked(path(v)))
-              .at(""),
+              .at("ClientTLSInfo.CRLFile"),
           clients(
                   "client-cert-allowed-hostname",
                   LIST,
@@ -129,7 +129,7 @@ final class SecurityFlags {
                   "",
                   "Certificates of members that are revoked.",
                   (c, v) -> c.revoked(path(v)))
-              .at(""),
+              .at("PeerTLSInfo.CRLFile"),
           peers(
               "skip-client-san-verification",
               BOOL,

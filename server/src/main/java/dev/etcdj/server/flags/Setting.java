@@ -72,6 +72,18 @@ record Setting<T>(
     return new Setting<>(name, type, byDefault, meaning, otherKey, effect, target);
   }
 
+  /// The same, where `unset` stands for the default, as a zero value often does in etcd.
+  Setting<T> defaultFor(T unset) {
+    return new Setting<>(
+        name,
+        type,
+        byDefault,
+        meaning,
+        key,
+        effect,
+        (all, v) -> target.accept(all, v.equals(unset) ? type.parser().apply(byDefault) : v));
+  }
+
   /// Its name in the environment.
   String variable() {
     return "ETCD_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
