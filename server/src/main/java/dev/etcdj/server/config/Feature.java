@@ -26,7 +26,7 @@ public enum Feature {
       Stage.BETA,
       true,
       "txn-mode-write-with-shared-buffer",
-      "transactions read in one way only");
+      "transactions have only one read mode");
 
   /// How ripe etcd thinks it is.
   public enum Stage {

@@ -21,74 +21,79 @@ final class ClusteringFlags {
               "initial-advertise-peer-urls",
               URLS,
               "http://localhost:2380",
-              "Where the other members reach this one.",
+              "Peer URLs of this member to advertise to the rest of the cluster.",
               (all, v) -> all.identity(c -> c.advertisePeerUrls(v))),
           Setting.of(
               "initial-cluster",
               TEXT,
               "",
-              "Members at bootstrap, as NAME=URL,NAME=URL; if it is not given: this member alone.",
+              "Members at bootstrap, as NAME=URL,NAME=URL; if not set: only this member.",
               (all, v) -> all.cluster(c -> c.initialMembers(v))),
           Setting.of(
               "initial-cluster-state",
               oneOf("new", "existing"),
               "new",
-              "Whether the cluster is to be made or runs already.",
+              "new to bootstrap a cluster, existing to join a running one.",
               (all, v) -> all.cluster(c -> c.state(v))),
           Setting.of(
               "initial-cluster-token",
               TEXT,
               "etcd-cluster",
-              "Mixed into the ids of cluster and members.",
+              "Token from which the cluster ID and member IDs are derived at bootstrap.",
               (all, v) -> all.cluster(c -> c.token(v))),
           Setting.of(
               "advertise-client-urls",
               URLS,
               "http://localhost:2379",
-              "Client URLs published in the member list.",
+              "Client URLs of this member to advertise in the member list.",
               (all, v) -> all.identity(c -> c.advertiseClientUrls(v))),
           Setting.of(
               "pre-vote",
               BOOL,
               "true",
-              "Ask before an election, so that a returning member does not disturb.",
+              "Run Raft's PreVote phase, so that a member that rejoins does not disrupt"
+                  + " the leader.",
               (all, v) -> all.timing(c -> c.preVote(v))),
           Setting.of(
               "leader-priority",
               INT,
               "50",
-              "From 0 to 100: leadership goes to the healthy member with the highest.",
+              "From 0 to 100: leadership moves to the healthy member with the highest"
+                  + " priority.",
               (all, v) -> all.timing(c -> c.leaderPriority(v))),
           Setting.of(
               "leader-fsync-limit",
               DURATION,
               "250ms",
-              "A leader whose fsync p99 is above this for 5 s hands over; 0: never.",
+              "A leader whose WAL fsync p99 stays above this for 5 s transfers"
+                  + " leadership; 0: never.",
               (all, v) -> all.timing(c -> c.leaderFsyncLimitNanos(v))),
           Setting.of(
               "strict-reconfig-check",
               BOOL,
               "true",
-              "Refuse changes of members that would cost the quorum.",
+              "Reject membership changes that would cause a loss of quorum.",
               (all, v) -> all.cluster(c -> c.strictChanges(v))),
           Setting.of(
               "auto-compaction-mode",
               TEXT,
               "periodic",
-              "How --auto-compaction-retention is read: periodic (time) or revision.",
+              "Unit of --auto-compaction-retention: periodic (a duration) or revision.",
               (all, v) -> all.compaction(c -> c.autoMode(v))),
           Setting.of(
-              "auto-compaction-retention",
-              TEXT,
-              "0",
-              "History to keep: a time such as 5m, bare hours, or a number of revisions; 0: all.",
-              (all, v) -> all.compaction(c -> c.autoRetention(v))).defaultFor(""),
+                  "auto-compaction-retention",
+                  TEXT,
+                  "0",
+                  "History that auto compaction keeps: a duration such as 5m, a number of"
+                      + " hours, or a number of revisions; 0: no auto compaction.",
+                  (all, v) -> all.compaction(c -> c.autoRetention(v)))
+              .defaultFor(""),
           Setting.idle(
               "v2-deprecation",
               oneOf(
                   "not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"),
               "write-only",
-              "What is left of the v2 store.",
+              "Deprecation stage of the v2 store. Deprecated.",
               "there is no v2 store"));
 
   private static final List<Setting<?>> DISCOVERY =
@@ -97,75 +102,71 @@ final class ClusteringFlags {
               "discovery-srv",
               TEXT,
               "",
-              "Domain whose SRV records name the members.",
+              "DNS domain whose SRV records list the members at bootstrap.",
               (all, v) -> all.cluster(c -> c.srvDomain(v))),
           Setting.of(
               "discovery-srv-name",
               TEXT,
               "",
-              "Suffix of the SRV records' service.",
+              "Suffix of the service name in the SRV query.",
               (all, v) -> all.cluster(c -> c.srvService(v))),
           Setting.of(
                   "discovery-token",
                   TEXT,
                   "",
-                  "Token of the cluster to be made, in the registry of members.",
+                  "Token of the new cluster in the discovery service.",
                   (all, v) -> all.cluster(c -> c.registry(r -> r.token(v))))
               .at("discovery-config.token"),
           Setting.of(
                   "discovery-endpoints",
                   LIST,
                   "",
-                  "The etcd that holds the registry of members.",
+                  "gRPC endpoints of the discovery service, which is another etcd cluster.",
                   (all, v) -> all.cluster(c -> c.registry(r -> r.endpoints(v))))
               .at("discovery-config.client.endpoints"),
+          registry("dial-timeout", DURATION, "2s", "dial timeout.", (r, v) -> r.dialNanos(v)),
           registry(
-              "dial-timeout",
-              DURATION,
-              "2s",
-              "How long connecting may take.",
-              (r, v) -> r.dialNanos(v)),
-          registry(
-              "request-timeout",
-              DURATION,
-              "5s",
-              "How long a request may take.",
-              (r, v) -> r.requestNanos(v)),
+              "request-timeout", DURATION, "5s", "request timeout.", (r, v) -> r.requestNanos(v)),
           registry(
               "keepalive-time",
               DURATION,
               "2s",
-              "Silence after which it is pinged.",
+              "idle time before a keepalive ping.",
               (r, v) -> r.keepaliveNanos(v)),
           registry(
               "keepalive-timeout",
               DURATION,
               "6s",
-              "How long its answer may take.",
+              "time to wait for the response to a ping.",
               (r, v) -> r.keepaliveTimeoutNanos(v)),
-          registry(
-                  "insecure-transport",
-                  BOOL,
-                  "true",
-                  "Whether it is spoken to without TLS.",
-                  (r, v) -> r.plain(v))
+          registry("insecure-transport", BOOL, "true", "connect without TLS.", (r, v) -> r.plain(v))
               .at("discovery-config.client.secure.insecure-transport"),
           registry(
                   "insecure-skip-tls-verify",
                   BOOL,
                   "false",
-                  "Take any certificate for its own.",
+                  "do not verify the server's certificate.",
                   (r, v) -> r.trustsAll(v))
               .at("discovery-config.client.secure.insecure-skip-tls-verify"),
-          registry("cert", TEXT, "", "Certificate to show to it.", (r, v) -> r.certificate(v))
+          registry("cert", TEXT, "", "client certificate file.", (r, v) -> r.certificate(v))
               .at("discovery-config.client.secure.cert"),
-          registry("key", TEXT, "", "Key of that certificate.", (r, v) -> r.key(v))
+          registry(
+                  "key",
+                  TEXT,
+                  "",
+                  "private key file of the client certificate.",
+                  (r, v) -> r.key(v))
               .at("discovery-config.client.secure.key"),
-          registry("cacert", TEXT, "", "Whose certificates it may have.", (r, v) -> r.ca(v))
+          registry(
+                  "cacert",
+                  TEXT,
+                  "",
+                  "CA file that verifies the server's certificate.",
+                  (r, v) -> r.ca(v))
               .at("discovery-config.client.secure.cacert"),
-          registry("user", TEXT, "", "User for it, or user:password.", (r, v) -> r.user(v))
+          registry("user", TEXT, "", "user name, or user:password.", (r, v) -> r.user(v))
               .at("discovery-config.client.auth.username"),
-          registry("password", TEXT, "", "Password of that user.", (r, v) -> r.password(v))
+          registry("password", TEXT, "", "password of the user.", (r, v) -> r.password(v))
               .at("discovery-config.client.auth.password"),
           Setting.refused(
                   "discovery-fallback",
@@ -191,7 +192,7 @@ final class ClusteringFlags {
             "discovery-" + name,
             type,
             byDefault,
-            "Registry of members: " + meaning,
+            "Discovery service: " + meaning,
             (all, v) -> all.cluster(c -> c.registry(r -> target.accept(r, v))))
         .at("discovery-config.client." + name);
   }

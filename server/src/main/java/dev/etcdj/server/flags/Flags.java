@@ -15,10 +15,10 @@ final class Flags {
       List.of(
           new Section("Member", MemberFlags.ALL),
           new Section("Clustering", ClusteringFlags.ALL),
-          new Section("Security and users", SecurityFlags.ALL),
+          new Section("Security and authentication", SecurityFlags.ALL),
           new Section("Monitoring", OperationFlags.MONITORING),
           new Section("Logging", OperationFlags.LOGGING),
-          new Section("Upkeep", OperationFlags.UPKEEP),
+          new Section("Maintenance", OperationFlags.UPKEEP),
           new Section("Unsafe", OperationFlags.UNSAFE));
 
   static final Setting<String> CONFIG_FILE =

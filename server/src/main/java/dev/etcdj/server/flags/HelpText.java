@@ -10,7 +10,7 @@ final class HelpText {
           Start a member.
 
         etcd-j --config-file FILE
-          Start a member with the settings of a YAML or JSON file, and no others.
+          Start a member with the settings in a YAML or JSON file. Other flags are ignored.
 
         etcd-j --version
           Show the version.
@@ -32,7 +32,12 @@ final class HelpText {
         text.append(
             "  --%s '%s'\n    %s\n".formatted(flag.name(), flag.byDefault(), flag.meaning()));
         if (flag.effect().kind() != Setting.Effect.Kind.FULL) {
-          text.append("    Not used: ").append(flag.effect().reason()).append(".\n");
+          text.append(
+                  flag.effect().kind() == Setting.Effect.Kind.NONE
+                      ? "    No effect: "
+                      : "    Refused: ")
+              .append(flag.effect().reason())
+              .append(".\n");
         }
       }
     }

@@ -23,187 +23,194 @@ final class MemberFlags {
               "name",
               TEXT,
               "default",
-              "Name of this member, as --initial-cluster has it.",
+              "Name of this member, as listed in --initial-cluster.",
               (all, v) -> all.identity(c -> c.name(v))),
           Setting.of(
               "data-dir",
               TEXT,
               "",
-              "Folder that holds everything the member stores; empty: <name>.etcd.",
+              "Path to the data directory; empty: <name>.etcd.",
               (all, v) -> all.storage(c -> c.dataDir(v.isEmpty() ? null : Path.of(v)))),
           Setting.of(
               "wal-dir",
               TEXT,
               "",
-              "Folder of the log; empty: in --data-dir.",
+              "Path to a dedicated WAL directory; empty: the WAL is in --data-dir.",
               (all, v) -> all.storage(c -> c.walDir(v.isEmpty() ? null : Path.of(v)))),
           Setting.of(
               "snapshot-count",
               LONG_COUNT,
               "10000",
-              "Applied entries between two raft snapshots.",
+              "Number of applied entries between two Raft snapshots.",
               (all, v) -> all.storage(c -> c.snapshotCount(v))),
           Setting.of(
               "heartbeat-interval",
               COUNT,
               "100",
-              "Milliseconds between heartbeats.",
+              "Time between leader heartbeats, in milliseconds.",
               (all, v) -> all.timing(c -> c.heartbeatMillis(v))),
           Setting.of(
               "election-timeout",
               COUNT,
               "1000",
-              "Milliseconds without a leader before an election.",
+              "Time without a leader before a follower starts an election, in" + " milliseconds.",
               (all, v) -> all.timing(c -> c.electionMillis(v))),
           Setting.of(
               "initial-election-tick-advance",
               BOOL,
               "true",
-              "Skip most of the first election wait.",
+              "Shorten the first election timeout after a start.",
               (all, v) -> all.timing(c -> c.initialElectionTickAdvance(v))),
           Setting.of(
               "listen-peer-urls",
               URLS,
               "http://localhost:2380",
-              "Where to listen for other members.",
+              "URLs to listen on for peer traffic.",
               (all, v) -> all.peers(c -> c.urls(v))),
           Setting.of(
               "listen-client-urls",
               URLS,
               "http://localhost:2379",
-              "Where to listen for clients: gRPC, and HTTP unless it has URLs of its own.",
+              "URLs to listen on for client gRPC traffic, and for HTTP unless"
+                  + " --listen-client-http-urls is set.",
               (all, v) -> all.clients(c -> c.urls(v))),
           Setting.of(
               "listen-client-http-urls",
               URLS,
               "",
-              "Where to listen for HTTP alone; --listen-client-urls then serves gRPC alone.",
+              "URLs to listen on for client HTTP traffic; --listen-client-urls then"
+                  + " serves only gRPC.",
               (all, v) -> all.http(c -> c.urls(v))),
           Setting.idle(
               "max-snapshots",
               COUNT,
               "5",
-              "Snapshot files to keep.",
-              "a snapshot's file goes as soon as nobody needs it"),
+              "Number of snapshot files to keep. Deprecated.",
+              "a snapshot file is deleted as soon as it is not needed"),
           Setting.of(
               "max-wals",
               COUNT,
               "5",
-              "Files of the log to keep, of 64 MB each; 0: all.",
+              "Number of WAL segment files to keep, 64 MB each; 0: all.",
               (all, v) -> all.storage(c -> c.walFiles(v))),
           Setting.idle(
               "memory-mlock",
               BOOL,
               "false",
-              "Keep the store's pages in memory.",
+              "Lock the backend's pages in memory.",
               "the memory of a JVM cannot be locked"),
           Setting.of(
               "quota-backend-bytes",
               LONG,
               "0",
-              "Size of the store above which writes are refused; 0: 2 GiB, negative: none.",
+              "Backend size in bytes above which the member raises NOSPACE and refuses"
+                  + " writes; 0: 2 GiB, negative: no quota.",
               (all, v) -> all.limits(c -> c.quotaBackendBytes(v))),
           Setting.idle(
               "backend-bbolt-freelist-type",
               TEXT,
               "map",
-              "How bbolt keeps its list of free pages.",
-              "the store is not bbolt"),
+              "Type of bbolt's freelist.",
+              "the backend is LMDB, not bbolt"),
           Setting.of(
               "backend-batch-interval",
               DURATION,
               "0s",
-              "Longest wait before buffered writes are committed; 0: 100ms.",
+              "Maximum time before buffered writes are committed to the backend; 0:" + " 100ms.",
               (all, v) -> all.storage(c -> c.backendBatchNanos(v))),
           Setting.of(
               "backend-batch-limit",
               INT,
               "0",
-              "Most buffered writes before a commit; 0: 10000.",
+              "Maximum number of buffered writes before a backend commit; 0: 10000.",
               (all, v) -> all.storage(c -> c.backendBatchLimit(v))),
           Setting.of(
               "max-txn-ops",
               COUNT,
               "128",
-              "Most operations in one branch of a transaction.",
+              "Maximum number of operations in one branch of a transaction.",
               (all, v) -> all.limits(c -> c.maxTxnOps(v))),
           Setting.of(
               "max-request-bytes",
               COUNT,
               "1572864",
-              "Largest request of a client.",
+              "Maximum size of a client request, in bytes.",
               (all, v) -> all.limits(c -> c.maxRequestBytes(v))),
           Setting.of(
               "memory-limit",
               SIZE,
               "0",
-              "Memory that the process may take, such as 512MiB; 0: the container's limit, or a"
-                  + " quarter of the machine for the heap. Not from a file: the JVM runs by then.",
+              "Memory limit of the process, such as 512MiB; 0: the cgroup's limit, or"
+                  + " without one a heap of a quarter of the machine's memory. In a"
+                  + " configuration file it cannot size the heap, because the JVM has already"
+                  + " started.",
               (all, v) -> all.limits(c -> c.memoryBytes(v))),
           Setting.of(
-              "max-concurrent-streams",
-              UINT32,
-              "4294967295",
-              "Most calls at once on one connection.",
-              (all, v) -> all.grpc(c -> c.maxConcurrentStreams(v))).defaultFor(0L),
+                  "max-concurrent-streams",
+                  UINT32,
+                  "4294967295",
+                  "Maximum number of concurrent streams on one client connection.",
+                  (all, v) -> all.grpc(c -> c.maxConcurrentStreams(v)))
+              .defaultFor(0L),
           Setting.of(
               "grpc-keepalive-min-time",
               DURATION,
               "5s",
-              "A client that pings more often is sent away.",
+              "Minimum interval between pings of a client; the member disconnects a"
+                  + " client that pings more often.",
               (all, v) -> all.grpc(c -> c.keepaliveMinNanos(v))),
           Setting.of(
               "grpc-keepalive-interval",
               DURATION,
               "2h",
-              "Silence after which the member pings a client; 0: never.",
+              "Idle time after which the member pings a client; 0: never.",
               (all, v) -> all.grpc(c -> c.keepaliveIntervalNanos(v))),
           Setting.of(
               "grpc-keepalive-timeout",
               DURATION,
               "20s",
-              "How long the answer to a ping may take.",
+              "Time to wait for the response to a ping before closing the connection.",
               (all, v) -> all.grpc(c -> c.keepaliveTimeoutNanos(v))),
           Setting.of(
                   "socket-reuse-port",
                   BOOL,
                   "false",
-                  "Let several processes listen on one port.",
+                  "Set SO_REUSEPORT, so that several processes can listen on one port.",
                   (all, v) -> all.clients(c -> c.sharedPorts(v)).peers(c -> c.sharedPorts(v)))
               .at("socket-options.reuse-port"),
           Setting.<Boolean>of(
                   "socket-reuse-address",
                   BOOL,
                   "false",
-                  "Listen although connections of an earlier process are still being closed; this"
-                      + " is done in any case.",
+                  "Set SO_REUSEADDR, so that a port with connections in TIME_WAIT can be"
+                      + " bound. It is always set.",
                   (_, _) -> {})
               .at("socket-options.reuse-address"),
           Setting.of(
                   "raft-read-timeout",
                   DURATION,
                   "5s",
-                  "Silence after which a peer's connection is closed; less than 5s is 5s.",
+                  "Read timeout of peer connections; at least 5s.",
                   (all, v) -> all.timing(c -> c.peerReadNanos(v)))
               .at(""),
           Setting.of(
                   "raft-write-timeout",
                   DURATION,
                   "5s",
-                  "How long a peer may take nothing; less than 5s is 5s.",
+                  "Write timeout of peer connections; at least 5s.",
                   (all, v) -> all.timing(c -> c.peerWriteNanos(v)))
               .at(""),
           Setting.of(
               "enable-grpc-gateway",
               BOOL,
               "true",
-              "Serve the API as JSON below /v3/.",
+              "Serve the API as JSON over HTTP under /v3/.",
               (all, v) -> all.http(c -> c.gateway(v))),
           Setting.of(
               "feature-gates",
               FEATURES,
               "",
-              "Switches features, as NAME=true,NAME=false.",
+              "Features to enable or disable, as NAME=true,NAME=false.",
               (all, v) -> all.features(c -> c.set(v))));
 
   private MemberFlags() {}

@@ -88,7 +88,7 @@ record ValueType<T>(String name, FileForm form, Function<String, T> parser) {
   private static long size(String text) {
     Matcher parts = SIZE_TEXT.matcher(text);
     if (!parts.matches()) {
-      throw new IllegalArgumentException("no size such as 512MiB");
+      throw new IllegalArgumentException("expected a size such as 512MiB");
     }
     int shift =
         switch (parts.group("unit").toLowerCase(Locale.ROOT)) {

@@ -150,15 +150,17 @@ final class UtlCommands {
                 out.line("API version: " + Version.ETCD.replaceFirst("\\.[0-9]+$", ""));
               }));
 
-  /// Commands that etcdutl does not have. Help texts, which are etcdutl's, do not list them.
+  /// Commands that etcdutl does not have.
   static final List<UtlCommand> OWN =
       List.of(
           new UtlCommand(
               "refetch",
               "--data-dir {dir}",
-              "Has a damaged member take everything anew from its cluster when it starts next",
+              "Makes a damaged member fetch all data from its cluster at its next start",
               List.of(
-                  UtlFlag.required("data-dir", "Data directory of the member, which must not run"),
+                  UtlFlag.required(
+                      "data-dir",
+                      "Path to the data directory of the member, which must be stopped"),
                   UtlFlag.of(
                       "wal-dir",
                       STRING,
@@ -174,10 +176,10 @@ final class UtlCommands {
         RefetchRequest.write(
             Path.of(arguments.text("data-dir")), walDir.isEmpty() ? null : Path.of(walDir));
     out.line(
-        "The member takes everything from the others when it starts next. "
+        "The member will fetch all data from its cluster at its next start. "
             + (knowsVote
-                ? "A majority has to run then."
-                : "Its log does not tell how it voted, so all other voters have to run then."));
+                ? "A majority of the voters must be running then."
+                : "Its WAL does not record its vote, so all other voters must be running then."));
   }
 
   private static Path onlyFile(String command, UtlArguments arguments) throws UtlFailure {

@@ -20,18 +20,19 @@ class ConfigurationPageTest {
 
       <!-- Written by ConfigurationPageTest from the table of flags in server/flags. -->
 
-      Flags are etcd's, with one dash or two, as `--name value` or `--name=value`; of a flag given
-      twice the last counts. Each is also read from the environment: `--data-dir` is
-      `ETCD_DATA_DIR`. Giving a flag and its variable at once is an error.
+      The flags are etcd's. Write them with one dash or two, as `--name value` or `--name=value`. If
+      a flag is given twice, the last value applies. Each flag is also read from the environment:
+      `--data-dir` is `ETCD_DATA_DIR`. Setting both a flag and its variable is an error.
 
-      With `--config-file FILE` (or `ETCD_CONFIG_FILE`) all settings come from that file, in YAML or
-      JSON, and nothing else counts. The last column is the key there; a dot leads into an object.
-      URLs are one string with commas, lists are lists, and durations are numbers of nanoseconds.
-      Keys that are not known are ignored.
+      With `--config-file FILE` (or `ETCD_CONFIG_FILE`), all settings come from that YAML or JSON
+      file, and other flags and variables are ignored. The file is UTF-8, or UTF-16 with a byte order
+      mark, and has at most 1 MiB. The last column gives the key in the file; `a.b` is key `b` inside
+      object `a`. URLs are one comma-separated string, lists are YAML lists, and durations are
+      numbers of nanoseconds. Unknown keys are ignored.
 
-      What is marked *no effect* is accepted, so that command lines of etcd need not be changed, and
-      the log says so once. What is marked *refused* keeps the member from starting when it is set.
-      A flag's name of etcd 3.4 to 3.6 that begins with `experimental-` is taken for the new one.
+      A flag marked *no effect* is accepted, so that etcd's command lines work unchanged, and the
+      member logs a warning. A flag marked *refused* stops the start when it is set. The
+      `experimental-` names of etcd 3.4 to 3.6 are accepted as aliases.
 
       `etcd-j --help` prints the same list.
       """;
@@ -61,7 +62,7 @@ class ConfigurationPageTest {
                     flag.key().equals(flag.name()) ? "same" : code(flag.key())));
       }
     }
-    page.append("\n## Features\n\nWhat `--feature-gates` switches.\n\n");
+    page.append("\n## Features\n\n`--feature-gates` enables and disables these.\n\n");
     page.append("| feature | stage | default | |\n|---|---|---|---|\n");
     for (Feature feature : Feature.values()) {
       page.append(
