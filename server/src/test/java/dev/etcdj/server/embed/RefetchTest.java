@@ -146,7 +146,7 @@ class RefetchTest {
   @Test
   void aDamagedStoreIsReplaced() throws Exception {
     Files.write(member().resolve("snap/db"), new byte[100_000]);
-    assertTrue(refetch().contains("A majority has to run"));
+    assertTrue(refetch().contains("A majority of the voters must be running"));
     expectEverything();
   }
 
@@ -159,14 +159,14 @@ class RefetchTest {
     byte[] bytes = Files.readAllBytes(segment);
     bytes[400] ^= 4;
     Files.write(segment, bytes);
-    assertTrue(refetch().contains("all other voters have to run"));
+    assertTrue(refetch().contains("all other voters must be running"));
     expectEverything();
   }
 
   @Test
   void aMemberThatHasLostEverythingComesBack() throws Exception {
     delete(cluster.dataDir(DAMAGED));
-    assertTrue(refetch().contains("all other voters have to run"));
+    assertTrue(refetch().contains("all other voters must be running"));
     assertEquals(
         "rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(member())));
     expectEverything();
