@@ -1,0 +1,94 @@
+package replay
+
+import (
+	"math"
+	"slices"
+	"testing"
+	"time"
+
+	"dev.etcdj/bench/corpus"
+)
+
+func TestSizes(t *testing.T) {
+	for _, want := range []struct{ nodes, pods, apiServers, writes int }{
+		{500, 15_000, 3, 152}, {5_000, 150_000, 3, 1_517}, {20_000, 240_000, 4, 3_967},
+		{30_000, 300_000, 5, 5_600}, {100_000, 900_000, 10, 15_333}, {170_000, 1_500_000, 15, 25_067},
+	} {
+		s := SizeOf(want.nodes)
+		if s.Pods != want.pods || s.APIServers != want.apiServers || int(math.Round(s.WriteRate())) != want.writes {
+			t.Errorf("got %+v with %.0f writes/s, want %+v", s, s.WriteRate(), want)
+		}
+	}
+	if s := SizeOf(5_000).WithPods(15_000); s.Events != 108_000 || s.PodRate != 700 {
+		t.Errorf("with a tenth of the pods: %+v", s)
+	}
+}
+
+func TestCapacity(t *testing.T) {
+	for _, c := range []struct {
+		limit, runs, carried, notCarried int
+		tried                            []int
+	}{
+		{13_000, 9, 12_500, 13_700, []int{5_000, 10_000, 20_000, 15_000, 12_500, 13_700}},
+		{13_000, 3, 10_000, 20_000, []int{5_000, 10_000, 20_000}},
+		{2_600, 9, 2_500, 2_800, []int{5_000, 2_500, 3_700, 3_100, 2_800}},
+		{1_000_000, 2, 10_000, 0, []int{5_000, 10_000}},
+		{0, 99, 0, 100, []int{5_000, 2_500, 1_200, 600, 300, 100}},
+	} {
+		var tried []int
+		carried, notCarried, err := Capacity(5_000, c.runs, func(nodes int) (bool, error) {
+			tried = append(tried, nodes)
+			return nodes <= c.limit, nil
+		})
+		if err != nil || carried != c.carried || notCarried != c.notCarried || !slices.Equal(tried, c.tried) {
+			t.Errorf("got %d, %d, %v after %v, want %+v", carried, notCarried, err, tried, c)
+		}
+	}
+}
+
+// The schedule has the model's rates, creates no key twice, and writes no key that does not exist.
+func TestSchedule(t *testing.T) {
+	c, err := corpus.Load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &run{Config: Config{Size: SizeOf(5_000).WithPods(2_000), Corpus: c}, servers: make([]*apiServer, 3)}
+	exists := map[string]bool{}
+	for k, count := range []int{2_000, 5_000, 5_000} {
+		r.objects[k] = r.newObjects(kind(k), 0, count)
+		for _, o := range r.objects[k] {
+			exists[o.key] = true
+		}
+	}
+	var writes [kindCount]int
+	var reads, deletes, conflicts int
+	s := newSchedule(r)
+	for q := s.next(); q.due < 30*time.Second; q = s.next() {
+		if q.verb == read {
+			reads++
+			continue
+		}
+		if exists[q.object.key] == (q.verb == create) {
+			t.Fatalf("verb %d on %s", q.verb, q.object.key)
+		}
+		exists[q.object.key] = q.verb != remove
+		writes[q.object.kind]++
+		if q.verb == remove {
+			deletes++
+		}
+		if q.conflict {
+			conflicts++
+		}
+	}
+	near := func(name string, got, want, tolerance int) {
+		if got < want-tolerance || got > want+tolerance {
+			t.Errorf("%d %s, want %d", got, name, want)
+		}
+	}
+	for k, want := range []int{21_000, 500, 15_000, 9_000} {
+		near("writes to "+prefixes[k], writes[k], want, 1)
+	}
+	near("reads", reads, 4_550, 1)
+	near("deletes", deletes, 3_000, 1)
+	near("conflicts", conflicts, 455, 70)
+}
