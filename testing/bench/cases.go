@@ -27,6 +27,8 @@ type Case struct {
 	MaxCost float64
 	// Wanted bounds the case's own figures, by their names.
 	Wanted map[string]Bound
+	// Headline names the figure that a chart shows; empty for the CPU time per operation.
+	Headline string
 }
 
 // Bound is the highest value that is good enough for us: absolute, or as a multiple of theirs. The
@@ -73,13 +75,15 @@ var cases = []Case{
 	fresh("fresh-get", "get linearizable, 100 clients", freshOps, gets(100, false)),
 	fresh("fresh-sget", "get serializable, 100 clients", freshOps, gets(100, true)),
 	fresh("fresh-keepalive", "lease keepalive, 100 clients", freshOps, keepAlives(100)),
-	{Name: "fresh-fanout", About: "as it comes: event to 1,000 watchers of one key", Fresh: true, Run: freshFanOut},
+	{Name: "fresh-fanout", About: "no warm-up: event to 1,000 watchers of one key", Fresh: true, Run: freshFanOut},
 	fresh("fresh-list", "list of 1,000 keys, 16 clients", freshLists, lists("thousand", 1_000, 0, 16)),
 	{Name: "put1", About: "put, 1 client", Load: puts(1), Factor: 3},
 	{Name: "put100", About: "put, 100 clients", Load: puts(100), Factor: 4},
+	{Name: "goput", About: "put, 100 clients, etcd's Go client", Run: goClientPuts},
 	{Name: "put1000", About: "put, 1,000 clients", Load: puts(1000)},
 	{Name: "txn", About: "transaction of 4 puts, 100 clients", Load: txns(100), Factor: 4},
 	{Name: "get", About: "get linearizable, 100 clients", Load: gets(100, false), Factor: 5},
+	{Name: "goget", About: "get linearizable, 100 clients, etcd's Go client", Run: goClientGets},
 	{Name: "sget", About: "get serializable, 100 clients", Load: gets(100, true), Factor: 5},
 	{Name: "mixed", About: "mixed 3:1 get:put, 100 clients", Load: mixes(100), Factor: 3},
 	{Name: "keepalive", About: "lease keepalive, 100 clients", Load: keepAlives(100), Factor: 3},
@@ -99,26 +103,27 @@ var cases = []Case{
 	{Name: "token", About: "put of a user, 100 clients", Run: tokenPuts, Fresh: true, Wanted: map[string]Bound{moreByToken: {Max: 3}}},
 	{Name: "tls", About: "put by TLS, 100 clients", Run: tlsPuts, Fresh: true, Secure: true, MaxCost: 1},
 	{Name: "handshake", About: "TLS handshake, 4 clients", Run: handshakes, Fresh: true, Secure: true, MaxCost: 1},
-	{Name: "lists", About: "bad day: 8 clients list 10,000 keys of 10 KB", Run: bigLists, Fresh: true, Wanted: map[string]Bound{
+	{Name: "lists", About: "8 clients list 10,000 keys of 10 KB", Run: bigLists, Fresh: true, Wanted: map[string]Bound{
 		"RSS growth at peak": {Max: 512}, "list longest by median": {Max: 20}, "server CPU per list": {1, true}}},
-	{Name: "unread", About: "bad day: one client never reads a list of 100 MB, 4 do", Run: unreadList, Fresh: true, Wanted: map[string]Bound{
+	{Name: "unread", About: "one client never reads a list of 100 MB, 4 do", Run: unreadList, Fresh: true, Wanted: map[string]Bound{
 		"list median beside it by alone": {Max: 1.2}}},
-	{Name: "late", About: "bad day: 100 watchers start 200,000 revisions behind", Run: lateWatchers, Fresh: true, Wanted: map[string]Bound{
+	{Name: "late", About: "100 watchers start 200,000 revisions behind", Run: lateWatchers, Fresh: true, Wanted: map[string]Bound{
 		"until all have caught up": {0.2, true}, "put p99 during by idle": {Max: 3}}},
-	{Name: "snapshot", About: "bad day: somebody saves 2 GB", Run: bigSnapshot, Fresh: true, Wanted: map[string]Bound{
+	{Name: "snapshot", About: "backup of 2 GB", Run: bigSnapshot, Fresh: true, Wanted: map[string]Bound{
 		"put p99 during by idle": {Max: 1.5}, "restored in": {1, true}}},
-	{Name: "compact", About: "bad day: 500,000 revisions are compacted", Run: compactAll, Fresh: true, Wanted: map[string]Bound{
+	{Name: "compact", About: "500,000 revisions are compacted", Run: compactAll, Headline: "compacted in", Fresh: true, Wanted: map[string]Bound{
 		"put p99 during by idle": {Max: 1.5}, "put longest during": {Max: 20}, "RSS growth at peak": {Max: 128}}},
-	{Name: "defrag", About: "bad day: 2 GB are defragmented", Run: defragment, Fresh: true, Wanted: map[string]Bound{
+	{Name: "defrag", About: "2 GB are defragmented", Run: defragment, Headline: "defragmented in", Fresh: true, Wanted: map[string]Bound{
 		"put longest during": {Max: 50}}},
-	{Name: "expiry", About: "bad day: 50,000 leases end", Run: expireAll, Fresh: true, Wanted: map[string]Bound{
+	{Name: "expiry", About: "50,000 leases expire", Run: expireAll, Headline: "last one gone after its time", Fresh: true, Wanted: map[string]Bound{
 		"last one gone after its time": {Max: 1}, "server CPU": {0.25, true}, "put p99 during by idle": {Max: 2}}},
-	{Name: "revoke", About: "bad day: a lease with 30,000 keys is revoked", Run: revokeBig, Fresh: true, Wanted: map[string]Bound{
+	{Name: "revoke", About: "a lease with 30,000 keys is revoked", Run: revokeBig, Fresh: true, Wanted: map[string]Bound{
 		"put p99 during by idle": {Max: 3}}},
-	{Name: "squeeze", About: "bad day: puts of 1 MB, lists of 100 MB, 10,000 watchers", Run: squeeze, Fresh: true},
-	{Name: "stalled", About: "bad day: 1,000 watchers that never read", Run: stalledWatchers, Fresh: true, Wanted: map[string]Bound{
+	{Name: "squeeze", About: "puts of 1 MB, lists of 100 MB, 10,000 watchers", Run: squeeze, Fresh: true},
+	{Name: "stalled", About: "1,000 watchers that never read", Run: stalledWatchers, Fresh: true, Wanted: map[string]Bound{
 		"RSS growth at peak": {Max: 50}, "CPU after the puts by without watchers": {Max: 1.2}}},
-	{Name: "failover", About: "the leader of three fails, in four ways", Run: failover, Fresh: true, Wanted: failoverBounds()},
+	{Name: "failover", About: "the leader of three fails, in four ways", Run: failover, Fresh: true, Wanted: failoverBounds(),
+		Headline: anyPut + "SIGKILL, median"},
 	{Name: "idle", About: "a start, and a minute without clients", Run: idle, Fresh: true, Wanted: map[string]Bound{
 		"ready after": {1.2, true}, "CPU until ready, per member": {Max: 1}, "idle CPU, per member": {Max: 0.6}}},
 	{Name: "million", About: "1 million keys (40 B key, 256 B value)", Run: million, Fresh: true, Wanted: map[string]Bound{

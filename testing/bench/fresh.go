@@ -20,7 +20,7 @@ const (
 
 // fresh is a case as it comes: `load` until `ops` operations are done.
 func fresh(name, about string, ops int64, load func(*Bench) (Load, error)) Case {
-	return Case{Name: name, About: "as it comes: " + about, Fresh: true, MaxCost: 1, Run: func(b *Bench) (Sample, error) {
+	return Case{Name: name, About: "no warm-up: " + about, Fresh: true, MaxCost: 1, Run: func(b *Bench) (Sample, error) {
 		return b.asItComes(func() (Sample, error) {
 			l, err := load(b)
 			if err != nil {

@@ -18,8 +18,9 @@ import (
 )
 
 const (
-	theirs = "etcd"
-	us     = "etcd-j"
+	theirs   = "etcd"
+	us       = "etcd-j"
+	baseline = "baseline" // another build of etcd-j
 )
 
 // options are the command line of the cases.
@@ -71,7 +72,7 @@ Each of the first three lists its flags with --help.
 func parse() (o options, err error) {
 	var list []string
 	for _, c := range cases {
-		list = append(list, fmt.Sprintf("  %-10s %s", c.Name, c.About))
+		list = append(list, fmt.Sprintf("  %-16s %s", c.Name, c.About))
 	}
 	flag.Usage = func() {
 		fmt.Fprintf(os.Stderr, "%s\ncases:\n%s\n\nflags:\n", usage, strings.Join(list, "\n"))
@@ -116,12 +117,18 @@ func checkDisk(folder string) error {
 }
 
 func compare(o options) error {
-	var reports strings.Builder
+	var reports, tables strings.Builder
+	var headlines []comparison
 	for _, members := range o.members {
 		before := loadAverage()
 		rows, err := measure(o, members)
 		if err != nil {
 			return err
+		}
+		fmt.Fprintf(&tables, "%s:\n\n", countMembers(members))
+		pageTables(&tables, rows, o.sides)
+		for _, row := range rows {
+			headlines = append(headlines, row.headline(o.sides))
 		}
 		for _, markdown := range []bool{false, true} {
 			var w io.Writer = os.Stdout
@@ -133,8 +140,8 @@ func compare(o options) error {
 			Report(w, rows, o.sides, markdown)
 		}
 	}
-	if o.markdown == "" {
-		return nil
+	if err := o.publish(tables.String(), []string{"etcd-j and etcd", "Shorter bars are better."}, headlines); err != nil || o.markdown == "" {
+		return err
 	}
 	head := fmt.Sprintf("`testing/bench/run %s`, %s\n\n", strings.Join(os.Args[1:], " "), time.Now().Format(time.DateOnly))
 	return os.WriteFile(o.markdown, []byte(head+reports.String()), 0o644)

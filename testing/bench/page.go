@@ -3,7 +3,9 @@ package main
 import (
 	"errors"
 	"fmt"
+	"math"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -39,19 +41,35 @@ func writeSection(file, section, content string) error {
 	return os.WriteFile(file, []byte(before+"\n\n"+strings.TrimSpace(content)+"\n\n"+after), 0o644)
 }
 
-// publish replaces the page's section with the tables and the command that has made them.
-func (s *setup) publish(tables string) error {
+// publish draws the chart, and replaces the page's section with the chart, the tables and the command
+// that has made them. The first line of the chart's heading is its title.
+func (s *setup) publish(tables string, heading []string, headlines []comparison) error {
+	conditions := "One round on " + machine()
+	if s.rounds > 1 {
+		conditions = fmt.Sprintf("Medians of %d rounds on %s", s.rounds, machine())
+	}
+	if s.svg != "" {
+		if err := os.WriteFile(s.svg, []byte(chart(append(heading, conditions+"."), headlines)), 0o644); err != nil {
+			return err
+		}
+	}
 	if s.page == "" {
 		return nil
 	}
-	rounds := "One round"
-	if s.rounds > 1 {
-		rounds = fmt.Sprintf("Medians of %d rounds", s.rounds)
+	content := fmt.Sprintf("%s%s: `%s`", tables, conditions, commandLine(os.Args[1:]))
+	if s.svg != "" {
+		from, err1 := filepath.Abs(filepath.Dir(s.page))
+		to, err2 := filepath.Abs(s.svg)
+		link, err3 := filepath.Rel(from, to)
+		if err := errors.Join(err1, err2, err3); err != nil {
+			return err
+		}
+		content = fmt.Sprintf("![%s: a bar chart of figures from the table below](%s)\n\n%s", heading[0], link, content)
 	}
-	return writeSection(s.page, s.section, fmt.Sprintf("%s%s on %s: `%s`", tables, rounds, machine(), commandLine(os.Args[1:])))
+	return writeSection(s.page, s.section, content)
 }
 
-// localFlags name paths and ports of one machine and have no effect on the figures.
+// localFlags name paths and ports of one machine, so a page leaves them out.
 var localFlags = []string{"folder", "base-port", "page", "section", "svg", "markdown", "us", "etcd"}
 
 func commandLine(args []string) string {
@@ -95,8 +113,11 @@ func grouped(n int) string {
 	return fmt.Sprintf("%s,%03d", grouped(n/1000), n%1000)
 }
 
-// figure shows three digits that matter, or all digits of a large number.
+// figure shows three digits that matter, or all digits of a large number. An infinite time is "never".
 func figure(v float64) string {
+	if math.IsInf(v, 1) {
+		return "never"
+	}
 	if v >= 100 {
 		return grouped(int(v + 0.5))
 	}

@@ -112,6 +112,8 @@ func replayCommand(args []string) error {
 		return o.searchCapacity()
 	}
 	var tables strings.Builder
+	var heading []string
+	var headlines []comparison
 	for _, members := range o.members {
 		for _, nodes := range o.nodes {
 			runs := map[string][]played{}
@@ -126,9 +128,12 @@ func replayCommand(args []string) error {
 			}
 			o.report(os.Stdout, members, nodes, runs, false)
 			o.report(&tables, members, nodes, runs, true)
+			if headlines == nil {
+				heading, headlines = o.headlines(members, nodes, runs)
+			}
 		}
 	}
-	return o.publish(tables.String())
+	return o.publish(tables.String(), heading, headlines)
 }
 
 // play runs the replay once, on a new cluster.
@@ -184,7 +189,9 @@ func (o *replayOptions) play(side Side, members, nodes int) (p played, err error
 func (o *replayOptions) searchCapacity() error {
 	t := &table{}
 	t.add("cluster", "server", "capacity, nodes", "writes/s", "smallest size not carried", "why not")
+	var headlines []comparison
 	for _, members := range o.members {
+		capacities := comparison{title: o.cluster(members), unit: "nodes"}
 		for _, side := range o.sides {
 			reasons := map[int]string{}
 			carried, notCarried, err := replay.Capacity(o.nodes[0], o.capacityRuns, func(nodes int) (bool, error) {
@@ -210,12 +217,14 @@ func (o *replayOptions) searchCapacity() error {
 				cells[4] = grouped(notCarried)
 			}
 			t.add(cells...)
+			capacities.bars = append(capacities.bars, bar{side.Name, float64(carried)})
 		}
+		headlines = append(headlines, capacities)
 	}
 	t.print(os.Stdout, false)
 	var markdown strings.Builder
 	t.print(&markdown, true)
-	return o.publish(markdown.String())
+	return o.publish(markdown.String(), []string{"The largest Kubernetes cluster that is carried", "Longer bars are better."}, headlines)
 }
 
 // deliveryFlags make a run of under a minute that a slow machine passes too. Later flags override them.

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"strings"
 	"time"
@@ -15,7 +16,15 @@ func (p played) cpuPerWrite() float64 {
 }
 func (p played) writeP99() float64    { return inMillis(p.WriteLatency.P99) }
 func (p played) lagP99() float64      { return inMillis(p.Lag.P99) }
-func (p played) listSeconds() float64 { return p.ListTime.Seconds() }
+func (p played) listSeconds() float64 { return secondsOrNever(p.ListTime) }
+func (p played) lateSeconds() float64 { return secondsOrNever(p.LateCatchUp) }
+
+func secondsOrNever(d time.Duration) float64 {
+	if d == 0 {
+		return math.Inf(1)
+	}
+	return d.Seconds()
+}
 
 func describe(c replay.Check) string {
 	if c.Example == "" {
@@ -90,9 +99,9 @@ func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string]
 	t := &table{labels: 1}
 	cells := func(name string, cell func(side string, runs []played) string) {
 		row := []string{name}
-		for _, side := range []string{theirs, us} {
-			if len(runs[side]) > 0 {
-				row = append(row, cell(side, runs[side]))
+		for _, side := range o.sides {
+			if len(runs[side.Name]) > 0 {
+				row = append(row, cell(side.Name, runs[side.Name]))
 			}
 		}
 		t.add(row...)
@@ -116,15 +125,15 @@ func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string]
 	counted("watch events delivered", func(p played) int { return p.DeliveredEvents })
 	counted("watch events missing", func(p played) int { return p.ExpectedEvents - p.DeliveredEvents })
 	counted("watches ended", played.EndedWatches)
+	counted("consistent reads served", func(p played) int { return p.ConsistentReads.Succeeded })
 	counted("consistent reads that failed", func(p played) int { return p.ConsistentReads.Failed })
 	if o.config.Restart {
 		measured("an API server's list, MB", func(p played) float64 { return float64(p.ListBytes) / 1e6 })
 		measured("an API server's list, s", played.listSeconds)
-		measured("its watch of pods catches up, s", func(p played) float64 { return p.StartCatchUp.Seconds() })
+		measured("its watch of pods catches up, s", func(p played) float64 { return secondsOrNever(p.StartCatchUp) })
 	}
 	if o.config.Behind > 0 {
-		measured(fmt.Sprintf("a watch from %g s in the past catches up, s", o.config.Behind.Seconds()),
-			func(p played) float64 { return p.LateCatchUp.Seconds() })
+		measured(fmt.Sprintf("a watch from %g s in the past catches up, s", o.config.Behind.Seconds()), played.lateSeconds)
 	}
 	counted("keys deleted by lease expiry", func(p played) int { return p.ExpiredEvents })
 	measured("CPU per write, all members, µs", played.cpuPerWrite)
@@ -141,6 +150,25 @@ func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string]
 			fmt.Fprintf(w, "Not carried by %s: %s.\n\n", side.Name, reasons)
 		}
 	}
+}
+
+// headlines are the chart of one size.
+func (o *replayOptions) headlines(members, nodes int, runs map[string][]played) (heading []string, all []comparison) {
+	add := func(title, unit string, value func(played) float64) {
+		all = append(all, compareSides(title, unit, o.sides, func(side string) (float64, bool) { return medianOf(runs[side], value), true }))
+	}
+	add("Write latency, p99", "ms", played.writeP99)
+	add("Lag of watch events, p99", "ms", played.lagP99)
+	add("CPU per write, all members", "µs", played.cpuPerWrite)
+	if o.config.Restart {
+		add("An API server lists everything", "s", played.listSeconds)
+	}
+	if o.config.Behind > 0 {
+		add(fmt.Sprintf("A watch from %g s in the past catches up", o.config.Behind.Seconds()), "s", played.lateSeconds)
+	}
+	size := o.size(nodes)
+	return []string{fmt.Sprintf("Kubernetes replay at %s nodes", grouped(nodes)),
+		fmt.Sprintf("%s writes/s, %s pods, %s. Shorter bars are better.", figure(size.WriteRate()), grouped(size.Pods), o.cluster(members))}, all
 }
 
 func countMembers(members int) string {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 )
@@ -16,34 +15,42 @@ type Row struct {
 	Sides   map[string]*Result
 }
 
-// Result adds up the samples of one side.
+// Result has the samples of one side. Its figures are medians of the rounds.
 type Result struct {
 	Samples []Sample
-	Sum     Sample
+	Sum     Sample // of the counts
 }
 
 // Add takes in a round's sample.
 func (r *Result) Add(s Sample) {
 	r.Samples = append(r.Samples, s)
-	r.Sum.Latency.Merge(&s.Latency)
 	r.Sum.Ops += s.Ops
 	r.Sum.Errors += s.Errors
 	if r.Sum.Failure == nil {
 		r.Sum.Failure = s.Failure
 	}
-	r.Sum.Elapsed += s.Elapsed
-	r.Sum.Usage.CPU += s.Usage.CPU
 	r.Sum.Usage.Switches += s.Usage.Switches
 	r.Sum.Usage.Syncs += s.Usage.Syncs
-	r.Sum.Usage.RSS = max(r.Sum.Usage.RSS, s.Usage.RSS)
 }
 
 // Rate is operations per second.
-func (r *Result) Rate() float64 { return per(float64(r.Sum.Ops), r.Sum.Elapsed.Seconds()) }
+func (r *Result) Rate() float64 {
+	return medianOf(r.Samples, func(s Sample) float64 { return per(float64(s.Ops), s.Elapsed.Seconds()) })
+}
 
 // MicrosPerOp is the servers' CPU time per operation.
 func (r *Result) MicrosPerOp() float64 {
-	return per(float64(r.Sum.Usage.CPU.Nanoseconds())/1000, float64(r.Sum.Ops))
+	return medianOf(r.Samples, func(s Sample) float64 { return per(float64(s.Usage.CPU.Nanoseconds())/1000, float64(s.Ops)) })
+}
+
+// Quantile is the latency below which the share q of a round's operations lies.
+func (r *Result) Quantile(q float64) time.Duration {
+	return time.Duration(medianOf(r.Samples, func(s Sample) float64 { return float64(s.Latency.Quantile(q)) }))
+}
+
+// RSSMiB is the resident memory of all members at the end of a round.
+func (r *Result) RSSMiB() float64 {
+	return medianOf(r.Samples, func(s Sample) float64 { return float64(s.Usage.RSS) / mib })
 }
 
 // Extra is the median of a figure over the rounds.
@@ -59,8 +66,7 @@ func (r *Result) Extra(name string) (float64, bool) {
 	if len(values) == 0 {
 		return 0, false
 	}
-	slices.Sort(values)
-	return values[len(values)/2], true
+	return median(values), true
 }
 
 func per(a, b float64) float64 {
@@ -141,8 +147,8 @@ func commonCells(row *Row, side string, r *Result) []string {
 	ops := float64(r.Sum.Ops)
 	return []string{
 		row.Case.About, side, fmt.Sprintf("%.0f", r.Rate()),
-		millis(r.Sum.Latency.Quantile(0.5)), millis(r.Sum.Latency.Quantile(0.99)), millis(r.Sum.Latency.Quantile(0.999)),
-		short(r.MicrosPerOp()), fmt.Sprint(r.Sum.Usage.RSS >> 20),
+		millis(r.Quantile(0.5)), millis(r.Quantile(0.99)), millis(r.Quantile(0.999)),
+		short(r.MicrosPerOp()), fmt.Sprintf("%.0f", r.RSSMiB()),
 		fmt.Sprintf("%.3f", float64(r.Sum.Usage.Syncs)/ops), fmt.Sprintf("%.2f", float64(r.Sum.Usage.Switches)/ops),
 		fmt.Sprint(r.Sum.Errors),
 	}
@@ -156,7 +162,7 @@ func ratios(row *Row, side string) []string {
 		return []string{"", "", ""}
 	}
 	factor := per(other.MicrosPerOp(), ours.MicrosPerOp())
-	p99 := per(float64(ours.Sum.Latency.Quantile(0.99)), float64(other.Sum.Latency.Quantile(0.99)))
+	p99 := per(float64(ours.Quantile(0.99)), float64(other.Quantile(0.99)))
 	var missed []string
 	if factor < row.Case.Factor {
 		missed = append(missed, fmt.Sprintf("CPU misses %gx", row.Case.Factor))
@@ -175,17 +181,7 @@ func ratios(row *Row, side string) []string {
 }
 
 func specialRows(t *table, row *Row) {
-	var names []Extra
-	for _, side := range []string{theirs, us} {
-		if r := row.Sides[side]; r != nil {
-			for _, e := range r.Samples[0].Extras {
-				if !slices.ContainsFunc(names, func(n Extra) bool { return n.Name == e.Name }) {
-					names = append(names, e)
-				}
-			}
-		}
-	}
-	for _, e := range names {
+	for _, e := range row.extras([]Side{{Name: theirs}, {Name: us}}) {
 		cells := []string{row.Case.About, e.Name + ", " + e.Unit}
 		values := map[string]float64{}
 		for _, side := range []string{theirs, us} {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -24,6 +25,7 @@ type setup struct {
 	keep     bool
 	page     string
 	section  string
+	svg      string
 }
 
 // register adds the shared flags, with the present values of rounds, warmup, seconds and section as
@@ -33,6 +35,7 @@ func (s *setup) register(flags *flag.FlagSet) (finish func() error) {
 	only := flags.String("only", "", "measure one side only: us or etcd")
 	ourCommand := flags.String("us", os.Getenv("ETCDJ_BENCH_US"), "command that starts etcd-j; a script must exec the JVM")
 	theirCommand := flags.String("etcd", os.Getenv("ETCDJ_BENCH_ETCD"), "command that starts real etcd")
+	baselineCommand := flags.String("baseline", "", "`command` that starts another build of etcd-j, which is measured as one more side")
 	javaOptions := flags.String("java-options", "", "extra JVM options for etcd-j")
 	warmup := flags.Float64("warmup", s.warmup.Seconds(), "seconds of load before the measurement")
 	seconds := flags.Float64("seconds", s.seconds.Seconds(), "seconds measured per case and round")
@@ -43,6 +46,7 @@ func (s *setup) register(flags *flag.FlagSet) (finish func() error) {
 	flags.BoolVar(&s.keep, "keep", false, "leave the last servers' data and output in the folder")
 	flags.StringVar(&s.page, "page", "", "Markdown `file` whose section gets the tables, e.g. docs/performance.md")
 	flags.StringVar(&s.section, "section", s.section, "`name` in the markers <!-- bench:name --> and <!-- /bench:name --> of the page")
+	flags.StringVar(&s.svg, "svg", "", "`file` to draw the headline figures to")
 
 	return func() (err error) {
 		s.warmup = time.Duration(*warmup * float64(time.Second))
@@ -51,7 +55,7 @@ func (s *setup) register(flags *flag.FlagSet) (finish func() error) {
 		case flags.NArg() > 0:
 			return fmt.Errorf("unexpected argument %q", flags.Arg(0))
 		case s.rounds < 1 || s.seconds <= 0 || s.warmup < 0:
-			return fmt.Errorf("--rounds and --seconds must be positive, and --warmup must not be negative")
+			return errors.New("--rounds and --seconds must be positive, and --warmup must not be negative")
 		case !slices.Contains([]string{"", "us", "etcd"}, *only):
 			return fmt.Errorf("--only: %q is neither us nor etcd", *only)
 		}
@@ -61,12 +65,15 @@ func (s *setup) register(flags *flag.FlagSet) (finish func() error) {
 		if *only != "us" {
 			s.sides = append(s.sides, Side{Name: theirs, Command: strings.Fields(*theirCommand)})
 		}
+		var env []string
+		if *javaOptions != "" {
+			env = []string{"ETCDJ_JAVA_OPTIONS=" + *javaOptions}
+		}
+		if *baselineCommand != "" {
+			s.sides = append(s.sides, Side{Name: baseline, Command: strings.Fields(*baselineCommand), Env: env})
+		}
 		if *only != "etcd" {
-			side := Side{Name: us, Command: strings.Fields(*ourCommand)}
-			if *javaOptions != "" {
-				side.Env = append(side.Env, "ETCDJ_JAVA_OPTIONS="+*javaOptions)
-			}
-			s.sides = append(s.sides, side)
+			s.sides = append(s.sides, Side{Name: us, Command: strings.Fields(*ourCommand), Env: env})
 		}
 		return s.prepare()
 	}
@@ -81,6 +88,11 @@ func (s *setup) prepare() (err error) {
 	}
 	if s.page != "" {
 		if err := checkSection(s.page, s.section); err != nil {
+			return err
+		}
+	}
+	if s.svg != "" {
+		if err := os.MkdirAll(filepath.Dir(s.svg), 0o755); err != nil {
 			return err
 		}
 	}

@@ -96,9 +96,9 @@ type Result struct {
 	Faults Faults
 
 	ListBytes int64
-	ListTime  time.Duration
+	ListTime  time.Duration // 0 when a list has failed
 	// StartCatchUp and LateCatchUp are the times that a watch of pods from the past took to catch
-	// up, or else to receive its last event.
+	// up, or else to receive its last event. They are 0 when the watch has ended or got no event.
 	StartCatchUp, LateCatchUp time.Duration
 }
 
@@ -122,7 +122,7 @@ func (r *run) evaluate(last int64) {
 			result.ExpectedEvents += expected
 			result.DeliveredEvents += delivered
 			from := 0
-			if h.backlogEnd > 0 && len(h.events) > 0 {
+			if h.backlogEnd > 0 && len(h.events) > 0 && h.failure == nil {
 				from = result.noteCatchUp(h, steady)
 			}
 			if h.owner != lateWatcher {
@@ -134,6 +134,9 @@ func (r *run) evaluate(last int64) {
 				writes.checkList(r.ledgers[k].initial, l, &result.Faults)
 			}
 		}
+	}
+	if len(r.lists) < int(watchedKinds) {
+		result.ListTime = 0
 	}
 	result.Lag, result.WriteLatency = percentiles(lags), percentiles(r.latencies)
 }
