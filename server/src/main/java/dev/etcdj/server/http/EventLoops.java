@@ -26,11 +26,15 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.SingleThreadEventExecutor;
 import java.net.SocketAddress;
 import java.net.StandardSocketOptions;
 import java.net.UnixDomainSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// A fixed number of event loops with the channel types that fit them: native epoll where it
 /// works, NIO elsewhere. Nothing that runs on them may block.
@@ -40,6 +44,7 @@ public final class EventLoops implements AutoCloseable {
   private final boolean epoll;
   private final boolean local;
   private final String name;
+  private final LoopWatchdog watchdog;
 
   // Written by close(), read by whoever notices the end of a loop.
   private volatile boolean closed;
@@ -56,6 +61,11 @@ public final class EventLoops implements AutoCloseable {
     this.epoll = !local && Epoll.isAvailable();
     this.group = loops(name, threads);
     this.acceptor = loops(name + "-accept", 1);
+    List<SingleThreadEventExecutor> all = new ArrayList<>();
+    group.forEach(loop -> all.add((SingleThreadEventExecutor) loop));
+    acceptor.forEach(loop -> all.add((SingleThreadEventExecutor) loop));
+    this.watchdog = new LoopWatchdog(all);
+    watchdog.start(name + "-watchdog", LoopWatchdog.CHECK_INTERVAL);
   }
 
   private EventLoopGroup loops(String prefix, int threads) {
@@ -87,6 +97,11 @@ public final class EventLoops implements AutoCloseable {
                     new IllegalStateException("an event loop of " + name + " has ended"));
               }
             });
+  }
+
+  /// The thread name of a loop that has made no progress for ten seconds; null when all run.
+  public @Nullable String stalledLoop() {
+    return watchdog.stalledLoop();
   }
 
   /// The loops themselves.
@@ -141,6 +156,7 @@ public final class EventLoops implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
+    watchdog.close();
     var _ = acceptor.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(5, TimeUnit.SECONDS);
   }

@@ -23,6 +23,9 @@ public final class HealthEndpoints {
   /// fails and else not, so that a healthy member answers as etcd does.
   private static final String DISK_SPACE = "disk_space";
 
+  /// Fails while an event loop is stalled. Like [#DISK_SPACE], it is listed only when it fails.
+  private static final String EVENT_LOOPS = "event_loops";
+
   /// A check's outcome: null when it passed, else why not.
   private interface Check extends Supplier<CompletableFuture<@Nullable String>> {}
 
@@ -38,6 +41,7 @@ public final class HealthEndpoints {
   public void addTo(Router router) {
     router.add("GET", "/health", new Route.Buffered(0, this::health));
     SequencedMap<String, Check> live = new TreeMap<>();
+    live.put(EVENT_LOOPS, this::eventLoops);
     live.put("serializable_read", () -> read(false));
     addChecks(router, "livez", live);
     SequencedMap<String, Check> ready = new TreeMap<>(live);
@@ -114,8 +118,12 @@ public final class HealthEndpoints {
   private CompletableFuture<HttpReply> run(
       String endpoint, SequencedMap<String, Check> checks, HttpCall call) {
     boolean hasRoom = probe.shortage() == null;
+    boolean loopsRun = probe.stalledLoop() == null;
     List<String> names =
-        checks.keySet().stream().filter(name -> !(hasRoom && name.equals(DISK_SPACE))).toList();
+        checks.keySet().stream()
+            .filter(name -> !(hasRoom && name.equals(DISK_SPACE)))
+            .filter(name -> !(loopsRun && name.equals(EVENT_LOOPS)))
+            .toList();
     List<CompletableFuture<@Nullable String>> outcomes = new ArrayList<>();
     for (String name : names) {
       outcomes.add(Objects.requireNonNull(checks.get(name)).get());
@@ -159,6 +167,12 @@ public final class HealthEndpoints {
 
   private CompletableFuture<@Nullable String> diskSpace() {
     return CompletableFuture.completedFuture(probe.shortage());
+  }
+
+  private CompletableFuture<@Nullable String> eventLoops() {
+    String stalled = probe.stalledLoop();
+    return CompletableFuture.completedFuture(
+        stalled == null ? null : "event loop " + stalled + " makes no progress");
   }
 
   private CompletableFuture<@Nullable String> learner() {

@@ -12,6 +12,11 @@ public interface HealthProbe {
   /// What this member's disks or store lack, with path and bytes; null while there is room.
   @Nullable String shortage();
 
+  /// The thread name of an event loop that makes no progress; null when none is known.
+  default @Nullable String stalledLoop() {
+    return null;
+  }
+
   /// Whether a leader is known.
   boolean hasLeader();
 
