@@ -34,6 +34,7 @@ public final class RaftLoop implements Agent, RaftHandle {
   private final LeadershipTransfer transfer;
   private final LeaderLoss leaderLoss;
   private final HeldChanges heldChanges;
+  private final EarlyCampaign earlyCampaign;
   private final RaftEvents events;
   private final LongSupplier nanoClock;
   private final Runnable wake;
@@ -107,6 +108,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     this.transfer = new LeadershipTransfer(node, pump.peers(), ticks.electionTicks());
     this.leaderLoss = new LeaderLoss(node, ticks.electionTicks());
     this.heldChanges = new HeldChanges(node);
+    this.earlyCampaign = new EarlyCampaign(node);
     this.events = events;
     this.nanoClock = ticks.nanoClock();
     this.wake = wake;
@@ -308,16 +310,7 @@ public final class RaftLoop implements Agent, RaftHandle {
           node.tickQuiesced();
         }
       }
-      case Input.Campaign() -> {
-        // A candidate that begins anew would lose the votes it has. A pre-candidate whose own
-        // waits for the disk would only fill the log with its attempts.
-        SoftState now = node.status().softState();
-        boolean underWay =
-            now.role() == Role.CANDIDATE || (now.role() == Role.PRE_CANDIDATE && !pump.isDurable());
-        if (!underWay && now.leader() == 0) {
-          node.campaign();
-        }
-      }
+      case Input.Campaign() -> earlyCampaign.request(pump.isDurable());
       case Input.Written(Message.StorageAppend work, boolean durable) ->
           pump.written(work, durable);
       case Input.Applied(Message.StorageApply work) -> applied(work);

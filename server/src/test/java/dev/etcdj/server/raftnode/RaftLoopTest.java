@@ -52,6 +52,18 @@ class RaftLoopTest {
     assertEquals(2, of(Message.PreVote.class, node.sent).size());
   }
 
+  /// Peers with a slow disk respond late, and each campaign is a line in the log.
+  @Test
+  void aCampaignWithoutResponsesIsRepeatedLessAndLessOften() {
+    LoopHarness node = new LoopHarness(1L, 2L, 3L);
+    for (int i = 0; i < 100; i++) {
+      node.loop.campaign();
+      node.settle();
+    }
+    int peers = 2;
+    assertEquals(7 * peers, of(Message.PreVote.class, node.sent).size());
+  }
+
   @Test
   void noAppendResponseLeavesBeforeItsEntriesAreDurable() {
     LoopHarness node = new LoopHarness(1L, 2L, 3L);
