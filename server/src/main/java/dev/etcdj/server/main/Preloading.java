@@ -9,6 +9,7 @@ final class Preloading {
 
   /// An exit waits for it, so that it can remove the files that it has unpacked.
   static void begin() {
+    NameCache.limit(); // before anything that is loaded can look a name up
     Thread loading = Thread.ofPlatform().name("preload").start(LmdbBackend::preload);
     Runtime.getRuntime().addShutdownHook(new Thread(() -> await(loading), "preload-end"));
   }

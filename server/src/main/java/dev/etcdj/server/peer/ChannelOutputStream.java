@@ -2,6 +2,7 @@ package dev.etcdj.server.peer;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http.DefaultHttpContent;
@@ -13,13 +14,14 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// Writes the body of an HTTP request from a virtual thread, which waits while the channel holds
+/// Writes the body of an HTTP request from its own thread, which waits while the channel holds
 /// more unsent bytes than its high water mark: one piece and that mark bound the memory.
 final class ChannelOutputStream extends OutputStream {
   private static final int PIECE_BYTES = 64 << 10;
   private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   /// Wakes the writer. Must stand in the channel's pipeline.
+  @ChannelHandler.Sharable
   static final class Gate extends ChannelInboundHandlerAdapter {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();

@@ -2,6 +2,7 @@ package dev.etcdj.server.peer;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http.HttpClientCodec;
@@ -21,6 +22,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// One client connection: one request at a time, then idle until used again or too old.
+///
+/// It is sharable because the dialer sets it up again for each address that it tries.
+@ChannelHandler.Sharable
 final class ClientConnection extends ChannelInboundHandlerAdapter {
   /// A kept connection was gone before any part of an answer came.
   static final class Stale extends IOException {
@@ -33,7 +37,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
 
   private final Predicate<ClientConnection> giveBack;
   private final Consumer<ClientConnection> forget;
-  // Set once before the connection is handed to anyone.
+  // Set before the connection is handed to anyone.
   private volatile @Nullable Channel channel;
 
   // Event loop only.

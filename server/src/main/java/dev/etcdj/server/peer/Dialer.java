@@ -19,12 +19,15 @@ import java.net.SocketAddress;
 import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.net.UnknownHostException;
+import java.nio.channels.ClosedChannelException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Opens connections to peer URLs. Host names are looked up off the event loops, because a slow
-/// name server would otherwise stop heartbeats to everybody.
+/// name server would otherwise stop heartbeats to everybody. The addresses of a name are tried in
+/// turn until one accepts the connection.
 public final class Dialer {
   private static final int HTTP_PORT = 80;
   private static final int HTTPS_PORT = 443;
@@ -33,11 +36,22 @@ public final class Dialer {
   private final Tls tls;
   private final PeerTimeouts timeouts;
   private final @Nullable InetAddress from;
+  private final NameLookups names;
 
   /// @param tls for the URLs that ask for it
   /// @param timeouts of the connections made
   /// @param from own address that the connections come from; null: the system chooses
   public Dialer(EventLoops loops, Tls tls, PeerTimeouts timeouts, @Nullable InetAddress from) {
+    this(loops, tls, timeouts, from, InetAddress::getAllByName);
+  }
+
+  Dialer(
+      EventLoops loops,
+      Tls tls,
+      PeerTimeouts timeouts,
+      @Nullable InetAddress from,
+      NameLookups.Resolver resolver) {
+    this.names = new NameLookups(resolver);
     this.loops = loops;
     this.tls = tls;
     this.timeouts = timeouts;
@@ -68,7 +82,8 @@ public final class Dialer {
   /// Connects to the authority of `url` on `loop`. What is written before a TLS handshake is over
   /// waits for it.
   ///
-  /// @param setUp adds the handlers; called on the loop before anything is read
+  /// @param setUp adds the handlers; called on the loop before anything is read, once for each
+  ///     address that is tried
   /// @return the connection, or why there is none
   CompletableFuture<Channel> dial(URI url, EventLoop loop, Consumer<Channel> setUp) {
     CompletableFuture<Channel> result = new CompletableFuture<>();
@@ -90,13 +105,16 @@ public final class Dialer {
     String host = Urls.host(url);
     int port = Urls.port(url, secure ? HTTPS_PORT : HTTP_PORT);
     Consumer<Channel> handlers = secure ? withTls(host, port, setUp) : setUp;
-    try {
-      connect(new InetSocketAddress(InetAddress.ofLiteral(host), port), loop, handlers, result);
-    } catch (IllegalArgumentException notAnAddress) {
-      Thread.ofVirtual()
-          .name("peer-resolve")
-          .start(() -> resolve(host, port, loop, handlers, result));
-    }
+    names
+        .addressesOf(host)
+        .whenComplete(
+            (addresses, failure) -> {
+              if (failure == null) {
+                connectInTurn(addresses, port, loop, handlers, result);
+              } else {
+                result.completeExceptionally(failure);
+              }
+            });
     return result;
   }
 
@@ -111,16 +129,38 @@ public final class Dialer {
     };
   }
 
-  private void resolve(
-      String host,
+  /// Fails with the error of the first address, as Go does.
+  private void connectInTurn(
+      List<InetAddress> addresses,
       int port,
       EventLoop loop,
       Consumer<Channel> setUp,
       CompletableFuture<Channel> result) {
+    CompletableFuture<Channel> first = new CompletableFuture<>();
+    first.whenComplete(
+        (channel, failure) -> {
+          if (failure == null) {
+            result.complete(channel);
+          } else if (addresses.size() == 1 || failure instanceof ClosedChannelException) {
+            // A caller gives up by closing the channel.
+            result.completeExceptionally(failure);
+          } else {
+            CompletableFuture<Channel> others = new CompletableFuture<>();
+            others.whenComplete(
+                (other, _) -> {
+                  if (other != null) {
+                    result.complete(other);
+                  } else {
+                    result.completeExceptionally(failure);
+                  }
+                });
+            connectInTurn(addresses.subList(1, addresses.size()), port, loop, setUp, others);
+          }
+        });
     try {
-      connect(new InetSocketAddress(InetAddress.getByName(host), port), loop, setUp, result);
-    } catch (UnknownHostException | RuntimeException failure) {
-      result.completeExceptionally(failure);
+      connect(new InetSocketAddress(addresses.getFirst(), port), loop, setUp, first);
+    } catch (RuntimeException failure) {
+      first.completeExceptionally(failure);
     }
   }
 

@@ -1,7 +1,9 @@
 package dev.etcdj.server.peer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;
@@ -17,8 +19,10 @@ import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,6 +45,51 @@ class DialerTest {
       var dialed = dialer.dial(Urls.parse(url), dialer.nextLoop(), _ -> {});
       assertThrows(ExecutionException.class, () -> dialed.get(5, TimeUnit.SECONDS));
     }
+  }
+
+  /// Nobody listens at the first address. The client's handler is set up for both connections.
+  @Test
+  void allAddressesOfANameAreTried() throws Exception {
+    try (TestMember member = new TestMember(1)) {
+      Dialer dialer = dialer(member.loops, _ -> addresses("127.0.0.2", "127.0.0.1"));
+      URI url = URI.create("http://peer.test:" + member.url.getPort());
+      var response = new PeerClient(dialer).call(url, "GET", "/version", new byte[0], "", 0, 4096);
+      assertEquals(200, response.get(20, TimeUnit.SECONDS).status());
+    }
+  }
+
+  @Test
+  void aNameWhoseAddressesAllRefuseIsRefused() throws Exception {
+    try (TestMember member = new TestMember(1)) {
+      Dialer dialer = dialer(member.loops, _ -> addresses("127.0.0.2", "127.0.0.3"));
+      URI url = URI.create("http://peer.test:" + member.url.getPort());
+      var dialed = dialer.dial(url, dialer.nextLoop(), _ -> {});
+      Throwable failure =
+          assertThrows(ExecutionException.class, () -> dialed.get(20, TimeUnit.SECONDS)).getCause();
+      assertTrue(Dialer.isRefused(failure), failure::toString);
+    }
+  }
+
+  @Test
+  void aSlowNameHasOneLookupAndDelaysNoOther() throws Exception {
+    CompletableFuture<InetAddress[]> slow = new CompletableFuture<>();
+    NameLookups names =
+        new NameLookups(host -> host.equals("slow.test") ? slow.join() : addresses("127.0.0.2"));
+    var first = names.addressesOf("slow.test");
+    assertSame(first, names.addressesOf("slow.test"));
+    assertEquals(
+        List.of(addresses("127.0.0.2")), names.addressesOf("other.test").get(20, TimeUnit.SECONDS));
+    slow.complete(addresses("127.0.0.3"));
+    assertEquals(List.of(addresses("127.0.0.3")), first.get(20, TimeUnit.SECONDS));
+  }
+
+  private static Dialer dialer(EventLoops loops, NameLookups.Resolver resolver) {
+    Tls tls = new Tls(Tls.Kind.PEER, TlsConfig.NONE, InstantSource.system());
+    return new Dialer(loops, tls, PeerTimeouts.connecting(2_000), null, resolver);
+  }
+
+  private static InetAddress[] addresses(String... literals) {
+    return Stream.of(literals).map(InetAddress::ofLiteral).toArray(InetAddress[]::new);
   }
 
   @Test
