@@ -1,11 +1,8 @@
 package dev.etcdj.server.config;
 
-import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.net.UnknownHostException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -83,25 +80,6 @@ public final class Urls {
     } catch (NumberFormatException tooLong) {
       return Integer.MAX_VALUE;
     }
-  }
-
-  /// The URLs with addresses in place of host names, to be compared. Blocks for the lookups.
-  public static Set<String> resolved(List<String> urls) {
-    Set<String> resolved = new HashSet<>();
-    for (String text : urls) {
-      URI url = URI.create(text);
-      String address = url.getRawAuthority();
-      if (url.getScheme().startsWith("http")) {
-        try {
-          address = InetAddress.getByName(host(url)).getHostAddress() + ":" + port(url, 0);
-        } catch (UnknownHostException e) {
-          // Then it is equal to the same name alone.
-          address = url.getRawAuthority();
-        }
-      }
-      resolved.add(url.getScheme() + "://" + address);
-    }
-    return resolved;
   }
 
   /// Whether `url` is `local://name`: an address inside this JVM, reached without a socket. Only

@@ -9,12 +9,14 @@ import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
 import dev.etcdj.server.discovery.RegistryDiscovery;
 import dev.etcdj.server.discovery.SrvDiscovery;
+import dev.etcdj.server.discovery.UrlComparison;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.membership.MemberJson;
 import dev.etcdj.server.wire.RaftpbConfChangeCodec;
 import java.io.IOException;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -119,11 +121,14 @@ public record InitialCluster(long self, long clusterId, List<Member> members) {
   private static void requireAdvertised(ServerConfig config, List<URI> own) throws StartException {
     List<String> listed = Urls.texts(own).stream().sorted().toList();
     List<String> advertised = Urls.texts(config.identity().peerUrls()).stream().sorted().toList();
-    // One side may name the host, the other its address.
-    if (listed.equals(advertised)
-        || (listed.size() == advertised.size()
-            && Urls.resolved(listed).equals(Urls.resolved(advertised)))) {
-      return;
+    String unresolved = null;
+    try {
+      if (listed.equals(advertised)
+          || new UrlComparison().indexOf(advertised, List.of(listed)) == 0) {
+        return;
+      }
+    } catch (UnknownHostException e) {
+      unresolved = e.getMessage();
     }
     List<String> missing = listed.stream().filter(url -> !advertised.contains(url)).toList();
     String name = config.identity().name();
@@ -141,7 +146,7 @@ public record InitialCluster(long self, long clusterId, List<Member> members) {
             .formatted(
                 named(name, missing),
                 String.join(",", advertised),
-                difference(advertised, listed)));
+                unresolved != null ? unresolved : difference(advertised, listed)));
   }
 
   private static String named(String name, List<String> urls) {

@@ -1,8 +1,10 @@
 package dev.etcdj.server.member;
 
+import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.config.Urls;
+import dev.etcdj.server.discovery.Retries;
+import dev.etcdj.server.discovery.UrlComparison;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.MemberStorage;
@@ -16,23 +18,40 @@ import dev.etcdj.server.peer.PeerIdentity;
 import dev.etcdj.server.version.ReleaseNumber;
 import dev.etcdj.server.version.Version;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
+import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// What a running cluster says of itself to a member that has no data yet. Blocks; used before any
 /// thread of the member runs.
 record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
+  private static final Logger LOG = LoggerFactory.getLogger(RemoteCluster.class);
   private static final long JOIN_NANOS = 10_000_000_000L;
   private static final long PROBE_NANOS = 1_000_000_000L;
+  private static final Duration RETRY_LIMIT = Duration.ofSeconds(15);
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
   private static final int MAX_ANSWER_BYTES = 1 << 20;
 
+  private static final ReleaseNumber OLDEST =
+      Objects.requireNonNull(ReleaseNumber.parse(PeerIdentity.OLDEST_PEER_VERSION));
+
+  /// The version of a new cluster of any release until its leader has reached all members.
+  private static final ReleaseNumber PROVISIONAL = new ReleaseNumber(3, 0);
+
   private record Answer(long clusterId, List<Member> members) {}
+
+  /// What a member says of itself and of the cluster; null where it names no version.
+  private record PeerVersions(
+      long id, @Nullable ReleaseNumber server, @Nullable ReleaseNumber cluster) {}
 
   /// Ids of the listed members as the cluster knows them (CLUS-14). One that has run before must
   /// not join without its data either: until a leader reaches it, it could vote against its
@@ -40,7 +59,12 @@ record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
   @Override
   public InitialCluster join(ServerConfig config) throws StartException {
     InitialCluster listed = InitialCluster.of(config);
-    Answer answer = firstAnswer(others(listed), JOIN_NANOS);
+    List<URI> others = others(listed);
+    Retries retries = new Retries(RETRY_LIMIT, RETRY_PAUSE);
+    Answer answer = firstAnswer(others, JOIN_NANOS, true);
+    while (answer == null && !others.isEmpty() && retries.awaitNext()) {
+      answer = firstAnswer(others, JOIN_NANOS, true);
+    }
     if (answer == null) {
       throw new StartException(
           "cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs");
@@ -50,11 +74,20 @@ record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
     }
     List<Member> known = new ArrayList<>();
     long self = 0;
+    UrlComparison comparison = new UrlComparison();
+    List<List<String>> listedUrls = listed.members().stream().map(Member::peerUrls).toList();
     for (Member remote : answer.members()) {
-      Member member = sameUrls(remote, listed.members());
+      String unresolved = "";
+      Member member = null;
+      try {
+        int at = comparison.indexOf(remote.peerUrls(), listedUrls);
+        member = at < 0 ? null : listed.members().get(at);
+      } catch (UnknownHostException e) {
+        unresolved = " (" + e.getMessage() + ")";
+      }
       if (member == null) {
         throw mismatch(
-            "no match found for existing member " + MemberIds.hex(remote.id()),
+            "no match found for existing member " + MemberIds.hex(remote.id()) + unresolved,
             answer.members(),
             listed.members());
       }
@@ -80,7 +113,7 @@ record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
   /// with it promises it made (CLUS-12). No answer means that the others begin too.
   @Override
   public void requireNew(InitialCluster cluster) throws StartException {
-    Answer answer = firstAnswer(others(cluster), PROBE_NANOS);
+    Answer answer = firstAnswer(others(cluster), PROBE_NANOS, false);
     if (answer == null) {
       return;
     }
@@ -88,6 +121,9 @@ record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
       if (member.id() == cluster.self()) {
         requireNeverStarted(member);
       }
+    }
+    if (answer.clusterId() == cluster.clusterId()) {
+      requireNotTooOld(versions(answer.members(), cluster.self(), PROBE_NANOS), cluster.self());
     }
   }
 
@@ -114,28 +150,18 @@ record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
         .collect(Collectors.joining(","));
   }
 
-  private static @Nullable Member sameUrls(Member remote, List<Member> listed) {
-    for (Member member : listed) {
-      if (Set.copyOf(remote.peerUrls()).equals(Set.copyOf(member.peerUrls()))) {
-        return member;
-      }
-    }
-    // One side may name the host, the other its address.
-    Set<String> addresses = Urls.resolved(remote.peerUrls());
-    for (Member member : listed) {
-      if (addresses.equals(Urls.resolved(member.peerUrls()))) {
-        return member;
-      }
-    }
-    return null;
-  }
-
   /// CLUS-15: a member that is older than the cluster would not know what to do with its log.
   private void requireCompatible(List<Member> members, long self) throws StartException {
+    Retries retries = new Retries(RETRY_LIMIT, RETRY_PAUSE);
+    List<PeerVersions> peers = versions(members, self, JOIN_NANOS);
+    while (peers.isEmpty() && retries.awaitNext()) {
+      peers = versions(members, self, JOIN_NANOS);
+    }
+    requireNotTooOld(peers, self);
     ReleaseNumber own = ReleaseNumber.parse(Version.ETCD);
     boolean known = false;
-    for (Member member : members) {
-      ReleaseNumber version = member.id() == self ? null : clusterVersion(member);
+    for (PeerVersions peer : peers) {
+      ReleaseNumber version = peer.cluster();
       if (version != null && own != null && version.compareTo(own) > 0) {
         throw new StartException(
             "incompatible with current running cluster: its version is %s, this member's is %s"
@@ -149,22 +175,61 @@ record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
     }
   }
 
-  /// Null when it is not decided or not told.
-  private @Nullable ReleaseNumber clusterVersion(Member member) {
+  /// Refuses before this member has stored or sent anything.
+  private static void requireNotTooOld(List<PeerVersions> peers, long self) throws StartException {
+    for (PeerVersions peer : peers) {
+      if (isTooOld(peer.server())) {
+        throw tooOld(
+            "member %s runs etcd %s".formatted(MemberIds.hex(peer.id()), peer.server()), self);
+      }
+      if (isTooOld(peer.cluster()) && !PROVISIONAL.equals(peer.cluster())) {
+        throw tooOld("its version is " + peer.cluster(), self);
+      }
+    }
+  }
+
+  private static boolean isTooOld(@Nullable ReleaseNumber version) {
+    return version != null && version.compareTo(OLDEST) < 0;
+  }
+
+  private static StartException tooOld(String finding, long self) {
+    return new StartException(
+        ("incompatible with current running cluster: %s, and this member needs %s or later;"
+                + " remove this member (etcdctl member remove %s), upgrade the cluster to %s one"
+                + " minor version at a time, and add the member again")
+            .formatted(finding, OLDEST, MemberIds.hex(self), OLDEST));
+  }
+
+  /// The versions of the other members that respond.
+  private List<PeerVersions> versions(List<Member> members, long self, long timeoutNanos) {
+    List<PeerVersions> found = new ArrayList<>();
+    for (Member member : members) {
+      PeerVersions versions = member.id() == self ? null : versions(member, timeoutNanos);
+      if (versions != null) {
+        found.add(versions);
+      }
+    }
+    return found;
+  }
+
+  private @Nullable PeerVersions versions(Member member, long timeoutNanos) {
     for (String url : member.peerUrls()) {
       try {
-        byte[] json = get(URI.create(url), "/version", JOIN_NANOS).body();
-        return ReleaseNumber.parse(
-            JsonParser.parseString(new String(json, StandardCharsets.UTF_8))
-                .getAsJsonObject()
-                .get("etcdcluster")
-                .getAsString());
+        byte[] body = get(URI.create(url), "/version", timeoutNanos).body();
+        JsonObject json =
+            JsonParser.parseString(new String(body, StandardCharsets.UTF_8)).getAsJsonObject();
+        return new PeerVersions(
+            member.id(), version(json, "etcdserver"), version(json, "etcdcluster"));
       } catch (RuntimeException e) {
         // The next URL may work.
         continue;
       }
     }
     return null;
+  }
+
+  private static @Nullable ReleaseNumber version(JsonObject json, String key) {
+    return json.has(key) ? ReleaseNumber.parse(json.get(key).getAsString()) : null;
   }
 
   private static List<URI> others(InitialCluster listed) {
@@ -175,8 +240,9 @@ record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
         .toList();
   }
 
-  private @Nullable Answer firstAnswer(List<URI> urls, long timeoutNanos) {
+  private @Nullable Answer firstAnswer(List<URI> urls, long timeoutNanos, boolean logFailures) {
     for (URI url : urls) {
+      String error;
       try {
         PeerClient.Response response = get(url, "/members", timeoutNanos);
         String clusterId = response.headers().get(PeerIdentity.CLUSTER_ID);
@@ -184,8 +250,15 @@ record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
           return new Answer(
               Long.parseUnsignedLong(clusterId, 16), MemberJson.decodeList(response.body()));
         }
+        error = "status " + response.status() + " is not the response of a peer port";
       } catch (CompletionException | IllegalArgumentException e) {
-        // This one does not answer, or not as a peer does; the next may.
+        error = (e.getCause() == null ? e : e.getCause()).getMessage();
+      }
+      if (logFailures) {
+        LOG.atWarn()
+            .addKeyValue("address", url + "/members")
+            .addKeyValue("error", error)
+            .log("failed to get cluster response");
       }
     }
     return null;

@@ -15,8 +15,9 @@ public record PeerIdentity(long self, long clusterId, String version, List<Strin
   static final String PEER_URLS = "X-PeerURLs";
   static final String RAFT_TO = "X-Raft-To";
 
-  /// The lowest cluster version this member speaks to, and what it tells others.
-  static final String OWN_MIN_CLUSTER_VERSION = "3.0.0";
+  /// The oldest release with which this member exchanges raft messages. Older ones keep members and
+  /// versions in the v2 store: they and this member crash on each other's entries and snapshots.
+  public static final String OLDEST_PEER_VERSION = "3.6.0";
 
   public PeerIdentity {
     peerUrls = List.copyOf(peerUrls);
@@ -31,7 +32,7 @@ public record PeerIdentity(long self, long clusterId, String version, List<Strin
   void describe(HttpHeaders headers) {
     headers.set(SERVER_FROM, Long.toHexString(self));
     headers.set(SERVER_VERSION, version);
-    headers.set(MIN_CLUSTER_VERSION, OWN_MIN_CLUSTER_VERSION);
+    headers.set(MIN_CLUSTER_VERSION, OLDEST_PEER_VERSION);
     headers.set(CLUSTER_ID, clusterHex());
     headers.set(PEER_URLS, String.join(",", peerUrls));
   }
@@ -47,7 +48,12 @@ public record PeerIdentity(long self, long clusterId, String version, List<Strin
   }
 
   private boolean compatible(String theirs, String theirMinimum) {
-    return minor(theirs) >= minor(OWN_MIN_CLUSTER_VERSION) && minor(theirMinimum) <= minor(version);
+    return !isTooOld(theirs) && minor(theirMinimum) <= minor(version);
+  }
+
+  /// Whether a peer that names this version is refused.
+  static boolean isTooOld(String version) {
+    return minor(version) < minor(OLDEST_PEER_VERSION);
   }
 
   /// Major and minor as one comparable number; what is no version counts as the lowest.

@@ -126,6 +126,11 @@ final class StreamReader {
 
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
+      if (stopped) {
+        // It was stopped during the lookup, when there was no channel to close.
+        ctx.close();
+        return;
+      }
       DefaultFullHttpRequest request =
           new DefaultFullHttpRequest(
               HttpVersion.HTTP_1_1,
@@ -158,6 +163,14 @@ final class StreamReader {
         return;
       }
       int status = head.status().code();
+      String version = head.headers().get(PeerIdentity.SERVER_VERSION);
+      if (version != null && PeerIdentity.isTooOld(version)) {
+        reason =
+            "incompatible version: the peer runs etcd %s, and this member needs %s or later"
+                .formatted(version, PeerIdentity.OLDEST_PEER_VERSION);
+        ctx.close();
+        return;
+      }
       if (status == 200) {
         established = true;
         ctx.pipeline().addLast(decoder()).addLast(new Sink());

@@ -95,7 +95,12 @@ class PeerServerTest {
     wrongMethod.expect(405, "Method Not Allowed\n");
 
     // CLUS-111: a missing version counts as 2.0.0; only major and minor are compared.
-    for (String version : List.of("", "X-Server-Version: 2.3.9\r\n", "X-Server-Version: x\r\n")) {
+    for (String version :
+        List.of(
+            "",
+            "X-Server-Version: 2.3.9\r\n",
+            "X-Server-Version: 3.5.21\r\n",
+            "X-Server-Version: x\r\n")) {
       Request request = new Request();
       request.version = version;
       request.cluster = "";
