@@ -37,7 +37,7 @@ final class StoreChecks {
             replica.reads(),
             replica.state()::kv,
             peers,
-            check -> Thread.ofVirtual().name("corruption-check").start(check))
+            check -> Thread.ofPlatform().daemon().name("corruption-check").start(check))
         .start(config.corruption(), replica.timers());
   }
 

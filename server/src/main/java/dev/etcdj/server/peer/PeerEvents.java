@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// What the peer transport asks of the rest of the member. Called on its event loops, so nothing
-/// here blocks except [#receiveSnapshot], which has a virtual thread of its own.
+/// here blocks except [#receiveSnapshot], which has a thread of its own.
 public interface PeerEvents {
   /// Messages came in together.
   ///

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /// Takes snapshots (`POST /raft/snapshot`): an 8-byte length, a MsgSnap, then the contents to the
-/// end. Each transfer has a virtual thread; at most [#MAX_IN_FLIGHT] at a time.
+/// end. Each transfer has a thread; at most [#MAX_IN_FLIGHT] at a time.
 final class SnapshotReceiver {
   static final int MAX_IN_FLIGHT = 16;
 
@@ -41,7 +41,8 @@ final class SnapshotReceiver {
     }
     BodyPipe pipe = new BodyPipe(exchange);
     long from = RaftRoutes.senderOf(head.headers());
-    Thread.ofVirtual()
+    Thread.ofPlatform()
+        .daemon()
         .name("peer-snapshot-receive")
         .start(() -> exchange.reply(routes.named(receive(from, pipe))));
     return pipe;

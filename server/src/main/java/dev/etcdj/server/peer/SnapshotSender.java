@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Sends the applied state to a peer in place of raft's snapshot message, on a virtual thread per
+/// Sends the applied state to a peer in place of raft's snapshot message, on one thread per
 /// transfer, and reports to raft how it ended. At most [#MAX_IN_FLIGHT] at a time (LIM-50); one
 /// more is dropped and reported as failed.
 final class SnapshotSender {
@@ -51,7 +51,8 @@ final class SnapshotSender {
         .openSnapshot()
         .whenComplete(
             (source, failure) ->
-                Thread.ofVirtual()
+                Thread.ofPlatform()
+                    .daemon()
                     .name("peer-snapshot-send")
                     .start(() -> run(peer, message, source, failure)));
   }

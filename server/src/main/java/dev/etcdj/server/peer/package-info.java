@@ -13,8 +13,11 @@
 /// |---|---|---|
 /// | raft-loop | routes and queues messages, hands over once per batch | nothing |
 /// | event loops | encode, write, read, decode, call [dev.etcdj.server.peer.PeerEvents] | nothing |
-/// | virtual, one per transfer | moves a snapshot's contents | disk, the peer |
-/// | virtual, one per look-up | resolves a host name | the name server |
+/// | one per transfer | moves a snapshot's contents | disk, the peer |
+/// | peer-resolve, one per name | resolves a host name | the name server |
+///
+/// None of these is a virtual thread. Virtual threads that wait for a class to be initialized keep
+/// their carriers, and a member must reach its peers even when no carrier is free.
 ///
 /// What is bounded: messages and bytes waiting per stream, posts per peer, snapshots in flight,
 /// senders that are no members, message and body lengths. What does not fit is dropped and
