@@ -181,7 +181,7 @@ final class RetriableCall<Q, R, T> {
           failed(error, sent.sent);
         }
       } else if (message == null) {
-        failed(new EtcdException(RpcError.Code.INTERNAL, "no message in the answer"), true);
+        failed(new EtcdException(RpcError.Code.INTERNAL, "the response has no message"), true);
       } else {
         complete(message);
       }

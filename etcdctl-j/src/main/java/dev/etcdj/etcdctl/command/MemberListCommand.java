@@ -21,7 +21,7 @@ public final class MemberListCommand implements CtlCommand {
     return """
         Lists all members in the cluster
 
-        The simple form has a line for each: ID, Status, Name, Peer Addrs, Client Addrs, Is Learner.""";
+        The simple format prints a line per member: ID, Status, Name, Peer Addrs, Client Addrs, Is Learner.""";
   }
 
   @Override

@@ -28,8 +28,8 @@ public final class PutCommand implements CtlCommand {
     return """
         Puts the given key into the store
 
-        A value that is not given is read from standard input, byte for byte. A value that begins
-        with a dash goes behind "--".""";
+        Without a value argument, the value is read from standard input, byte for byte. If the value
+        begins with a dash, put "--" before it.""";
   }
 
   @Override

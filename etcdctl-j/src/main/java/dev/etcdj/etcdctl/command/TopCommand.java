@@ -45,28 +45,28 @@ public final class TopCommand implements CtlCommand {
     return """
         Shows what the members of the cluster are doing
 
-        On a terminal the view is renewed in place until q or Ctrl-C. Otherwise, and with --count, each
-        view is printed below the last one; -w json prints a line for each.
+        On a terminal, the view refreshes in place until you press q or Ctrl-C. Otherwise, and with
+        --count, each view is printed below the previous one. -w json prints one line per view.
 
-        Rates and latencies are those of the last interval. Latencies come from histograms: they are
-        estimates within a bucket. LAG counts the entries that the leader has applied and the member has
-        not. Of etcd's members the stages of a write (queue, fsync, quorum, apply) are not known.
+        Rates and latencies cover the last interval. Latencies are estimated from histogram buckets.
+        LAG is the number of entries that the leader has applied and the member has not. The stages of
+        a write (queue, fsync, quorum, apply) are not available for members that run etcd.
 
-        The hottest prefixes come from a watch of all keys: it receives every write, and is left out for a
-        user who may not read them all.""";
+        The hottest prefixes come from a watch on all keys, which receives every write. They are not
+        shown to a user who may not read all keys.""";
   }
 
   @Override
   public List<Flag> flags() {
     return List.of(
-        Flag.number("count", "end after so many views (if 0, go on until interrupted)"),
-        new Flag("interval", (char) 0, Flag.Kind.DURATION, "1s", "time between two views"),
+        Flag.number("count", "exit after this many views (if 0, run until interrupted)"),
+        new Flag("interval", (char) 0, Flag.Kind.DURATION, "1s", "time between views"),
         new Flag(
             "prefix-depth",
             (char) 0,
             Flag.Kind.INT,
             "2",
-            "parts of a key that make its prefix (if 0, no keys are watched)"));
+            "number of path segments in a key prefix (if 0, no keys are watched)"));
   }
 
   @Override
@@ -78,7 +78,7 @@ public final class TopCommand implements CtlCommand {
     Duration interval = GoDuration.parse(arguments.text("interval"));
     if (count < 0 || interval.compareTo(MIN_INTERVAL) < 0) {
       throw new Failure(
-          Failure.BAD_ARGS, "--count must not be negative, --interval at least 100ms");
+          Failure.BAD_ARGS, "--count must not be negative, and --interval must be at least 100ms");
     }
     Duration patience = interval.compareTo(MIN_PATIENCE) < 0 ? MIN_PATIENCE : interval;
     Duration longest = session.globals().duration("command-timeout");

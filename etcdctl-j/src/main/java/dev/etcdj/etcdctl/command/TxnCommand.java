@@ -28,8 +28,8 @@ public final class TxnCommand implements CtlCommand {
     return """
         Txn processes all the requests in one transaction
 
-        It reads three blocks from standard input, each ended by an empty line: conditions, the
-        requests to do when all of them hold, the requests to do when one does not.
+        It reads three blocks from standard input, each followed by an empty line: the comparisons,
+        the requests to run if all of them succeed, and the requests to run otherwise.
 
           mod("key1") > "0"
 

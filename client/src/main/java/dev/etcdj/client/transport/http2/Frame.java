@@ -35,7 +35,8 @@ record Frame(int type, int flags, int stream, byte[] payload) {
     int head = in.readInt();
     int length = head >>> 8;
     if (length > MAX_PAYLOAD_BYTES) {
-      throw new IOException("a frame of " + length + " bytes: no HTTP/2, or against its rules");
+      throw new IOException(
+          "a frame of " + length + " bytes is too large; the server may not speak HTTP/2");
     }
     int flags = in.readUnsignedByte();
     int stream = in.readInt() & Integer.MAX_VALUE;
@@ -72,7 +73,7 @@ record Frame(int type, int flags, int stream, byte[] payload) {
       start += 5;
     }
     if (start > end) {
-      throw new IOException("a frame of nothing but padding");
+      throw new IOException("the padding of a frame exceeds its payload");
     }
     return start == 0 && end == payload.length ? payload : Arrays.copyOfRange(payload, start, end);
   }

@@ -125,7 +125,7 @@ final class HeaderBlock {
     try {
       return new HeaderBlock(block).headers();
     } catch (IndexOutOfBoundsException e) {
-      throw new IOException("headers cut off", e);
+      throw new IOException("the header block is truncated", e);
     }
   }
 
@@ -149,7 +149,7 @@ final class HeaderBlock {
 
   private static String[] entry(int index) throws IOException {
     if (index < 1 || index > STATIC_TABLE.length) {
-      throw new IOException("header " + index + " of a table of " + STATIC_TABLE.length);
+      throw new IOException("header index " + index + " is not in the static table");
     }
     return STATIC_TABLE[index - 1].split(" ", 2);
   }
@@ -160,7 +160,7 @@ final class HeaderBlock {
     int start = at;
     at = Math.addExact(start, length);
     if (at > block.length) {
-      throw new IOException("headers cut off");
+      throw new IOException("the header block is truncated");
     }
     return huffman
         ? HuffmanCode.decode(block, start, at)
@@ -181,6 +181,6 @@ final class HeaderBlock {
         return value;
       }
     }
-    throw new IOException("headers with a length above all limits");
+    throw new IOException("an integer in the header block is too large");
   }
 }

@@ -234,7 +234,7 @@ final class Http2Connection implements AutoCloseable {
     } catch (IOException e) {
       end = Status.UNAVAILABLE.withDescription("connection lost").withCause(e);
     } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
-      end = Status.UNAVAILABLE.withDescription("a frame shorter than its kind").withCause(e);
+      end = Status.UNAVAILABLE.withDescription("a frame is too short for its type").withCause(e);
     }
     close();
     List<Stream> cut;
@@ -301,7 +301,7 @@ final class Http2Connection implements AutoCloseable {
       stream.call.took(frame.content());
       giveRoom(stream.call);
       if (frame.has(Frame.END_STREAM)) {
-        end(stream, Status.INTERNAL.withDescription("the answer ended without a status"));
+        end(stream, Status.INTERNAL.withDescription("the response ended without a status"));
       }
     }
   }
@@ -312,7 +312,7 @@ final class Http2Connection implements AutoCloseable {
     for (Frame last = first; !last.has(Frame.END_HEADERS); ) {
       last = Frame.read(in);
       if (last.type() != Frame.CONTINUATION) {
-        throw new IOException("headers that do not go on");
+        throw new IOException("a CONTINUATION frame is missing");
       }
       block.writeBytes(last.payload());
     }
@@ -397,7 +397,7 @@ final class Http2Connection implements AutoCloseable {
     refused.forEach(
         stream ->
             stream.call.ended(
-                Status.UNAVAILABLE.withDescription("the server is ending the connection")));
+                Status.UNAVAILABLE.withDescription("the server is closing the connection")));
   }
 
   /// Asks a server that has been silent since the last time whether it is there, and gives it up

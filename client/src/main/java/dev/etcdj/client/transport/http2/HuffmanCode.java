@@ -57,12 +57,12 @@ final class HuffmanCode {
         code = 0;
         bits = 0;
       } else if (bits == MOST_BITS) {
-        throw new IOException("header string with a code that does not exist");
+        throw new IOException("a header string has an invalid Huffman code");
       }
     }
     // What is left is padding: the first bits of the longest code, all ones.
     if (bits > 7 || code != (1 << bits) - 1) {
-      throw new IOException("header string cut off: " + Arrays.toString(from));
+      throw new IOException("a header string is truncated: " + Arrays.toString(from));
     }
     return text.toByteArray();
   }

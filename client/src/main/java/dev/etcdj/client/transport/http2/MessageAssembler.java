@@ -51,7 +51,8 @@ final class MessageAssembler {
     int length = prefix.getInt();
     prefix.clear();
     if (compressed) {
-      return Status.INTERNAL.withDescription("a compressed message, which nobody asked for");
+      return Status.INTERNAL.withDescription(
+          "the message is compressed, but no compression was requested");
     }
     if (length < 0 || length > limit) {
       return Status.RESOURCE_EXHAUSTED.withDescription(

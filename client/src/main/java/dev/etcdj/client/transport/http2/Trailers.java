@@ -23,7 +23,7 @@ final class Trailers {
     if (code == null) {
       String http = find(headers, ":status");
       return (http == null ? Status.INTERNAL : ofHttp(http))
-          .withDescription("no gRPC: HTTP status " + http);
+          .withDescription("the response is not gRPC: HTTP status " + http);
     }
     Status status;
     try {
