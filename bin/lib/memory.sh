@@ -15,10 +15,46 @@ bytes() {
   printf '%s\n' $((10#$number * unit))
 }
 
-# memory_limit ARGUMENT…: prints what --memory-limit, ETCD_MEMORY_LIMIT or the container says, in that
+# cgroup_limit PREFIX: prints the lowest memory limit of this process's cgroup and its ancestors, in
+# bytes; nothing without one. It is a container's limit, or MemoryMax of a systemd unit or of its slice.
+# PREFIX: empty, or for a test a folder that stands for the root of the file system.
+cgroup_limit() {
+  local prefix=$1 own='' mount=/sys/fs/cgroup file=memory.max lowest='' controllers path root point value
+  if [ -r "$prefix/proc/self/cgroup" ]; then
+    while IFS=: read -r _ controllers path; do
+      case ,$controllers, in
+        *,memory,*) own=$path; break ;; # version 1
+        ,,) own=$path ;;
+      esac
+    done <"$prefix/proc/self/cgroup"
+  fi
+  if [ -d "$prefix$mount/memory" ] && [ ! -e "$prefix$mount/cgroup.controllers" ]; then
+    mount+=/memory file=memory.limit_in_bytes
+  fi
+  # In a container without a cgroup namespace, only the container's part of the tree is mounted.
+  if [ -r "$prefix/proc/self/mountinfo" ]; then
+    while read -r _ _ _ root point _; do
+      if [ "$point" = "$mount" ]; then
+        case $own/ in "$root"/*) own=${own#"$root"} ;; esac
+      fi
+    done <"$prefix/proc/self/mountinfo"
+  fi
+  while :; do
+    value=''
+    { read -r value <"$prefix$mount$own/$file"; } 2>/dev/null || true
+    case $value in
+      '' | *[!0-9]* | ????????????????*) ;; # no limit: "max", or in version 1 a huge number
+      *) if [ -z "$lowest" ] || [ "$value" -lt "$lowest" ]; then lowest=$value; fi ;;
+    esac
+    case $own in */*) own=${own%/*} ;; *) break ;; esac
+  done
+  printf '%s\n' "$lowest"
+}
+
+# memory_limit ARGUMENT…: prints what --memory-limit, ETCD_MEMORY_LIMIT or the cgroup says, in that
 # order, as it stands there; nothing without a limit.
 memory_limit() {
-  local limit=${ETCD_MEMORY_LIMIT:-} file
+  local limit=${ETCD_MEMORY_LIMIT:-}
   while [ $# -gt 0 ]; do
     case $1 in
       --memory-limit=* | -memory-limit=*) limit=${1#*=} ;;
@@ -26,14 +62,7 @@ memory_limit() {
     esac
     shift
   done
-  if [ -z "$limit" ]; then
-    for file in /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes; do
-      if [ -r "$file" ]; then read -r limit <"$file" || true; break; fi
-    done
-    # "max", and the number that the first version of cgroups has for it.
-    case $limit in max | ????????????????*) limit='' ;; esac
-  fi
-  printf '%s\n' "$limit"
+  if [ -n "$limit" ]; then printf '%s\n' "$limit"; else cgroup_limit ''; fi
 }
 
 # take_memory_limit ARGUMENT…: sets the array `memory_options` to the JVM's options for the limit. The
