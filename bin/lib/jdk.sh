@@ -71,6 +71,13 @@ stale() {
   [ -n "$(exec find "${sources[@]}" -newer "$stamp" -print -quit)" ]
 }
 
+# maven ARGUMENT…: runs Maven on $JDK; it prints only errors, to stderr. Without the two options, the JVM
+# warns about Maven's own libraries, and Maven prints an escape code at its exit even in batch mode.
+maven() {
+  JAVA_HOME=$JDK MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow -Djansi.noreset=true ${MAVEN_OPTS:-}" \
+    mvn -q -B "$@" >&2 </dev/null
+}
+
 # build MODULE [UPSTREAM…]: packages the module and the modules it needs, without tests and checks, when
 # something is missing or a source of one of the named modules is newer. Maven's words go to stderr.
 # Concurrent launchers build once: the others wait for the lock, then find nothing left to do.
@@ -83,12 +90,14 @@ build() {
     if command -v flock >/dev/null; then exec 9>"$ROOT/target/build.lock"; flock 9; fi
     if take_classpath "$1" && ! stale "$@"; then exit 0; fi
     echo "building $1" >&2
-    # Maven's own libraries do what a JVM of today warns of.
-    cd "$ROOT" && JAVA_HOME=$JDK MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}" \
-      mvn -q -B -Dmaven.test.skip=true -Dspotless.check.skip -DskipErrorProne -pl "$1" -am package >&2 </dev/null
+    cd "$ROOT" && maven -Dmaven.test.skip=true -Dspotless.check.skip -DskipErrorProne -pl "$1" -am package
   ) || return 1
   take_classpath "$1" || { echo "the build left no class path for $1" >&2; return 1; }
 }
+
+# These options keep machine code out of an AOT cache, and keep the JVM from using any that it finds there.
+# That code is for the CPU that made the cache, and crashes with SIGILL on an older one (JDK-8388703).
+portable_aot=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:-AOTStubCaching)
 
 # with_aot_cache MODULE NAME MAIN ARGUMENT…: adds to the array `flags` the one that makes the JVM
 # start from the ahead-of-time cache NAME. Where no cache fits, one is made by running MAIN with
@@ -103,6 +112,7 @@ with_aot_cache() {
   if is_release; then target=$ROOT/lib; fi
   cache=$target/$2.aot
   shift 2
+  flags+=("${portable_aot[@]}")
   key="$JDK ${flags[*]}"
   if [ -n "${training_directives:-}" ]; then
     training=(-XX:+UnlockDiagnosticVMOptions "-XX:CompilerDirectivesFile=$training_directives")
@@ -153,10 +163,26 @@ take_jvm_environment() {
   local name value
   for name in JDK_JAVA_OPTIONS JAVA_TOOL_OPTIONS; do
     value=${!name:-}
+    # shellcheck disable=SC2206
     case $value in
       *[\"\'\\]*) ;;
-      # shellcheck disable=SC2206
       *) environment_options+=($value); unset "$name" ;;
     esac
+  done
+}
+
+# use_utf8_locale: exports an LC_ALL whose charset is UTF-8, where the system has such a locale. The JVM
+# decodes arguments, variables and file names with the charset of its locale, and no option changes that.
+# The caller's own locale is not enough: one LC_* variable that names a missing locale makes it ASCII.
+use_utf8_locale() {
+  local name letter=$'\303\274'
+  # An image brings its own locale, because its base may have none.
+  if [ -d "$ROOT/lib/locale" ]; then
+    { export LOCPATH=$ROOT/lib/locale${LOCPATH:+:$LOCPATH} LC_ALL=C.UTF-8; } 2>/dev/null
+    return 0
+  fi
+  for name in C.UTF-8 en_US.UTF-8 "${LC_ALL:-${LC_CTYPE:-${LANG:-C}}}"; do
+    { export LC_ALL=$name; } 2>/dev/null
+    if [ ${#letter} = 1 ]; then return 0; fi
   done
 }
