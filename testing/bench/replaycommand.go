@@ -177,6 +177,7 @@ func (o *replayOptions) play(side Side, members, nodes int) (p played, err error
 			measuring = errors.Join(err1, err2, err3, err4, err5, profile.stop())
 		}
 	}
+	fmt.Fprintf(os.Stderr, "%s %s: filling the store for %s\n", time.Now().Format(time.TimeOnly), side.Name, o.title(members, nodes))
 	p.Result, err = replay.Run(context.Background(), config)
 	if err = errors.Join(b.Cluster.exited(), err, measuring); err != nil {
 		return p, fmt.Errorf("%s, %d nodes: %w", side.Name, nodes, err)

@@ -5,6 +5,7 @@ import (
 	"io"
 	"math"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -122,6 +123,7 @@ func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string]
 	measured("write p99, ms", played.writeP99)
 	measured("watch lag p50, ms", func(p played) float64 { return inMillis(p.Lag.P50) })
 	measured("watch lag p99, ms", played.lagP99)
+	measured("watch lag after the write's response p99, ms", func(p played) float64 { return inMillis(p.LagAfterResponse.P99) })
 	counted("watch events delivered", func(p played) int { return p.DeliveredEvents })
 	counted("watch events missing", func(p played) int { return p.ExpectedEvents - p.DeliveredEvents })
 	counted("watches ended", played.EndedWatches)
@@ -148,6 +150,9 @@ func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string]
 	for _, side := range o.sides {
 		if reasons := reasonsOf(runs[side.Name]); reasons != "" {
 			fmt.Fprintf(w, "Not carried by %s: %s.\n\n", side.Name, reasons)
+		}
+		if slices.ContainsFunc(runs[side.Name], func(p played) bool { return p.ListOutlastedLoad }) {
+			fmt.Fprintf(w, "The list on %s outlasted the load, so its end and the catch-up ran without writes.\n\n", side.Name)
 		}
 	}
 }

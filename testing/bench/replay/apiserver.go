@@ -169,6 +169,7 @@ func (r *run) start(ctx context.Context, s *apiServer) error {
 			r.lists = append(r.lists, l)
 			r.result.ListBytes += l.bytes
 			r.result.ListTime = r.now() - began
+			r.result.ListOutlastedLoad = r.now() > r.Warmup+r.Duration
 			r.mu.Unlock()
 			w, err := r.watchFromPast(ctx, s.clients[k], history{owner: s.name + " after its start", kind: k, after: revision})
 			s.current[k].Store(w)

@@ -32,12 +32,12 @@ func (c change) after() version {
 
 type write struct {
 	change
-	due time.Duration
+	due, answered time.Duration
 }
 
 type failedWrite struct {
-	due     time.Duration
-	refused bool
+	due, answered time.Duration
+	refused       bool
 }
 
 // ledger has all writes of one kind.
@@ -47,15 +47,15 @@ type ledger struct {
 	failed       map[change]failedWrite // by the change without its revision
 }
 
-func (l *ledger) record(c change, due time.Duration, err error) {
+func (l *ledger) record(c change, due, answered time.Duration, err error) {
 	switch {
 	case err != nil:
 		if l.failed == nil {
 			l.failed = map[change]failedWrite{}
 		}
-		l.failed[c] = failedWrite{due, isRefusal(err)}
+		l.failed[c] = failedWrite{due, answered, isRefusal(err)}
 	case c.revision > 0:
-		l.acknowledged = append(l.acknowledged, write{c, due})
+		l.acknowledged = append(l.acknowledged, write{c, due, answered})
 	}
 }
 
@@ -140,7 +140,7 @@ func (l *ledger) settle(histories []*history, faults *Faults) committed {
 				continue
 			}
 			delete(l.failed, sent)
-			applied = append(applied, write{e.change, failed.due})
+			applied = append(applied, write{e.change, failed.due, failed.answered})
 			if failed.refused {
 				faults.add(appliedRefusal, fmt.Sprintf("revision %d of %s", e.revision, prefixes[h.kind]))
 			}
@@ -237,12 +237,16 @@ func (h *history) caughtUp(steady *history) (index int, ok bool) {
 	return 0, false
 }
 
-// appendLags appends the lag of each event from the index on whose write was due after the warm-up.
-func (c committed) appendLags(lags []time.Duration, h *history, from int, warmup time.Duration) []time.Duration {
+// lags has the delay of each event since its write was due, and since its writer got the response.
+// The second shows a watch that falls behind even while an overloaded server makes writers wait.
+type lags struct{ sinceDue, sinceResponse []time.Duration }
+
+// add takes the events from the index on whose writes were due after the warm-up.
+func (l *lags) add(c committed, h *history, from int, warmup time.Duration) {
 	for _, e := range h.events[from:] {
 		if i, known := c.find(e.revision); known && c[i].due >= warmup {
-			lags = append(lags, e.arrived-max(c[i].due, h.opened))
+			l.sinceDue = append(l.sinceDue, e.arrived-max(c[i].due, h.opened))
+			l.sinceResponse = append(l.sinceResponse, max(0, e.arrived-max(c[i].answered, h.opened)))
 		}
 	}
-	return lags
 }

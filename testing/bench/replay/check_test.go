@@ -52,7 +52,7 @@ func (s *script) evaluate() *Result {
 		if s.errors[n] == nil {
 			c.revision = e.Kv.ModRevision
 		}
-		r.ledgers[pods].record(c, time.Duration(n)*time.Second, s.errors[n])
+		r.ledgers[pods].record(c, time.Duration(n)*time.Second, time.Duration(n)*time.Second+s.latency, s.errors[n])
 		r.result.Writes.note(s.errors[n])
 		r.latencies = append(r.latencies, s.latency)
 	}
@@ -110,6 +110,9 @@ func TestCorrectRunIsCarried(t *testing.T) {
 	r := correctScript().evaluate()
 	if len(r.Verdict()) > 0 || r.ExpectedEvents != 10 || r.DeliveredEvents != 10 || r.Lag.P99 != 499*time.Millisecond {
 		t.Errorf("verdict %q, %d of %d events, lag %v", problems(r.Verdict()), r.DeliveredEvents, r.ExpectedEvents, r.Lag.P99)
+	}
+	if got := r.LagAfterResponse.P99; got != 400*time.Millisecond {
+		t.Errorf("lag after the response %v", got)
 	}
 }
 

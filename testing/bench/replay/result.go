@@ -91,12 +91,13 @@ type Result struct {
 	ExpiredEvents                               int
 
 	ExpectedEvents, DeliveredEvents int
-	// Lag leaves out the late watcher, and the backlog of a started API server that has caught up.
-	Lag    Percentiles
-	Faults Faults
+	// The lags leave out the late watcher, and the backlog of a started API server that has caught up.
+	Lag, LagAfterResponse Percentiles
+	Faults                Faults
 
-	ListBytes int64
-	ListTime  time.Duration // 0 when a list has failed
+	ListBytes         int64
+	ListTime          time.Duration // 0 when a list has failed
+	ListOutlastedLoad bool
 	// StartCatchUp and LateCatchUp are the times that a watch of pods from the past took to catch
 	// up, or else to receive its last event. They are 0 when the watch has ended or got no event.
 	StartCatchUp, LateCatchUp time.Duration
@@ -107,7 +108,7 @@ func (r *Result) EndedWatches() int { return r.Faults[endedWatch].count }
 
 func (r *run) evaluate(last int64) {
 	result := &r.result
-	var lags []time.Duration
+	var lags lags
 	for k := range watchedKinds {
 		var histories []*history
 		for _, w := range r.watches {
@@ -126,7 +127,7 @@ func (r *run) evaluate(last int64) {
 				from = result.noteCatchUp(h, steady)
 			}
 			if h.owner != lateWatcher {
-				lags = writes.appendLags(lags, h, from, r.Warmup)
+				lags.add(writes, h, from, r.Warmup)
 			}
 		}
 		for _, l := range r.lists {
@@ -138,7 +139,8 @@ func (r *run) evaluate(last int64) {
 	if len(r.lists) < int(watchedKinds) {
 		result.ListTime = 0
 	}
-	result.Lag, result.WriteLatency = percentiles(lags), percentiles(r.latencies)
+	result.Lag, result.LagAfterResponse = percentiles(lags.sinceDue), percentiles(lags.sinceResponse)
+	result.WriteLatency = percentiles(r.latencies)
 }
 
 // noteCatchUp returns the index of the first event whose lag counts: 0 when the watch never caught up.
@@ -187,7 +189,7 @@ func (r *Result) DeliveryChecks() []Check {
 // Verdict returns the reasons why the size is not carried, and none when it is.
 func (r *Result) Verdict() []Check {
 	below := func(name string, p99, limit time.Duration) Check {
-		return check(name, p99 >= limit, fmt.Sprintf("%s %d ms", name, p99.Milliseconds()), fmt.Sprintf("the limit is %v", limit))
+		return check(name, p99 >= limit, fmt.Sprintf("%s %d ms", name, p99.Round(time.Millisecond).Milliseconds()), fmt.Sprintf("the limit is %v", limit))
 	}
 	checks := append(r.DeliveryChecks(),
 		r.Writes.check("no write fails", "writes refused or timed out"),

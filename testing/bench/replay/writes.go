@@ -214,7 +214,7 @@ func (r *run) write(ctx context.Context, q request, value []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if o.kind < watchedKinds {
-		r.ledgers[o.kind].record(c, q.due, err)
+		r.ledgers[o.kind].record(c, q.due, q.due+latency, err)
 	} else if err == nil {
 		r.eventsCreated++
 	}
