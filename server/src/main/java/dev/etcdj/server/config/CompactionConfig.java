@@ -21,12 +21,12 @@ public record CompactionConfig(Auto auto, int batchLimit, long sleepNanos, boole
     record Revisions(long count) implements Auto {}
   }
 
-  /// Defaults: off, 1,000 entries and 10 ms.
+  /// Defaults: off, 1,000 entries and no pause.
   public static final class Builder {
     private String autoMode = "periodic";
     private String autoRetention = "0";
     private int batchLimit = 1_000;
-    private long sleepNanos = TimeUnit.MILLISECONDS.toNanos(10);
+    private long sleepNanos;
     private boolean autoDefrag;
 
     Builder() {}
