@@ -36,7 +36,7 @@ public final class CallLoop implements CallExecutor, Runnable {
   // Background tasks run in slices, and the loop looks at its sockets between two slices. A slice
   // lasts half as long as the loop spent on other work before it, within these bounds.
   private static final long MIN_SLICE_NANOS = 200_000;
-  private static final long MAX_SLICE_NANOS = 10_000_000;
+  private static final long MAX_SLICE_NANOS = MOST_NANOS_PER_TURN / 2;
 
   private static final FastThreadLocal<CallLoop> CURRENT =
       new FastThreadLocal<>() {
@@ -150,6 +150,17 @@ public final class CallLoop implements CallExecutor, Runnable {
       throw new IllegalStateException("not on an event loop");
     }
     return executor.schedule(() -> runSafely(task), delayNanos, TimeUnit.NANOSECONDS);
+  }
+
+  @Override
+  public void enqueueAfterPoll(Runnable task) {
+    if (executor == null) {
+      enqueue(task);
+      return;
+    }
+    // The second step puts it behind the events that other timers of that moment queue, such as a
+    // channel's return to writability.
+    executor.schedule(() -> executor.execute(() -> runSafely(task)), 1, TimeUnit.NANOSECONDS);
   }
 
   /// Runs `task` as background work, which gets all the time that the loop has left, and a third of

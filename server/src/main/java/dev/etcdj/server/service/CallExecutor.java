@@ -9,6 +9,12 @@ public interface CallExecutor {
   /// Runs `task` there, never before this returns. Any thread.
   void enqueue(Runnable task);
 
+  /// Runs `task` after the thread has next polled its sockets and handled what it found. On the
+  /// thread itself only.
+  default void enqueueAfterPoll(Runnable task) {
+    enqueue(task);
+  }
+
   /// Runs `task` when its turn comes among work that can wait. On the thread itself only. A call
   /// has one such task at most.
   void enqueueBackground(Runnable task);

@@ -88,13 +88,22 @@ final class WatchHandler
     }
   }
 
-  /// Runs after the transport has flushed the last turn. Only now does a full queue mean that the
-  /// client has no room; before, the messages were waiting for this event loop.
   private void backgroundTurn() {
     backgroundQueued = false;
     if (call.isReady()) {
       sendAll();
     } else if (!call.hasEnded()) {
+      long polled = polledBytes;
+      call.loop().enqueueAfterPoll(() -> checkClientFull(polled));
+    }
+  }
+
+  /// A full queue may be waiting for this event loop: for the flush, for the connection's next turn
+  /// to write, or for a window update to be read. If it is still full after all of these, the
+  // client
+  /// has no room.
+  private void checkClientFull(long polledBefore) {
+    if (polledBytes == polledBefore && !call.hasEnded() && !call.isReady()) {
       stream.clientFull();
     }
   }

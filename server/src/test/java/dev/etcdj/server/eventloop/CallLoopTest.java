@@ -133,6 +133,20 @@ final class CallLoopTest {
     shutDown(loop, clock);
   }
 
+  /// A connection that has used up its turn becomes writable again by a timer and then a task.
+  @Test
+  void aTaskAfterThePollFollowsWhatEarlierTimersHaveQueued() throws Exception {
+    List<String> order = new ArrayList<>();
+    CompletableFuture<List<String>> done = new CompletableFuture<>();
+    group.execute(
+        () -> {
+          Runnable writable = () -> order.add("writable");
+          var _ = group.schedule(() -> group.execute(writable), 0, TimeUnit.SECONDS);
+          CallLoop.current().enqueueAfterPoll(() -> done.complete(List.copyOf(order)));
+        });
+    assertEquals(List.of("writable"), done.get(30, TimeUnit.SECONDS));
+  }
+
   private static void shutDown(ManualIoEventLoop loop, MockTicker clock) {
     // The next test on this thread must not find this loop's CallLoop.
     FastThreadLocal.removeAll();
