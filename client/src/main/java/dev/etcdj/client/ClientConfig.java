@@ -1,6 +1,7 @@
 package dev.etcdj.client;
 
 import dev.etcdj.client.transport.CallObserver;
+import dev.etcdj.client.transport.Limits;
 import dev.etcdj.client.transport.MessageLimits;
 import dev.etcdj.client.transport.Pings;
 import dev.etcdj.client.transport.TlsOptions;
@@ -52,6 +53,31 @@ public record ClientConfig(
     if (endpoints.isEmpty()) {
       throw new IllegalArgumentException("no endpoints");
     }
+  }
+
+  /// Has no user and no observers.
+  ///
+  /// @deprecated use [#to(List)] and the `with…` methods
+  @Deprecated
+  public ClientConfig(
+      List<String> endpoints,
+      Duration connectTimeout,
+      @Nullable Duration callTimeout,
+      Pings pings,
+      Limits limits,
+      @Nullable TlsOptions tls,
+      TokenSource tokens) {
+    this(
+        endpoints,
+        connectTimeout,
+        callTimeout,
+        pings,
+        limits.toMessageLimits(),
+        tls,
+        tokens,
+        null,
+        List.of(),
+        false);
   }
 
   /// The defaults: plain text, 2 s to connect, 10 s for a call.
@@ -129,6 +155,14 @@ public record ClientConfig(
         user,
         observers,
         quickStart);
+  }
+
+  /// Changes the message sizes.
+  ///
+  /// @deprecated use [#withLimits(MessageLimits)]
+  @Deprecated
+  public ClientConfig withLimits(Limits value) {
+    return withLimits(value.toMessageLimits());
   }
 
   /// Changes the TLS options.

@@ -12,10 +12,21 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface TokenSource {
   /// Requests go out without a token.
+  ///
+  /// @deprecated use [#none()]
+  @Deprecated TokenSource NONE = none();
+
+  /// Requests go out without a token.
   static TokenSource none() {
     return () -> null;
   }
 
   /// @return the token to send now, or null to send none
   @Nullable String token();
+
+  /// The client does not call this.
+  ///
+  /// @deprecated remove the override; [#token()] is called for each attempt
+  @Deprecated
+  default void rejected(String token) {}
 }
