@@ -66,6 +66,7 @@
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
     <tests.excluded>interop</tests.excluded>
     <tests.groups/>
+    <tests.reports>${project.build.directory}/surefire-reports</tests.reports>
   </properties>
 
   <dependencyManagement>
@@ -295,6 +296,7 @@
             <groups>${tests.groups}</groups>
             <excludedGroups>${tests.excluded}</excludedGroups>
             <argLine>${jvm.access} ${test.heap} ${test.compiler} -XX:+UseSerialGC -ea</argLine>
+            <reportsDirectory>${tests.reports}</reportsDirectory>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
           </configuration>
@@ -417,6 +419,28 @@
         <tests.excluded/>
         <tests.groups>interop</tests.groups>
       </properties>
+    </profile>
+
+    <!-- Runs tests on what an earlier build left, and generates and compiles nothing. For .ci/run. -->
+    <profile>
+      <id>prebuilt</id>
+      <properties>
+        <protobuf.skip>true</protobuf.skip>
+        <mdep.skip>true</mdep.skip>
+        <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <skipMain>true</skipMain>
+              <skip>true</skip>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
 
     <!-- The formatter parses with Maven's own JVM, so it takes part where that is new enough.
