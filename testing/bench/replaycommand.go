@@ -216,6 +216,8 @@ func (o *replayOptions) searchCapacity() error {
 			}
 			if notCarried > 0 {
 				cells[4] = grouped(notCarried)
+			} else {
+				cells[2] = "at least " + cells[2]
 			}
 			t.add(cells...)
 			capacities.bars = append(capacities.bars, bar{side.Name, float64(carried)})
