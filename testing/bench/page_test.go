@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"dev.etcdj/bench/replay"
 )
 
 func TestOnlyTheNamedSectionIsReplaced(t *testing.T) {
@@ -66,5 +68,11 @@ func TestBarsAreProportional(t *testing.T) {
 	}
 	if got := strings.Join(parsed.Texts, "|"); got != "a < b|lag|etcd|2,000 ms|etcd-j|1,000 ms" || parsed.Rects[1].Width != 2*parsed.Rects[2].Width {
 		t.Errorf("got %s and %v", got, parsed.Rects)
+	}
+}
+
+func TestLagWithoutEventsIsNotZero(t *testing.T) {
+	if got := figure(played{Result: &replay.Result{}}.lagP99()); got != "never" {
+		t.Errorf("got %s", got)
 	}
 }

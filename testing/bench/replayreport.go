@@ -15,10 +15,18 @@ import (
 func (p played) cpuPerWrite() float64 {
 	return per(float64(p.servers.CPU.Microseconds()), float64(p.Writes.Succeeded))
 }
-func (p played) writeP99() float64    { return inMillis(p.WriteLatency.P99) }
-func (p played) lagP99() float64      { return inMillis(p.Lag.P99) }
+func (p played) writeP99() float64    { return millisOrNever(p.WriteLatency, p.WriteLatency.P99) }
+func (p played) lagP99() float64      { return millisOrNever(p.Lag, p.Lag.P99) }
 func (p played) listSeconds() float64 { return secondsOrNever(p.ListTime) }
 func (p played) lateSeconds() float64 { return secondsOrNever(p.LateCatchUp) }
+
+// millisOrNever keeps a run in which nothing arrived from showing a latency of zero.
+func millisOrNever(of replay.Percentiles, d time.Duration) float64 {
+	if of.Max == 0 {
+		return math.Inf(1)
+	}
+	return inMillis(d)
+}
 
 func secondsOrNever(d time.Duration) float64 {
 	if d == 0 {
@@ -42,7 +50,7 @@ func (p played) log(side Side, members, nodes int) {
 		verdict = "not carried"
 	}
 	fmt.Fprintf(os.Stderr, "%s %s, %d member(s), %d nodes: %s; filled in %.1f s, write p99 %s ms, lag p99 %s ms, %s µs CPU/write (compilers %.0f %%), load %s\n",
-		time.Now().Format(time.TimeOnly), side.Name, members, nodes, verdict, p.FillTime.Seconds(), short(p.writeP99()), short(p.lagP99()),
+		time.Now().Format(time.TimeOnly), side.Name, members, nodes, verdict, p.FillTime.Seconds(), figure(p.writeP99()), figure(p.lagP99()),
 		short(p.cpuPerWrite()), 100*per(float64(p.servers.Compiling), float64(p.servers.CPU)), loadAverage())
 	for _, c := range problems {
 		fmt.Fprintln(os.Stderr, "  "+describe(c))
@@ -119,11 +127,11 @@ func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string]
 	cells("rounds carried", func(_ string, runs []played) string { return fmt.Sprintf("%d of %d", carriedRounds(runs), len(runs)) })
 	measured("writes/s acknowledged", func(p played) float64 { return float64(p.Writes.Succeeded) / max(p.elapsed, o.seconds).Seconds() })
 	counted("writes refused, timed out or not sent", func(p played) int { return p.Writes.Failed + p.NotSent })
-	measured("write p50, ms", func(p played) float64 { return inMillis(p.WriteLatency.P50) })
+	measured("write p50, ms", func(p played) float64 { return millisOrNever(p.WriteLatency, p.WriteLatency.P50) })
 	measured("write p99, ms", played.writeP99)
-	measured("watch lag p50, ms", func(p played) float64 { return inMillis(p.Lag.P50) })
+	measured("watch lag p50, ms", func(p played) float64 { return millisOrNever(p.Lag, p.Lag.P50) })
 	measured("watch lag p99, ms", played.lagP99)
-	measured("watch lag after the write's response p99, ms", func(p played) float64 { return inMillis(p.LagAfterResponse.P99) })
+	measured("watch lag after the write's response p99, ms", func(p played) float64 { return millisOrNever(p.Lag, p.LagAfterResponse.P99) })
 	counted("watch events delivered", func(p played) int { return p.DeliveredEvents })
 	counted("watch events missing", func(p played) int { return p.ExpectedEvents - p.DeliveredEvents })
 	counted("watches ended", played.EndedWatches)
