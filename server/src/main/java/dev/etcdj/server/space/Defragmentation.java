@@ -73,6 +73,7 @@ public final class Defragmentation {
   private void rewrite() {
     long began = nanoClock.getAsLong();
     long before = backend.sizeBytes();
+    long inUseBefore = backend.sizeInUseBytes();
     LOG.atInfo()
         .addKeyValue("path", store)
         .addKeyValue("current-db-size-bytes", before)
@@ -85,6 +86,7 @@ public final class Defragmentation {
         .addKeyValue("path", store)
         .addKeyValue("current-db-size-bytes-diff", backend.sizeBytes() - before)
         .addKeyValue("current-db-size-bytes", backend.sizeBytes())
+        .addKeyValue("current-db-size-in-use-bytes-diff", backend.sizeInUseBytes() - inUseBefore)
         .addKeyValue("current-db-size-in-use-bytes", backend.sizeInUseBytes())
         .addKeyValue("took", nanos / 1_000_000 + "ms")
         .log("finished defragmenting directory");

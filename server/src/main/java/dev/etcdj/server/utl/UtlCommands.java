@@ -22,6 +22,7 @@ import dev.etcdj.server.version.Version;
 import java.io.Console;
 import java.nio.file.Path;
 import java.util.List;
+import org.slf4j.LoggerFactory;
 
 /// Every command, with its flags, and what it does.
 final class UtlCommands {
@@ -246,6 +247,10 @@ final class UtlCommands {
     }
     if (StoreSchema.isOwn(Path.of(arguments.text("data-dir")))
         && Version.ETCD.startsWith(target + ".")) {
+      LoggerFactory.getLogger(UtlCommands.class)
+          .atInfo()
+          .addKeyValue("storage-version", target)
+          .log("storage version up-to-date");
       return;
     }
     throw new UtlFailure(
