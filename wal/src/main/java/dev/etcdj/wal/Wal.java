@@ -20,6 +20,7 @@ import dev.etcdj.wal.segment.SegmentName;
 import dev.etcdj.wal.segment.SegmentPreparer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -31,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 /// about the file's contents then, so nothing is ever retried.
 @OwnedBy("wal-sync")
 public final class Wal implements AutoCloseable {
+  private static final SegmentName FIRST_SEGMENT = new SegmentName(0, 0);
+  private static final String TEMPORARY = ".tmp";
+
   /// Most bytes buffered before they are handed to the operating system.
   private static final int BUFFER_BYTES = 1 << 20;
 
@@ -87,6 +91,18 @@ public final class Wal implements AutoCloseable {
     }
   }
 
+  /// The names in `dir` that keep [#create] from using it: all but what an unfinished attempt left
+  /// and what belongs to the file system.
+  public static List<String> otherFiles(FileStore files, Path dir) {
+    try {
+      return files.list(dir).stream()
+          .filter(name -> !name.endsWith(TEMPORARY) && !FileStore.belongsToVolume(name))
+          .toList();
+    } catch (IOException failure) {
+      throw new StorageException(dir, -1, "cannot be listed: " + failure.getMessage(), failure);
+    }
+  }
+
   /// Makes a new log without entries, durable on return.
   ///
   /// @throws StorageException when there is a log already, or the disk fails
@@ -94,8 +110,9 @@ public final class Wal implements AutoCloseable {
     return create(files, dir, metadata, config, List.of(), HardState.EMPTY);
   }
 
-  /// Makes a new log that begins with `entries`: built beside, renamed into place, durable on
-  /// return. A crash leaves either no log or all of it.
+  /// Makes a new log that begins with `entries`: written under a temporary name, renamed, and
+  /// durable on return. A crash leaves either no log or all of it. `dir` itself is never replaced,
+  /// so it may be a mount point or a symbolic link.
   ///
   /// @param state what the member has promised once the log is there
   /// @throws StorageException when there is a log already, or the disk fails
@@ -107,19 +124,26 @@ public final class Wal implements AutoCloseable {
       List<Entry> entries,
       HardState state) {
     if (exists(files, dir)) {
-      throw new StorageException(dir, -1, "holds a log already");
+      throw new StorageException(dir, -1, "already holds a WAL");
     }
-    Path beside = dir.resolveSibling(dir.getFileName() + ".tmp");
-    SegmentName name = new SegmentName(0, 0);
+    List<String> others = otherFiles(files, dir);
+    if (!others.isEmpty()) {
+      throw new StorageException(
+          dir, -1, "must be empty to hold a new WAL, but contains " + others.getFirst());
+    }
+    Path temporary = dir.resolve(FIRST_SEGMENT.fileName() + TEMPORARY);
     try {
-      deleteWithFiles(files, beside);
-      deleteWithFiles(files, dir);
-      createDurably(files, beside.toAbsolutePath());
-      StoredFile file = files.open(beside.resolve(name.fileName()), FileStore.Access.CREATE);
+      createDurably(files, dir.toAbsolutePath());
+      for (String name : files.list(dir)) {
+        if (name.endsWith(TEMPORARY)) {
+          files.delete(dir.resolve(name));
+        }
+      }
+      StoredFile file = files.open(temporary, FileStore.Access.CREATE);
       try {
-        Wal wal = preallocated(files, dir, beside, metadata, config, file);
+        Wal wal = preallocated(files, dir, temporary, metadata, config, file);
         wal.append(null, entries, state);
-        wal.putInPlace(beside);
+        wal.putInPlace(temporary);
         return wal;
       } catch (Throwable failure) {
         file.close();
@@ -134,17 +158,16 @@ public final class Wal implements AutoCloseable {
   private static Wal preallocated(
       FileStore files,
       Path dir,
-      Path beside,
+      Path temporary,
       WalMetadata metadata,
       WalConfig config,
       StoredFile file)
       throws IOException {
     if (!file.tryLock()) {
-      throw new StorageException(beside, -1, "in use by another process");
+      throw new StorageException(temporary, -1, "in use by another process");
     }
     file.preallocate(config.segmentBytes());
-    SegmentName name = new SegmentName(0, 0);
-    Segment first = new Segment(name, dir.resolve(name.fileName()), file);
+    Segment first = new Segment(FIRST_SEGMENT, dir.resolve(FIRST_SEGMENT.fileName()), file);
     Wal wal = new Wal(files, dir, config, metadata, List.of(first), new RunningCrc());
     wal.encoder.checksum();
     wal.encoder.metadata(metadata);
@@ -152,12 +175,17 @@ public final class Wal implements AutoCloseable {
     return wal;
   }
 
-  private void putInPlace(Path beside) throws IOException {
+  private void putInPlace(Path temporary) throws IOException {
     write();
     syncTail();
-    syncNames(beside);
-    files.rename(beside, directory);
-    syncNames(above(directory.toAbsolutePath()));
+    try {
+      // Whoever made the directory may not have synced its name.
+      syncNames(above(directory.toAbsolutePath()));
+    } catch (AccessDeniedException unreadable) {
+      // Only a directory that may be read can be synced.
+    }
+    files.rename(temporary, directory.resolve(FIRST_SEGMENT.fileName()));
+    syncNames(directory);
   }
 
   private static void createDurably(FileStore files, Path directory) throws IOException {
@@ -173,17 +201,6 @@ public final class Wal implements AutoCloseable {
 
   private static Path above(Path path) {
     return path.resolveSibling(".").normalize();
-  }
-
-  /// Deletes what an earlier attempt left. A directory that holds any other file stays, and the
-  /// attempt fails.
-  private static void deleteWithFiles(FileStore files, Path directory) throws IOException {
-    for (String name : files.list(directory)) {
-      if (SegmentName.parse(name) != null || name.endsWith(".tmp")) {
-        files.delete(directory.resolve(name));
-      }
-    }
-    files.delete(directory);
   }
 
   /// Opens the log for reading from the newest snapshot record whose index is at most `maxIndex`
@@ -453,8 +470,10 @@ public final class Wal implements AutoCloseable {
     try {
       // A segment goes after what belongs to it: while one is left, this is still a log.
       for (String name : files.list(directory).reversed()) {
-        files.delete(directory.resolve(name));
-        syncNames(directory);
+        if (!FileStore.belongsToVolume(name)) {
+          files.delete(directory.resolve(name));
+          syncNames(directory);
+        }
       }
     } catch (IOException failure) {
       throw new StorageException(directory, -1, "cannot be deleted", failure);

@@ -237,14 +237,22 @@ class DamageTest {
   @Test
   void leftoversOfAnUnfinishedCreationAreReplaced() throws IOException {
     Path dir = Path.of("/new/wal");
-    Path beside = Path.of("/new/wal.tmp");
-    files.createDirectories(beside);
-    files.open(beside.resolve("0000000000000000-0000000000000000.wal"), Access.CREATE).close();
+    Path unfinished = dir.resolve("0000000000000000-0000000000000000.wal.tmp");
+    files.createDirectories(dir);
+    files.open(unfinished, Access.CREATE).close();
     Wal.create(files, dir, METADATA, CONFIG).close();
     WalRecovery found = Wal.open(files, dir, CONFIG, Long.MAX_VALUE);
     found.wal().close();
     assertEquals(List.of(), found.entries());
-    assertFalse(files.exists(beside));
+    assertFalse(files.exists(unfinished));
+  }
+
+  @Test
+  void aDiscardedLogLeavesWhatBelongsToTheVolume() throws IOException {
+    Path dir = Path.of("/new/wal");
+    files.createDirectories(dir.resolve("lost+found"));
+    Wal.create(files, dir, METADATA, CONFIG).discard();
+    assertEquals(List.of("lost+found"), files.list(dir));
   }
 
   private WalRecovery readAndClose() {

@@ -122,7 +122,9 @@ final class LmdbEngine implements Engine {
 
   private long usableBytes() {
     try {
-      return disk.getUsableSpace();
+      long usable = disk.getUsableSpace();
+      // A file system without a size, such as ramfs, reports 0 free bytes but is never full.
+      return usable == 0 && disk.getTotalSpace() == 0 ? Long.MAX_VALUE : usable;
     } catch (IOException e) {
       throw new StorageException(file, -1, "cannot ask the disk for its room", e);
     }

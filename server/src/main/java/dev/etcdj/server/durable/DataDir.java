@@ -101,6 +101,27 @@ public record DataDir(Path root, Path wal) {
     }
   }
 
+  /// Makes the path to the store's directory durable, up to the root of its file system. A member
+  /// that lost that path in a crash of the machine would start as a new one.
+  ///
+  /// @throws StartException when the disk fails
+  public void syncParents(FileStore files) throws StartException {
+    try {
+      Path store = snap().toRealPath();
+      Object device = Files.getAttribute(store, "unix:dev");
+      for (Path parent = store.getParent();
+          parent != null && Files.getAttribute(parent, "unix:dev").equals(device);
+          parent = parent.getParent()) {
+        if (Files.isReadable(parent) && Files.isWritable(parent)) { // else we made nothing in it
+          files.syncDirectory(parent);
+        }
+      }
+    } catch (IOException e) {
+      throw new StartException(
+          "cannot sync data directory \"%s\": %s".formatted(root, e.getMessage()), e);
+    }
+  }
+
   private static String reason(FileSystemException e) {
     if (e.getReason() != null) {
       return e.getReason();

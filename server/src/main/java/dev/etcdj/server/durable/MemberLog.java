@@ -70,7 +70,7 @@ public record MemberLog(
     WalSnapshot mark = recovery.snapshot();
     if (consistentIndex < mark.index()) {
       throw new StartException(
-          "failed to find database snapshot file: the log in %s begins behind index %d, the store ends at %d; %s"
+          "failed to find database snapshot file: the WAL in %s begins after index %d, the store ends at %d; %s"
               .formatted(dir, mark.index(), consistentIndex, REPAIR_MEMBER));
     }
     MemoryLog memory = new MemoryLog();
@@ -80,7 +80,7 @@ public record MemberLog(
     memory.append(recovery.entries());
     if (consistentIndex > memory.lastIndex()) {
       throw new StartException(
-          "the log in %s ends at index %d, the store holds the effects of index %d: entries were lost; %s"
+          "the WAL in %s ends at index %d, the store holds the effects of index %d: entries were lost; %s"
               .formatted(dir, memory.lastIndex(), consistentIndex, REPAIR_MEMBER));
     }
     if (consistentIndex > 0) {

@@ -86,7 +86,12 @@ public record MemberStorage(
       removeLeftovers(dir);
       dir.requireRoom(files, known ? 0 : walConfig.segmentBytes());
       dir.prepare();
-      LmdbOptions lmdb = LmdbOptions.DEFAULT.withUnsafeNoFsync(config.storage().unsafeNoFsync());
+      if (!known && !config.storage().unsafeNoFsync()) {
+        dir.syncParents(files);
+      }
+      LmdbOptions lmdb =
+          StoreMap.forMember(dir.db(), config.limits().quotaBackendBytes())
+              .withUnsafeNoFsync(config.storage().unsafeNoFsync());
       Backend backend = LmdbBackend.open(dir.snap(), lmdb, backendOptions);
       SnapshotInstall install =
           new SnapshotInstall(backend, new SnapshotFiles(dir.snap()), () -> {});
@@ -109,7 +114,7 @@ public record MemberStorage(
   private static void requireNotForced(ServerConfig config) throws StartException {
     if (config.cluster().forceNew()) {
       throw new StartException(
-          "this member is to fetch everything from its cluster: start it without --force-new-cluster");
+          "this member is marked to refetch its data from the cluster: start it without --force-new-cluster");
     }
   }
 
@@ -192,7 +197,7 @@ public record MemberStorage(
     try (ReadView view = backend.read()) {
       if (Meta.consistentIndex(view) > 0) {
         throw new StartException(
-            "%s holds data but %s holds no log".formatted(dir.db(), dir.wal()));
+            "%s holds data but %s holds no WAL".formatted(dir.db(), dir.wal()));
       }
     }
     boolean founds = config.cluster().state() == ClusterConfig.State.NEW;
@@ -259,7 +264,7 @@ public record MemberStorage(
     }
     if (!found.isEmpty()) {
       throw new StartException(
-          "%s was being replaced by a snapshot of which the log in %s has lost the record; %s"
+          "%s was being replaced by a snapshot whose record is missing from the WAL in %s; %s"
               .formatted(dir.db(), dir.wal(), MemberLog.REPAIR_MEMBER));
     }
   }

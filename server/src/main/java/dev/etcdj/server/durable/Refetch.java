@@ -81,7 +81,7 @@ final class Refetch {
       }
       RefetchMark.remove(dir.root());
     } catch (IOException e) {
-      throw new StartException("cannot fetch everything anew: " + e, e);
+      throw new StartException("cannot refetch the data from the cluster: " + e, e);
     }
   }
 
@@ -96,12 +96,10 @@ final class Refetch {
     Member self = self(mark, members);
     HardState promised = promised(mark, self, members, taken);
     removeFiles(dir.snap(), copy);
-    // A log is made beside its folder and takes its place, which must not be that of a link.
-    Path walDir = Files.isSymbolicLink(dir.wal()) ? dir.wal().toRealPath() : dir.wal();
-    removeFiles(walDir, copy);
+    removeFiles(dir.wal(), copy);
     var _ = new SnapshotFiles(dir.snap()).keep(state.index(), copy, () -> 0);
     try (Wal wal =
-        Wal.create(files, walDir, new WalMetadata(self.id(), taken.clusterId()), walConfig)) {
+        Wal.create(files, dir.wal(), new WalMetadata(self.id(), taken.clusterId()), walConfig)) {
       WalSnapshot begin =
           new WalSnapshot(state.index(), state.term(), ClusterMembership.confState(members));
       wal.append(begin, List.of(), promised);
@@ -165,7 +163,7 @@ final class Refetch {
         highest = Math.max(highest, term.getAsLong());
       } else if (logged.term() == 0) {
         throw new StartException(
-            "member %s does not tell its term, and this member's log does not say how it voted: start that one first; if it is a member of etcd, which never tells, %s"
+            "member %s does not tell its term, and this member's WAL does not record its vote: start that one first; if it is a member of etcd, which never tells, %s"
                 .formatted(MemberIds.hex(member.id()), MemberLog.REPLACE_MEMBER));
       }
     }

@@ -2,9 +2,10 @@ package dev.etcdj.server.offline;
 
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.LmdbBackend;
-import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.StoreMap;
+import dev.etcdj.server.space.Defragmentation;
 import java.nio.file.Path;
 
 /// Gives the free pages of a member's store back to the file system, while the member does not run.
@@ -22,8 +23,10 @@ public final class OfflineDefragmentation {
       throw new OfflineException(dir.db() + " is etcd's own store: use etcdutl defrag");
     }
     BackendOptions options = BackendOptions.of(() -> 0, () -> {});
-    try (LmdbBackend backend = LmdbBackend.open(dir.snap(), LmdbOptions.DEFAULT, options)) {
-      backend.defragment();
+    try (LmdbBackend backend = LmdbBackend.open(dir.snap(), StoreMap.forFile(dir.db()), options)) {
+      var _ =
+          new Defragmentation(backend, dir.db(), System::nanoTime, Defragmentation.Listener.NONE)
+              .run();
     }
   }
 }

@@ -3,13 +3,13 @@ package dev.etcdj.server.offline;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.LmdbBackend;
-import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.HardState;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.RefetchMark;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.durable.StoreMap;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.state.ClusterMembership;
 import dev.etcdj.wal.Wal;
@@ -39,6 +39,7 @@ public final class RefetchRequest {
     DataDir dir = walDir == null ? inside : new DataDir(dataDir, walDir);
     try {
       dir.prepare();
+      dir.syncParents(new RealFileStore());
       LmdbBackend.hold(dir.snap()).close();
       List<String> urls = peerUrls(dir);
       RefetchMark mark = ofLog(dir, urls);
@@ -56,7 +57,7 @@ public final class RefetchRequest {
       return List.of();
     }
     BackendOptions options = BackendOptions.of(() -> 0, () -> {});
-    try (Backend backend = LmdbBackend.open(dir.snap(), LmdbOptions.DEFAULT, options);
+    try (Backend backend = LmdbBackend.open(dir.snap(), StoreMap.forFile(dir.db()), options);
         ReadView view = backend.read()) {
       return ClusterMembership.members(view).stream()
           .map(Member::peerUrls)

@@ -6,6 +6,7 @@ import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.state.ClusterMembership;
 import dev.etcdj.wal.Wal;
@@ -103,7 +104,7 @@ public final class Restore {
   private void requireFree(DataDir target) throws OfflineException {
     if (Files.exists(target.root())) {
       try (Stream<Path> contents = Files.list(target.root())) {
-        if (contents.findAny().isPresent()) {
+        if (contents.anyMatch(path -> !FileStore.belongsToVolume(path.getFileName().toString()))) {
           throw new OfflineException(
               "data-dir \"%s\" not empty or could not be read".formatted(target.root()));
         }
@@ -112,13 +113,13 @@ public final class Restore {
             "data-dir \"%s\" not empty or could not be read".formatted(target.root()), e);
       }
     }
-    if (Files.exists(target.wal())) {
+    if (Files.isRegularFile(target.wal()) || !Wal.otherFiles(files, target.wal()).isEmpty()) {
       throw new OfflineException("wal-dir \"%s\" exists".formatted(target.wal()));
     }
   }
 
   private void build(InitialCluster cluster, DataDir target, Path building, boolean checkDigest)
-      throws OfflineException, IOException {
+      throws OfflineException, StartException, IOException {
     DataDir parts = new DataDir(building);
     files.createDirectories(parts.snap());
     // A point that all members agree on: as if each had joined by an entry of the log.
@@ -138,11 +139,15 @@ public final class Restore {
     } else {
       store.fill(cluster.members(), index, TERM, bump);
     }
-    LOG.atInfo()
-        .addKeyValue("cluster-id", MemberIds.hex(cluster.clusterId()))
-        .addKeyValue("local-member-id", MemberIds.hex(cluster.self()))
-        .addKeyValue("members", confState.voters().stream().map(MemberIds::hex).toList())
-        .log("restored the store as a new cluster's");
+    for (Member member : cluster.members()) {
+      LOG.atInfo()
+          .addKeyValue("cluster-id", MemberIds.hex(cluster.clusterId()))
+          .addKeyValue("local-member-id", MemberIds.hex(cluster.self()))
+          .addKeyValue("added-peer-id", MemberIds.hex(member.id()))
+          .addKeyValue("added-peer-peer-urls", member.peerUrls())
+          .addKeyValue("added-peer-is-learner", member.learner())
+          .log("added member");
+    }
     boolean walInside =
         target
             .wal()
@@ -150,6 +155,7 @@ public final class Restore {
             .normalize()
             .equals(new DataDir(target.root()).wal().toAbsolutePath().normalize());
     Path walDir = walInside ? parts.wal() : target.wal();
+    boolean makesWalDir = !Files.exists(walDir);
     Wal wal =
         Wal.create(
             files,
@@ -166,10 +172,14 @@ public final class Restore {
       files.rename(building.resolve("member"), target.root().resolve("member"));
     } catch (IOException | RuntimeException e) {
       // Only a log that was made here: one that `create` refuses is somebody else's.
-      Folders.delete(walDir);
+      if (makesWalDir) {
+        Folders.delete(walDir);
+      } else {
+        wal.discard();
+      }
       throw e;
     }
-    files.syncDirectory(target.root());
+    target.syncParents(files);
   }
 
   private void log(String what, DataDir target) {

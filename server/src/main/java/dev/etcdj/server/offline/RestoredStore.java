@@ -15,6 +15,7 @@ import dev.etcdj.server.agent.AgentThreads;
 import dev.etcdj.server.agent.FunctionAgent;
 import dev.etcdj.server.agent.Wakeup;
 import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.StoreMap;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.snapshot.DemandingCommit;
 import dev.etcdj.server.snapshot.SnapshotFiles;
@@ -31,7 +32,6 @@ import org.slf4j.LoggerFactory;
 /// It is written at one go and synced meanwhile, since nothing has to be durable before all is.
 final class RestoredStore {
   private static final Logger LOG = LoggerFactory.getLogger(RestoredStore.class);
-  private static final LmdbOptions LMDB = LmdbOptions.DEFAULT.withUnsafeNoFsync(true);
 
   /// Commits cost no sync here, and small ones need less memory.
   private static final long BATCH_BYTES = 2 << 20;
@@ -58,7 +58,8 @@ final class RestoredStore {
     Wakeup wakeup = new Wakeup();
     BackendOptions options =
         BackendOptions.of(System::nanoTime, wakeup).withBatchBytes(BATCH_BYTES);
-    try (Backend backend = LmdbBackend.open(dir.snap(), LMDB, options);
+    LmdbOptions lmdb = StoreMap.forFile(backup).withUnsafeNoFsync(true);
+    try (Backend backend = LmdbBackend.open(dir.snap(), lmdb, options);
         // Whatever ends a commit is thrown by the next use of the backend.
         AgentThreads threads = new AgentThreads(_ -> {});
         BackgroundSync sync = new BackgroundSync(dir.db());
@@ -71,6 +72,7 @@ final class RestoredStore {
               () -> progress.at(backend.sizeBytes(), file.reader().sizeBytes()))
           .checkingKeys()
           .run();
+      LOG.info("Trimming membership information from the backend...");
       WriteBatch batch = backend.begin();
       try (ReadView view = backend.read()) {
         ClusterMembership.replaceAll(view, members, batch);
@@ -78,7 +80,13 @@ final class RestoredStore {
       Meta.putApplied(batch, index, term);
       batch.publish();
       if (bump > 0) {
-        bumpTo(Keys.open(backend).revision() + bump, backend);
+        long latest = Keys.open(backend).revision();
+        LOG.atInfo()
+            .addKeyValue("latest-revision", latest)
+            .addKeyValue("bump-amount", bump)
+            .addKeyValue("new-latest-revision", latest + bump)
+            .log("bumping latest revision");
+        bumpTo(latest + bump, backend);
       }
       new DemandingCommit(backend, () -> {}).run();
       sync.finish();

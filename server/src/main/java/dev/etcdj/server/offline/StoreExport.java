@@ -8,6 +8,7 @@ import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.mvcc.bbolt.BboltWriter;
 import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.server.durable.StoreMap;
 import dev.etcdj.server.snapshot.StoreSnapshot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -51,7 +52,8 @@ final class StoreExport {
   private static Path export(Path folder) throws IOException {
     Path backup = folder.resolve("backup");
     BackendOptions options = BackendOptions.of(() -> 0, () -> {});
-    try (LmdbBackend backend = LmdbBackend.open(folder, LmdbOptions.DEFAULT, options);
+    LmdbOptions lmdb = StoreMap.forFile(folder.resolve("db"));
+    try (LmdbBackend backend = LmdbBackend.open(folder, lmdb, options);
         ReadView view = backend.read()) {
       if (Meta.consistentIndex(view) == 0) {
         throw new IOException("it is new, or its replacement by a snapshot was cut off");

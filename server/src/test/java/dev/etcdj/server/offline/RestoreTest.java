@@ -6,6 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.bbolt.BboltWriter;
 import dev.etcdj.mvcc.schema.RevisionKey;
@@ -43,6 +47,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /// Guarantee: a member starts on what was restored and has all that the backup held: keys with
 /// their versions and history, leases with their keys, users, the compacted revision; only the
@@ -289,5 +294,49 @@ class RestoreTest {
     OfflineDefragmentation.run(made);
     assertTrue(Files.size(made.resolve("member/snap/db")) <= before);
     serving(config, channel -> assertEquals(ETCDS_HASH, hash(channel).getHash()));
+  }
+
+  @Test
+  void freshVolumesCountAsEmpty() throws Exception {
+    Path data = folder.resolve("data");
+    Path wal = folder.resolve("wal");
+    Files.createDirectories(data.resolve("lost+found"));
+    Files.createDirectories(wal.resolve("lost+found"));
+    new Restore(config(data, wal), backup, 0).run(true);
+    serving(config(data, wal), channel -> assertEquals(ETCDS_HASH, hash(channel).getHash()));
+    assertTrue(Files.exists(data.resolve("lost+found")));
+    assertTrue(Files.exists(wal.resolve("lost+found")));
+  }
+
+  /// Scripts wait for these lines of etcdutl 3.7.1.
+  @Test
+  void restoreAndDefragmentationLogWhatEtcdutlLogs() throws Exception {
+    Logger logger = (Logger) LoggerFactory.getLogger("dev.etcdj.server");
+    ListAppender<ILoggingEvent> lines = new ListAppender<>();
+    lines.start();
+    Level level = logger.getLevel();
+    logger.setLevel(Level.INFO);
+    logger.addAppender(lines);
+    try {
+      new Restore(config(folder.resolve("made")), backup, 100).run(true);
+      OfflineDefragmentation.run(folder.resolve("made"));
+    } finally {
+      logger.detachAppender(lines);
+      logger.setLevel(level);
+    }
+    assertEquals(
+        List.of(
+            "restoring snapshot",
+            "Trimming membership information from the backend...",
+            "bumping latest revision",
+            "marking revision compacted",
+            "added member",
+            "restored snapshot",
+            "defragmenting",
+            "finished defragmenting directory"),
+        lines.list.stream()
+            .filter(line -> line.getThreadName().equals(Thread.currentThread().getName()))
+            .map(ILoggingEvent::getMessage)
+            .toList());
   }
 }

@@ -21,6 +21,14 @@ public record SmallDisk(Path folder) implements AutoCloseable {
     return new SmallDisk(folder);
   }
 
+  /// Mounts a ramfs, which has no size and must never be filled. Skips the test as [#mount] does.
+  public static SmallDisk mountRamfs(Path folder) throws IOException, InterruptedException {
+    Files.createDirectories(folder);
+    assumeTrue(
+        run("mount", "-t", "ramfs", "ramfs", folder.toString()), "needs the right to mount ramfs");
+    return new SmallDisk(folder);
+  }
+
   /// Takes all that is left.
   public void fill() {
     fill(ballast());

@@ -21,6 +21,12 @@ public interface FileStore {
     CREATE
   }
 
+  /// Whether `name` is something that a fresh volume has in its root: `lost+found` of ext4, or the
+  /// snapshot or trash directory of a network file system.
+  static boolean belongsToVolume(String name) {
+    return List.of("lost+found", ".snapshot", ".snapshots", ".zfs", ".trashcan").contains(name);
+  }
+
   boolean exists(Path path);
 
   /// Names in `directory`, ascending; empty when there is no such directory.
@@ -40,7 +46,8 @@ public interface FileStore {
   /// Deletes a file or an empty directory; nothing happens when there is none.
   void delete(Path path) throws IOException;
 
-  /// Bytes that files in `directory`, or in what there is of the path to it, can still take.
+  /// Bytes that files in `directory`, or in what there is of the path to it, can still take;
+  /// `Long.MAX_VALUE` on a file system without a size, such as ramfs.
   long usableBytes(Path directory) throws IOException;
 
   /// Makes the names in `directory` durable.

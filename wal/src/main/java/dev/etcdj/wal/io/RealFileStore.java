@@ -73,7 +73,9 @@ public final class RealFileStore implements FileStore {
     while (!Files.exists(present)) {
       present = present.resolveSibling(".").normalize();
     }
-    return Files.getFileStore(present).getUsableSpace();
+    var disk = Files.getFileStore(present);
+    long usable = disk.getUsableSpace();
+    return usable == 0 && disk.getTotalSpace() == 0 ? Long.MAX_VALUE : usable;
   }
 
   @Override
