@@ -69,7 +69,8 @@ final class ClientListener implements AutoCloseable {
       Metrics metrics,
       List<ServerStreamTracer.Factory> tracers,
       ConnectionLimit connections,
-      PortMemory memory) {
+      PortMemory memory,
+      EventLoops peerLoops) {
     this.config = config;
     this.loops =
         new EventLoops(
@@ -85,7 +86,8 @@ final class ClientListener implements AutoCloseable {
     this.memory = memory;
     this.router =
         new Router(new WebAccess(config.http().corsOrigins(), config.http().hostWhitelist()));
-    HealthEndpoints health = new HealthEndpoints(new Health(status), metrics);
+    HealthEndpoints health =
+        new HealthEndpoints(new Health(status, List.of(peerLoops, loops)), metrics);
     Route scrape = metrics.route(task -> Thread.ofVirtual().name("scrape").start(task));
     for (Router each : List.of(router, metricsRouter)) {
       health.addTo(each);
@@ -217,7 +219,18 @@ final class ClientListener implements AutoCloseable {
     loops.close();
   }
 
-  private record Health(StatusReporter status) implements HealthProbe {
+  private record Health(StatusReporter status, List<EventLoops> loops) implements HealthProbe {
+    @Override
+    public @Nullable String stalledLoop() {
+      for (EventLoops each : loops) {
+        String stalled = each.stalledLoop();
+        if (stalled != null) {
+          return stalled;
+        }
+      }
+      return null;
+    }
+
     @Override
     public List<String> alarms() {
       return status.alarms().stream().map(alarm -> alarm.getAlarm().name()).toList();

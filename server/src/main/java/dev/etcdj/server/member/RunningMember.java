@@ -249,7 +249,8 @@ public final class RunningMember implements AutoCloseable {
             metrics,
             tracing == null ? List.of(metrics.grpc()) : List.of(metrics.grpc(), tracing),
             new ConnectionLimit("client", shares.clients(), metrics.connections("client")),
-            PortMemory.within(memory));
+            PortMemory.within(memory),
+            peerLoops);
     clients.whenLost(this::fail);
     peerLoops.whenLost(this::fail);
     this.threads = new AgentThreads(this::fail);
@@ -388,7 +389,9 @@ public final class RunningMember implements AutoCloseable {
 
   /// Opening a port takes a while and the caller is the apply loop.
   private void serveClients() {
-    Thread.ofVirtual()
+    Thread.ofPlatform()
+        .name("serve-clients")
+        .daemon()
         .start(
             () -> {
               try {
@@ -411,7 +414,7 @@ public final class RunningMember implements AutoCloseable {
         .snapshots()
         .takeToSend(
             DataDir.of(config.storage()).snap(),
-            task -> Thread.ofVirtual().name("snapshot-out").start(task))
+            task -> Thread.ofPlatform().daemon().name("snapshot-out").start(task))
         .whenComplete((_, _) -> memberMetrics.snapshotTaken(nanoClock.getAsLong() - began));
   }
 
