@@ -60,7 +60,7 @@
     <google-java-format.version>1.35.0</google-java-format.version>
 
     <!-- What the JVM must allow so that LMDB's native side and Netty's buffers work. -->
-    <jvm.access>--enable-native-access=ALL-UNNAMED --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED --add-opens=java.base/jdk.internal.misc=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jvm.access>
+    <jvm.access>--enable-native-access=ALL-UNNAMED --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED --add-opens=java.base/jdk.internal.misc=ALL-UNNAMED --add-opens=java.base/sun.security.ssl=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jvm.access>
     <test.heap>-Xmx1g</test.heap>
     <!-- Most suites end before optimised code has paid for itself. -->
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
