@@ -22,4 +22,5 @@ module dev.etcdj.proto {
   exports dev.etcdj.proto.v3electionpb;
   exports dev.etcdj.proto.v3lockpb;
   exports dev.etcdj.proto.walpb;
+  exports dev.etcdj.proto.x509;
 }

@@ -1,53 +1,43 @@
 package dev.etcdj.client.transport;
 
+import dev.etcdj.proto.x509.ChainTrustManager;
+import dev.etcdj.proto.x509.ChainVerifier;
+import dev.etcdj.proto.x509.Pem;
+import dev.etcdj.proto.x509.SingleKeyManager;
 import io.grpc.ChannelCredentials;
-import io.grpc.TlsChannelCredentials;
-import io.grpc.util.CertificateUtils;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettySslContextChannelCredentials;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import java.io.File;
-import java.io.FileInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.X509Certificate;
+import java.time.InstantSource;
 import javax.net.ssl.KeyManager;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/// How to talk TLS. Every file is PEM.
+/// How to talk TLS. Every file is PEM, and one file may hold both certificate and key. The server's
+/// certificate is verified by Go's rules, as etcd's own client does.
 ///
 /// ```java
 /// config.withTls(new TlsOptions(new File("ca.pem"), null, null, false));
 /// ```
 ///
-/// @param caFile authorities to trust; null: those of the JDK
+/// @param caFile authorities to trust; null: those of the system (`SSL_CERT_FILE`) and the JDK
 /// @param certFile the client's certificate chain; null: none is shown
 /// @param keyFile its key as PKCS#8, PKCS#1 or SEC 1, not encrypted; needed with `certFile`
 /// @param skipVerify takes any server certificate: for tests only
 public record TlsOptions(
     @Nullable File caFile, @Nullable File certFile, @Nullable File keyFile, boolean skipVerify) {
-  /// The JDK's authorities and no client certificate.
+  /// The system's and the JDK's authorities, and no client certificate.
   public static final TlsOptions SYSTEM = new TlsOptions(null, null, null, false);
 
   /// @throws IOException when a file cannot be read
   ChannelCredentials credentials() throws IOException {
-    TlsChannelCredentials.Builder builder = TlsChannelCredentials.newBuilder();
-    if (skipVerify) {
-      builder.trustManager(new TrustManager[] {new TrustAll()});
-    } else if (caFile != null) {
-      builder.trustManager(caFile);
-    }
-    if (certFile != null && keyFile != null) {
-      try (InputStream certificates = new FileInputStream(certFile)) {
-        builder.keyManager(certificates, PemPrivateKey.pkcs8(keyFile));
-      }
-    }
-    return builder.build();
+    return Netty.credentials(keys(), trusted());
   }
 
   /// Sockets for the JDK's own transport.
@@ -56,70 +46,44 @@ public record TlsOptions(
   public SSLSocketFactory sockets() throws IOException {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(keys(), trusted(), null);
+      KeyManager keys = keys();
+      context.init(
+          keys == null ? null : new KeyManager[] {keys}, new TrustManager[] {trusted()}, null);
       return context.getSocketFactory();
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot use the TLS files: " + e.getMessage(), e);
     }
   }
 
-  private KeyManager @Nullable [] keys() throws IOException, GeneralSecurityException {
-    if (certFile == null || keyFile == null) {
-      return null;
-    }
-    char[] password = {};
-    KeyStore store = emptyStore();
-    try (InputStream certificates = new FileInputStream(certFile);
-        InputStream key = PemPrivateKey.pkcs8(keyFile)) {
-      store.setKeyEntry(
-          "client",
-          CertificateUtils.getPrivateKey(key),
-          password,
-          CertificateUtils.getX509Certificates(certificates));
-    }
-    KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-    keys.init(store, password);
-    return keys.getKeyManagers();
+  private @Nullable KeyManager keys() throws IOException {
+    return certFile == null || keyFile == null
+        ? null
+        : SingleKeyManager.read(certFile.toPath(), keyFile.toPath());
   }
 
-  /// @return null: whom the JDK trusts
-  private TrustManager @Nullable [] trusted() throws IOException, GeneralSecurityException {
+  private TrustManager trusted() throws IOException {
     if (skipVerify) {
-      return new TrustManager[] {new TrustAll()};
+      return ChainTrustManager.skippingVerification();
     }
-    if (caFile == null) {
-      return null;
-    }
-    KeyStore store = emptyStore();
-    try (InputStream authorities = new FileInputStream(caFile)) {
-      for (X509Certificate authority : CertificateUtils.getX509Certificates(authorities)) {
-        store.setCertificateEntry(Integer.toString(store.size()), authority);
+    ChainVerifier verifier =
+        caFile == null
+            ? ChainVerifier.trustingSystem(InstantSource.system())
+            : ChainVerifier.trusting(Pem.certificates(caFile.toPath()), InstantSource.system());
+    verifier.preload();
+    return new ChainTrustManager(verifier);
+  }
+
+  /// A class of its own, so that a program which uses only sockets loads nothing of Netty.
+  private static final class Netty {
+    static ChannelCredentials credentials(@Nullable KeyManager keys, TrustManager trusted)
+        throws IOException {
+      // gRPC would prefer BoringSSL, which refuses some certificates before `trusted` is asked.
+      SslContextBuilder context =
+          GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
+      if (keys != null) {
+        context.keyManager(keys);
       }
-    }
-    TrustManagerFactory trusted =
-        TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    trusted.init(store);
-    return trusted.getTrustManagers();
-  }
-
-  /// One in memory, and of the old kind: the new one hashes a password 20,000 times for each key.
-  private static KeyStore emptyStore() throws IOException, GeneralSecurityException {
-    KeyStore store = KeyStore.getInstance("JKS");
-    store.load(null, null);
-    return store;
-  }
-
-  /// What `skipVerify` asks for.
-  private static final class TrustAll implements X509TrustManager {
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String authType) {}
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String authType) {}
-
-    @Override
-    public X509Certificate[] getAcceptedIssuers() {
-      return new X509Certificate[0];
+      return NettySslContextChannelCredentials.create(context.trustManager(trusted).build());
     }
   }
 }

@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
 /// Fetches what members serve beside the API, with the certificates of the API's connections.
 /// Thread: safe.
 final class MetricsClient {
-  private final @Nullable TlsOptions tls;
+  private final TlsOptions tls;
 
   /// Kept, because connections are used again only by the factory that has made them.
   private @Nullable SSLSocketFactory sockets;
 
-  /// @param tls null: what the JDK trusts, where a URL asks for TLS
+  /// @param tls null: the system's CAs, where a URL asks for TLS
   MetricsClient(@Nullable TlsOptions tls) {
-    this.tls = tls;
+    this.tls = tls == null ? TlsOptions.SYSTEM : tls;
   }
 
   /// The page at `url`.
@@ -32,7 +32,7 @@ final class MetricsClient {
     HttpURLConnection connection = (HttpURLConnection) URI.create(url).toURL().openConnection();
     connection.setConnectTimeout(Math.toIntExact(timeout.toMillis()));
     connection.setReadTimeout(Math.toIntExact(timeout.toMillis()));
-    if (connection instanceof HttpsURLConnection https && tls != null) {
+    if (connection instanceof HttpsURLConnection https) {
       https.setSSLSocketFactory(sockets(tls));
       if (tls.skipVerify()) {
         https.setHostnameVerifier((host, peer) -> true);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// @param trustedCa whose certificates are accepted; null: those that the system trusts
 /// @param revoked certificates that are refused, as a CRL
 /// @param clientCertAuth who connects has to show a certificate
-/// @param auto certificate and key are made by the member itself
+/// @param auto certificate and key are made by the member itself, unless files are given
 /// @param allowedNames common names that a certificate may have; empty: any
 /// @param allowedHostnames names of which a certificate has to hold one; empty: any
 /// @param skipClientSanVerification the address of who connects need not be in his certificate
@@ -44,6 +44,11 @@ public record TlsConfig(
   /// Whether there is anything to serve or show by TLS.
   public boolean isSet() {
     return certificate != null || auto;
+  }
+
+  /// Whether those who connect must show a certificate. As in etcd, a CA file alone asks for one.
+  public boolean asksForCertificate() {
+    return clientCertAuth || trustedCa != null;
   }
 
   /// The same with another certificate to show.

@@ -11,8 +11,12 @@ import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchGrpc;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
+import dev.etcdj.proto.x509.ChainTrustManager;
+import dev.etcdj.proto.x509.ChainVerifier;
+import dev.etcdj.proto.x509.LenientCertificateProvider;
+import dev.etcdj.proto.x509.Pem;
+import dev.etcdj.proto.x509.SingleKeyManager;
 import dev.etcdj.server.config.RegistryConfig;
-import dev.etcdj.server.keys.KeyFiles;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -24,12 +28,10 @@ import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.netty.channel.ChannelOption;
 import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
-import java.io.ByteArrayInputStream;
+import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
-import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -52,7 +54,6 @@ final class MemberRegistry implements AutoCloseable {
   private @Nullable Metadata credentials;
 
   /// @throws IOException when the files for TLS cannot be used
-  /// @throws IllegalArgumentException when they cannot be read
   MemberRegistry(RegistryConfig config) throws IOException {
     this.config = config;
     try {
@@ -79,22 +80,24 @@ final class MemberRegistry implements AutoCloseable {
     if (!tls.always() && !"https".equals(url.getScheme())) {
       return builder.usePlaintext().build();
     }
-    SslContextBuilder context = GrpcSslContexts.forClient();
+    // BoringSSL would refuse some certificates before the trust manager is asked.
+    SslContextBuilder context =
+        GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
     if (tls.certificate() != null && tls.key() != null) {
-      context.keyManager(read(tls.certificate()), read(tls.key()));
+      context.keyManager(SingleKeyManager.read(tls.certificate(), tls.key()));
     }
-    if (tls.trustsAll()) {
-      context
-          .trustManager(InsecureTrustManagerFactory.INSTANCE)
-          .endpointIdentificationAlgorithm("");
-    } else if (tls.ca() != null) {
-      context.trustManager(read(tls.ca()));
-    }
-    return builder.sslContext(context.build()).build();
+    LenientCertificateProvider.install();
+    return builder.sslContext(context.trustManager(trustManager(tls)).build()).build();
   }
 
-  private static InputStream read(Path file) {
-    return new ByteArrayInputStream(KeyFiles.read(file.toString()));
+  private static ChainTrustManager trustManager(RegistryConfig.Tls tls) throws IOException {
+    if (tls.trustsAll()) {
+      return ChainTrustManager.skippingVerification();
+    }
+    return new ChainTrustManager(
+        tls.ca() == null
+            ? ChainVerifier.trustingSystem(InstantSource.system())
+            : ChainVerifier.trusting(Pem.certificates(tls.ca()), InstantSource.system()));
   }
 
   /// What `key` holds.

@@ -27,7 +27,7 @@ final class Certificates implements AutoCloseable {
   private Certificates(Tls clients, Tls peers) {
     this.clients = clients;
     this.peers = peers;
-    this.looking = Thread.ofVirtual().name("certificates").unstarted(this::keepLooking);
+    this.looking = Thread.ofPlatform().daemon().name("certificates").unstarted(this::keepLooking);
   }
 
   /// @throws StartException when a port needs what is not there or cannot be used
@@ -64,10 +64,11 @@ final class Certificates implements AutoCloseable {
                     + " files");
       }
     }
-    if (urls.stream().noneMatch(Certificates::isSecure)) {
-      return new Tls(kind, port.tls(), clock);
-    }
     try {
+      Tls.check(port.tls());
+      if (urls.stream().noneMatch(Certificates::isSecure)) {
+        return new Tls(kind, port.tls(), clock);
+      }
       Tls tls = Tls.of(kind, port.tls(), config.storage().dataDir(), Tls.hosts(urls), clock);
       tls.load();
       return tls;

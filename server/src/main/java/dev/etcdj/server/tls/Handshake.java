@@ -6,7 +6,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
-import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateException;
 import java.util.Locale;
@@ -48,7 +48,7 @@ final class Handshake extends ChannelInboundHandlerAdapter {
       if (completion.isSuccess()) {
         ctx.pipeline().remove(this);
       } else {
-        rejected(ctx.channel(), completion.cause());
+        logRejection(endpoint, ctx.channel(), completion.cause());
       }
     }
     ctx.fireUserEventTriggered(event);
@@ -60,16 +60,17 @@ final class Handshake extends ChannelInboundHandlerAdapter {
     ctx.close();
   }
 
-  private void rejected(Channel channel, Throwable cause) {
-    String reason = null;
-    CertificateRules.Refused refused = null;
-    for (Throwable each = cause; each != null && reason == null; each = each.getCause()) {
+  /// Any thread.
+  static void logRejection(String endpoint, Channel channel, Throwable cause) {
+    RefusedCertificate refused = null;
+    for (Throwable each = cause; each != null; each = each.getCause()) {
       if (each instanceof ClosedChannelException) {
         // Whoever only looks whether the port is open, as load balancers do.
         return;
       }
-      refused = each instanceof CertificateRules.Refused found ? found : null;
-      reason = inEtcdsWords(each);
+      if (each instanceof RefusedCertificate found) {
+        refused = found;
+      }
     }
     int before = omittedBefore(channel.eventLoop().ticker().nanoTime());
     if (before < 0) {
@@ -81,11 +82,14 @@ final class Handshake extends ChannelInboundHandlerAdapter {
     }
     if (refused != null) {
       line =
-          line.addKeyValue("ip-addresses", CertificateRules.addresses(refused.certificate))
-              .addKeyValue("dns-names", CertificateRules.names(refused.certificate));
+          line.addKeyValue(
+                  "ip-addresses",
+                  refused.certificate.addresses().stream()
+                      .map(InetAddress::getHostAddress)
+                      .toList())
+              .addKeyValue("dns-names", refused.certificate.dnsNames());
     }
-    line.addKeyValue("error", reason == null ? String.valueOf(cause.getMessage()) : reason)
-        .log("rejected connection on {} endpoint", endpoint);
+    line.addKeyValue("error", describe(cause)).log("rejected connection on {} endpoint", endpoint);
   }
 
   /// How many lines have been left out before this one; -1 when it is to be left out, too.
@@ -110,6 +114,21 @@ final class Handshake extends ChannelInboundHandlerAdapter {
     return String.valueOf(channel.remoteAddress()).replaceFirst("^[^/]*/", "");
   }
 
+  /// The cause of a TLS failure, in etcd's words where it has any.
+  static String describe(Throwable failure) {
+    String innermost = failure.getClass().getSimpleName();
+    for (Throwable each = failure; each != null; each = each.getCause()) {
+      String known = inEtcdsWords(each);
+      if (known != null) {
+        return known;
+      }
+      if (each.getMessage() != null) {
+        innermost = each.getMessage().replaceFirst("^\\(\\w+\\) ", "tls: ");
+      }
+    }
+    return innermost;
+  }
+
   private static @Nullable String inEtcdsWords(Throwable cause) {
     String text = String.valueOf(cause.getMessage());
     if (cause instanceof CertificateException) {
@@ -126,8 +145,17 @@ final class Handshake extends ChannelInboundHandlerAdapter {
     }
     Matcher alert = ALERT.matcher(text);
     if (alert.find()) {
-      return "remote error: tls: " + alert.group(1).toLowerCase(Locale.ROOT).replace('_', ' ');
+      String name = alert.group(1).toLowerCase(Locale.ROOT);
+      return "remote error: tls: "
+          + switch (name) {
+            case "unknown_ca" -> "unknown certificate authority";
+            case "certificate_expired" -> "expired certificate";
+            case "certificate_revoked" -> "revoked certificate";
+            case "certificate_unknown" -> "unknown certificate";
+            case "protocol_version" -> "protocol version not supported";
+            default -> name.replace('_', ' ');
+          };
     }
-    return cause instanceof IOException && cause.getCause() == null ? text : null;
+    return null;
   }
 }

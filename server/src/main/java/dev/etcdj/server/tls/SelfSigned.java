@@ -4,10 +4,12 @@ import java.io.IOException;
 import java.io.StringWriter;
 import java.math.BigInteger;
 import java.net.InetAddress;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
@@ -20,6 +22,7 @@ import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.Date;
 import java.util.List;
+import java.util.Objects;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
@@ -48,7 +51,7 @@ public final class SelfSigned {
   /// @param hosts names and addresses that the certificate is for
   public static void ensure(Path folder, List<String> hosts, int years, Instant now)
       throws IOException {
-    if (Files.exists(folder.resolve(CERTIFICATE)) && Files.exists(folder.resolve(KEY))) {
+    if (hasContent(folder.resolve(CERTIFICATE)) && hasContent(folder.resolve(KEY))) {
       return;
     }
     try {
@@ -56,14 +59,30 @@ public final class SelfSigned {
       generator.initialize(new ECGenParameterSpec("secp256r1"));
       KeyPair keys = generator.generateKeyPair();
       String certificate = pem(certificate(keys, hosts, years, now));
+      Path absolute = folder.toAbsolutePath();
+      Path existing = absolute;
+      while (!Files.exists(existing)) {
+        existing = Objects.requireNonNull(existing.getParent());
+      }
       Files.createDirectories(
           folder,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      // The certificate is the last to appear, so that a crash never leaves it with another key.
+      Files.deleteIfExists(folder.resolve(CERTIFICATE));
       write(folder.resolve(KEY), pem(new JcaPKCS8Generator(keys.getPrivate(), null)));
       write(folder.resolve(CERTIFICATE), certificate);
+      for (Path made = absolute; !made.equals(existing); ) {
+        made = Objects.requireNonNull(made.getParent());
+        sync(made);
+      }
     } catch (GeneralSecurityException | OperatorCreationException e) {
       throw new IOException("cannot make a certificate: " + e.getMessage(), e);
     }
+  }
+
+  /// A power failure may have left a file empty if it was written without a sync.
+  private static boolean hasContent(Path file) throws IOException {
+    return Files.exists(file) && Files.size(file) > 0;
   }
 
   private static X509CertificateHolder certificate(
@@ -123,6 +142,14 @@ public final class SelfSigned {
             ".pem",
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     Files.write(unfinished, text.getBytes(StandardCharsets.US_ASCII));
+    sync(unfinished);
     Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
+    sync(Objects.requireNonNull(unfinished.getParent()));
+  }
+
+  private static void sync(Path fileOrDirectory) throws IOException {
+    try (FileChannel channel = FileChannel.open(fileOrDirectory, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
   }
 }

@@ -1,18 +1,20 @@
 package dev.etcdj.server.tls;
 
+import dev.etcdj.proto.x509.ChainVerifier;
+import dev.etcdj.proto.x509.ParsedCertificate;
 import dev.etcdj.server.config.TlsConfig;
+import dev.etcdj.server.config.Urls;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
-import java.security.cert.Certificate;
-import java.security.cert.X509Certificate;
+import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -20,7 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Executor;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,16 +35,23 @@ import org.slf4j.LoggerFactory;
 public final class Tls {
   private static final Logger LOG = LoggerFactory.getLogger(Tls.class);
   private static final byte HANDSHAKE_RECORD = 22;
+  private static final Duration BETWEEN_EXPIRY_WARNINGS = Duration.ofHours(1);
 
   private final Kind kind;
   private final TlsConfig config;
   private final InstantSource clock;
+
+  /// Whether auto TLS is in effect, so that the certificates of dialled members are not verified.
+  private final boolean selfSigned;
+
+  private final DialFailures dialFailures = new DialFailures();
 
   // Guarded by this.
   private @Nullable TlsContexts contexts;
   private String stamp = "";
   private String refused = "";
   private boolean told;
+  private Instant nextExpiryWarning = Instant.MIN;
 
   /// Whose connections these are.
   public enum Kind {
@@ -57,6 +65,12 @@ public final class Tls {
   }
 
   public Tls(Kind kind, TlsConfig config, InstantSource clock) {
+    this(
+        kind, config, clock, config.auto() && config.certificate() == null && config.key() == null);
+  }
+
+  private Tls(Kind kind, TlsConfig config, InstantSource clock, boolean selfSigned) {
+    this.selfSigned = selfSigned;
     this.kind = kind;
     this.config = config;
     this.clock = clock;
@@ -69,7 +83,11 @@ public final class Tls {
   public static Tls of(
       Kind kind, TlsConfig config, Path dataDir, List<String> hosts, InstantSource clock)
       throws IOException {
-    if (!config.auto() || config.certificate() != null) {
+    if (!config.auto()) {
+      return new Tls(kind, config, clock);
+    }
+    if (config.certificate() != null || config.key() != null) {
+      LOG.warn("ignoring {} auto TLS since certs given", kind.text());
       return new Tls(kind, config, clock);
     }
     Path folder = dataDir.resolve("fixtures").resolve(kind.text());
@@ -78,21 +96,45 @@ public final class Tls {
         kind,
         config.withCertificate(
             folder.resolve(SelfSigned.CERTIFICATE), folder.resolve(SelfSigned.KEY)),
-        clock);
+        clock,
+        true);
+  }
+
+  /// Refuses settings that would not protect what they seem to. Reads no file.
+  ///
+  /// @throws IOException with etcd's words for what is wrong
+  public static void check(TlsConfig config) throws IOException {
+    CipherSuites.check(config.cipherSuites());
+    if (config.isSet()
+        && !config.allowedNames().isEmpty()
+        && !config.allowedHostnames().isEmpty()) {
+      throw new IOException(
+          "AllowedCNs and AllowedHostnames are mutually exclusive (cns=%s, hostnames=%s)"
+              .formatted(quoted(config.allowedNames()), quoted(config.allowedHostnames())));
+    }
+  }
+
+  static String quoted(List<String> names) {
+    return "[\"" + String.join("\" \"", names) + "\"]";
   }
 
   /// Reads the files unless that was done.
   ///
   /// @throws IOException when they cannot be used, with one line that says why
   public synchronized void load() throws IOException {
-    loaded();
+    warnOfExpiry(loaded());
+    boolean verifies = config.clientCertAuth() || (kind == Kind.PEER && !selfSigned);
+    if (verifies && config.trustedCa() == null) {
+      // Otherwise the first handshake would read the system's CAs on an event loop.
+      ChainVerifier.trustingSystem(clock).preload();
+    }
   }
 
   private TlsContexts loaded() throws IOException {
     TlsContexts ready = contexts;
     if (ready == null) {
       stamp = TlsFiles.stamp(config);
-      ready = TlsContexts.of(config, TlsFiles.read(config), kind);
+      ready = TlsContexts.of(config, TlsFiles.read(config), selfSigned, clock);
       contexts = ready;
     }
     return ready;
@@ -106,6 +148,7 @@ public final class Tls {
     if (old == null) {
       return;
     }
+    warnOfExpiry(old);
     String now = TlsFiles.stamp(config);
     if (now.equals(stamp)) {
       refused = "";
@@ -116,8 +159,9 @@ public final class Tls {
       return;
     }
     try {
-      contexts = TlsContexts.of(config, TlsFiles.read(config), kind);
+      contexts = TlsContexts.of(config, TlsFiles.read(config), selfSigned, clock);
       old.release();
+      nextExpiryWarning = Instant.MIN;
       stamp = now;
       refused = "";
       LOG.info("read the changed certificates for {} connections", kind.text());
@@ -132,6 +176,29 @@ public final class Tls {
     }
   }
 
+  /// The member goes on with an expired certificate, because a new file is read without a restart.
+  private void warnOfExpiry(TlsContexts current) {
+    Instant now = clock.instant();
+    if (now.isBefore(nextExpiryWarning)) {
+      return;
+    }
+    for (var end : current.ends().entrySet()) {
+      Path file =
+          switch (end.getKey()) {
+            case "server" -> config.certificate();
+            case "client" -> config.clientCertificate();
+            default -> config.trustedCa();
+          };
+      if (file != null && now.isAfter(end.getValue())) {
+        nextExpiryWarning = now.plus(BETWEEN_EXPIRY_WARNINGS);
+        LOG.atWarn()
+            .addKeyValue("path", file.toString())
+            .addKeyValue("not-after", end.getValue().toString())
+            .log("a certificate for {} connections has expired", kind.text());
+      }
+    }
+  }
+
   /// Puts TLS before everything else on an accepted connection.
   ///
   /// @param plainToo whoever does not begin with a handshake is served without TLS
@@ -139,9 +206,19 @@ public final class Tls {
     if (plainToo) {
       pipeline.addFirst(new FirstByte());
     } else {
-      SslHandler handler = handler(pipeline.channel());
-      pipeline.addFirst(takeTurns(pipeline, handler), handler, new Handshake(kind.text()));
+      pipeline.addFirst(acceptingHandlers(pipeline).toArray(ChannelHandler[]::new));
     }
+  }
+
+  /// In the order in which bytes from the socket pass them.
+  private List<ChannelHandler> acceptingHandlers(ChannelPipeline pipeline) {
+    SslHandler handler = handler(pipeline.channel());
+    List<ChannelHandler> handlers =
+        new ArrayList<>(List.of(takeTurns(pipeline, handler), handler, new Handshake(kind.text())));
+    if (kind == Kind.PEER && config.asksForCertificate() && !config.skipClientSanVerification()) {
+      handlers.add(new PeerAddressCheck(PeerAddresses.ofSystem(), Tls::lookUpAside));
+    }
+    return handlers;
   }
 
   /// Stands before `handler` until its handshake is over.
@@ -162,28 +239,29 @@ public final class Tls {
   /// The common name in the certificate that the other side of an accepted connection has shown,
   /// where certificates stand for users, maybe empty (AUTH-43); else null.
   public @Nullable String identity(ChannelPipeline pipeline) {
-    SslHandler handler = config.clientCertAuth() ? pipeline.get(SslHandler.class) : null;
+    ParsedCertificate shown = config.clientCertAuth() ? shownCertificate(pipeline) : null;
+    return shown == null ? null : shown.commonName();
+  }
+
+  /// The verified certificate of the other side; null without TLS or without a certificate.
+  static @Nullable ParsedCertificate shownCertificate(ChannelPipeline pipeline) {
+    SslHandler handler = pipeline.get(SslHandler.class);
     if (handler == null) {
       return null;
     }
     try {
-      Certificate shown = handler.engine().getSession().getPeerCertificates()[0];
-      return CertificateRules.commonName((X509Certificate) shown);
-    } catch (SSLPeerUnverifiedException none) {
+      return ParsedCertificate.of(handler.engine().getSession().getPeerCertificates()[0]);
+    } catch (SSLPeerUnverifiedException | CertificateException none) {
       return null;
     }
   }
 
   private synchronized SslHandler handler(Channel channel) {
-    String remote =
-        channel.remoteAddress() instanceof InetSocketAddress address
-            ? address.getAddress().getHostAddress()
-            : null;
     TlsContexts ready = contexts;
     if (ready == null) {
       throw new IllegalStateException("certificates are loaded before anybody may connect");
     }
-    return ready.accepting(channel.alloc(), remote, executor());
+    return ready.accepting(channel.alloc());
   }
 
   /// Puts TLS before everything else on a connection this member makes.
@@ -192,14 +270,14 @@ public final class Tls {
   /// @throws IOException when the files cannot be used
   public synchronized void dial(ChannelPipeline pipeline, String host, int port)
       throws IOException {
-    pipeline.addFirst(loaded().dialling(pipeline.channel().alloc(), host, port, executor()));
+    pipeline.addFirst(
+        loaded().dialling(pipeline.channel().alloc(), host, port),
+        dialFailures.handler(host + ":" + port));
   }
 
-  /// Names are looked up while a peer's certificate is checked; no event loop may wait for that.
-  private Executor executor() {
-    return kind == Kind.PEER
-        ? task -> Thread.ofVirtual().name("tls-handshake").start(task)
-        : Runnable::run;
+  /// One thread for each connection at most, so the connection limit bounds them.
+  private static void lookUpAside(Runnable lookup) {
+    Thread.ofPlatform().name("tls-lookup").daemon().start(lookup);
   }
 
   /// Days until the certificates end, by what they are for; empty before they are loaded.
@@ -219,10 +297,9 @@ public final class Tls {
     @Override
     protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
       if (in.getByte(in.readerIndex()) == HANDSHAKE_RECORD) {
-        SslHandler handler = handler(ctx.channel());
-        ctx.pipeline().addAfter(ctx.name(), null, new Handshake(kind.text()));
-        ctx.pipeline().addAfter(ctx.name(), null, handler);
-        ctx.pipeline().addAfter(ctx.name(), null, takeTurns(ctx.pipeline(), handler));
+        for (ChannelHandler handler : acceptingHandlers(ctx.pipeline()).reversed()) {
+          ctx.pipeline().addAfter(ctx.name(), null, handler);
+        }
       }
       ctx.pipeline().remove(this);
     }
@@ -232,8 +309,8 @@ public final class Tls {
   public static List<String> hosts(List<URI> urls) {
     List<String> hosts = new ArrayList<>();
     for (URI url : urls) {
-      if (url.getHost() != null) {
-        hosts.add(url.getHost().replace("[", "").replace("]", ""));
+      if (url.getHost() != null || url.getScheme().startsWith("http")) {
+        hosts.add(Urls.host(url));
       }
     }
     return hosts;

@@ -1,26 +1,38 @@
 package dev.etcdj.server.tls;
 
+import dev.etcdj.proto.x509.ChainTrustManager;
+import dev.etcdj.proto.x509.ChainVerifier;
+import dev.etcdj.proto.x509.LenientCertificateProvider;
+import dev.etcdj.proto.x509.ParsedCertificate;
+import dev.etcdj.proto.x509.SingleKeyManager;
 import dev.etcdj.server.config.TlsConfig;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.OpenSsl;
+import io.netty.handler.ssl.OpenSslCachingX509KeyManagerFactory;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
-import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.netty.handler.ssl.util.KeyManagerFactoryWrapper;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
+import java.security.PublicKey;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.ECPublicKey;
+import java.security.interfaces.RSAPublicKey;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +45,15 @@ final class TlsContexts {
 
   private static final String ONE_HANDSHAKE = "jdk.tls.rejectClientInitiatedRenegotiation";
 
+  /// Set to true, it selects BoringSSL also for connections on which a certificate is received.
+  private static final String PREFER_BORINGSSL = "etcdj.tls.preferBoringSsl";
+
+  /// A resumed session skips verification, so that an expired certificate would stay good. Zero
+  /// would select the engine's default.
+  private static final long SESSION_SECONDS = 1;
+
   static {
+    LenientCertificateProvider.install();
     // The JDK's engine would compute as many handshakes on a connection as its client likes. It
     // reads this when it first serves one.
     if (System.getProperty(ONE_HANDSHAKE) == null) {
@@ -52,35 +72,54 @@ final class TlsContexts {
     this.ends = ends;
   }
 
-  static TlsContexts of(TlsConfig config, TlsFiles files, Tls.Kind kind) throws IOException {
-    boolean checksAddress = kind == Tls.Kind.PEER && !config.skipClientSanVerification();
-    TrustManager rules =
-        new CertificateRules(files.trust(), files.revoked(), config, checksAddress);
-    SslProvider engine = engine(config, files, kind);
-    SslContext accepting =
-        files.server() == null ? null : accepting(config, files.server(), rules, engine);
+  /// @param selfSigned the certificates of dialled members are not verified
+  static TlsContexts of(TlsConfig config, TlsFiles files, boolean selfSigned, InstantSource clock)
+      throws IOException {
+    ChainVerifier verifier =
+        files.authorities().isEmpty()
+            ? ChainVerifier.trustingSystem(clock)
+            : ChainVerifier.trusting(files.authorities(), clock);
+    TrustManager rules = new MemberTrustManager(verifier, files.revoked(), config);
+    SslContext accepting = files.server() == null ? null : accepting(config, files.server(), rules);
     try {
       return new TlsContexts(
-          accepting, dialling(config, files.client(), rules, engine), ends(files));
+          accepting, dialling(config, files.client(), rules, selfSigned), ends(files));
     } catch (IOException | RuntimeException e) {
       ReferenceCountUtil.release(accepting);
       throw e;
     }
   }
 
-  /// BoringSSL where there is a build of it, because it costs less. It takes no signatures on the
-  /// curve P-521, on which etcd's members make certificates for themselves; the JDK's engine does.
-  private static SslProvider engine(TlsConfig config, TlsFiles files, Tls.Kind kind) {
-    boolean meetsP521 = files.useP521() || (kind == Tls.Kind.PEER && config.auto());
-    return OpenSsl.isAvailable() && !meetsP521 ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK;
+  /// BoringSSL costs less, but it refuses certificates that etcd accepts before any trust manager
+  /// is asked: keys on P-521, Ed25519 keys, and a key usage without digitalSignature. So it serves
+  /// only where all certificates of the handshake are known to suit it (ADR 20).
+  private static SslProvider engine(@Nullable SingleKeyManager shown, boolean receivesCertificate) {
+    return (!receivesCertificate || Boolean.getBoolean(PREFER_BORINGSSL))
+            && (shown == null || suitsBoringSsl(shown.chain().getFirst()))
+            && OpenSsl.isAvailable()
+        ? SslProvider.OPENSSL_REFCNT
+        : SslProvider.JDK;
   }
 
-  private static SslContext accepting(
-      TlsConfig config, TlsFiles.Credential shown, TrustManager rules, SslProvider engine)
+  private static boolean suitsBoringSsl(X509Certificate own) {
+    boolean[] usage = own.getKeyUsage();
+    PublicKey key = own.getPublicKey();
+    return (usage == null || usage[0])
+        && (key instanceof RSAPublicKey
+            || (key instanceof ECPublicKey ec && ec.getParams().getOrder().bitLength() <= 384));
+  }
+
+  /// Without the cache BoringSSL would parse the key again in every handshake.
+  private static KeyManagerFactory keys(SingleKeyManager shown, SslProvider engine) {
+    KeyManagerFactory keys = new KeyManagerFactoryWrapper(shown);
+    return engine == SslProvider.JDK ? keys : new OpenSslCachingX509KeyManagerFactory(keys);
+  }
+
+  private static SslContext accepting(TlsConfig config, SingleKeyManager shown, TrustManager rules)
       throws SSLException {
-    // Trusted authorities alone already ask for a certificate, as in etcd.
-    boolean asks = config.clientCertAuth() || config.trustedCa() != null;
-    return common(SslContextBuilder.forServer(shown.key(), shown.chain()), config, engine)
+    boolean asks = config.asksForCertificate();
+    SslProvider engine = engine(shown, asks);
+    return common(SslContextBuilder.forServer(keys(shown, engine)), config, engine)
         .trustManager(rules)
         .clientAuth(asks ? ClientAuth.REQUIRE : ClientAuth.NONE)
         // Whoever speaks HTTP/1.1 at all is a browser or a probe; gRPC's clients offer h2 alone.
@@ -95,33 +134,43 @@ final class TlsContexts {
   }
 
   private static SslContext dialling(
-      TlsConfig config, TlsFiles.@Nullable Credential shown, TrustManager rules, SslProvider engine)
+      TlsConfig config, @Nullable SingleKeyManager shown, TrustManager rules, boolean selfSigned)
       throws SSLException {
+    // etcd's members make their own certificates on P-521.
+    SslProvider engine = selfSigned ? SslProvider.JDK : engine(shown, true);
     SslContextBuilder builder = common(SslContextBuilder.forClient(), config, engine);
     if (shown != null) {
-      builder.keyManager(shown.key(), shown.chain());
+      builder.keyManager(keys(shown, engine));
     }
-    // Nobody vouches for certificates that members have made themselves.
-    return config.auto()
-        ? builder
-            .trustManager(InsecureTrustManagerFactory.INSTANCE)
-            .endpointIdentificationAlgorithm("")
-            .build()
-        : builder.trustManager(rules).endpointIdentificationAlgorithm("HTTPS").build();
+    // No CA vouches for certificates that members have made themselves. The trust manager checks
+    // the host name, so the engine need not.
+    return builder
+        .trustManager(selfSigned ? ChainTrustManager.skippingVerification() : rules)
+        .endpointIdentificationAlgorithm("")
+        .build();
   }
 
   private static SslContextBuilder common(
-      SslContextBuilder builder, TlsConfig config, SslProvider engine) {
-    String min = config.minVersion();
-    String max = config.maxVersion();
-    List<String> versions =
-        min.equals("TLS1.3")
-            ? List.of("TLSv1.3")
-            : max.equals("TLS1.2") ? List.of("TLSv1.2") : List.of("TLSv1.3", "TLSv1.2");
+      SslContextBuilder builder, TlsConfig config, SslProvider engine) throws SSLException {
+    List<String> suites = CipherSuites.forTls12(config.cipherSuites());
+    List<String> versions = new ArrayList<>();
+    if (!config.maxVersion().equals("TLS1.2")) {
+      versions.add("TLSv1.3");
+    }
+    if (!config.minVersion().equals("TLS1.3") && !suites.isEmpty()) {
+      versions.add("TLSv1.2");
+    }
+    if (versions.isEmpty()) {
+      throw new SSLException(
+          "none of the cipher suites " + config.cipherSuites() + " is available for TLS1.2");
+    }
     return builder
         .sslProvider(engine)
         .protocols(versions)
-        .ciphers(CipherSuites.of(config.cipherSuites()), SupportedCipherSuiteFilter.INSTANCE);
+        .sessionTimeout(SESSION_SECONDS)
+        .ciphers(
+            Stream.concat(CipherSuites.TLS_13.stream(), suites.stream()).toList(),
+            SupportedCipherSuiteFilter.INSTANCE);
   }
 
   private static Map<String, Instant> ends(TlsFiles files) {
@@ -139,7 +188,7 @@ final class TlsContexts {
   }
 
   /// When the first of them ends.
-  private static Instant end(List<X509Certificate> certificates) {
+  private static Instant end(List<ParsedCertificate> certificates) {
     return certificates.stream()
         .map(certificate -> certificate.getNotAfter().toInstant())
         .min(Comparator.naturalOrder())
@@ -151,18 +200,15 @@ final class TlsContexts {
     return ends;
   }
 
-  SslHandler accepting(ByteBufAllocator alloc, @Nullable String remote, Executor tasks) {
+  SslHandler accepting(ByteBufAllocator alloc) {
     if (accepting == null) {
       throw new IllegalStateException("no certificate to show");
     }
-    return limited(
-        remote == null
-            ? accepting.newHandler(alloc, tasks)
-            : accepting.newHandler(alloc, remote, 0, tasks));
+    return limited(accepting.newHandler(alloc));
   }
 
-  SslHandler dialling(ByteBufAllocator alloc, String host, int port, Executor tasks) {
-    return limited(dialling.newHandler(alloc, host, port, tasks));
+  SslHandler dialling(ByteBufAllocator alloc, String host, int port) {
+    return limited(dialling.newHandler(alloc, host, port));
   }
 
   private static SslHandler limited(SslHandler handler) {

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.proto.x509.Pem;
+import dev.etcdj.proto.x509.SingleKeyManager;
 import dev.etcdj.testkit.TestAuthority;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -13,6 +15,7 @@ import java.nio.file.Path;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.util.Base64;
+import java.util.List;
 import java.util.Set;
 import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
 import org.junit.jupiter.api.Test;
@@ -36,7 +39,7 @@ class PemFilesTest {
   private @TempDir Path folder;
 
   private PrivateKey read(String text) throws IOException {
-    return PemFiles.key(Files.writeString(folder.resolve("key.pem"), text));
+    return Pem.privateKey(Files.writeString(folder.resolve("key.pem"), text));
   }
 
   private static String oldForm(PrivateKey key) throws IOException {
@@ -65,11 +68,27 @@ class PemFilesTest {
   }
 
   @Test
+  void oneFileMayHoldKeyCertificateAndOtherBlocks() throws Exception {
+    Path chain = folder.resolve("chain.pem");
+    Path key = folder.resolve("key.pem");
+    TestAuthority.Issued issued = new TestAuthority("ca").issue("member").write(chain, key);
+    String other =
+        "Bag Attributes\n-----BEGIN DH PARAMETERS-----\nAAAA\n-----END DH PARAMETERS-----\n";
+    for (String text :
+        List.of(
+            Files.readString(key) + other + Files.readString(chain),
+            (other + Files.readString(chain) + Files.readString(key)).replace("\n", "\r\n"))) {
+      Path both = Files.writeString(folder.resolve("both.pem"), text);
+      assertEquals(List.of(issued.certificate()), SingleKeyManager.read(both, both).chain());
+    }
+  }
+
+  @Test
   void saysWhichFileIsNoGood() {
     Path missing = folder.resolve("missing.pem");
     assertEquals(
         "open " + missing + ": no such file or directory",
-        assertThrows(IOException.class, () -> PemFiles.key(missing)).getMessage());
+        assertThrows(IOException.class, () -> Pem.privateKey(missing)).getMessage());
     assertEquals(
         "no private key in " + folder.resolve("key.pem"),
         assertThrows(IOException.class, () -> read("nothing")).getMessage());
@@ -86,7 +105,7 @@ class PemFilesTest {
             folder.resolve("list.pem"),
             "-----BEGIN X509 CRL-----\n%s\n-----END X509 CRL-----\n"
                 .formatted(Base64.getMimeEncoder().encodeToString(list)));
-    assertEquals(Set.of(gone.certificate().getSerialNumber()), PemFiles.revoked(der));
-    assertEquals(Set.of(gone.certificate().getSerialNumber()), PemFiles.revoked(pem));
+    assertEquals(Set.of(gone.certificate().getSerialNumber()), TlsFiles.revoked(der));
+    assertEquals(Set.of(gone.certificate().getSerialNumber()), TlsFiles.revoked(pem));
   }
 }

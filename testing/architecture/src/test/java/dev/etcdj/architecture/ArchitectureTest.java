@@ -44,6 +44,7 @@ class ArchitectureTest {
     "dev.etcdj.server.metrics..",
     "dev.etcdj.server.http..",
     "dev.etcdj.server.tls..",
+    "dev.etcdj.proto.x509..",
     "dev.etcdj.client..",
     "dev.etcdj.etcdctl.."
   };

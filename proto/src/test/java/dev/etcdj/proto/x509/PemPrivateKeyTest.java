@@ -1,4 +1,4 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.proto.x509;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.IOException;
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -39,9 +38,7 @@ class PemPrivateKeyTest {
             + "-----BEGIN %sPRIVATE KEY-----\n%s\n-----END %sPRIVATE KEY-----\n"
                 .formatted(kind, Base64.getMimeEncoder().encodeToString(der), kind);
     Path file = Files.writeString(folder.resolve("key"), pem);
-    String converted =
-        new String(PemPrivateKey.pkcs8(file.toFile()).readAllBytes(), StandardCharsets.US_ASCII);
-    return Base64.getMimeDecoder().decode(converted.replaceAll("-----[A-Z ]+-----", ""));
+    return Pem.privateKey(file).getEncoded();
   }
 
   @Test
