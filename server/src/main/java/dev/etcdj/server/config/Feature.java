@@ -26,7 +26,9 @@ public enum Feature {
       Stage.BETA,
       true,
       "txn-mode-write-with-shared-buffer",
-      "transactions have only one read mode");
+      "transactions have only one read mode"),
+  /// Not a gate of etcd. When it is off, every gRPC call goes through grpc-java's server (ADR 14).
+  GRPC_FAST_PATH("GRPCFastPath", Stage.BETA, true, "", "");
 
   /// How ripe etcd thinks it is.
   public enum Stage {

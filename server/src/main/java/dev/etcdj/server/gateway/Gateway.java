@@ -4,7 +4,6 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.http.Route;
 import dev.etcdj.server.http.Router;
-import dev.etcdj.server.memory.ByteCount;
 import dev.etcdj.server.service.Operation;
 import dev.etcdj.server.service.Pipeline;
 import dev.etcdj.server.service.UnaryOperation;
@@ -22,9 +21,6 @@ public final class Gateway {
 
   private final Pipeline pipeline;
   private final int maxMessageBytes;
-
-  /// Bodies of all requests under way. The proposals made of them have a share of their own.
-  private final ByteCount bodies = new ByteCount(Runtime.getRuntime().maxMemory() / 32);
 
   /// By path. Null until the first request: descriptors cost a start more than they are worth to
   /// members that nobody asks in JSON. Read by all event loops; two may make it, of equal content.
@@ -67,9 +63,7 @@ public final class Gateway {
           : refuse(exchange, RpcError.Code.NOT_FOUND, "Not Found");
     }
     GatewayOrigin origin = new GatewayOrigin(head.headers(), exchange);
-    // A third for base64, and room for names and white space.
-    JsonBody body = new JsonBody(2 * maxMessageBytes, bodies);
-    return method.open(pipeline, exchange, origin, body);
+    return method.open(pipeline, exchange, origin);
   }
 
   private static Route.Body refuse(Route.Exchange exchange, RpcError.Code code, String text) {
@@ -86,15 +80,12 @@ public final class Gateway {
   }
 
   private Map<String, GatewayMethod<?>> table() {
-    Map<String, Operation<?>> operations = new HashMap<>();
-    for (Operation<?> operation : pipeline.operations().served()) {
-      operations.put(operation.name(), operation);
-    }
+
     Map<String, GatewayMethod<?>> table = new HashMap<>();
     GatewayRoutes.table()
         .forEach(
             (path, name) -> {
-              Operation<?> operation = operations.get(name);
+              Operation<?> operation = pipeline.operations().named(name);
               if (operation != null) {
                 table.put(path, GatewayMethod.of(operation, maxMessageBytes));
               }

@@ -9,6 +9,7 @@ import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.http.Route;
+import dev.etcdj.server.service.CallLifecycle;
 import dev.etcdj.server.service.Operation;
 import dev.etcdj.server.service.Pipeline;
 import dev.etcdj.server.service.StreamOperation;
@@ -16,6 +17,7 @@ import dev.etcdj.server.service.UnaryOperation;
 import dev.etcdj.server.wire.WireMessage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import org.jspecify.annotations.Nullable;
 
 /// An operation with what its JSON looks like, which its descriptors say.
 ///
@@ -42,20 +44,31 @@ record GatewayMethod<Q extends MessageLite>(
   }
 
   /// Takes a request whose head is there.
-  Route.Body open(Pipeline pipeline, Route.Exchange exchange, GatewayOrigin origin, JsonBody body) {
+  Route.Body open(Pipeline pipeline, Route.Exchange exchange, GatewayOrigin origin) {
     return switch (operation) {
       case UnaryOperation<Q> unary ->
-          new GatewayUnaryCall<>(this, unary, pipeline, exchange, origin, body);
+          new GatewayUnaryCall<>(this, unary, pipeline, exchange, origin);
       case StreamOperation<Q> stream ->
-          new GatewayStreamCall<>(this, stream, pipeline, exchange, origin, body);
+          new GatewayStreamCall<>(this, stream, pipeline, exchange, origin);
     };
+  }
+
+  /// A buffer for the body of `call`, whose permit pays for it.
+  JsonBody newBody(CallLifecycle call) {
+    // A third for base64, and room for names and white space.
+    return new JsonBody(2 * maxBytes, bytes -> call.permit().reserveRequestHeap(bytes));
+  }
+
+  /// As [#request]; an empty body is an empty request.
+  Q requestOrEmpty(byte @Nullable [] json) {
+    return json == null ? operation.example() : request(json);
   }
 
   /// The request that `json` says.
   ///
   /// @throws EtcdException when it says none
   @SuppressWarnings("unchecked") // a message's builder builds its own type
-  Q request(byte[] json) {
+  private Q request(byte[] json) {
     Message message = JsonDecoder.decode(json, example);
     int size = message.getSerializedSize();
     if (size > maxBytes) {

@@ -1,62 +1,62 @@
 package dev.etcdj.server.gateway;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.eventloop.CallLoop;
 import dev.etcdj.server.http.HttpReply;
 import dev.etcdj.server.http.Route;
-import dev.etcdj.server.service.Caller;
 import dev.etcdj.server.service.Pipeline;
-import dev.etcdj.server.service.StreamCall;
-import dev.etcdj.server.service.StreamHandler;
+import dev.etcdj.server.service.StreamLifecycle;
 import dev.etcdj.server.service.StreamOperation;
+import dev.etcdj.server.service.StreamTransport;
 import dev.etcdj.server.wire.WireMessage;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.LastHttpContent;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/// One HTTP request that is one stream: each JSON value of its body is a request, each line of the
-/// answer a reply. Both go on at the same time. A value is taken when the operation asks for it, so
-/// a client that does not read is not read either. Lives on the event loop of its connection.
-final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, StreamCall {
+/// The adapter between an HTTP request and a [StreamLifecycle]. Each JSON value of the body is a
+/// request, and each line of the response is a message. A value is read only when the operation
+/// asks for it, which gives backpressure to a client that does not read.
+@OwnedBy("event-loop")
+final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, StreamTransport {
   private final GatewayMethod<Q> method;
-  private final StreamOperation<Q> operation;
-  private final Pipeline pipeline;
+  private final boolean takesOneRequest;
   private final Route.Exchange exchange;
   private final GatewayOrigin origin;
+  private final StreamLifecycle<Q> call;
   private final JsonBody body;
 
-  /// Null until the stream is served.
-  private @Nullable StreamHandler<Q> handler;
-
   /// Null until something was sent.
-  private Route.@Nullable Answer answer;
+  private Route.@Nullable Answer response;
 
-  private @Nullable Runnable onClose;
   private int queuedBytes = 32 << 10;
   private boolean full;
-  private int asked;
-  private boolean taking;
-  // The first piece of the body comes unasked.
+  private int wantedRequests;
+  private boolean opened;
+  private boolean delivering;
+
+  // The first piece of the body comes without a read.
   private boolean awaitsPiece = true;
   private boolean hasRequest;
   private boolean halfClosed;
-  private boolean ended;
+
+  /// Whether the call ends because its body is not a request.
+  private boolean malformed;
 
   GatewayStreamCall(
       GatewayMethod<Q> method,
       StreamOperation<Q> operation,
       Pipeline pipeline,
       Route.Exchange exchange,
-      GatewayOrigin origin,
-      JsonBody body) {
+      GatewayOrigin origin) {
     this.method = method;
-    this.operation = operation;
-    this.pipeline = pipeline;
+    this.takesOneRequest = operation.takesOneRequest();
     this.exchange = exchange;
     this.origin = origin;
-    this.body = body;
+    this.call = new StreamLifecycle<>(pipeline, operation, origin, this);
+    this.body = method.newBody(call);
+    call.onClose(origin::cancelDeadline);
   }
 
   // ---- from the client --------------------------------------------------------------------------
@@ -64,7 +64,7 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
   @Override
   public void content(HttpContent piece) {
     awaitsPiece = false;
-    if (ended) {
+    if (call.hasEnded() || (!opened && !call.admit())) {
       return;
     }
     try {
@@ -77,66 +77,52 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
       } else if (halfClosed) {
         awaitPiece();
       }
-      if (handler == null) {
-        begin();
+      if (!opened) {
+        origin.startDeadline(() -> call.fail(GatewayErrors.tooLate()));
+        call.onOpen();
+        opened = true;
       }
     } catch (EtcdException e) {
-      malformed(e);
+      failMalformed(e);
     }
-    takeRequests();
+    deliverRequests();
   }
 
-  private void begin() {
-    origin.startDeadline(() -> fail(GatewayErrors.tooLate()));
-    EtcdException refusal = pipeline.admit(operation, this);
-    if (refusal != null) {
-      fail(refusal);
-    } else {
-      handler = pipeline.open(operation, this);
-    }
-  }
-
-  /// Hands over as many requests as were asked for and are there. What a request causes may ask for
-  /// the next one.
-  private void takeRequests() {
-    StreamHandler<Q> serving = handler;
-    if (taking || serving == null) {
+  /// Delivers the requests that are wanted and have arrived. A request may cause the next to be
+  /// wanted.
+  private void deliverRequests() {
+    if (delivering || !opened) {
       return;
     }
-    taking = true;
-    while (!ended && !halfClosed && asked > 0 && takeRequest(serving)) {
-      asked--;
+    delivering = true;
+    while (!call.hasEnded() && !halfClosed && wantedRequests > 0 && deliverRequest()) {
+      wantedRequests--;
     }
-    taking = false;
+    delivering = false;
   }
 
   /// @return whether there was one
-  private boolean takeRequest(StreamHandler<Q> serving) {
-    boolean one = operation.takesOneRequest();
+  private boolean deliverRequest() {
     Q request;
     try {
       byte[] json = body.next();
-      if (json == null && !(one && body.isComplete())) {
+      if (json == null && !(takesOneRequest && body.isComplete())) {
         if (body.isComplete()) {
-          halfClose(serving);
+          halfClose();
         } else {
           awaitPiece();
         }
         return false;
       }
-      request = json == null ? operation.example() : method.request(json);
+      request = method.requestOrEmpty(json);
     } catch (EtcdException e) {
-      malformed(e);
+      failMalformed(e);
       return false;
     }
     hasRequest = true;
-    try {
-      serving.onRequest(request);
-    } catch (RuntimeException e) {
-      pipeline.thrown(operation, this, e);
-    }
-    if (one) {
-      halfClose(serving);
+    call.onRequest(request);
+    if (takesOneRequest) {
+      halfClose();
     }
     return true;
   }
@@ -148,62 +134,40 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
     }
   }
 
-  private void halfClose(StreamHandler<Q> serving) {
+  private void halfClose() {
     halfClosed = true;
     if (!hasRequest) {
       // Nothing will ever be sent to a client that has asked for nothing.
-      complete();
+      call.complete();
       return;
     }
     if (!body.isComplete()) {
       awaitPiece();
     }
-    if (!ended) {
-      try {
-        serving.onHalfClose();
-      } catch (RuntimeException e) {
-        pipeline.thrown(operation, this, e);
-      }
-    }
+    call.onHalfClose();
+  }
+
+  private void failMalformed(EtcdException why) {
+    malformed = true;
+    call.fail(why);
   }
 
   @Override
   public void aborted() {
-    end();
-  }
-
-  private void end() {
-    if (ended) {
-      return;
-    }
-    ended = true;
-    origin.cancelDeadline();
-    body.release();
-    Runnable action = onClose;
-    onClose = null;
-    if (action != null) {
-      action.run();
-    }
-    if (handler != null) {
-      handler.onEnd();
-    }
+    call.close();
   }
 
   // ---- to the client ----------------------------------------------------------------------------
 
   @Override
   public void request(int count) {
-    asked += count;
-    takeRequests();
+    wantedRequests += count;
+    deliverRequests();
   }
-
-  /// HTTP has its head sent with the first line.
-  @Override
-  public void open() {}
 
   @Override
   public boolean isReady() {
-    return !ended && (answer == null || answer.unsentBytes() < queuedBytes);
+    return response == null || response.unsentBytes() < queuedBytes;
   }
 
   @Override
@@ -213,120 +177,49 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
 
   @Override
   public void send(WireMessage message) {
-    if (!ended) {
-      byte[] line =
-          new JsonEncoder()
-              .raw("{\"result\":")
-              .message(method.read(message))
-              .raw("}\n")
-              .toByteArray();
-      answer(200).write(line);
-      full = !isReady();
-    }
+    byte[] line =
+        new JsonEncoder()
+            .raw("{\"result\":")
+            .message(method.read(message))
+            .raw("}\n")
+            .toByteArray();
+    response(200).write(line);
+    full = !isReady();
   }
 
-  @Override
-  public boolean sendNext(MessageSource source) {
-    WireMessage message = source.poll();
-    if (message == null) {
-      return false;
-    }
-    send(message);
-    return true;
-  }
-
-  private Route.Answer answer(int status) {
-    Route.Answer begun = answer;
+  /// HTTP sends its headers with the first line, because their status may be that of an error.
+  private Route.Answer response(int status) {
+    Route.Answer begun = response;
     if (begun == null) {
       HttpReply head = HttpReply.of(status, GatewayErrors.JSON, new byte[0]);
       begun =
           exchange.begin(
               status == 200 ? head.with("Grpc-Metadata-Content-Type", "application/grpc") : head,
               this::partSent);
-      answer = begun;
+      response = begun;
     }
     return begun;
   }
 
   private void partSent() {
-    if (full && isReady() && handler != null) {
+    if (full && isReady()) {
       full = false;
-      handler.onReady();
+      call.onReady();
     }
   }
 
   @Override
-  public void complete() {
-    if (!ended) {
-      end();
-      if (answer == null) {
-        exchange.reply(HttpReply.empty(200));
-      } else {
-        answer.end();
-      }
+  public void sendStatus(@Nullable EtcdException error) {
+    call.close();
+    if (response == null && (error == null || malformed)) {
+      exchange.reply(error == null ? HttpReply.empty(200) : GatewayErrors.reply(error));
+      return;
     }
-  }
-
-  @Override
-  public void fail(EtcdException why) {
-    if (!ended) {
-      end();
-      String line = "{\"error\":" + GatewayErrors.body(why) + "}\n";
-      Route.Answer last = answer(GatewayErrors.status(why.code()));
+    Route.Answer last = response(error == null ? 200 : GatewayErrors.status(error.code()));
+    if (error != null) {
+      String line = "{\"error\":" + GatewayErrors.body(error) + "}\n";
       last.write(line.getBytes(StandardCharsets.UTF_8));
-      last.end();
     }
-  }
-
-  /// What the client has sent is no request.
-  private void malformed(EtcdException why) {
-    if (answer != null) {
-      fail(why);
-    } else if (!ended) {
-      end();
-      exchange.reply(GatewayErrors.reply(why));
-    }
-  }
-
-  @Override
-  public void failed(EtcdException why) {
-    loop().execute(() -> fail(why));
-  }
-
-  // ---- who calls --------------------------------------------------------------------------------
-
-  @Override
-  public Caller caller() {
-    return origin.caller();
-  }
-
-  @Override
-  public boolean requiresLeader() {
-    return origin.requiresLeader();
-  }
-
-  @Override
-  public byte @Nullable [] clientApiVersion() {
-    return origin.clientApiVersion();
-  }
-
-  @Override
-  public boolean hasEnded() {
-    return ended;
-  }
-
-  @Override
-  public Object connection() {
-    return origin.connection();
-  }
-
-  @Override
-  public CallLoop loop() {
-    return origin.loop();
-  }
-
-  @Override
-  public void onClose(Runnable action) {
-    onClose = action;
+    last.end();
   }
 }

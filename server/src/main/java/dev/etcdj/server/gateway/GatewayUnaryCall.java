@@ -1,46 +1,55 @@
 package dev.etcdj.server.gateway;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.http.HttpReply;
 import dev.etcdj.server.http.Route;
-import dev.etcdj.server.service.InProcessCall;
 import dev.etcdj.server.service.Pipeline;
+import dev.etcdj.server.service.UnaryLifecycle;
 import dev.etcdj.server.service.UnaryOperation;
+import dev.etcdj.server.service.UnaryTransport;
 import dev.etcdj.server.wire.WireMessage;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.LastHttpContent;
-import org.jspecify.annotations.Nullable;
 
-/// One HTTP request that is one unary call: its first JSON value is the request, the rest is not
-/// looked at. Lives on the event loop of its connection.
-final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, InProcessCall.Outcome {
+/// The adapter between an HTTP request and a [UnaryLifecycle]. The first JSON value of the body is
+/// the request; the rest is ignored.
+@OwnedBy("event-loop")
+final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, UnaryTransport {
   private final GatewayMethod<Q> method;
-  private final UnaryOperation<Q> operation;
-  private final Pipeline pipeline;
   private final Route.Exchange exchange;
   private final GatewayOrigin origin;
+  private final UnaryLifecycle<Q> call;
   private final JsonBody body;
-  private @Nullable InProcessCall<Q> call;
-  private boolean answered;
+  private boolean begun;
+
+  /// A large read may deliver its response after the deadline's error was sent.
+  private boolean replied;
 
   GatewayUnaryCall(
       GatewayMethod<Q> method,
       UnaryOperation<Q> operation,
       Pipeline pipeline,
       Route.Exchange exchange,
-      GatewayOrigin origin,
-      JsonBody body) {
+      GatewayOrigin origin) {
     this.method = method;
-    this.operation = operation;
-    this.pipeline = pipeline;
     this.exchange = exchange;
     this.origin = origin;
-    this.body = body;
+    this.call = new UnaryLifecycle<>(pipeline, operation, origin, this);
+    this.body = method.newBody(call);
+    call.onClose(origin::cancelDeadline);
   }
 
   @Override
   public void content(HttpContent piece) {
+    if (!begun) {
+      begun = true;
+      var _ = call.admit();
+    }
+    if (call.hasEnded()) {
+      return;
+    }
     try {
       body.add(piece.content());
       if (piece instanceof LastHttpContent) {
@@ -50,59 +59,43 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, InPro
         exchange.read();
       }
     } catch (EtcdException e) {
-      refused(e);
+      call.fail(e);
     }
   }
 
   private void start() {
-    byte[] json = body.next();
-    Q request = json == null ? operation.example() : method.request(json);
-    origin.startDeadline(() -> refused(GatewayErrors.tooLate()));
-    InProcessCall<Q> started = new InProcessCall<>(pipeline, operation, request, origin, this);
-    call = started;
-    EtcdException refusal = pipeline.admit(operation, started);
-    if (refusal != null) {
-      refused(refusal);
-      return;
-    }
-    started.start();
-    if (!answered) {
+    Q request = method.requestOrEmpty(body.next());
+    origin.startDeadline(() -> call.fail(GatewayErrors.tooLate()));
+    call.onRequest(request, null);
+    if (!replied) {
       exchange.awaitEnd();
     }
   }
 
   @Override
-  public void replied(WireMessage message) {
-    byte[] json = new JsonEncoder().message(method.read(message)).toByteArray();
+  public void sendResponse(WireMessage response) {
+    byte[] json = new JsonEncoder().message(method.read(response)).toByteArray();
     HttpReply reply =
         HttpReply.of(200, GatewayErrors.JSON, json)
             .with("Grpc-Metadata-Content-Type", "application/grpc");
-    origin.loop().execute(() -> answer(reply));
+    origin.loop().execute(() -> send(reply));
   }
 
   @Override
-  public void refused(EtcdException why) {
-    answer(GatewayErrors.reply(why));
+  public void sendError(EtcdException error) {
+    send(GatewayErrors.reply(error));
   }
 
-  private void answer(HttpReply reply) {
-    if (!answered) {
-      answered = true;
-      exchange.reply(reply, this::end);
+  private void send(HttpReply reply) {
+    if (!replied) {
+      replied = true;
+      exchange.reply(reply, call::close);
     }
   }
 
   @Override
   public void aborted() {
-    answered = true;
-    end();
-  }
-
-  private void end() {
-    origin.cancelDeadline();
-    body.release();
-    if (call != null) {
-      call.end();
-    }
+    replied = true;
+    call.close();
   }
 }

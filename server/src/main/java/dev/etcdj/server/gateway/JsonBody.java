@@ -2,9 +2,9 @@ package dev.etcdj.server.gateway;
 
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.memory.ByteCount;
 import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// The JSON values of a request's body, one after the other, in whatever pieces the body comes.
@@ -14,7 +14,7 @@ final class JsonBody {
   private static final int COUNTED_BYTES = 4 << 10;
 
   private final int maxBytes;
-  private final ByteCount memory;
+  private final IntConsumer reserve;
   private int countedBytes;
   private byte[] bytes = new byte[0];
   // Of `bytes`: the value under way begins at `begin`, was looked at up to `seen`; `end` is where
@@ -26,10 +26,10 @@ final class JsonBody {
   private boolean complete;
 
   /// @param maxBytes held at most
-  /// @param memory that all bodies take together
-  JsonBody(int maxBytes, ByteCount memory) {
+  /// @param reserve reserves this many more bytes of the heap, or throws the refusal
+  JsonBody(int maxBytes, IntConsumer reserve) {
     this.maxBytes = maxBytes;
-    this.memory = memory;
+    this.reserve = reserve;
   }
 
   /// Takes the next piece.
@@ -58,18 +58,10 @@ final class JsonBody {
   private void grow(int size) {
     int further = size - countedBytes;
     if (size > COUNTED_BYTES && further > 0) {
-      if (!memory.take(further)) {
-        throw RpcError.REQUEST_TOO_MANY_REQUESTS.exception();
-      }
+      reserve.accept(further);
       countedBytes = size;
     }
     bytes = Arrays.copyOf(bytes, size);
-  }
-
-  /// The request has ended: what was held is free for others.
-  void release() {
-    memory.giveBack(countedBytes);
-    countedBytes = 0;
   }
 
   /// There are no more pieces.

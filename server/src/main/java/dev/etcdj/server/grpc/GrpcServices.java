@@ -25,12 +25,13 @@ import java.util.Map;
 public final class GrpcServices {
   private final Pipeline pipeline;
   private final HealthStatusManager health = new HealthStatusManager();
-  private final LibraryCalls libraryCalls = new LibraryCalls();
+  private final LibraryCalls libraryCalls;
   private final List<ServerServiceDefinition> definitions = new ArrayList<>();
 
   /// @param meter told of messages that gRPC's own counting misses
   public GrpcServices(Pipeline pipeline, PackedMessages.Meter meter) {
     this.pipeline = pipeline;
+    this.libraryCalls = new LibraryCalls(pipeline.admission());
     Map<String, List<Operation<?>>> services = new LinkedHashMap<>();
     for (Operation<?> operation : pipeline.operations().served()) {
       String service = operation.name().substring(0, operation.name().indexOf('/'));

@@ -1,7 +1,11 @@
 package dev.etcdj.server.grpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.Admission;
+import dev.etcdj.server.admission.Permit;
+import dev.etcdj.server.admission.RequestClass;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -20,9 +24,22 @@ final class LibraryCalls implements ServerInterceptor {
   // Written by who ends the member, read by the loops on which calls begin.
   private volatile boolean draining;
 
+  private final Admission admission;
+
+  LibraryCalls(Admission admission) {
+    this.admission = admission;
+  }
+
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    Permit permit;
+    try {
+      permit = admission.acquire(RequestClass.CONTROL, ConnectionAttributes.calls(call));
+    } catch (EtcdException refusal) {
+      call.close(Statuses.of(admission.record(refusal)), new Metadata());
+      return new ServerCall.Listener<>() {};
+    }
     Tracked<Q, R> tracked = new Tracked<>(call);
     open.add(tracked);
     ServerCall.Listener<Q> listener = next.startCall(tracked, headers);
@@ -34,12 +51,14 @@ final class LibraryCalls implements ServerInterceptor {
       @Override
       public void onComplete() {
         open.remove(tracked);
+        permit.release();
         super.onComplete();
       }
 
       @Override
       public void onCancel() {
         open.remove(tracked);
+        permit.release();
         super.onCancel();
       }
     };

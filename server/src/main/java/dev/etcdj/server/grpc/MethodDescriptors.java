@@ -4,6 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.etcdj.server.wire.WireMessage;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
@@ -56,7 +57,8 @@ final class MethodDescriptors {
     @Override
     public Incoming<Q> parse(InputStream stream) {
       byte[] bytes = readAll(stream);
-      CodedInputStream in = CodedInputStream.newInstance(bytes);
+      // Protobuf aliases only the bytes of a ByteString; from a bare array it copies each value.
+      CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
       in.enableAliasing(true);
       in.setRecursionLimit(MAX_DEPTH);
       try {

@@ -5,6 +5,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.auth.AuthInfo;
 import dev.etcdj.server.state.ApplyResult;
 import java.nio.charset.StandardCharsets;
@@ -72,7 +73,7 @@ final class JwtTokens implements TokenProvider {
     try {
       executor.execute(() -> token.accept(content + "." + sign(key, content)));
     } catch (RejectedExecutionException e) {
-      throw RpcError.REQUEST_TOO_MANY_REQUESTS.exception();
+      throw RefusalReason.PASSWORD_QUEUE.exception();
     }
   }
 

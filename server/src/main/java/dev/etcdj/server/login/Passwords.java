@@ -6,6 +6,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.RefusalReason;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
@@ -202,7 +203,7 @@ public final class Passwords {
     try {
       executor.execute(task);
     } catch (RejectedExecutionException e) {
-      throw RpcError.REQUEST_TOO_MANY_REQUESTS.exception();
+      throw RefusalReason.PASSWORD_QUEUE.exception();
     }
   }
 }

@@ -1,5 +1,7 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.server.admission.RequestMemory;
+import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.debug.DebugVars;
 import dev.etcdj.server.debug.FlightRecordings;
@@ -19,7 +21,6 @@ import dev.etcdj.server.http.Versions;
 import dev.etcdj.server.http.WebAccess;
 import dev.etcdj.server.metrics.Metrics;
 import dev.etcdj.server.port.ClientPort;
-import dev.etcdj.server.port.PortMemory;
 import dev.etcdj.server.service.Pipeline;
 import dev.etcdj.server.service.StatusReporter;
 import dev.etcdj.server.tls.Tls;
@@ -51,7 +52,7 @@ final class ClientListener implements AutoCloseable {
   private final List<ServerStreamTracer.Factory> tracers;
   private final ConnectionLimit connections;
   private final ConnectionLimit probes;
-  private final PortMemory memory;
+  private final RequestMemory memory;
   private final Router router;
   private final Router metricsRouter = new Router();
   private final List<Listener> httpListeners = new ArrayList<>();
@@ -69,7 +70,6 @@ final class ClientListener implements AutoCloseable {
       Metrics metrics,
       List<ServerStreamTracer.Factory> tracers,
       ConnectionLimit connections,
-      PortMemory memory,
       EventLoops peerLoops) {
     this.config = config;
     this.loops =
@@ -83,7 +83,7 @@ final class ClientListener implements AutoCloseable {
     this.services = services;
     this.metrics = metrics;
     this.tracers = tracers;
-    this.memory = memory;
+    this.memory = pipeline.admission().requests();
     this.router =
         new Router(new WebAccess(config.http().corsOrigins(), config.http().hostWhitelist()));
     HealthEndpoints health =
@@ -138,7 +138,12 @@ final class ClientListener implements AutoCloseable {
             loops,
             points,
             tls,
-            new ClientPort.Served(services.definitions(), alone ? router : null, tracers, memory),
+            new ClientPort.Served(
+                services.definitions(),
+                alone ? router : null,
+                tracers,
+                memory,
+                config.features().has(Feature.GRPC_FAST_PATH)),
             new ClientPort.Limits(connections, config.limits().maxRequestBytes(), config.grpc()));
     port = opened;
     for (int i = 0; i < points.size(); i++) {

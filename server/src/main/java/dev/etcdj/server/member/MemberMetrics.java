@@ -5,7 +5,11 @@ import dev.etcdj.mvcc.StoreEvent;
 import dev.etcdj.mvcc.StoreMetrics;
 import dev.etcdj.mvcc.backend.CommitTimes;
 import dev.etcdj.proto.etcdserverpb.AlarmMember;
+import dev.etcdj.server.admission.Admission;
+import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.membership.MemberIds;
+import dev.etcdj.server.memory.MemoryBudget;
+import dev.etcdj.server.memory.MemoryShare;
 import dev.etcdj.server.metrics.Histogram;
 import dev.etcdj.server.metrics.Metrics;
 import dev.etcdj.server.metrics.ServerMetrics;
@@ -55,7 +59,7 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
     readsRefused = server.requestDuration.with("Range", "false");
   }
 
-  void bind(Replica replica) {
+  void bind(Replica replica, MemoryBudget memory) {
     RaftHandle raft = replica.raft();
     ServerMetrics server = metrics.server();
     server.hasLeader.bind(() -> raft.view().hasLeader() ? 1 : 0);
@@ -63,6 +67,14 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
     server.proposalsCommitted.bind(() -> raft.view().committed());
     server.proposalsApplied.bind(replica.applier()::appliedIndex);
     server.proposalsPending.bind(replica.proposer()::pending);
+    Admission admission = replica.admission();
+    for (RefusalReason reason : RefusalReason.values()) {
+      server.requestsRefused.with(reason.label()).bind(() -> admission.refusedTotal(reason));
+    }
+    server.writesDelayed.bind(admission::delayedTotal);
+    for (MemoryShare share : MemoryShare.values()) {
+      server.memoryShareBytes.with(share.label()).bind(() -> memory.bytes(share));
+    }
     server.proposalsFailed.bind(replica.proposer()::failedTotal);
     server.leaderChangesSeen.bind(() -> raft.view().leaderChanges());
     server.slowReadIndexes.bind(replica.reads()::slowTotal);

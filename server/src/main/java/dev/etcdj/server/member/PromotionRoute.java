@@ -14,8 +14,9 @@ import dev.etcdj.server.reconfig.PromotionForwarder;
 import dev.etcdj.server.service.CallExecutor;
 import dev.etcdj.server.service.CallOrigin;
 import dev.etcdj.server.service.Caller;
-import dev.etcdj.server.service.InProcessCall;
 import dev.etcdj.server.service.Pipeline;
+import dev.etcdj.server.service.UnaryLifecycle;
+import dev.etcdj.server.service.UnaryTransport;
 import dev.etcdj.server.wire.WireMessage;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import java.util.concurrent.CompletableFuture;
@@ -34,13 +35,7 @@ record PromotionRoute(Pipeline pipeline, Membership membership) {
     try {
       MemberPromoteRequest request =
           MemberPromoteRequest.newBuilder().setID(Long.parseUnsignedLong(id)).build();
-      new InProcessCall<>(
-              pipeline,
-              pipeline.operations().memberPromote(),
-              request,
-              new Origin(http, CallLoop.current()),
-              new Answer(reply))
-          .start();
+      new Promotion(http, reply).start(request);
     } catch (NumberFormatException e) {
       reply.complete(HttpReply.error(404, "member " + id + " not found in cluster"));
     }
@@ -48,21 +43,36 @@ record PromotionRoute(Pipeline pipeline, Membership membership) {
         answer -> answer.with(PeerIdentity.CLUSTER_ID, MemberIds.hex(membership.clusterId())));
   }
 
-  private final class Answer implements InProcessCall.Outcome {
+  private final class Promotion implements UnaryTransport {
+    private final UnaryLifecycle<MemberPromoteRequest> call;
     private final CompletableFuture<HttpReply> reply;
 
-    Answer(CompletableFuture<HttpReply> reply) {
+    Promotion(HttpCall http, CompletableFuture<HttpReply> reply) {
+      Origin origin = new Origin(http, CallLoop.current());
+      this.call =
+          new UnaryLifecycle<>(pipeline, pipeline.operations().memberPromote(), origin, this);
       this.reply = reply;
     }
 
-    @Override
-    public void replied(WireMessage message) {
-      reply.complete(PeerServer.members(membership.members()));
+    void start(MemberPromoteRequest request) {
+      if (call.admit()) {
+        call.onRequest(request, null);
+      }
     }
 
     @Override
-    public void refused(EtcdException why) {
-      reply.complete(refusal(why.text()));
+    public void sendResponse(WireMessage response) {
+      end(PeerServer.members(membership.members()));
+    }
+
+    @Override
+    public void sendError(EtcdException error) {
+      end(refusal(error.text()));
+    }
+
+    private void end(HttpReply response) {
+      call.close();
+      reply.complete(response);
     }
   }
 

@@ -24,8 +24,8 @@ import dev.etcdj.server.login.Credentials;
 import dev.etcdj.server.login.TokenOptions;
 import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.membership.MemberRemovedException;
-import dev.etcdj.server.memory.ByteCount;
 import dev.etcdj.server.memory.MemoryBudget;
+import dev.etcdj.server.memory.MemoryShare;
 import dev.etcdj.server.memory.ProcessMemory;
 import dev.etcdj.server.metrics.Metrics;
 import dev.etcdj.server.offline.Restore;
@@ -36,7 +36,6 @@ import dev.etcdj.server.peer.PeerClient;
 import dev.etcdj.server.peer.PeerIdentity;
 import dev.etcdj.server.peer.PeerServer;
 import dev.etcdj.server.peer.PeerTimeouts;
-import dev.etcdj.server.port.PortMemory;
 import dev.etcdj.server.raftnode.HandoverRehearsal;
 import dev.etcdj.server.raftnode.RaftTraceLog;
 import dev.etcdj.server.replica.Limits;
@@ -136,10 +135,7 @@ public final class RunningMember implements AutoCloseable {
     MemoryBudget memory;
     try {
       tokens = TokenOptions.of(config.auth());
-      memory =
-          MemoryBudget.of(
-              ProcessMemory.ofThisProcess(config.limits().memoryBytes()),
-              config.limits().maxRequestBytes());
+      memory = new MemoryBudget(ProcessMemory.ofThisProcess(config.limits().memoryBytes()));
     } catch (IllegalArgumentException e) {
       throw new StartException(String.valueOf(e.getMessage()), e);
     }
@@ -173,9 +169,10 @@ public final class RunningMember implements AutoCloseable {
     BackendOptions backendOptions =
         BackendOptions.of(nanoClock, wakeups.backend())
             .withCadence(config.storage().backendBatchLimit(), config.storage().backendBatchNanos())
-            .withBatchBytes(memory.memtableBytes())
+            .withBatchBytes(memory.bytes(MemoryShare.MEMTABLE))
             .withListener(new StoreListener());
-    MemberStorage storage = openStorage(seams.storage(), backendOptions, memory.logBytes(), dialer);
+    MemberStorage storage =
+        openStorage(seams.storage(), backendOptions, memory.bytes(MemoryShare.RAFT_LOG), dialer);
     long self = storage.log().metadata().nodeId();
     long clusterId = storage.log().metadata().clusterId();
 
@@ -236,7 +233,7 @@ public final class RunningMember implements AutoCloseable {
             replica.membership(),
             new MemberVersions(this));
     PeerRoutes.serve(peerServer, replica, pipeline, DataDir.of(config.storage()).snap());
-    memberMetrics.bind(replica);
+    memberMetrics.bind(replica, memory);
     certificates.bind(metrics);
     this.clients =
         new ClientListener(
@@ -249,7 +246,6 @@ public final class RunningMember implements AutoCloseable {
             metrics,
             tracing == null ? List.of(metrics.grpc()) : List.of(metrics.grpc(), tracing),
             new ConnectionLimit("client", shares.clients(), metrics.connections("client")),
-            PortMemory.within(memory),
             peerLoops);
     clients.whenLost(this::fail);
     peerLoops.whenLost(this::fail);
@@ -323,11 +319,10 @@ public final class RunningMember implements AutoCloseable {
         new ResponseHeaders(
             membership.clusterId(), membership.self(), replica.applier()::headerTerm),
         new BigReads(
-            new BigReads.Limits(
-                SlowWork.READERS, 10_000, memory.bigAnswerBytes(), memory.longestAnswerBytes()),
-            slowWork.bigReads(),
-            replica.timers()),
-        new ByteCount(memory.transactionBytes()),
+            new BigReads.Limits(10_000, memory.maxResponseBytes()),
+            replica.admission().largeReads(),
+            slowWork.bigReads()),
+        replica.admission(),
         this::openSnapshot,
         new WatchClock(metrics.storage(), nanoClock));
   }

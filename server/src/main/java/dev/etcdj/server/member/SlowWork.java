@@ -13,7 +13,8 @@ final class SlowWork implements AutoCloseable {
 
   /// Big reads at once: half of the processors, so that puts have the others. Their budget has room
   /// for four whose length is not known yet.
-  static final int READERS = Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, 4);
+  private static final int READERS =
+      Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, 4);
 
   private static final int MAX_WAITING_PASSWORDS = 256;
   private static final int MAX_WAITING_READS = 16;

@@ -13,8 +13,13 @@ public final class ByteCount {
 
   /// Counts `bytes` if there is room for them; one that is alone always has it.
   public boolean take(long bytes) {
+    return takeMore(bytes, 0);
+  }
+
+  /// As [#take], for a holder that has `ownBytes` already.
+  public boolean takeMore(long bytes, long ownBytes) {
     long now = held.addAndGet(bytes);
-    if (now <= limit || now == bytes) {
+    if (now <= limit || now == ownBytes + bytes) {
       return true;
     }
     held.addAndGet(-bytes);

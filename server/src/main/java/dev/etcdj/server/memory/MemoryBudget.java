@@ -1,63 +1,74 @@
 package dev.etcdj.server.memory;
 
-/// How the memory of a process is divided among what grows with the size of values, and the index
-/// of keys. What is rarely all in use is given out freely: together it is less than the heap,
-/// because arrays of more than half a region of the heap waste part of their last one, and the
-/// collector needs some to spare.
-///
-/// @param requestBytes requests, from their first byte to their answer
-/// @param transactionBytes transactions of many operations, parsed, until their answer
-/// @param proposalBytes proposals that wait for the raft loop
-/// @param logBytes the raft log in memory; see [dev.etcdj.server.raftnode.LogCompactor.Limits]
-/// @param inflightBytes appends to one follower that it has not acknowledged
-/// @param memtableBytes changes of the store that wait for one commit; there are two of them
-/// @param watchBytes recent events for watchers; as much again for history
-/// @param answerBytes long answers that are on their way
-/// @param bigAnswerBytes answers of big reads that are being made or are on their way
-/// @param longestAnswerBytes longest answer that can be given
-/// @param indexBytes keys and their changes, above which nothing is added to them
-/// @param mostIndexBytes the same, above which a member does not start
-/// @param waitingProposals proposals too small to be weighed that wait for their entry; a power of
-///     two
-public record MemoryBudget(
-    long requestBytes,
-    long transactionBytes,
-    long proposalBytes,
-    long logBytes,
-    long inflightBytes,
-    long memtableBytes,
-    long watchBytes,
-    long answerBytes,
-    long bigAnswerBytes,
-    long longestAnswerBytes,
-    long indexBytes,
-    long mostIndexBytes,
-    int waitingProposals) {
+import dev.etcdj.proto.check.Check;
 
-  private static final long MEBIBYTE = 1 << 20;
+/// The size of each [MemoryShare] in one process. The constructor checks that all shares fit
+/// together when all are full. Immutable.
+public final class MemoryBudget {
+  /// The heap that one open call holds, measured with idle watch streams.
+  static final int CALL_BYTES = 3 << 10;
 
-  /// Direct memory that is not given out: the log's buffer, peers' connections, and the unused
-  /// parts of the 4 MiB pieces in which Netty takes it (bench case `squeeze`).
-  private static final long SPARE_DIRECT_BYTES = 18 * MEBIBYTE;
+  /// The shares leave this much of the heap to the collector and to the member's fixed parts.
+  static final int SPARE_HEAP_PERCENT = 5;
 
-  /// @param maxRequestBytes longest request; a few of them always fit
-  public static MemoryBudget of(ProcessMemory process, int maxRequestBytes) {
-    long heap = process.heapBytes();
-    long direct = process.directBytes() - Math.min(process.directBytes() / 2, SPARE_DIRECT_BYTES);
-    long few = 2L * maxRequestBytes + MEBIBYTE;
-    return new MemoryBudget(
-        Math.max(Math.min(heap / 16, direct / 6), few),
-        heap / 8,
-        Math.max(heap / 16, few),
-        Math.clamp(heap / 16, few, Math.max(128 * MEBIBYTE, few)),
-        Math.clamp(heap / 32, few, Math.max(64 * MEBIBYTE, few)),
-        Math.clamp(heap / 32, few, Math.max(64 * MEBIBYTE, few)),
-        Math.clamp(heap / 32, 4 * MEBIBYTE, 32 * MEBIBYTE),
-        Math.max(direct / 6, few),
-        Math.min(direct / 3, 400 * MEBIBYTE),
-        direct / 3,
-        heap / 5 * 2,
-        heap / 4 * 3,
-        (int) Long.highestOneBit(Math.clamp(heap >> 14, 1 << 12, 1 << 16)));
+  /// Direct memory outside the shares: the WAL's buffer, connections to peers, and the unused parts
+  /// of the 4 MiB chunks in which Netty allocates (bench case `squeeze`).
+  private static final long SPARE_DIRECT_BYTES = 18L << 20;
+
+  private final long heapBytes;
+  private final long directBytes;
+
+  /// @throws dev.etcdj.proto.check.InvariantViolation if the shares do not fit
+  public MemoryBudget(ProcessMemory process) {
+    this.heapBytes = process.heapBytes();
+    this.directBytes =
+        process.directBytes() - Math.min(process.directBytes() / 2, SPARE_DIRECT_BYTES);
+    Check.that(
+        sharedHeapBytes() <= heapBytes / 100 * (100 - SPARE_HEAP_PERCENT),
+        "the memory shares exceed the heap");
+    Check.that(sharedDirectBytes() <= directBytes, "the memory shares exceed direct memory");
+  }
+
+  public long bytes(MemoryShare share) {
+    return share.bytes(heapBytes, directBytes);
+  }
+
+  /// The heap that all shares take when they are full.
+  long sharedHeapBytes() {
+    long sum = 0;
+    for (MemoryShare share : MemoryShare.values()) {
+      sum += share.timesInHeap * bytes(share);
+    }
+    return sum;
+  }
+
+  /// The direct memory that all shares take when they are full.
+  long sharedDirectBytes() {
+    long sum = 0;
+    for (MemoryShare share : MemoryShare.values()) {
+      sum += (long) (share.timesInDirect * bytes(share));
+    }
+    return sum;
+  }
+
+  /// The number of calls that may be open.
+  public int openCalls() {
+    return Math.clamp(bytes(MemoryShare.CALLS) / CALL_BYTES, 1, Integer.MAX_VALUE);
+  }
+
+  /// The number of proposals that may be pending, a power of two. Their calls hold their memory.
+  public int pendingProposals() {
+    return (int) Long.highestOneBit(Math.clamp(heapBytes >> 14, 1 << 12, 1 << 16));
+  }
+
+  /// The largest response of a read. One that exceeds its share is sent alone.
+  public long maxResponseBytes() {
+    return MemoryShare.LARGE_READS.uncappedBytes(heapBytes, directBytes);
+  }
+
+  /// A member does not start on a store whose index is larger. Between its share and this size it
+  /// starts with NOSPACE, so that an operator can delete keys.
+  public long maxIndexBytes() {
+    return heapBytes / 4 * 3;
   }
 }

@@ -26,6 +26,9 @@ public final class ServerMetrics {
   public final Gauge proposalsPending;
   /// Proposals that failed or timed out.
   public final Counter proposalsFailed;
+  public final Vec<Counter> requestsRefused;
+  public final Counter writesDelayed;
+  public final Vec<Gauge> memoryShareBytes;
   /// Applies slower than warning-apply-duration.
   public final Counter slowApply;
   /// Linearizable reads whose read index was late.
@@ -135,6 +138,20 @@ public final class ServerMetrics {
     proposalsFailed =
         registry.counter(
             "etcd_server_proposals_failed_total", "The total number of failed proposals seen.");
+    requestsRefused =
+        registry.counters(
+            "etcdj_server_requests_refused_total",
+            "The total number of requests refused because of overload, by reason.",
+            "reason");
+    writesDelayed =
+        registry.counter(
+            "etcdj_server_writes_delayed_total",
+            "The total number of writes delayed so that watchers could keep up.");
+    memoryShareBytes =
+        registry.gauges(
+            "etcdj_server_memory_share_bytes",
+            "The size of each share of the memory budget.",
+            "share");
     slowApply =
         registry.counter(
             "etcd_server_slow_apply_total",

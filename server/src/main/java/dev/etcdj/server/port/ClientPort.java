@@ -1,5 +1,6 @@
 package dev.etcdj.server.port;
 
+import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
 import dev.etcdj.server.direct.DirectMethods;
 import dev.etcdj.server.grpc.MessageBuffers;
@@ -8,7 +9,6 @@ import dev.etcdj.server.http.EventLoops;
 import dev.etcdj.server.http.HttpServerOptions;
 import dev.etcdj.server.http.ListenPoint;
 import dev.etcdj.server.http.Router;
-import dev.etcdj.server.memory.RequestMemory;
 import dev.etcdj.server.tls.Tls;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
@@ -78,20 +78,14 @@ public final class ClientPort implements AutoCloseable {
   ///
   /// @param router for HTTP/1.1; null when there are other ports for that
   /// @param tracers are told of each call
-  /// @param memory that gRPC connections may take
+  /// @param memory for the requests that gRPC connections read
+  /// @param fastPath whether simple calls bypass grpc-java's server
   public record Served(
       List<ServerServiceDefinition> services,
       @Nullable Router router,
       List<ServerStreamTracer.Factory> tracers,
-      PortMemory memory) {
-    /// With as much memory as the only port of this process may take.
-    public Served(
-        List<ServerServiceDefinition> services,
-        @Nullable Router router,
-        List<ServerStreamTracer.Factory> tracers) {
-      this(services, router, tracers, PortMemory.ofProcess());
-    }
-  }
+      RequestMemory memory,
+      boolean fastPath) {}
 
   /// Begins to serve at all addresses.
   ///
@@ -101,13 +95,15 @@ public final class ClientPort implements AutoCloseable {
       EventLoops loops, List<ListenPoint> points, @Nullable Tls tls, Served served, Limits limits)
       throws IOException {
     ClientPort port = new ClientPort();
-    var calls = OpenCalls.within(Runtime.getRuntime().maxMemory()).byClass();
+
     int maxBytes = limits.maxRequestBytes + GRPC_OVERHEAD_BYTES;
     List<ServerServiceDefinition> services =
-        served.services.stream().map(each -> GoStyleServices.wrap(each, maxBytes, calls)).toList();
+        served.services.stream().map(each -> GoStyleServices.wrap(each, maxBytes)).toList();
     DirectMethods direct =
         new DirectMethods(
-            services, served.tracers, bytes -> GoStyleServices.tooLong(bytes, maxBytes));
+            served.fastPath ? services : List.of(),
+            served.tracers,
+            bytes -> GoStyleServices.tooLong(bytes, maxBytes));
     for (ListenPoint point : points) {
       HttpServerOptions options =
           served.router == null ? null : new HttpServerOptions(served.router, limits.headerNanos);

@@ -1,10 +1,5 @@
 package dev.etcdj.server.port;
 
-import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.grpc.ConnectionAttributes;
-import dev.etcdj.server.grpc.Statuses;
-import dev.etcdj.server.memory.ConnectionCalls;
-import dev.etcdj.server.memory.RequestClass;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -18,8 +13,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -27,38 +20,26 @@ import org.jspecify.annotations.Nullable;
 /// service is reached: unknown services and methods, requests that do not parse, requests that
 /// are too long (errors.tsv, grpc-runtime).
 final class GoStyleServices {
-  private static final Status TOO_MANY =
-      Statuses.of(RpcError.REQUEST_TOO_MANY_REQUESTS.exception());
 
   private GoStyleServices() {}
 
   /// The same service with requests read as Go reads them.
   ///
   /// @param maxBytes of one request message
-  /// @param calls count them by class, and those beyond the limit are refused
-  static ServerServiceDefinition wrap(
-      ServerServiceDefinition service, int maxBytes, Map<RequestClass, OpenCalls.OfClass> calls) {
+  static ServerServiceDefinition wrap(ServerServiceDefinition service, int maxBytes) {
     ServiceDescriptor.Builder descriptor =
         ServiceDescriptor.newBuilder(service.getServiceDescriptor().getName())
             .setSchemaDescriptor(service.getServiceDescriptor().getSchemaDescriptor());
     List<? extends ServerMethodDefinition<?, ?>> methods =
-        service.getMethods().stream()
-            .map(method -> wrap(method, maxBytes, callsLike(method, calls)))
-            .toList();
+        service.getMethods().stream().map(method -> wrap(method, maxBytes)).toList();
     methods.forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
     ServerServiceDefinition.Builder wrapped = ServerServiceDefinition.builder(descriptor.build());
     methods.forEach(wrapped::addMethod);
     return wrapped.build();
   }
 
-  private static OpenCalls.OfClass callsLike(
-      ServerMethodDefinition<?, ?> method, Map<RequestClass, OpenCalls.OfClass> calls) {
-    String name = method.getMethodDescriptor().getFullMethodName();
-    return Objects.requireNonNull(calls.get(RequestClass.of(name)));
-  }
-
   private static <Q, R> ServerMethodDefinition<Object, R> wrap(
-      ServerMethodDefinition<Q, R> method, int maxBytes, OpenCalls.OfClass calls) {
+      ServerMethodDefinition<Q, R> method, int maxBytes) {
     MethodDescriptor<Q, R> descriptor = method.getMethodDescriptor();
     String unparsable =
         descriptor.getType() == MethodDescriptor.MethodType.UNARY
@@ -70,17 +51,8 @@ final class GoStyleServices {
     ServerCallHandler<Q, R> handler = method.getServerCallHandler();
     return ServerMethodDefinition.create(
         descriptor.toBuilder(requests, descriptor.getResponseMarshaller()).build(),
-        (call, headers) -> {
-          ConnectionCalls connection = ConnectionAttributes.calls(call);
-          OpenCalls.Place place = calls.begin(connection.areFew());
-          if (place == OpenCalls.Place.NONE) {
-            call.close(TOO_MANY, new Metadata());
-            return new ServerCall.Listener<>() {};
-          }
-          connection.begin();
-          return new RequestListener<>(
-              call, handler.startCall(RequestListener.typed(call), headers), calls, place);
-        });
+        (call, headers) ->
+            new RequestListener<>(call, handler.startCall(RequestListener.typed(call), headers)));
   }
 
   /// The refusal of a request of `bytes`; null when it may be so long.
@@ -130,19 +102,12 @@ final class GoStyleServices {
   private static final class RequestListener<Q, R> extends ServerCall.Listener<Object> {
     private final ServerCall<Object, R> call;
     private final ServerCall.Listener<Q> service;
-    private final OpenCalls.OfClass calls;
-    private final OpenCalls.Place place;
+
     private boolean refused;
 
-    RequestListener(
-        ServerCall<Object, R> call,
-        ServerCall.Listener<Q> service,
-        OpenCalls.OfClass calls,
-        OpenCalls.Place place) {
+    RequestListener(ServerCall<Object, R> call, ServerCall.Listener<Q> service) {
       this.call = call;
       this.service = service;
-      this.calls = calls;
-      this.place = place;
     }
 
     /// The call as its service sees it: requests are what the service's own marshaller has read.
@@ -178,14 +143,8 @@ final class GoStyleServices {
       }
     }
 
-    private void end() {
-      calls.end(place);
-      ConnectionAttributes.calls(call).end();
-    }
-
     @Override
     public void onCancel() {
-      end();
       if (!refused) {
         service.onCancel();
       }
@@ -193,7 +152,6 @@ final class GoStyleServices {
 
     @Override
     public void onComplete() {
-      end();
       if (!refused) {
         service.onComplete();
       }

@@ -1,5 +1,6 @@
 package dev.etcdj.server.port;
 
+import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.direct.DirectCalls;
 import dev.etcdj.server.direct.DirectMethods;
 import dev.etcdj.server.grpc.CallMetadata;
@@ -9,7 +10,6 @@ import dev.etcdj.server.http.ConnectionLimit;
 import dev.etcdj.server.http.HttpServerHandler;
 import dev.etcdj.server.http.HttpServerOptions;
 import dev.etcdj.server.http.ListenPoint;
-import dev.etcdj.server.memory.RequestMemory;
 import dev.etcdj.server.tls.Tls;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
@@ -47,7 +47,7 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
   private final ChannelGroup grpcConnections;
   private final long decisionNanos;
   private final RequestMemory requests;
-  private final Attributes attributes;
+
   private final DirectMethods direct;
 
   /// @param tls needed where `point` takes TLS
@@ -63,7 +63,7 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
       ChannelGroup httpConnections,
       ChannelGroup grpcConnections,
       long decisionNanos,
-      PortMemory memory,
+      RequestMemory memory,
       DirectMethods direct) {
     this.direct = direct;
     this.point = point;
@@ -72,8 +72,7 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
     this.httpConnections = httpConnections;
     this.grpcConnections = grpcConnections;
     this.decisionNanos = decisionNanos;
-    this.requests = memory.requests();
-    this.attributes = ConnectionAttributes.of(memory.requests(), memory.answers());
+    this.requests = memory;
   }
 
   @Override
@@ -186,8 +185,8 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
     /// Where the connection is from tells its calls from those of others: connections take turns.
     private Attributes attributes(ChannelHandlerContext ctx) {
       Attributes.Builder all =
-          ConnectionAttributes.ofOne(
-                  attributes, () -> ConnectionLimit.end(ctx.channel(), ConnectionCounts.End.UNREAD))
+          ConnectionAttributes.of(
+                  () -> ConnectionLimit.end(ctx.channel(), ConnectionCounts.End.UNREAD))
               .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, ctx.channel().remoteAddress())
               .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, ctx.channel().localAddress());
       String name = tls == null ? null : tls.identity(ctx.pipeline());

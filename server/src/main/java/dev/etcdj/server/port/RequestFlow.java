@@ -1,7 +1,7 @@
 package dev.etcdj.server.port;
 
 import dev.etcdj.proto.check.OwnedBy;
-import dev.etcdj.server.memory.RequestMemory;
+import dev.etcdj.server.admission.RequestMemory;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;

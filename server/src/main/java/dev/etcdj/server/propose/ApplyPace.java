@@ -20,8 +20,7 @@ final class ApplyPace {
     meanNanos.setRelease(mean + (counted - mean) / RECENT);
   }
 
-  /// How many entries are applied in `nanos`.
-  long entriesIn(long nanos) {
-    return nanos / Math.max(1, meanNanos.getAcquire());
+  long meanNanos() {
+    return meanNanos.getAcquire();
   }
 }

@@ -20,8 +20,7 @@ public final class Proposal implements LocalProposals.Taken, ProposalListener {
   long id;
   // 0 for any; else the only term in which it is right. Set before the proposal is handed to raft.
   long onlyInTerm;
-  // Whether it leaves the last places to others. Set before the proposal is handed to raft.
-  boolean yields;
+
   // Set before the entry is handed to raft, from where the apply loop gets the entry.
   byte[] data = NO_DATA;
 
@@ -68,11 +67,6 @@ public final class Proposal implements LocalProposals.Taken, ProposalListener {
     }
     term = present;
     return true;
-  }
-
-  @Override
-  public boolean yields() {
-    return yields && !callback.isOfFew();
   }
 
   /// It is on its way to raft once more. Apply loop.

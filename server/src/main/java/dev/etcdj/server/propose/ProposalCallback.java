@@ -8,9 +8,4 @@ public interface ProposalCallback {
   /// Called once, on the apply loop when the entry was applied, else on whatever thread found out
   /// that it will not be. Must be cheap and must not block.
   void done(ApplyResult result);
-
-  /// Whether its client has few requests under way: such are refused last. Where it is proposed.
-  default boolean isOfFew() {
-    return false;
-  }
 }

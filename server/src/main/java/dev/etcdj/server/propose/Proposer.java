@@ -7,6 +7,8 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.server.admission.ProposalLoad;
+import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.auth.AuthInfo;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
@@ -23,20 +25,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Hands requests to raft and their results back. Any thread; nothing here blocks.
 ///
-/// Bounded four times, each answered with the "too many requests" error and nothing proposed: by
-/// the gap between committed and applied (KV-24), by the waiters, by raft's inbox, and writes by
-/// how long they would wait ([WriteLimit]).
-public final class Proposer {
+/// Admission decides whether a client's request gets here. The waiters and raft's queue are bounded
+/// as well: when one is full, the result is `too many requests` and nothing is proposed.
+public final class Proposer implements ProposalLoad {
   /// @param maxRequestBytes most bytes of an encoded entry (KV-118)
-  /// @param maxUnapplied most committed entries that wait for apply (KV-24)
-  /// @param revokesFirst leases may still be revoked when twice as many wait (KV-24)
   /// @param timeoutNanos how long a proposal waits (KV-25)
-  public record Limits(
-      int maxRequestBytes,
-      long maxUnapplied,
-      boolean revokesFirst,
-      long timeoutNanos,
-      long electionTimeoutNanos) {}
+  public record Limits(int maxRequestBytes, long timeoutNanos, long electionTimeoutNanos) {}
 
   static final long SWEEP_NANOS = 200_000_000L;
 
@@ -48,7 +42,7 @@ public final class Proposer {
   private final Connections connections;
   private final LongSupplier appliedIndex;
   private final LongSupplier nanoClock;
-  private final WriteLimit writes;
+
   private final LongAdder failed = new LongAdder();
   // Written by stop(), read by every proposing thread.
   private volatile boolean stopped;
@@ -66,7 +60,7 @@ public final class Proposer {
     this.raft = raft;
     this.membership = membership;
     this.waiters = waiters;
-    this.writes = new WriteLimit(waiters.room());
+
     this.history = history;
     this.connections = connections;
     this.appliedIndex = appliedIndex;
@@ -105,12 +99,7 @@ public final class Proposer {
       ProposalCallback callback) {
     Proposal proposal = new Proposal(waiters, command, callback, nanoClock.getAsLong());
     proposal.onlyInTerm = onlyInTerm;
-    boolean yields = WriteLimit.holds(field);
-    proposal.yields = yields;
-    EtcdException refusal =
-        yields && wouldWaitLong(callback)
-            ? RpcError.REQUEST_TOO_MANY_REQUESTS.exception()
-            : admit(proposal, mostUnapplied(field, callback));
+    EtcdException refusal = register(proposal);
     if (refusal != null) {
       return refused(proposal, refusal, callback);
     }
@@ -120,14 +109,9 @@ public final class Proposer {
       proposal.refuse(RpcError.REQUEST_TOO_LARGE.exception());
     } else if (!raft.propose(Bytes.wrap(data), proposal)) {
       failed.increment();
-      proposal.refuse(RpcError.REQUEST_TOO_MANY_REQUESTS.exception());
+      proposal.refuse(RefusalReason.RAFT_QUEUE.exception());
     }
     return proposal;
-  }
-
-  private boolean wouldWaitLong(ProposalCallback callback) {
-    return (waiters.hasWaiting(writes.waiting()) && !callback.isOfFew())
-        || waiters.keepApplyBusyFor(WriteLimit.LONG_NANOS);
   }
 
   /// Proposes a request that the member makes itself, on behalf of nobody.
@@ -140,13 +124,13 @@ public final class Proposer {
   /// @param change makes the change that carries the given request id
   public Proposal proposeConfChange(LongFunction<ConfChange> change, ProposalCallback callback) {
     Proposal proposal = new Proposal(waiters, null, callback, nanoClock.getAsLong());
-    EtcdException refusal = admit(proposal, limits.maxUnapplied());
+    EtcdException refusal = register(proposal);
     if (refusal != null) {
       return refused(proposal, refusal, callback);
     }
     if (!raft.proposeConfChange(change.apply(proposal.id), proposal)) {
       failed.increment();
-      proposal.refuse(RpcError.REQUEST_TOO_MANY_REQUESTS.exception());
+      proposal.refuse(RefusalReason.RAFT_QUEUE.exception());
     }
     return proposal;
   }
@@ -171,7 +155,7 @@ public final class Proposer {
       proposal.dropped();
     } else if (!raft.propose(Bytes.wrap(proposal.data), proposal)) {
       failed.increment();
-      proposal.refuse(RpcError.REQUEST_TOO_MANY_REQUESTS.exception());
+      proposal.refuse(RefusalReason.RAFT_QUEUE.exception());
     }
   }
 
@@ -186,36 +170,17 @@ public final class Proposer {
     return proposal;
   }
 
-  /// Why nothing can be proposed now, or null (KV-24).
-  public @Nullable EtcdException overload() {
-    return overload(limits.maxUnapplied());
+  /// Whether the member is stopping, so that nothing is proposed any more.
+  public boolean isStopped() {
+    return stopped;
   }
 
-  private @Nullable EtcdException overload(long mostUnapplied) {
+  private @Nullable EtcdException register(Proposal proposal) {
     if (stopped) {
       return RpcError.STOPPED.exception();
     }
-    boolean behind = raft.view().committed() > appliedIndex.getAsLong() + mostUnapplied;
-    return behind ? RpcError.REQUEST_TOO_MANY_REQUESTS.exception() : null;
-  }
-
-  private long mostUnapplied(int field, ProposalCallback callback) {
-    long most = limits.maxUnapplied();
-    if (WriteLimit.holds(field)) {
-      long ofMany = most - most / 8;
-      return overload(ofMany) != null && callback.isOfFew() ? most : ofMany;
-    }
-    boolean first = limits.revokesFirst() && field == InternalRaftRequest.LEASE_REVOKE_FIELD_NUMBER;
-    return first ? 2 * most : most;
-  }
-
-  private @Nullable EtcdException admit(Proposal proposal, long mostUnapplied) {
-    EtcdException overload = overload(mostUnapplied);
-    if (overload != null) {
-      return overload;
-    }
     if (!waiters.register(proposal)) {
-      return RpcError.REQUEST_TOO_MANY_REQUESTS.exception();
+      return RefusalReason.PROPOSAL_BACKLOG.exception();
     }
     // stop() may have swept before the registration above.
     if (stopped && waiters.remove(proposal)) {
@@ -229,14 +194,11 @@ public final class Proposer {
     long now = nanoClock.getAsLong();
     waiters.forEach(
         proposal -> {
-          long waited = now - proposal.startNanos;
-          writes.meets(waited);
-          if (waited >= limits.timeoutNanos()) {
+          if (now - proposal.startNanos >= limits.timeoutNanos()) {
             failed.increment();
             proposal.refuse(timeoutOf(proposal.startNanos).exception());
           }
         });
-    writes.swept(appliedIndex.getAsLong(), SWEEP_NANOS);
   }
 
   private RpcError timeoutOf(long startNanos) {
@@ -279,9 +241,42 @@ public final class Proposer {
     waiters.forEach(proposal -> proposal.refuse(RpcError.STOPPED.exception()));
   }
 
-  /// Proposals that wait, for metrics.
+  @Override
   public int pending() {
     return waiters.count();
+  }
+
+  @Override
+  public int capacity() {
+    return waiters.room();
+  }
+
+  @Override
+  public long oldestWaitNanos() {
+    long now = nanoClock.getAsLong();
+    long[] oldest = {0};
+    waiters.forEach(proposal -> oldest[0] = Math.max(oldest[0], now - proposal.startNanos));
+    return oldest[0];
+  }
+
+  @Override
+  public long appliedIndex() {
+    return appliedIndex.getAsLong();
+  }
+
+  @Override
+  public long unappliedEntries() {
+    return raft.view().committed() - appliedIndex.getAsLong();
+  }
+
+  @Override
+  public long applyNanosPerEntry() {
+    return waiters.applyNanosPerEntry();
+  }
+
+  @Override
+  public double raftQueueUsage() {
+    return raft.proposalQueueUsage();
   }
 
   /// Proposals that timed out or found raft's inbox full, for metrics.

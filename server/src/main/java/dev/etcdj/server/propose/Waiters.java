@@ -1,6 +1,7 @@
 package dev.etcdj.server.propose;
 
 import dev.etcdj.server.apply.LocalProposals;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
@@ -12,9 +13,6 @@ import org.jspecify.annotations.Nullable;
 public final class Waiters implements LocalProposals {
   private static final int PROBES = 64;
 
-  /// So many are let in, however long each takes.
-  private static final int ALWAYS = 8;
-
   private static final int BLOCK_SLOTS = 256;
 
   private final RequestIds ids;
@@ -24,6 +22,7 @@ public final class Waiters implements LocalProposals {
   /// leader's first writes wait for such a visit (bench case `failover`).
   private final AtomicIntegerArray taken;
 
+  private final AtomicInteger count = new AtomicInteger();
   private final int mask;
   private final ApplyPace pace = new ApplyPace();
 
@@ -47,6 +46,7 @@ public final class Waiters implements LocalProposals {
       proposal.id = id;
       taken.incrementAndGet(block(id));
       if (slots.compareAndSet(slot(id), null, proposal)) {
+        count.incrementAndGet();
         return true;
       }
       taken.decrementAndGet(block(id));
@@ -70,24 +70,13 @@ public final class Waiters implements LocalProposals {
     pace.took(nanos);
   }
 
-  /// Whether apply alone will need more than `nanos` for those that wait. Unlike a slow disk, which
-  /// takes many at once, that does not get better with more of them.
-  boolean keepApplyBusyFor(long nanos) {
-    long entries = Math.max(ALWAYS, pace.entriesIn(nanos));
-    return entries < room() && hasWaiting((int) entries);
+  long applyNanosPerEntry() {
+    return pace.meanNanos();
   }
 
   /// How many there is room for.
   int room() {
     return slots.length();
-  }
-
-  /// Whether about so many wait: looks at the one that was registered so many ago. They are served
-  /// in turn, so that most after it wait, too. One that was lost on its way may be there as well;
-  /// so another is looked at.
-  boolean hasWaiting(int count) {
-    long last = ids.last();
-    return slots.get(slot(last - count)) != null && slots.get(slot(last - count / 2)) != null;
   }
 
   boolean holds(Proposal proposal) {
@@ -98,6 +87,7 @@ public final class Waiters implements LocalProposals {
   boolean remove(Proposal proposal) {
     boolean removed = slots.compareAndSet(slot(proposal.id), proposal, null);
     if (removed) {
+      count.decrementAndGet();
       taken.decrementAndGet(block(proposal.id));
     }
     return removed;
@@ -116,13 +106,9 @@ public final class Waiters implements LocalProposals {
     }
   }
 
-  /// How many wait, for metrics.
+  /// How many wait.
   public int count() {
-    int count = 0;
-    for (int block = 0; block < taken.length(); block++) {
-      count += taken.get(block);
-    }
-    return count;
+    return count.get();
   }
 
   private int block(long id) {

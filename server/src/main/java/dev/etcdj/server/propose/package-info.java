@@ -1,8 +1,7 @@
 /// From a checked request to an entry in raft's hands, and from the applied entry to the answer.
 ///
 /// Read in this order: [dev.etcdj.server.propose.Proposer], [dev.etcdj.server.propose.Proposal],
-/// [dev.etcdj.server.propose.Waiters], [dev.etcdj.server.propose.WriteLimit],
-/// [dev.etcdj.server.propose.Timers].
+/// [dev.etcdj.server.propose.Waiters], [dev.etcdj.server.propose.Timers].
 ///
 /// | thread     | does                                         | hands to        |
 /// |------------|----------------------------------------------|-----------------|

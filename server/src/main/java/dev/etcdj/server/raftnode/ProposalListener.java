@@ -6,12 +6,6 @@ public interface ProposalListener {
   /// Raft has refused it: nothing comes of it.
   void dropped();
 
-  /// Whether it leaves the last eighth of the places before the raft loop to those that do not:
-  /// there may be masses of it.
-  default boolean yields() {
-    return false;
-  }
-
   /// Raft is about to be given it. Only the leader of this term can append it, and only in this
   /// term.
   ///

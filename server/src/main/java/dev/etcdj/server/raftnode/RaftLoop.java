@@ -56,8 +56,7 @@ public final class RaftLoop implements Agent, RaftHandle {
 
   private final AgentGuard guard = new AgentGuard("raft-loop");
 
-  /// See [ProposalListener#yields].
-  private final int placesForMasses;
+  private final int proposalCapacity;
 
   @OwnedBy("raft-loop")
   private final List<Bytes> batch = new ArrayList<>();
@@ -117,7 +116,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     this.doubt = new LeaderDoubt(ticks);
     this.inbox = new MpscArrayQueue<>(capacity.count());
     this.proposals = new ProposalQueue(capacity.count(), capacity.proposalBytes());
-    this.placesForMasses = capacity.count() - capacity.count() / 8;
+    this.proposalCapacity = capacity.count();
     var status = node.status();
     this.view =
         new RaftView(
@@ -466,10 +465,12 @@ public final class RaftLoop implements Agent, RaftHandle {
   }
 
   @Override
+  public double proposalQueueUsage() {
+    return (double) proposals.size() / proposalCapacity;
+  }
+
+  @Override
   public boolean propose(Bytes data, ProposalListener listener) {
-    if (proposals.size() >= placesForMasses && listener.yields()) {
-      return false;
-    }
     return offerFromClient(new Input.Proposal(data, listener));
   }
 

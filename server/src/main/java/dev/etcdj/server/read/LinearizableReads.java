@@ -4,6 +4,7 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.raft.ReadState;
 import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.propose.RequestIds;
@@ -121,7 +122,7 @@ public final class LinearizableReads {
       if (stopped) {
         refusal = RpcError.STOPPED.exception();
       } else if (outstanding >= limits.maxWaiting()) {
-        refusal = RpcError.REQUEST_TOO_MANY_REQUESTS.exception();
+        refusal = RefusalReason.READ_QUEUE.exception();
       } else {
         outstanding++;
         waiting.add(read);

@@ -1,9 +1,17 @@
 package dev.etcdj.server.replica;
 
+import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.memory.MemoryBudget;
+import dev.etcdj.server.memory.MemoryShare;
 
 /// How much of everything a replica holds at most.
-public record Limits(Queues queues, Requests requests, Raft raft, Watch watch, Index index) {
+public record Limits(
+    Queues queues,
+    Requests requests,
+    Raft raft,
+    Watch watch,
+    Index index,
+    Admission.Limits admission) {
   /// A restart reads at least what was written since the last checkpoint.
   private static final long CHECKPOINT_BYTES = 256L << 20;
 
@@ -14,18 +22,36 @@ public record Limits(Queues queues, Requests requests, Raft raft, Watch watch, I
   /// should last until it has handed over (bench case `failover`).
   private static final int WAL_APPENDS = 16_384;
 
+  /// The most entries in one append to a follower.
+  private static final int APPEND_BYTES = 1 << 20;
+
+  /// A response up to this size fits into the first flow-control window of its stream.
+  private static final int SMALL_RESPONSE_BYTES = 64 << 10;
+
+  /// etcd's limit (KV-24).
+  private static final int UNAPPLIED_ENTRIES = 5_000;
+
   /// Those of a member that serves, within `budget`.
   public static Limits within(MemoryBudget budget) {
+    long logBytes = budget.bytes(MemoryShare.RAFT_LOG);
     return new Limits(
-        new Queues(4096, budget.proposalBytes(), WAL_APPENDS, 64),
-        new Requests(budget.waitingProposals(), 1 << 16, 5_000),
+        new Queues(4096, budget.bytes(MemoryShare.PROPOSALS), WAL_APPENDS, 64),
+        new Requests(budget.pendingProposals(), 1 << 16),
         new Raft(
-            new Log(100, budget.logBytes(), CHECKPOINT_BYTES),
-            1 << 20,
+            new Log(100, logBytes, CHECKPOINT_BYTES),
+            APPEND_BYTES,
             512,
-            budget.inflightBytes()),
-        new Watch(budget.watchBytes(), RING_REVISIONS),
-        new Index(budget.indexBytes(), budget.mostIndexBytes()));
+            Math.max(logBytes / 2, 2L * APPEND_BYTES)),
+        new Watch(budget.bytes(MemoryShare.WATCH_EVENTS), RING_REVISIONS),
+        new Index(budget.bytes(MemoryShare.INDEX), budget.maxIndexBytes()),
+        new Admission.Limits(
+            budget.openCalls(),
+            budget.bytes(MemoryShare.REQUESTS),
+            budget.bytes(MemoryShare.PARSED_REQUESTS),
+            SMALL_RESPONSE_BYTES,
+            budget.bytes(MemoryShare.RESPONSES),
+            budget.bytes(MemoryShare.LARGE_READS),
+            UNAPPLIED_ENTRIES));
   }
 
   /// What waits for an agent.
@@ -40,8 +66,7 @@ public record Limits(Queues queues, Requests requests, Raft raft, Watch watch, I
   ///
   /// @param proposals that wait for their entry; a power of two
   /// @param reads linearizable reads that wait
-  /// @param unapplied committed entries that wait for apply before proposals are refused (KV-24)
-  public record Requests(int proposals, int reads, long unapplied) {}
+  public record Requests(int proposals, int reads) {}
 
   /// Of consensus.
   ///

@@ -9,6 +9,7 @@ import dev.etcdj.raft.RawNode;
 import dev.etcdj.raft.ReadState;
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.raft.trace.TraceSink;
+import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.agent.Agent;
 import dev.etcdj.server.agent.ChainedAgent;
 import dev.etcdj.server.agent.FunctionAgent;
@@ -82,6 +83,7 @@ public final class Replica implements AutoCloseable {
   private final WalWriter walWriter;
   private final RaftLoop raft;
   private final StateMachine machine;
+  private final Admission admission;
   private final DiskWatch diskWatch;
   private final LeaderPriority leaderPriority;
   private final SnapshotTaker snapshots;
@@ -154,6 +156,14 @@ public final class Replica implements AutoCloseable {
             new StateMachine.Drive(clock, wakeups.apply(), wakeups.timers()),
             listener);
     watches.attach(state().kv());
+    this.admission =
+        new Admission(
+            limits.admission(),
+            config.features().has(Feature.PRIORITY_REQUEST),
+            config.timing().requestTimeoutNanos(),
+            proposer(),
+            watches::backlogNanos,
+            new Admission.Clock(clock, timers()::after));
     this.diskWatch =
         new DiskWatch(
             space(), raft, now -> syncs.isSlow(now, raft.syncStallNanos()), electionNanos, clock);
@@ -342,6 +352,7 @@ public final class Replica implements AutoCloseable {
   public void start(Runnable published) {
     directory.open();
     machine.start();
+    timers().every(Admission.SWEEP_NANOS, admission::sweep);
     expirer.start(timers());
     effects.start(timers());
     rollbacks.start(timers(), listener::failed);
@@ -410,6 +421,10 @@ public final class Replica implements AutoCloseable {
 
   public Applier applier() {
     return machine.applier();
+  }
+
+  public Admission admission() {
+    return admission;
   }
 
   public Proposer proposer() {

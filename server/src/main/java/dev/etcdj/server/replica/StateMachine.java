@@ -164,8 +164,6 @@ public final class StateMachine implements RaftEvents {
         new Proposer(
             new Proposer.Limits(
                 config.limits().maxRequestBytes(),
-                limits.requests().unapplied(),
-                config.features().has(Feature.PRIORITY_REQUEST),
                 config.timing().requestTimeoutNanos(),
                 electionNanos),
             raft,

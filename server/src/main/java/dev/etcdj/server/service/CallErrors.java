@@ -40,8 +40,23 @@ final class CallErrors {
     return RpcError.NO_LEADER.exception();
   }
 
-  /// The server has too much to do.
-  static EtcdException overloaded() {
-    return RpcError.REQUEST_TOO_MANY_REQUESTS.exception();
+  /// Whether clients take `error` to mean that the request changed nothing and may be sent again.
+  static boolean meansNothingHappened(EtcdException error) {
+    String text = error.text();
+    return text.equals(RpcError.REQUEST_TOO_MANY_REQUESTS.text())
+        || text.equals(RpcError.NO_LEADER.text())
+        || text.equals(RpcError.PROPOSAL_DROPPED.text());
+  }
+
+  /// The request may have been applied, and its response cannot be delivered. etcd's clients know
+  /// the timeout as the error that leaves the outcome unknown.
+  static EtcdException outcomeUnknown() {
+    return RpcError.TIMEOUT.exception();
+  }
+
+  /// The response exceeds what a gRPC message can hold.
+  static EtcdException responseTooLarge() {
+    return new EtcdException(
+        RpcError.Code.RESOURCE_EXHAUSTED, "trying to send message larger than max (2147483647)");
   }
 }

@@ -1,5 +1,6 @@
 package dev.etcdj.server.service;
 
+import dev.etcdj.server.admission.ConnectionCalls;
 import org.jspecify.annotations.Nullable;
 
 /// Where a request comes from. What a call that is made on behalf of another one has from that.
@@ -15,6 +16,11 @@ public interface CallOrigin {
 
   /// Whose turn it is among calls that share a connection.
   Object connection();
+
+  /// The open calls of its connection. By default a connection carries one call at a time.
+  default ConnectionCalls connectionCalls() {
+    return new ConnectionCalls();
+  }
 
   /// Closes the connection of a caller that does not read its answer, which frees the answer's
   /// memory. Nothing happens where there is no connection. Any thread.

@@ -39,13 +39,17 @@ abstract class ComposedOperation<Q extends MessageLite, R extends MessageLite>
 
   @Override
   final void read(UnaryCall<Q> call) {
-    Pending<R> pending = compose(new InProcessClient(api, call), call.request());
+    InProcessClient client = new InProcessClient(api, call, requestClass());
+    Pending<R> pending = compose(client, call.request());
     call.onClose(pending.cancel());
     var _ =
         pending
             .answer()
             .whenComplete(
                 (reply, failure) -> {
+                  if (client.hasWritten()) {
+                    call.markApplied();
+                  }
                   if (failure == null) {
                     call.reply(reply);
                   } else {

@@ -80,7 +80,7 @@ final class ElectionOperations {
 
     @Override
     protected StreamHandler<LeaderRequest> open(StreamCall call, Access access) {
-      return new ObserveHandler(new InProcessClient(api, call), call);
+      return new ObserveHandler(new InProcessClient(api, call, requestClass()), call);
     }
   }
 }

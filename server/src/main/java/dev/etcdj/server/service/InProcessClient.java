@@ -11,6 +11,7 @@ import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.etcdserverpb.TxnResponse;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.admission.RequestClass;
 import dev.etcdj.server.concurrency.RecipeClient;
 import dev.etcdj.server.wire.WireMessage;
 import java.util.List;
@@ -29,10 +30,19 @@ final class InProcessClient implements RecipeClient {
 
   private final Api api;
   private final CallOrigin origin;
+  private final RequestClass requestClass;
+  private boolean written;
 
-  InProcessClient(Api api, CallOrigin origin) {
+  /// @param requestClass the class of the outer call
+  InProcessClient(Api api, CallOrigin origin, RequestClass requestClass) {
     this.api = api;
     this.origin = origin;
+    this.requestClass = requestClass;
+  }
+
+  /// Whether one of its writes was applied.
+  boolean hasWritten() {
+    return written;
   }
 
   @Override
@@ -52,35 +62,34 @@ final class InProcessClient implements RecipeClient {
 
   @Override
   public Watching watch(List<WatchCreateRequest> requests, Listener listener) {
-    InProcessWatch watch = new InProcessWatch(origin, requests, listener);
-    watch.begin(api.pipeline(), api.watch());
-    return watch;
+    return new InProcessWatch(api, origin, requests, listener).begin();
   }
 
   private <Q extends MessageLite, R> CompletableFuture<R> call(
-      UnaryOperation<Q> operation, Q request, Parser<R> replies) {
-    Answer<R> answer = new Answer<>(origin.loop(), replies);
-    InProcessCall<Q> call = new InProcessCall<>(api.pipeline(), operation, request, origin, answer);
-    call.start();
-    return answer.future.whenComplete((_, _) -> call.end());
+      UnaryOperation<Q> operation, Q request, Parser<R> responses) {
+    Result<R> result = new Result<>(origin.loop(), responses, new CompletableFuture<>());
+    UnaryLifecycle<Q> call = new UnaryLifecycle<>(api.pipeline(), operation, origin, result);
+    // Work that has begun is finished, or undone, ahead of new writes.
+    call.admitNested(written ? RequestClass.CONTROL : requestClass);
+    call.start(request, null);
+    return result.future.whenComplete(
+        (_, _) -> {
+          written |= call.isApplied();
+          call.close();
+        });
   }
 
-  /// What one call comes to.
-  private record Answer<R>(CallExecutor loop, Parser<R> replies, CompletableFuture<R> future)
-      implements InProcessCall.Outcome {
-    Answer(CallExecutor loop, Parser<R> replies) {
-      this(loop, replies, new CompletableFuture<>());
+  private record Result<R>(CallExecutor loop, Parser<R> responses, CompletableFuture<R> future)
+      implements UnaryTransport {
+    @Override
+    public void sendResponse(WireMessage response) {
+      R parsed = parse(response, responses);
+      loop.execute(() -> future.complete(parsed));
     }
 
     @Override
-    public void replied(WireMessage message) {
-      R reply = parse(message, replies);
-      loop.execute(() -> future.complete(reply));
-    }
-
-    @Override
-    public void refused(EtcdException why) {
-      future.completeExceptionally(why);
+    public void sendError(EtcdException error) {
+      future.completeExceptionally(error);
     }
   }
 
@@ -88,7 +97,7 @@ final class InProcessClient implements RecipeClient {
     try {
       return parser.parseFrom(message.toByteArray());
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a reply that is none", e);
+      throw new IllegalStateException("the member cannot parse its own response", e);
     }
   }
 }

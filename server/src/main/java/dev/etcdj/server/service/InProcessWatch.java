@@ -1,10 +1,11 @@
 package dev.etcdj.server.service;
 
+import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.RequestClass;
 import dev.etcdj.server.concurrency.RecipeClient;
 import dev.etcdj.server.wire.WireMessage;
 import java.util.ArrayDeque;
@@ -12,161 +13,62 @@ import java.util.List;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/// A watch stream whose client is in this member and takes every message at once. Lives where its
-/// origin lives.
-final class InProcessWatch implements StreamCall, RecipeClient.Watching {
-  private final CallOrigin origin;
+/// The adapter of a watch stream whose client is in this member and takes every message at once.
+@OwnedBy("event-loop")
+final class InProcessWatch implements StreamTransport, RecipeClient.Watching {
+  private final StreamLifecycle<WatchRequest> call;
   private final Queue<WatchCreateRequest> requests;
   private final RecipeClient.Listener listener;
-  private @Nullable StreamHandler<WatchRequest> handler;
-  private @Nullable Runnable onClose;
-  private int asked;
-  private boolean ended;
+  private boolean closed;
 
   InProcessWatch(
-      CallOrigin origin, List<WatchCreateRequest> requests, RecipeClient.Listener listener) {
-    this.origin = origin;
+      InProcessClient.Api api,
+      CallOrigin origin,
+      List<WatchCreateRequest> requests,
+      RecipeClient.Listener listener) {
+    this.call = new StreamLifecycle<>(api.pipeline(), api.watch(), origin, this);
     this.requests = new ArrayDeque<>(requests);
     this.listener = listener;
   }
 
-  void begin(Pipeline pipeline, WatchOperations.Watch operation) {
-    handler = pipeline.open(operation, this);
-    sendRequests();
-  }
-
-  private void sendRequests() {
-    StreamHandler<WatchRequest> serving = handler;
-    while (serving != null && asked > 0 && !ended) {
-      WatchCreateRequest next = requests.poll();
-      if (next == null) {
-        return;
-      }
-      asked--;
-      WatchRequest request = WatchRequest.newBuilder().setCreateRequest(next).build();
-      loop()
-          .enqueue(
-              () -> {
-                if (!ended) {
-                  try {
-                    serving.onRequest(request);
-                  } catch (EtcdException e) {
-                    fail(e);
-                  }
-                }
-              });
-    }
+  InProcessWatch begin() {
+    call.admitNested(RequestClass.WATCH);
+    call.start();
+    return this;
   }
 
   @Override
   public void close() {
-    if (ended) {
-      return;
-    }
-    ended = true;
-    // The handler may be sending: what it stands on is taken away behind it.
-    loop()
-        .enqueue(
-            () -> {
-              Runnable action = onClose;
-              onClose = null;
-              if (action != null) {
-                action.run();
-              }
-              if (handler != null) {
-                handler.onEnd();
-              }
-            });
+    closed = true;
+    // Later, because the listener may call this while the handler sends.
+    call.loop().enqueue(call::close);
   }
-
-  // ---- for the handler --------------------------------------------------------------------------
 
   @Override
   public void request(int count) {
-    asked += count;
-    sendRequests();
+    for (int i = 0; i < count && !requests.isEmpty(); i++) {
+      WatchRequest request = WatchRequest.newBuilder().setCreateRequest(requests.remove()).build();
+      call.loop().enqueue(() -> call.onRequest(request));
+    }
   }
-
-  @Override
-  public void open() {}
 
   @Override
   public boolean isReady() {
-    return !ended;
+    return !closed;
   }
 
   @Override
-  public void limitQueuedBytes(int bytes) {}
-
-  @Override
   public void send(WireMessage message) {
-    if (!ended) {
+    if (!closed) {
       listener.received(InProcessClient.parse(message, WatchResponse.parser()));
     }
   }
 
   @Override
-  public boolean sendNext(MessageSource source) {
-    WireMessage message = source.poll();
-    if (message == null) {
-      return false;
-    }
-    send(message);
-    return true;
-  }
-
-  @Override
-  public void complete() {
-    fail(RpcError.STOPPED.exception());
-  }
-
-  @Override
-  public void fail(EtcdException why) {
-    if (!ended) {
+  public void sendStatus(@Nullable EtcdException error) {
+    if (!closed) {
       close();
-      listener.ended(why);
+      listener.ended(error != null ? error : CallErrors.stopped());
     }
-  }
-
-  @Override
-  public void failed(EtcdException why) {
-    loop().execute(() -> fail(why));
-  }
-
-  @Override
-  public boolean hasEnded() {
-    return ended;
-  }
-
-  @Override
-  public void onClose(Runnable action) {
-    onClose = action;
-  }
-
-  // ---- who calls --------------------------------------------------------------------------------
-
-  @Override
-  public Caller caller() {
-    return origin.caller();
-  }
-
-  @Override
-  public boolean requiresLeader() {
-    return origin.requiresLeader();
-  }
-
-  @Override
-  public byte @Nullable [] clientApiVersion() {
-    return origin.clientApiVersion();
-  }
-
-  @Override
-  public Object connection() {
-    return origin.connection();
-  }
-
-  @Override
-  public CallExecutor loop() {
-    return origin.loop();
   }
 }

@@ -50,6 +50,11 @@ final class KvOperations {
     }
 
     @Override
+    boolean isRepeatable(RangeRequest request) {
+      return true;
+    }
+
+    @Override
     public void validate(RangeRequest request) {
       Validation.range(request);
     }
@@ -155,6 +160,11 @@ final class KvOperations {
     }
 
     @Override
+    long responseCost(PutRequest request, boolean readsStore) {
+      return new ResponseCost(context, readsStore).of(request);
+    }
+
+    @Override
     public void validate(PutRequest request) {
       Validation.put(request);
     }
@@ -177,6 +187,11 @@ final class KvOperations {
     @Override
     public Permission permission(DeleteRangeRequest request) {
       return Permissions.of(Commands.delete(request));
+    }
+
+    @Override
+    long responseCost(DeleteRangeRequest request, boolean readsStore) {
+      return new ResponseCost(context, readsStore).of(request);
     }
 
     @Override
@@ -236,6 +251,16 @@ final class KvOperations {
         }
       }
       return count;
+    }
+
+    @Override
+    long responseCost(TxnRequest request, boolean readsStore) {
+      return new ResponseCost(context, readsStore).of(request);
+    }
+
+    @Override
+    boolean isRepeatable(TxnRequest request) {
+      return onlyRanges(request);
     }
 
     @Override

@@ -90,6 +90,11 @@ final class LeaseOperations {
     }
 
     @Override
+    boolean revokesLease() {
+      return true;
+    }
+
+    @Override
     public Permission permission(LeaseRevokeRequest request) {
       return new Permission.All(
           List.of(Permission.ANY_USER, new Permission.WriteLease(request.getID())));

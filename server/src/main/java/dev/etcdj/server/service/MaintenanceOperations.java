@@ -15,11 +15,10 @@ import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.StatusRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.MaintenanceTask;
+import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.auth.Permission;
 import dev.etcdj.server.state.ApplyResult;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /// `etcdserverpb.Maintenance`: Status, alarms, hashes and backups.
 final class MaintenanceOperations {
@@ -55,10 +54,8 @@ final class MaintenanceOperations {
   /// MAINT-12. Walks the whole store: on a virtual thread of its own. Beyond the limit a call is
   /// refused with "too many requests".
   static final class HashKv extends UnaryOperation<HashKVRequest> {
-    private static final int MAX_HASHING = 4;
 
     private final ServiceContext context;
-    private final AtomicInteger hashing = new AtomicInteger();
 
     HashKv(ServiceContext context) {
       super(
@@ -80,10 +77,7 @@ final class MaintenanceOperations {
 
     @Override
     void read(UnaryCall<HashKVRequest> call) {
-      if (hashing.incrementAndGet() > MAX_HASHING) {
-        hashing.decrementAndGet();
-        throw CallErrors.overloaded();
-      }
+      context.admission().begin(MaintenanceTask.HASH_KV);
       Thread.ofVirtual().name("hash-kv").start(() -> hash(call));
     }
 
@@ -94,7 +88,7 @@ final class MaintenanceOperations {
       } catch (RuntimeException e) {
         call.loop().execute(() -> CallErrors.thrown(call, name(), e));
       } finally {
-        hashing.decrementAndGet();
+        context.admission().end(MaintenanceTask.HASH_KV);
       }
     }
 
@@ -110,9 +104,6 @@ final class MaintenanceOperations {
 
   /// MAINT-15..20.
   static final class Snapshot extends StreamOperation<SnapshotRequest> {
-    /// Backups at a time: each may take the store's size on the disk for a slow caller. Beyond
-    /// that a call is refused with "too many requests".
-    final Semaphore places = new Semaphore(4);
 
     private final ServiceContext context;
     private final StatusReporter reporter;
@@ -141,7 +132,6 @@ final class MaintenanceOperations {
   /// MAINT-10, MAINT-11. One at a time: it holds a view of the store for the whole walk.
   static final class Hash extends UnaryOperation<HashRequest> {
     private final ServiceContext context;
-    private final AtomicBoolean hashing = new AtomicBoolean();
 
     Hash(ServiceContext context) {
       super(
@@ -161,9 +151,7 @@ final class MaintenanceOperations {
 
     @Override
     void read(UnaryCall<HashRequest> call) {
-      if (!hashing.compareAndSet(false, true)) {
-        throw CallErrors.overloaded();
-      }
+      context.admission().begin(MaintenanceTask.HASH);
       Thread.ofVirtual().name("hash").start(() -> hash(call));
     }
 
@@ -179,7 +167,7 @@ final class MaintenanceOperations {
       } catch (RuntimeException e) {
         call.loop().execute(() -> CallErrors.thrown(call, name(), e));
       } finally {
-        hashing.set(false);
+        context.admission().end(MaintenanceTask.HASH);
       }
     }
   }
@@ -209,13 +197,15 @@ final class MaintenanceOperations {
     /// The copying is one long call into LMDB, which would hold a virtual thread's carrier.
     @Override
     void read(UnaryCall<DefragmentRequest> call) {
+      context.admission().begin(MaintenanceTask.DEFRAGMENT);
       Thread.ofPlatform().daemon().name("defragment").start(() -> defragment(call));
     }
 
     private void defragment(UnaryCall<DefragmentRequest> call) {
       try {
-        if (!context.state().defragmentation().run()) {
-          throw CallErrors.overloaded();
+        if (!run()) {
+          // An automatic defragmentation is running.
+          throw RefusalReason.MAINTENANCE.exception();
         }
         call.loop().execute(() -> call.reply(DefragmentResponse.getDefaultInstance()));
       } catch (StorageException e) {
@@ -223,6 +213,15 @@ final class MaintenanceOperations {
         call.failed(new EtcdException(RpcError.Code.UNKNOWN, reason));
       } catch (RuntimeException e) {
         call.loop().execute(() -> CallErrors.thrown(call, name(), e));
+      }
+    }
+
+    /// Ends the task before the response is sent, so that the client's next call is admitted.
+    private boolean run() {
+      try {
+        return context.state().defragmentation().run();
+      } finally {
+        context.admission().end(MaintenanceTask.DEFRAGMENT);
       }
     }
   }

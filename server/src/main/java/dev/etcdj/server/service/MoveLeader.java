@@ -3,22 +3,20 @@ package dev.etcdj.server.service;
 import dev.etcdj.proto.etcdserverpb.MoveLeaderRequest;
 import dev.etcdj.proto.etcdserverpb.MoveLeaderResponse;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.MaintenanceTask;
 import dev.etcdj.server.auth.Permission;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.raftnode.RaftView;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /// `Maintenance.MoveLeader` (CLUS-105..107): hands leadership to the member that the caller names,
 /// and answers when that one leads.
 final class MoveLeader extends UnaryOperation<MoveLeaderRequest> {
-  private static final int MAX_WAITING = 64;
 
   /// A transfer that has not come about by then was given up by raft.
   private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(7);
 
   private final ServiceContext context;
-  private final Semaphore places = new Semaphore(MAX_WAITING);
 
   MoveLeader(ServiceContext context) {
     super(
@@ -51,21 +49,20 @@ final class MoveLeader extends UnaryOperation<MoveLeaderRequest> {
     }
     if (target == view.self()) {
       call.reply(MoveLeaderResponse.getDefaultInstance());
-    } else if (places.tryAcquire()) {
+    } else {
+      context.admission().begin(MaintenanceTask.MOVE_LEADER);
       context.raft().transferLeader(target);
       await(call, target, LIMIT_NANOS);
-    } else {
-      throw CallErrors.overloaded();
     }
   }
 
   /// Looks again and again, from the timers' thread.
   private void await(UnaryCall<MoveLeaderRequest> call, long target, long nanosLeft) {
     if (context.raft().view().leader() == target) {
-      places.release();
+      context.admission().end(MaintenanceTask.MOVE_LEADER);
       call.loop().execute(() -> call.reply(MoveLeaderResponse.getDefaultInstance()));
     } else if (nanosLeft <= 0) {
-      places.release();
+      context.admission().end(MaintenanceTask.MOVE_LEADER);
       call.failed(RpcError.LEADER_TRANSFER_TIMEOUT.exception());
     } else {
       long pause = context.limits().electionTimeoutNanos() / 20;

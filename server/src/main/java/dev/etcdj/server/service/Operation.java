@@ -1,15 +1,16 @@
 package dev.etcdj.server.service;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.server.admission.RequestClass;
 import dev.etcdj.server.auth.Permission;
 
-/// How one RPC is served: what [Operations] has a row for. Stateless, but for bounds on work under
-/// way: one object serves all calls.
+/// How one RPC is served: what [Operations] has a row for. Stateless: one object serves all calls.
 public abstract sealed class Operation<Q extends MessageLite>
     permits UnaryOperation, StreamOperation {
   private final String name;
   private final Q example;
   private final LearnerPolicy learners;
+  private final RequestClass requestClass;
 
   /// @param name service and method, `etcdserverpb.KV/Put`
   /// @param example of the request's type, for its parser
@@ -17,6 +18,7 @@ public abstract sealed class Operation<Q extends MessageLite>
     this.name = name;
     this.example = example;
     this.learners = learners;
+    this.requestClass = RequestClass.of(name);
   }
 
   /// Service and method, `etcdserverpb.KV/Put`.
@@ -32,6 +34,11 @@ public abstract sealed class Operation<Q extends MessageLite>
   /// Whether a learner serves it.
   public final LearnerPolicy learners() {
     return learners;
+  }
+
+  /// The class under which its calls are admitted.
+  public final RequestClass requestClass() {
+    return requestClass;
   }
 
   /// What the caller must be allowed to do, once authentication is on.

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /// The table of all RPCs. Each of the public API has a row that says how it is served.
 public final class Operations {
@@ -78,6 +79,11 @@ public final class Operations {
   /// What other members forward to the leader.
   public UnaryOperation<MemberPromoteRequest> memberPromote() {
     return memberPromote;
+  }
+
+  /// The operation of an RPC such as `etcdserverpb.KV/Put`, or null.
+  public @Nullable Operation<?> named(String name) {
+    return served.get(name);
   }
 
   /// Everything that is served, in the order of the table.

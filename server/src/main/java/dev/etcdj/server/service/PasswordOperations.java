@@ -11,6 +11,7 @@ import dev.etcdj.proto.etcdserverpb.AuthenticateResponse;
 import dev.etcdj.proto.etcdserverpb.InternalAuthenticateRequest;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.auth.AuthInfo;
 import dev.etcdj.server.auth.AuthState;
 import dev.etcdj.server.auth.Permission;
@@ -210,7 +211,7 @@ final class PasswordOperations {
         UnaryCall<AuthenticateRequest> call, long authRevision, Passwords.Outcome outcome) {
       switch (outcome) {
         case WRONG -> throw RpcError.AUTH_FAILED.exception();
-        case NOT_CHECKED -> throw CallErrors.overloaded();
+        case NOT_CHECKED -> throw RefusalReason.PASSWORD_QUEUE.exception();
         case RIGHT -> {
           var login =
               InternalAuthenticateRequest.newBuilder()
@@ -233,6 +234,7 @@ final class PasswordOperations {
       if (result instanceof ApplyResult.Refused refused) {
         throw refused.error();
       }
+      call.markApplied();
       ApplyResult.LoggedIn login = (ApplyResult.LoggedIn) result;
       if (login.authRevision() == authRevision) {
         credentials.tokens().issue(login, onLoop(call, token -> call.reply(answer(login, token))));

@@ -3,33 +3,28 @@ package dev.etcdj.server.service;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.auth.AuthInfo;
 import dev.etcdj.server.login.Credentials;
-import dev.etcdj.server.memory.ByteCount;
-import dev.etcdj.server.propose.Proposer;
-import dev.etcdj.server.read.LinearizableReads;
-import dev.etcdj.server.state.ApplyResult;
-import org.jspecify.annotations.Nullable;
 
-/// The way of every request, whichever way it came in. The order of the stages decides which error
-/// a caller sees when several are due, so it is etcd's:
+/// The stages of every request, on every transport. Their order decides which error a client sees
+/// when several apply, so it is etcd's:
 ///
-/// 1. admit: learner, version of the client, leader (KV-20)
+/// 1. preconditions: learner, version of the client, leader (KV-20)
 /// 2. quota, then validation (KV-21)
-/// 3. of a write: overload, then authenticate, then authorise where apply does not, then propose
-///    (KV-22); of a read: wait for the read index where it is linearizable, then authenticate, then
-///    authorise, then read (KV-50, AUTH-78)
-/// 4. answer
+/// 3. a write: overload, authentication, authorisation unless apply does it, proposal (KV-22); a
+///    read: the read index if it is linearizable, authentication, authorisation, the read (KV-50,
+///    AUTH-78)
 ///
-/// Holds no state of a call. Everything runs on the loop of the call and does not block.
+/// [UnaryLifecycle] and [StreamLifecycle] hold the state of a call and turn what a stage throws
+/// into its error. Everything runs on the call's loop and does not block.
 public final class Pipeline {
   private final ServiceContext context;
   private final Operations operations;
+  private final Preconditions preconditions;
   private final Admission admission;
   private final Access access;
   private final OpenStreams streams = new OpenStreams();
-  private final Proposer proposer;
-  private final LinearizableReads reads;
 
   public Pipeline(
       ServiceContext context,
@@ -38,13 +33,12 @@ public final class Pipeline {
       Authenticator authenticator) {
     this.context = context;
     this.operations = Operations.of(context, status, credentials, this);
-    this.admission = new Admission(context.membership(), context.raft());
+    this.preconditions = new Preconditions(context.membership(), context.raft());
+    this.admission = context.admission();
     this.access = new Access(authenticator, context.stores());
     var _ =
         new LeaderMonitor(
             context.raft(), context.timers(), context.limits().electionTimeoutNanos(), streams);
-    this.proposer = context.proposer();
-    this.reads = context.reads();
   }
 
   /// What there is to serve.
@@ -52,123 +46,78 @@ public final class Pipeline {
     return operations;
   }
 
+  public Admission admission() {
+    return admission;
+  }
+
   /// Stage 1.
   ///
-  /// @return why the call is refused, or null
-  public @Nullable EtcdException admit(Operation<?> operation, Call call) {
-    return admission.refusal(operation, call);
-  }
-
-  // ---- one request, one reply -------------------------------------------------------------------
-
-  /// The request of an admitted call is there.
-  public <Q extends MessageLite> void start(UnaryOperation<Q> operation, UnaryCall<Q> call) {
-    try {
-      Q request = call.request();
-      if (!context.state().space().allows(operation.quotaCost(request))) {
-        failNoSpace(call);
-        return;
-      }
-      operation.validate(request);
-      if (!hold(operation.heapCost(request), call)) {
-        call.fail(RpcError.REQUEST_TOO_MANY_REQUESTS.exception());
-        return;
-      }
-      switch (operation.route(request)) {
-        case PROPOSE -> propose(operation, call, request);
-        case READ_SERIALIZABLE -> read(operation, call, request);
-        case COMPOSED -> operation.read(call);
-        case READ_LINEARIZABLE -> {
-          if (operation.learners() == LearnerPolicy.SERIALIZABLE_ONLY && admission.isLearner()) {
-            call.fail(RpcError.NOT_SUPPORTED_FOR_LEARNER.exception());
-          } else {
-            reads.await(call);
-          }
-        }
-      }
-    } catch (RuntimeException e) {
-      CallErrors.thrown(call, operation.name(), e);
+  /// @return false if the call has been ended with an error
+  boolean checkPreconditions(Operation<?> operation, Call call) {
+    EtcdException refusal = preconditions.refusal(operation, call);
+    if (refusal != null) {
+      call.fail(refusal);
     }
+    return refusal == null;
   }
 
-  /// Counts what the request holds until the call has ended.
+  /// Stages 2 and 3 of a unary call.
   ///
-  /// @return false when there is no room for it
-  private boolean hold(long bytes, Call call) {
-    if (bytes == 0) {
-      return true;
-    }
-    ByteCount requests = context.longRequests();
-    if (!requests.take(bytes)) {
-      return false;
-    }
-    call.onClose(() -> requests.giveBack(bytes));
-    return true;
-  }
-
-  /// What the call waited for is there, which was no proposal.
-  public <Q extends MessageLite> void resume(UnaryOperation<Q> operation, UnaryCall<Q> call) {
-    try {
-      Q request = call.request();
-      if (operation.route(request) == UnaryOperation.Route.PROPOSE) {
-        propose(operation, call, request);
-      } else {
-        read(operation, call, request);
-      }
-    } catch (RuntimeException e) {
-      CallErrors.thrown(call, operation.name(), e);
-    }
-  }
-
-  /// The proposal of the call came to `result`.
-  public <Q extends MessageLite> void applied(
-      UnaryOperation<Q> operation, UnaryCall<Q> call, ApplyResult result) {
-    if (result instanceof ApplyResult.Refused refused) {
-      call.fail(refused.error());
+  /// @param wireBytes the size of the request in the transport's buffers
+  <Q extends MessageLite> void start(UnaryLifecycle<Q> call, int wireBytes) {
+    UnaryOperation<Q> operation = call.operation;
+    Q request = call.request();
+    if (!context.state().space().allows(operation.quotaCost(request))) {
+      // The error is sent once the alarm is raised (KV-120).
+      context.state().space().refuse(() -> call.failed(RpcError.NO_SPACE.exception()));
       return;
     }
-    try {
-      operation.applied(call, result);
-    } catch (RuntimeException e) {
-      CallErrors.thrown(call, operation.name(), e);
+    operation.validate(request);
+    admission.checkRequest(call.permit(), wireBytes, operation.heapCost(request));
+    if (operation.route(request) != UnaryOperation.Route.READ_LINEARIZABLE) {
+      resume(call);
+    } else if (operation.learners() == LearnerPolicy.SERIALIZABLE_ONLY
+        && preconditions.isLearner()) {
+      call.fail(RpcError.NOT_SUPPORTED_FOR_LEARNER.exception());
+    } else {
+      context.reads().await(call);
+    }
+  }
+
+  /// Stage 3, which begins again whenever the call has waited: for the read index, for its token to
+  /// be known, or for admission.
+  <Q extends MessageLite> void resume(UnaryLifecycle<Q> call) {
+    UnaryOperation<Q> operation = call.operation;
+    Q request = call.request();
+    switch (operation.route(request)) {
+      case PROPOSE -> propose(operation, call, request);
+      case COMPOSED -> operation.read(call);
+      case READ_SERIALIZABLE, READ_LINEARIZABLE -> {
+        AuthInfo who = access.admitted(operation, request, call, call);
+        if (who != null) {
+          operation.read(call, who);
+        }
+      }
     }
   }
 
   private <Q extends MessageLite> void propose(
-      UnaryOperation<Q> operation, UnaryCall<Q> call, Q request) {
-    EtcdException overload = proposer.overload();
-    if (overload != null) {
-      call.fail(overload);
-      return;
+      UnaryOperation<Q> operation, UnaryLifecycle<Q> call, Q request) {
+    if (context.proposer().isStopped()) {
+      throw CallErrors.stopped();
     }
+    admission.checkProposal(call.permit(), operation.revokesLease());
     AuthInfo who = access.authenticate(call, call);
-    if (who == null) {
-      return;
-    }
-    if (access.authorise(who, operation, request, call)) {
-      operation.propose(proposer, call, who);
-    }
-  }
-
-  private <Q extends MessageLite> void read(
-      UnaryOperation<Q> operation, UnaryCall<Q> call, Q request) {
-    AuthInfo who = access.admitted(operation, request, call, call);
-    if (who != null) {
-      operation.read(call, who);
+    if (who != null
+        && access.authorise(who, operation, request, call)
+        && admission.awaitWatchers(call.permit(), call)
+        && call.reserveResponse()) {
+      operation.propose(context.proposer(), call, who);
     }
   }
 
-  /// Answers "database space exceeded" once the alarm is up, or at once when it is (KV-120).
-  private void failNoSpace(Call call) {
-    context.state().space().refuse(() -> call.failed(RpcError.NO_SPACE.exception()));
-  }
-
-  // ---- streams ----------------------------------------------------------------------------------
-
-  /// Serves an admitted stream. When it asks for access is its own affair: some streams do so for
-  /// each request.
-  public <Q extends MessageLite> StreamHandler<Q> open(
-      StreamOperation<Q> operation, StreamCall call) {
+  /// Serves a stream. Its handler authorises it, since some streams do so for each request.
+  <Q extends MessageLite> StreamHandler<Q> open(StreamOperation<Q> operation, StreamCall call) {
     StreamHandler<Q> handler = operation.open(call, access);
     call.onClose(() -> streams.remove(call));
     streams.add(call, call.requiresLeader(), !operation.takesOneRequest());
@@ -176,13 +125,8 @@ public final class Pipeline {
   }
 
   /// Ends the streams that would never end by themselves, now and from now on: the member is about
-  /// to stop, and their callers are to go on elsewhere. Any thread.
+  /// to stop, and their clients should go on elsewhere. Any thread.
   public void drain() {
     streams.drain();
-  }
-
-  /// Ends a stream because of what its handler has thrown.
-  public void thrown(StreamOperation<?> operation, StreamCall call, RuntimeException cause) {
-    CallErrors.thrown(call, operation.name(), cause);
   }
 }

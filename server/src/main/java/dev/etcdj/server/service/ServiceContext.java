@@ -1,10 +1,10 @@
 package dev.etcdj.server.service;
 
 import dev.etcdj.mvcc.watch.WatchHub;
+import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.apply.Applier;
 import dev.etcdj.server.lease.LeaseRenewals;
 import dev.etcdj.server.membership.Membership;
-import dev.etcdj.server.memory.ByteCount;
 import dev.etcdj.server.propose.Proposer;
 import dev.etcdj.server.propose.RequestIds;
 import dev.etcdj.server.propose.Timers;
@@ -23,7 +23,6 @@ import java.util.function.Supplier;
 ///
 /// @param leases renewals and queries, wherever the leader is
 /// @param timers for what is checked now and then
-/// @param longRequests counts what requests of many parts hold while they are served
 /// @param snapshots writes the applied state into a file that goes when it is closed
 public record ServiceContext(
     Limits limits,
@@ -34,7 +33,7 @@ public record ServiceContext(
     Timers timers,
     ResponseHeaders headers,
     BigReads bigReads,
-    ByteCount longRequests,
+    Admission admission,
     Supplier<CompletableFuture<SnapshotSource>> snapshots,
     WatchTimes watchTimes) {
 

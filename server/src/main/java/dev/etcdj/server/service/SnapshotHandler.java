@@ -6,6 +6,7 @@ import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.MaintenanceTask;
 import dev.etcdj.server.read.ReadCallback;
 import dev.etcdj.server.snapshot.SnapshotSource;
 import dev.etcdj.server.wire.WireMessage;
@@ -83,8 +84,10 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
         || !access.permits(operation, SnapshotRequest.getDefaultInstance(), call, this)) {
       return;
     }
-    if (!operation.places.tryAcquire()) {
-      call.fail(CallErrors.overloaded());
+    try {
+      context.admission().begin(MaintenanceTask.BACKUP);
+    } catch (EtcdException refusal) {
+      call.fail(refusal);
       return;
     }
     call.open();
@@ -95,7 +98,7 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
             .whenComplete(
                 (source, failure) -> {
                   if (failure != null) {
-                    operation.places.release();
+                    context.admission().end(MaintenanceTask.BACKUP);
                     call.failed(CallErrors.stopped());
                   } else {
                     lookLater();
@@ -137,7 +140,7 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
         giveUp(RpcError.Code.INTERNAL, String.valueOf(failure.getMessage()));
       }
     } finally {
-      operation.places.release();
+      context.admission().end(MaintenanceTask.BACKUP);
     }
   }
 

@@ -7,9 +7,8 @@ import dev.etcdj.server.propose.ProposalCallback;
 import dev.etcdj.server.read.ReadCallback;
 import dev.etcdj.server.wire.WireMessage;
 
-/// A call with one request and one reply. It is also what waits for its own proposal or read, so
-/// that waiting costs no object: what is called back brings the call to its loop, where it goes on
-/// at [Pipeline#applied] or [Pipeline#resume].
+/// A call with one request and one response, as its operation sees it. It is also the callback of
+/// its own proposal or read, so that waiting costs no object. [UnaryLifecycle] implements it.
 public interface UnaryCall<Q extends MessageLite> extends Call, ProposalCallback, ReadCallback {
   /// The request.
   Q request();
@@ -20,6 +19,10 @@ public interface UnaryCall<Q extends MessageLite> extends Call, ProposalCallback
   /// Takes note of the proposal whose answer the call waits for: it is given up when the caller
   /// is gone.
   void waitsFor(Proposal proposal);
+
+  /// Records that a write of this call was applied, for an operation that takes the result of its
+  /// proposal itself. From here on no error tells the client to try again.
+  void markApplied();
 
   /// Ends the call with its reply; a call that has ended already stays as it is.
   void reply(WireMessage message);

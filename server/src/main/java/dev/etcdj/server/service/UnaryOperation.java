@@ -37,6 +37,24 @@ public abstract non-sealed class UnaryOperation<Q extends MessageLite> extends O
     return 0;
   }
 
+  /// Bytes of stored values that the response to a proposal holds.
+  ///
+  /// @param readsStore whether the store may be read for an estimate; else an upper bound will do
+  long responseCost(Q request, boolean readsStore) {
+    return 0;
+  }
+
+  /// Whether serving the request twice does no harm, so that a response can be dropped and built
+  /// again.
+  boolean isRepeatable(Q request) {
+    return false;
+  }
+
+  /// Whether the gate PriorityRequest applies (KV-24).
+  boolean revokesLease() {
+    return false;
+  }
+
   /// Throws what is wrong with the request.
   public void validate(Q request) {}
 

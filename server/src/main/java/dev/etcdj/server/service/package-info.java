@@ -1,9 +1,10 @@
 /// What the member serves: one operation per RPC, and the one way that every request goes, from
 /// whichever side it came in.
 ///
-/// Read in this order: [dev.etcdj.server.service.Call] and
-/// [dev.etcdj.server.service.UnaryCall], which an adapter implements;
-/// [dev.etcdj.server.service.Pipeline], the stages in their order;
+/// Read in this order: [dev.etcdj.server.service.UnaryLifecycle] and
+/// [dev.etcdj.server.service.StreamLifecycle], which hold the state of a call;
+/// [dev.etcdj.server.service.UnaryTransport] and [dev.etcdj.server.service.StreamTransport], which
+/// an adapter implements; [dev.etcdj.server.service.Pipeline], the stages in their order;
 /// [dev.etcdj.server.service.UnaryOperation] and [dev.etcdj.server.service.StreamOperation], what
 /// an RPC has to say for itself; [dev.etcdj.server.service.Operations], the table of all of them;
 /// then `KvOperations` and the others. [dev.etcdj.server.service.Access] is where users come in: an

@@ -4,6 +4,7 @@ import dev.etcdj.server.apply.ApplyListener;
 import dev.etcdj.server.apply.EntryTimes;
 import dev.etcdj.server.apply.LocalProposals;
 import dev.etcdj.server.grpc.ContextCall;
+import dev.etcdj.server.service.UnaryLifecycle;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.context.Context;
@@ -26,7 +27,9 @@ record StageSpans(Tracer tracer, SpanClock clock, ApplyListener next) implements
   public void answered(
       int request, boolean success, LocalProposals.Taken proposal, EntryTimes times, long applied) {
     next.answered(request, success, proposal, times, applied);
-    if (times.appended() == 0 || !(proposal.caller() instanceof ContextCall call)) {
+    if (times.appended() == 0
+        || !(proposal.caller() instanceof UnaryLifecycle<?> unary
+            && unary.transport() instanceof ContextCall call)) {
       return;
     }
     Span whole = CallSpan.of(call.context());

@@ -164,13 +164,14 @@ public final class Machine {
   }
 
   private static Limits limits() {
-    Limits usual = Limits.within(MemoryBudget.of(ProcessMemory.ofThisProcess(), 1_572_864));
+    Limits usual = Limits.within(new MemoryBudget(ProcessMemory.ofThisProcess()));
     return new Limits(
         new Limits.Queues(4096, 1 << 26, 1024, 10_000),
-        new Limits.Requests(1 << 11, 1_000, 5_000),
+        new Limits.Requests(1 << 11, 1_000),
         usual.raft(),
         usual.watch(),
-        new Limits.Index(INDEX_BYTES, Long.MAX_VALUE));
+        new Limits.Index(INDEX_BYTES, Long.MAX_VALUE),
+        usual.admission());
   }
 
   private static ServerConfig config(long quotaBytes) {

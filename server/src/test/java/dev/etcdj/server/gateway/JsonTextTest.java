@@ -16,7 +16,6 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.memory.ByteCount;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -34,7 +33,7 @@ class JsonTextTest {
   }
 
   private static Message read(String json, Message example) {
-    JsonBody body = new JsonBody(1 << 20, new ByteCount(1 << 20));
+    JsonBody body = new JsonBody(1 << 20, _ -> {});
     body.add(Unpooled.wrappedBuffer(bytes(json)));
     body.complete();
     byte[] value = body.next();
@@ -141,7 +140,7 @@ class JsonTextTest {
     List<String> expected =
         List.of("{\"ID\":\"7\"}", "{}", "12", "[\"}\"]", "{\"a\":{\"b\":\"\\\"}\"}}", "3");
     for (int size = 1; size <= text.length(); size++) {
-      JsonBody body = new JsonBody(32, new ByteCount(1 << 20));
+      JsonBody body = new JsonBody(32, _ -> {});
       List<String> found = new ArrayList<>();
       for (int at = 0; at < text.length(); at += size) {
         take(body, found);
@@ -186,7 +185,7 @@ class JsonTextTest {
       for (int j = random.nextInt(4); j >= 0; j--) {
         damaged[random.nextInt(damaged.length)] = signs[random.nextInt(signs.length)];
       }
-      JsonBody body = new JsonBody(1 << 20, new ByteCount(1 << 20));
+      JsonBody body = new JsonBody(1 << 20, _ -> {});
       body.add(Unpooled.wrappedBuffer(damaged, 0, damaged.length - random.nextInt(2)));
       body.complete();
       try {
@@ -204,7 +203,7 @@ class JsonTextTest {
 
   @Test
   void aBodyIsHeldUpToItsBound() {
-    JsonBody body = new JsonBody(8, new ByteCount(1 << 20));
+    JsonBody body = new JsonBody(8, _ -> {});
     body.add(Unpooled.wrappedBuffer(bytes("{\"a\": ")));
     assertNull(body.next());
     assertThrows(EtcdException.class, () -> body.add(Unpooled.wrappedBuffer(bytes("123"))));
@@ -222,19 +221,13 @@ class JsonTextTest {
   }
 
   @Test
-  void bodiesShareTheirMemory() {
-    ByteCount memory = new ByteCount(100_000);
-    JsonBody first = new JsonBody(1 << 20, memory);
-    first.add(Unpooled.wrappedBuffer(new byte[60_000]));
-    JsonBody second = new JsonBody(1 << 20, memory);
-    EtcdException refused =
-        assertThrows(
-            EtcdException.class, () -> second.add(Unpooled.wrappedBuffer(new byte[60_000])));
-    assertEquals("etcdserver: too many requests", refused.text());
-    second.add(Unpooled.wrappedBuffer(new byte[1_000]));
-    first.release();
-    first.release();
-    assertEquals(0, memory.held());
-    second.add(Unpooled.wrappedBuffer(new byte[60_000]));
+  void aLongBodyReservesItsMemoryAsItGrows() {
+    List<Integer> reserved = new ArrayList<>();
+    JsonBody body = new JsonBody(1 << 20, reserved::add);
+    body.add(Unpooled.wrappedBuffer(new byte[1_000]));
+    assertEquals(List.of(), reserved);
+    body.add(Unpooled.wrappedBuffer(new byte[59_000]));
+    body.add(Unpooled.wrappedBuffer(new byte[1]));
+    assertEquals(List.of(60_000, 60_000), reserved);
   }
 }

@@ -5,48 +5,34 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
 
-/// Guarantee: what is given out fits into the process, whatever its size, and leaves room for a few
-/// requests of the largest size.
+/// Guarantee: the shares fit into the process when all are full, whatever its size.
 class MemoryBudgetTest {
   private static final long MEBIBYTE = 1 << 20;
-  private static final int MAX_REQUEST_BYTES = 3 << 19;
 
   private static MemoryBudget of(long heapMebibytes, long directMebibytes) {
-    return MemoryBudget.of(
-        new ProcessMemory(heapMebibytes * MEBIBYTE, directMebibytes * MEBIBYTE), MAX_REQUEST_BYTES);
-  }
-
-  private static long heapOf(MemoryBudget budget) {
-    return budget.requestBytes()
-        + budget.transactionBytes()
-        + budget.proposalBytes()
-        + budget.logBytes()
-        + 2 * budget.memtableBytes()
-        + 2 * budget.watchBytes();
+    return new MemoryBudget(
+        new ProcessMemory(heapMebibytes * MEBIBYTE, directMebibytes * MEBIBYTE));
   }
 
   @Test
-  void halfOfTheHeapIsNeverGivenOut() {
-    for (long heap = 128; heap <= 1 << 16; heap *= 2) {
-      assertTrue(heapOf(of(heap, heap)) <= heap * MEBIBYTE / 2, heap + " MiB");
+  void allSharesFitTogether() {
+    for (long heap = 8; heap <= 1 << 16; heap += heap / 3) {
+      for (long direct = 8; direct <= 1 << 16; direct += direct / 3) {
+        MemoryBudget budget = of(heap, direct);
+        assertTrue(budget.sharedHeapBytes() <= heap * MEBIBYTE * 0.95, heap + " MiB of heap");
+        long spare = Math.min(direct / 2, 18) * MEBIBYTE;
+        assertTrue(budget.sharedDirectBytes() <= direct * MEBIBYTE - spare, direct + " MiB");
+        assertEquals(1, Integer.bitCount(budget.pendingProposals()));
+      }
     }
   }
 
   @Test
-  void requestsFitIntoDirectMemory() {
-    MemoryBudget budget = of(6_000, 96);
-    assertEquals(13 * MEBIBYTE, budget.requestBytes());
-    // Requests take up to three times their share: see RequestMemory.
-    long all = 3 * budget.requestBytes() + budget.answerBytes() + budget.bigAnswerBytes();
-    assertTrue(all <= 80 * MEBIBYTE, all + " bytes leave none to spare");
-  }
-
-  @Test
-  void theLargestRequestAlwaysFits() {
-    MemoryBudget budget = of(32, 8);
-    assertTrue(budget.requestBytes() > 2 * MAX_REQUEST_BYTES);
-    assertTrue(budget.memtableBytes() > 2 * MAX_REQUEST_BYTES);
-    assertEquals(1, Integer.bitCount(budget.waitingProposals()));
+  void aShareFollowsTheScarcerMemoryUpToItsMaximum() {
+    assertEquals(5 * MEBIBYTE, of(100, 1_000).bytes(MemoryShare.REQUESTS));
+    assertEquals(15 * MEBIBYTE, of(6_000, 118).bytes(MemoryShare.REQUESTS));
+    assertEquals(128 * MEBIBYTE, of(6_000, 118).bytes(MemoryShare.RAFT_LOG));
+    assertEquals(4_096, of(100, 1_000).openCalls());
   }
 
   @Test

@@ -15,6 +15,7 @@ import dev.etcdj.proto.etcdserverpb.WatchGrpc;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
 import dev.etcdj.server.http.ConnectionCounts;
 import dev.etcdj.server.http.ConnectionLimit;
@@ -26,8 +27,6 @@ import dev.etcdj.server.http.ListenPoint;
 import dev.etcdj.server.http.Router;
 import dev.etcdj.server.http.Versions;
 import dev.etcdj.server.http.WebAccess;
-import dev.etcdj.server.memory.ByteCount;
-import dev.etcdj.server.memory.RequestMemory;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.Grpc;
@@ -67,8 +66,7 @@ class ClientPortTest {
 
   private final EventLoops loops = new EventLoops("test-port", 2);
   private final Probe probe = new Probe();
-  private final PortMemory memory =
-      new PortMemory(new RequestMemory(4 << 20), new ByteCount(4 << 20));
+  private final RequestMemory memory = new RequestMemory(4 << 20);
   private final Origins calls = new Origins();
   private ClientPort port;
   private ManagedChannel grpc;
@@ -88,7 +86,8 @@ class ClientPortTest {
                 List.of(new Kv().bindService(), new Watch().bindService()),
                 router,
                 List.of(calls),
-                memory),
+                memory,
+                true),
             limits(MAX_REQUEST_BYTES));
     number = ((InetSocketAddress) port.addresses().getFirst()).getPort();
     grpc = NettyChannelBuilder.forAddress("127.0.0.1", number).usePlaintext().build();
@@ -335,7 +334,7 @@ class ClientPortTest {
             loops,
             ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))),
             null,
-            new ClientPort.Served(List.of(), router, List.of()),
+            new ClientPort.Served(List.of(), router, List.of(), memory, true),
             limits(1))) {
       number = ((InetSocketAddress) guarded.addresses().getFirst()).getPort();
       String end = "Connection: close\r\n\r\n";
@@ -364,7 +363,7 @@ class ClientPortTest {
                     loops,
                     ListenPoint.of(List.of(URI.create("http://127.0.0.1:" + number))),
                     null,
-                    new ClientPort.Served(List.of(), new Router(), List.of(), memory),
+                    new ClientPort.Served(List.of(), new Router(), List.of(), memory, true),
                     limits(1)));
     assertTrue(
         String.valueOf(failure.getMessage()).contains("127.0.0.1:" + number), failure.getMessage());

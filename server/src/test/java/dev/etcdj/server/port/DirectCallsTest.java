@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
+import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
 import dev.etcdj.server.http.ConnectionCounts;
 import dev.etcdj.server.http.ConnectionLimit;
@@ -109,7 +110,11 @@ class DirectCallsTest {
     List<ListenPoint> any = ListenPoint.of(List.of(URI.create("http://127.0.0.1:0")));
     ClientPort.Limits limits = new ClientPort.Limits(few, 1 << 20, GrpcConfig.DEFAULT);
     return ClientPort.open(
-        loops, any, null, new ClientPort.Served(List.of(service), null, List.of()), limits);
+        loops,
+        any,
+        null,
+        new ClientPort.Served(List.of(service), null, List.of(), new RequestMemory(64 << 20), true),
+        limits);
   }
 
   @AfterEach

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.etcdj.proto.etcdserverpb.WatchGrpc;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
+import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
 import dev.etcdj.server.http.ConnectionCounts;
 import dev.etcdj.server.http.ConnectionLimit;
@@ -89,7 +90,12 @@ class FloodTest {
             loops,
             ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))),
             null,
-            new ClientPort.Served(List.of(new Watch().bindService()), new Router(), List.of()),
+            new ClientPort.Served(
+                List.of(new Watch().bindService()),
+                new Router(),
+                List.of(),
+                new RequestMemory(64 << 20),
+                true),
             new ClientPort.Limits(
                 new ConnectionLimit("client", 100, counts), 1 << 20, GrpcConfig.DEFAULT));
     number = ((InetSocketAddress) port.addresses().getFirst()).getPort();

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
 import dev.etcdj.server.http.ConnectionCounts;
 import dev.etcdj.server.http.ConnectionLimit;
@@ -57,7 +58,8 @@ class GrpcLimitsTest {
             loops,
             ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))),
             null,
-            new ClientPort.Served(List.of(), new Router(), List.of()),
+            new ClientPort.Served(
+                List.of(), new Router(), List.of(), new RequestMemory(64 << 20), true),
             new ClientPort.Limits(
                 new ConnectionLimit("client", 100, counts), 1 << 20, grpc, firstBytesNanos, HOUR));
     return ((InetSocketAddress) port.addresses().getFirst()).getPort();

@@ -9,14 +9,13 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.PutResponse;
+import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
 import dev.etcdj.server.http.ConnectionCounts;
 import dev.etcdj.server.http.ConnectionLimit;
 import dev.etcdj.server.http.EventLoops;
 import dev.etcdj.server.http.ListenPoint;
 import dev.etcdj.server.http.Router;
-import dev.etcdj.server.memory.ByteCount;
-import dev.etcdj.server.memory.RequestMemory;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
@@ -55,11 +54,7 @@ class RequestFlowTest {
             loops,
             ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))),
             null,
-            new ClientPort.Served(
-                List.of(kv.bindService()),
-                new Router(),
-                List.of(),
-                new PortMemory(memory, new ByteCount(LIMIT))),
+            new ClientPort.Served(List.of(kv.bindService()), new Router(), List.of(), memory, true),
             new ClientPort.Limits(
                 new ConnectionLimit("client", 100, ConnectionCounts.NONE),
                 1 << 20,

@@ -11,6 +11,7 @@ import dev.etcdj.proto.etcdserverpb.RangeResponse;
 import dev.etcdj.proto.etcdserverpb.WatchGrpc;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
+import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
 import dev.etcdj.server.http.ConnectionCounts;
 import dev.etcdj.server.http.ConnectionLimit;
@@ -80,7 +81,11 @@ class ServerEndsTest {
             ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))),
             null,
             new ClientPort.Served(
-                List.of(new Kv().bindService(), new Watch().bindService()), router, List.of()),
+                List.of(new Kv().bindService(), new Watch().bindService()),
+                router,
+                List.of(),
+                new RequestMemory(64 << 20),
+                true),
             new ClientPort.Limits(
                 new ConnectionLimit("client", connections, ConnectionCounts.NONE),
                 1 << 20,

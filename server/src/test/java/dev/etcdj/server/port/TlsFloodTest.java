@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
+import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.http.ConnectionCounts;
@@ -81,7 +82,12 @@ class TlsFloodTest {
             ListenPoint.of(
                 List.of(URI.create("http://127.0.0.1:0"), URI.create("https://127.0.0.1:0"))),
             tls,
-            new ClientPort.Served(List.of(new Kv().bindService()), new Router(), List.of()),
+            new ClientPort.Served(
+                List.of(new Kv().bindService()),
+                new Router(),
+                List.of(),
+                new RequestMemory(64 << 20),
+                true),
             new ClientPort.Limits(
                 new ConnectionLimit("client", 2 * HANDSHAKES, counts),
                 1 << 20,

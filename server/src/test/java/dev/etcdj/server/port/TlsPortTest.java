@@ -8,6 +8,7 @@ import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
 import dev.etcdj.proto.mvccpb.KeyValue;
+import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;
@@ -19,8 +20,6 @@ import dev.etcdj.server.http.HttpReply;
 import dev.etcdj.server.http.ListenPoint;
 import dev.etcdj.server.http.Route;
 import dev.etcdj.server.http.Router;
-import dev.etcdj.server.memory.ByteCount;
-import dev.etcdj.server.memory.RequestMemory;
 import dev.etcdj.server.tls.Tls;
 import dev.etcdj.testkit.FreePorts;
 import dev.etcdj.testkit.TestAuthority;
@@ -127,7 +126,8 @@ class TlsPortTest {
                 List.of(ServerInterceptors.intercept(new WhoAmI(), new Identity())),
                 router,
                 List.of(),
-                new PortMemory(new RequestMemory(1 << 20), new ByteCount(1 << 20))),
+                new RequestMemory(1 << 20),
+                true),
             new ClientPort.Limits(
                 new ConnectionLimit("client", 100, ConnectionCounts.NONE),
                 1 << 20,

@@ -1,7 +1,6 @@
 package dev.etcdj.server.propose;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -100,19 +99,9 @@ class ProposerTest {
   @Test
   void tooMuchIsRefusedBeforeAnythingIsProposed() {
     long proposed = machine.raft.log.size();
-    // KV-24
-    machine.raft.committed(machine.applier.appliedIndex() + 5_001);
-    revoke();
-    assertEquals(List.of("Refused"), answers);
-    answers.clear();
-    // Writes leave an eighth of that to others.
-    machine.raft.committed(machine.applier.appliedIndex() + 4_376);
-    var _ = put();
-    machine.raft.committed(machine.applier.appliedIndex() + 4_375);
     machine.raft.accept = false;
     var _ = put();
-    assertEquals(
-        List.of("etcdserver: too many requests", "etcdserver: too many requests"), answers);
+    assertEquals(List.of("etcdserver: too many requests"), answers);
     machine.raft.accept = true;
     // KV-118
     PutRequest large = PUT.toBuilder().setValue(ByteString.copyFrom(new byte[1_572_864])).build();
@@ -128,161 +117,28 @@ class ProposerTest {
     assertEquals(0, machine.proposer.pending());
   }
 
-  /// KV-24, with the gate PriorityRequest.
   @Test
-  void leasesMayBeRevokedWhileOthersAreRefused() {
-    Proposer proposer =
-        new Proposer(
-            new Proposer.Limits(1_572_864, 5_000, true, 7 * Machine.SECOND, Machine.SECOND),
-            machine.raft,
-            machine.membership,
-            machine.waiters,
-            machine.history,
-            _ -> 0,
-            machine.applier::appliedIndex,
-            machine.nanos::get);
-    long applied = machine.applier.appliedIndex();
+  void reportsItsLoad() {
     machine.raft.hold = true;
-    machine.raft.committed(applied + 10_000);
-    propose(proposer, InternalRaftRequest.COMPACTION_FIELD_NUMBER);
-    assertEquals(List.of("etcdserver: too many requests"), answers);
-    propose(proposer, InternalRaftRequest.LEASE_REVOKE_FIELD_NUMBER);
-    assertEquals(1, machine.raft.held.size());
-    machine.raft.committed(applied + 10_001);
-    propose(proposer, InternalRaftRequest.LEASE_REVOKE_FIELD_NUMBER);
-    assertEquals(2, answers.size());
-    assertEquals(1, machine.raft.held.size());
-  }
-
-  private void propose(Proposer proposer, int field) {
-    var _ =
-        proposer.propose(
-            null,
-            field,
-            new byte[0],
-            AuthInfo.NONE,
-            result -> answers.add(((ApplyResult.Refused) result).error().text()));
-  }
-
-  /// However many writes come at once, the last places are for others.
-  @Test
-  void aFloodOfWritesLeavesRoomForOthers() {
-    machine.raft.hold = true;
-    int room = machine.waiters.room();
-    for (int i = 0; i < 2 * room; i++) {
-      var _ = put();
-    }
-    assertEquals(room - room / 8 + 1, machine.raft.held.size(), 1);
-    assertTrue(machine.raft.listeners.getFirst().yields());
-    revoke();
-    assertEquals("etcdserver: too many requests", answers.getLast());
-    assertFalse(machine.raft.listeners.getLast().yields());
-    // Nor is a client refused that has this one request.
-    int held = machine.raft.held.size();
-    var _ =
-        machine.proposer.propose(
-            null,
-            InternalRaftRequest.PUT_FIELD_NUMBER,
-            new byte[0],
-            AuthInfo.NONE,
-            new ProposalCallback() {
-              @Override
-              public void done(ApplyResult result) {
-                throw new AssertionError(result);
-              }
-
-              @Override
-              public boolean isOfFew() {
-                return true;
-              }
-            });
-    assertEquals(held + 1, machine.raft.held.size());
-    assertFalse(machine.raft.listeners.getLast().yields());
-  }
-
-  /// What frees something still finds room while writes are refused.
-  @Test
-  void writesAreRefusedBeforeTheyWouldWaitForLong() {
-    machine.raft.hold = true;
-    int applied = 0;
-    for (int i = 0; i < WriteLimit.ALWAYS + 100; i++) {
-      var _ = put();
-    }
-    // The cluster applies one entry in each fifth of a second.
-    for (; applied < 12; applied++) {
-      assertEquals(applied, answers.size(), "nothing is refused yet");
-      commitHeld(applied);
-      machine.advance(Proposer.SWEEP_NANOS);
-    }
     var _ = put();
-    assertEquals("etcdserver: too many requests", answers.getLast());
-    int refused = answers.size();
-    revoke();
-    assertEquals(refused, answers.size());
-    assertEquals(WriteLimit.ALWAYS + 101, machine.raft.held.size());
-
-    for (; applied < machine.raft.held.size(); applied++) {
-      commitHeld(applied);
-    }
-    // Nobody waits, so there is room at once, and after the next look for any number.
-    refused = answers.size();
-    for (int i = 0; i < WriteLimit.ALWAYS; i++) {
-      var _ = put();
-    }
-    machine.advance(Proposer.SWEEP_NANOS);
-    for (int i = 0; i < 100; i++) {
-      var _ = put();
-    }
-    assertEquals(refused, answers.size());
+    machine.advance(Machine.SECOND);
+    Proposal second = put();
+    machine.advance(Machine.SECOND / 2);
+    machine.raft.committed(machine.applier.appliedIndex() + 7);
+    assertEquals(2, machine.proposer.pending());
+    assertEquals(3 * Machine.SECOND / 2, machine.proposer.oldestWaitNanos());
+    assertEquals(7, machine.proposer.unappliedEntries());
+    second.cancel();
+    assertEquals(1, machine.proposer.pending());
   }
 
-  /// Not even from a thousand clients with one write each, which would all wait until their time is
-  /// up.
   @Test
-  void writesThatTakeLongToApplyAreRefusedBeforeTheyPileUp() {
-    machine.raft.hold = true;
-    for (int i = 0; i < 100; i++) {
+  void aSinglePauseHardlyChangesThePaceOfApply() {
+    for (int i = 0; i < 200; i++) {
       machine.waiters.applied(1_000_000);
     }
     machine.waiters.applied(5 * Machine.SECOND);
-    for (int i = 0; i < 800; i++) {
-      var _ = put();
-    }
-    assertEquals(List.of(), answers, "a single pause says little");
-    for (int i = 0; i < 100; i++) {
-      machine.waiters.applied(10_000_000);
-    }
-    var _ = put();
-    assertEquals(List.of("etcdserver: too many requests"), answers);
-    revoke();
-    assertEquals(801, machine.raft.held.size());
-  }
-
-  /// Nobody gets more done while there is no leader.
-  @Test
-  void duringAnElectionWritesWait() {
-    machine.raft.hold = true;
-    for (int i = 0; i < WriteLimit.ALWAYS + 100; i++) {
-      var _ = put();
-    }
-    machine.advance(5 * Machine.SECOND);
-    var _ = put();
-    assertEquals(List.of(), answers);
-  }
-
-  private void commitHeld(int number) {
-    machine.raft.commit(dev.etcdj.raft.log.EntryType.NORMAL, machine.raft.held.get(number));
-    machine.run();
-  }
-
-  private void revoke() {
-    var _ =
-        machine.proposer.propose(
-            new Command.LeaseRevoke(7),
-            InternalRaftRequest.LEASE_REVOKE_FIELD_NUMBER,
-            new byte[0],
-            AuthInfo.NONE,
-            result -> answers.add(result.getClass().getSimpleName()));
+    assertEquals(1_190_000, machine.proposer.applyNanosPerEntry(), 10_000);
   }
 
   @Test

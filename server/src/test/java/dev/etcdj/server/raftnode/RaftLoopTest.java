@@ -266,26 +266,14 @@ class RaftLoopTest {
     assertEquals(500, applied);
   }
 
-  /// Writes that come in masses leave the last eighth to what may help.
   @Test
-  void theLastPlacesAreForOthers() {
+  void reportsHowFullItsProposalQueueIs() {
     LoopHarness leaderless = new LoopHarness(1L, 2L);
-    ProposalListener write =
-        new ProposalListener() {
-          @Override
-          public void dropped() {}
-
-          @Override
-          public boolean yields() {
-            return true;
-          }
-        };
-    int taken = 0;
-    while (leaderless.loop.propose(DATA, write)) {
-      taken++;
+    for (int i = 0; i < 64; i++) {
+      assertEquals(i / 64.0, leaderless.loop.proposalQueueUsage());
+      assertTrue(leaderless.loop.propose(DATA, () -> {}));
     }
-    assertEquals(56, taken);
-    assertTrue(leaderless.loop.propose(DATA, () -> {}));
+    assertFalse(leaderless.loop.propose(DATA, () -> {}));
   }
 
   @Test

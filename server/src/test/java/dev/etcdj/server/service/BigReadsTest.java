@@ -7,7 +7,7 @@ import com.google.protobuf.CodedOutputStream;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.propose.Timers;
+import dev.etcdj.server.admission.ResponseMemory;
 import dev.etcdj.server.wire.WireMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -20,9 +20,9 @@ class BigReadsTest {
   private final Queue<Runnable> tasks = new ArrayDeque<>();
   private final List<String> order = new ArrayList<>();
   private long nanos;
-  private final Timers timers = new Timers(() -> nanos, () -> {});
-  private final BigReads reads =
-      new BigReads(new BigReads.Limits(2, 10, 100, 1_000), tasks::add, timers);
+  private final ResponseMemory memory = new ResponseMemory(100, () -> nanos);
+  private final BigReads reads = new BigReads(new BigReads.Limits(10, 1_000), memory, tasks::add);
+  private static final int READ_SECONDS = (int) (ResponseMemory.READ_TIME_NANOS / 1_000_000_000L);
 
   private final List<WireMessage> sent = new ArrayList<>();
 
@@ -60,10 +60,10 @@ class BigReadsTest {
     }
     var _ = submit("modest", 2, 1);
     var _ = submit("other", 3, 1);
-    assertEquals(2, tasks.size(), "one for each reader");
+    assertEquals(3, tasks.size(), "one for each connection");
     runAll();
-    assertEquals(List.of("greedy1", "modest", "greedy2", "other", "greedy3", "greedy4"), order);
-    assertEquals(0, reads.waiting());
+    assertEquals(List.of("greedy1", "modest", "other", "greedy2", "greedy3", "greedy4"), order);
+    assertEquals(0, memory.waiting());
   }
 
   @Test
@@ -96,7 +96,7 @@ class BigReadsTest {
       other.end();
     }
     assertEquals(6, sent.size());
-    pass(10 * BigReads.PATIENCE_SECONDS);
+    pass(10 * READ_SECONDS);
     assertEquals(List.of(), stuck.errors, "nobody needs its room");
     stuck.end();
     runAll();
@@ -109,7 +109,7 @@ class BigReadsTest {
     var younger = submit("b", 2, 40);
     runAll();
     var _ = submit("c", 3, 40);
-    pass(BigReads.PATIENCE_SECONDS);
+    pass(READ_SECONDS);
     assertEquals(2, sent.size());
     pass(3);
     assertEquals(3, sent.size());
@@ -120,7 +120,7 @@ class BigReadsTest {
   private void pass(int seconds) {
     for (int i = 0; i < seconds; i++) {
       nanos += 1_000_000_000L;
-      timers.doWork();
+      memory.sweep();
       runAll();
     }
   }

@@ -11,12 +11,8 @@ import dev.etcdj.proto.etcdserverpb.MemberListResponse;
 import dev.etcdj.proto.etcdserverpb.MemberRemoveRequest;
 import dev.etcdj.proto.etcdserverpb.MemberUpdateRequest;
 import dev.etcdj.proto.etcdserverpb.MemberUpdateResponse;
-import dev.etcdj.proto.etcdserverpb.RangeRequest;
-import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.apply.ScriptedRaft;
-import dev.etcdj.server.wire.WireMessage;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -33,29 +29,12 @@ class ClusterOperationsTest {
 
   /// The error's text, or nothing and a [#reply].
   private <Q extends MessageLite> String ask(String user, UnaryOperation<Q> operation, Q request) {
-    List<String> errors = new ArrayList<>();
-    RecordingCall<RangeRequest> origin =
-        new RecordingCall<>(1, RangeRequest.getDefaultInstance(), new ArrayList<>());
-    origin.caller = new Caller(user, null, null);
-    new InProcessCall<>(
-            pipeline,
-            operation,
-            request,
-            origin,
-            new InProcessCall.Outcome() {
-              @Override
-              public void replied(WireMessage message) {
-                reply = message.toByteArray();
-              }
-
-              @Override
-              public void refused(EtcdException why) {
-                errors.add(why.text());
-              }
-            })
-        .start();
+    TestClient client = new TestClient(pipeline);
+    client.caller = new Caller(user, null, null);
+    TestClient.Exchange exchange = client.call(operation, request);
     member.machine.run();
-    return String.join(",", errors);
+    reply = exchange.response;
+    return exchange.error;
   }
 
   private String add(String user, String... urls) {

@@ -3,7 +3,6 @@ package dev.etcdj.server.service;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
@@ -18,8 +17,8 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RequestHeader;
 import dev.etcdj.proto.etcdserverpb.RequestOp;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
-import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.auth.AuthInfo;
 import dev.etcdj.server.read.ReadCallback;
 import java.util.ArrayList;
@@ -53,39 +52,35 @@ class PipelineTest {
     range = new KvOperations.Range(member.context);
   }
 
-  private static RecordingCall<RangeRequest> call(String key) {
-    RangeRequest request =
-        RangeRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8(key))
-            .setSerializable(true)
-            .build();
-    RecordingCall<RangeRequest> call = new RecordingCall<>(1, request, new ArrayList<>());
-    call.caller = new Caller("secret", null, null);
-    return call;
+  private TestClient client() {
+    TestClient client = new TestClient(pipeline);
+    client.caller = new Caller("secret", null, null);
+    return client;
+  }
+
+  private static RangeRequest get(String key) {
+    return RangeRequest.newBuilder()
+        .setKey(ByteString.copyFromUtf8(key))
+        .setSerializable(true)
+        .build();
   }
 
   @Test
   void aReadIsAuthenticatedThenAuthorisedThenAnswered() {
-    RecordingCall<RangeRequest> call = call("a");
-    assertNull(pipeline.admit(range, call));
-    pipeline.start(range, call);
+    assertNotNull(client().call(range, get("a")).response);
     assertEquals(List.of("authenticate secret"), stages);
-    assertEquals(1, call.sent.size());
   }
 
   @Test
   void aRefusalIsTheAnswer() {
-    RecordingCall<RangeRequest> call = call("b");
-    pipeline.start(range, call);
-    assertEquals(List.of(RpcError.PERMISSION_DENIED.text()), call.errors);
-    assertEquals(List.of(), call.sent);
+    TestClient.Exchange call = client().call(range, get("b"));
+    assertEquals(RpcError.PERMISSION_DENIED.text(), call.error);
+    assertNull(call.response);
   }
 
   @Test
   void anInvalidRequestIsRefusedBeforeAnybodyIsAsked() {
-    RecordingCall<RangeRequest> call = call("");
-    pipeline.start(range, call);
-    assertEquals(List.of(RpcError.EMPTY_KEY.text()), call.errors);
+    assertEquals(RpcError.EMPTY_KEY.text(), client().call(range, get("")).error);
     assertEquals(List.of(), stages);
   }
 
@@ -107,15 +102,12 @@ class PipelineTest {
   void transactionsOfManyOperationsHaveRoomForAFewAtATime() {
     var txn = new KvOperations.Txn(member.context);
     TxnRequest many = reads(100);
-    RecordingCall<TxnRequest> first = new RecordingCall<>(1, many, new ArrayList<>());
-    pipeline.start(txn, first);
-    assertEquals(List.of(), first.errors);
-    long held = member.longRequests.held();
-    assertTrue(held > 50_000, held + " bytes");
+    TestClient.Exchange first = client().call(txn, many);
+    assertEquals("", first.error);
     assertEquals(List.of(RpcError.REQUEST_TOO_MANY_REQUESTS.text()), errors(txn, many));
     assertEquals(List.of(), errors(txn, reads(4)), "a small one");
-    first.end();
-    assertEquals(0, member.longRequests.held());
+    assertEquals(1, member.admission.refusedTotal(RefusalReason.REQUEST_MEMORY));
+    first.close();
     assertEquals(List.of(), errors(txn, many));
   }
 
@@ -128,13 +120,9 @@ class PipelineTest {
   }
 
   private <Q extends MessageLite> List<String> errors(UnaryOperation<Q> operation, Q request) {
-    RecordingCall<Q> call = new RecordingCall<>(1, request, new ArrayList<>());
-    pipeline.start(operation, call);
-    if (call.errors.isEmpty()) {
-      // It has waited for the read index.
-      pipeline.resume(operation, call);
-    }
-    return call.errors;
+    TestClient.Exchange call = client().call(operation, request);
+    member.machine.run();
+    return call.error.isEmpty() ? List.of() : List.of(call.error);
   }
 
   /// LEASE-60: a signed token does not follow when users change.
@@ -162,18 +150,14 @@ class PipelineTest {
   @Test
   void aCallerWhoCannotBeRecognisedYetWaits() {
     known = false;
-    RecordingCall<RangeRequest> call = call("a");
-    pipeline.start(range, call);
+    TestClient.Exchange call = client().call(range, get("a"));
     assertEquals(List.of("authenticate secret"), stages);
-    assertEquals(List.of(), call.sent);
+    assertNull(call.response);
+
     known = true;
-    ReadCallback callback = waiting;
-    assertNotNull(callback);
-    callback.ready();
-    assertEquals(List.of("ready"), call.woken);
-    pipeline.resume(range, call);
+    waiting.ready();
     assertEquals(List.of("authenticate secret", "authenticate secret"), stages);
-    assertEquals(1, call.sent.size());
+    assertNotNull(call.response);
   }
 
   @Test
@@ -183,24 +167,20 @@ class PipelineTest {
             .setHeader(RequestHeader.newBuilder().setUsername("root"))
             .setAuthDisable(AuthDisableRequest.getDefaultInstance())
             .build());
-    RecordingCall<RangeRequest> call = call("b");
-    pipeline.start(range, call);
+    assertNotNull(client().call(range, get("b")).response);
     assertEquals(List.of(), stages);
-    assertEquals(1, call.sent.size());
   }
 
   @Test
   void whoWantsALeaderIsTurnedAwayWithoutOne() {
-    RecordingCall<RangeRequest> call = call("a");
-    call.requiresLeader = true;
-    assertNull(pipeline.admit(range, call));
+    TestClient client = client();
+    client.requiresLeader = true;
+    assertEquals("", client.call(range, get("a")).error);
     member.raft.follow(0, 2);
-    EtcdException refusal = pipeline.admit(range, call);
-    assertEquals(RpcError.NO_LEADER.text(), refusal == null ? "" : refusal.text());
-    call.requiresLeader = false;
-    assertNull(pipeline.admit(range, call));
-    call.apiVersion = new byte[] {(byte) 0xff};
-    refusal = pipeline.admit(range, call);
-    assertEquals(RpcError.INVALID_CLIENT_API_VERSION.text(), refusal == null ? "" : refusal.text());
+    assertEquals(RpcError.NO_LEADER.text(), client.call(range, get("a")).error);
+    client.requiresLeader = false;
+    assertEquals("", client.call(range, get("a")).error);
+    client.apiVersion = new byte[] {(byte) 0xff};
+    assertEquals(RpcError.INVALID_CLIENT_API_VERSION.text(), client.call(range, get("a")).error);
   }
 }

@@ -21,8 +21,8 @@ import dev.etcdj.mvcc.txn.RangeQuery;
 import dev.etcdj.mvcc.txn.Txn;
 import dev.etcdj.mvcc.txn.TxnOp;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.server.admission.ResponseMemory;
 import dev.etcdj.server.grpc.GrpcBytes;
-import dev.etcdj.server.propose.Timers;
 import dev.etcdj.server.wire.Replies;
 import dev.etcdj.server.wire.WireMessage;
 import java.nio.file.Path;
@@ -191,8 +191,7 @@ class RangeInPlaceTest {
     sync();
     Queue<Runnable> tasks = new ArrayDeque<>();
     BigReads reads =
-        new BigReads(
-            new BigReads.Limits(1, 10, 1, 1 << 30), tasks::add, new Timers(() -> 0, () -> {}));
+        new BigReads(new BigReads.Limits(10, 1 << 30), new ResponseMemory(4, () -> 0), tasks::add);
     for (int i = 0; i < 20 * MAX_READERS; i++) {
       boolean cancelsWhileRead = i % 2 == 0;
       List<WireMessage> sent = new ArrayList<>();

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A call that keeps what it is given to send. Its loop is the thread that calls.
 final class RecordingCall<Q extends MessageLite> implements UnaryCall<Q> {
-  private static final CallExecutor HERE =
+  static final CallExecutor HERE =
       new CallExecutor() {
         @Override
         public void execute(Runnable task) {
@@ -41,7 +41,7 @@ final class RecordingCall<Q extends MessageLite> implements UnaryCall<Q> {
   boolean requiresLeader;
   byte @Nullable [] apiVersion;
   private boolean ended;
-  private @Nullable Runnable onClose;
+  private final List<Runnable> onClose = new ArrayList<>();
 
   RecordingCall(Object connection, Q request, List<WireMessage> sent) {
     this.connection = connection;
@@ -52,11 +52,9 @@ final class RecordingCall<Q extends MessageLite> implements UnaryCall<Q> {
   /// The caller goes away, or has received everything.
   void end() {
     ended = true;
-    Runnable action = onClose;
-    onClose = null;
-    if (action != null) {
-      action.run();
-    }
+    List<Runnable> actions = List.copyOf(onClose);
+    onClose.clear();
+    actions.forEach(Runnable::run);
   }
 
   @Override
@@ -107,11 +105,14 @@ final class RecordingCall<Q extends MessageLite> implements UnaryCall<Q> {
 
   @Override
   public void onClose(Runnable action) {
-    onClose = Call.inTurn(onClose, action);
+    onClose.add(action);
   }
 
   @Override
   public void waitsFor(Proposal proposal) {}
+
+  @Override
+  public void markApplied() {}
 
   @Override
   public void reply(WireMessage message) {

@@ -13,6 +13,7 @@ import dev.etcdj.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.EntryType;
+import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.apply.Machine;
 import dev.etcdj.server.apply.ScriptedRaft;
 import dev.etcdj.server.auth.AuthInfo;
@@ -20,7 +21,6 @@ import dev.etcdj.server.lease.LeadershipCheck;
 import dev.etcdj.server.lease.LeaseRenewals;
 import dev.etcdj.server.login.Credentials;
 import dev.etcdj.server.login.TokenOptions;
-import dev.etcdj.server.memory.ByteCount;
 import dev.etcdj.server.space.Defragmentation;
 import dev.etcdj.server.wire.RaftpbConfChangeCodec;
 import dev.etcdj.server.wire.ResponseHeaders;
@@ -37,7 +37,10 @@ final class ServiceFixture {
   final Machine machine;
   final ServiceContext context;
   final Credentials credentials;
-  final ByteCount longRequests = new ByteCount(100_000);
+  final Admission admission;
+
+  /// What admission takes for the backlog of the watchers.
+  long watchBacklogNanos;
 
   ServiceFixture() {
     WatchHub watches =
@@ -57,6 +60,15 @@ final class ServiceFixture {
     watches.attach(machine.kv);
     LeadershipCheck leadership =
         new LeadershipCheck(raft, machine.reads, machine.nanos::get, Machine.SECOND / 10);
+    admission =
+        new Admission(
+            new Admission.Limits(1_000, 1 << 20, 100_000, 1_000, 800_000, 64 << 20, 5_000),
+            false,
+            7 * Machine.SECOND,
+            machine.proposer,
+            () -> watchBacklogNanos,
+            new Admission.Clock(machine.nanos::get, machine.timers::after));
+    machine.timers.every(Admission.SWEEP_NANOS, admission::sweep);
     context =
         new ServiceContext(
             new ServiceContext.Limits("3.7.1", 128, 1_572_864, -1, Machine.SECOND),
@@ -87,9 +99,8 @@ final class ServiceFixture {
             watches,
             machine.timers,
             new ResponseHeaders(0xc1, ScriptedRaft.SELF, machine.applier::headerTerm),
-            new BigReads(
-                new BigReads.Limits(1, 100, 64 << 20, 1 << 30), Runnable::run, machine.timers),
-            longRequests,
+            new BigReads(new BigReads.Limits(100, 1 << 30), admission.largeReads(), Runnable::run),
+            admission,
             () -> CompletableFuture.failedFuture(new IllegalStateException("no files here")),
             WatchTimes.NONE);
     credentials =

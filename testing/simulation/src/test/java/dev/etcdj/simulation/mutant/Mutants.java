@@ -132,6 +132,12 @@ final class Mutants {
               "return RpcError.STOPPED.exception();",
               "return new EtcdException(RpcError.Code.CANCELED, \"context canceled\");"),
           Mutant.of(
+              "refuse an applied write whose response has no room",
+              SERVER + "service/UnaryLifecycle.java",
+              "case WAITING -> {}",
+              "case WAITING -> { if (finish()) transport.sendError("
+                  + "dev.etcdj.server.admission.RefusalReason.RESPONSE_MEMORY.exception()); }"),
+          Mutant.of(
               "let a removed member stay",
               SERVER + "state/Executor.java",
               "    state.membership().inForce(done.applied().effective());\n",

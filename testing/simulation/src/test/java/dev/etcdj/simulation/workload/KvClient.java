@@ -114,16 +114,22 @@ final class KvClient extends Client {
     Operation operation =
         new Operation(
             number, Kind.PUT, new int[] {key}, new int[] {value}, -1, 0, world.time().now());
+    long readNanos = random.nextLong(300 * MILLI);
     write(
         operation,
-        new Command.Put(Commands.put(request)),
-        InternalRaftRequest.PUT_FIELD_NUMBER,
-        request,
-        result -> {
-          OpResult.Put done = (OpResult.Put) result;
-          int[] seen = {previous ? seen(done.prevKv()) : -1};
-          return new Reply(true, true, done.revision(), seen, true);
-        });
+        (member, answer) ->
+            PipelinePut.send(
+                world,
+                member,
+                request,
+                readNanos,
+                response -> {
+                  byte[] before = response.hasPrevKv() ? response.getPrevKv().toByteArray() : null;
+                  int[] seen = {previous ? seen(before) : -1};
+                  long revision = response.getHeader().getRevision();
+                  answer.accept(new Reply(true, true, revision, seen, true));
+                },
+                error -> answer.accept(refused(error))));
   }
 
   private void delete() {
@@ -197,14 +203,9 @@ final class KvClient extends Client {
 
   private void write(
       Operation operation, Command command, int field, MessageLite request, Reading reading) {
-    workload.called(operation);
-    long floor = workload.floor();
     boolean decoded = random.nextBoolean();
-    Call.make(
-        world,
-        favourite,
-        patience(),
-        Reply.REFUSED,
+    write(
+        operation,
         (member, answer) -> {
           var _ =
               member
@@ -222,7 +223,18 @@ final class KvClient extends Client {
                                 case ApplyResult.Refused(var why) -> refused(why);
                                 default -> throw new Broken("a write is answered", "" + result);
                               }));
-        },
+        });
+  }
+
+  private void write(Operation operation, Call.Server<Reply> server) {
+    workload.called(operation);
+    long floor = workload.floor();
+    Call.make(
+        world,
+        favourite,
+        patience(),
+        Reply.REFUSED,
+        server,
         reply -> {
           if (reply != null && reply.executed()) {
             acknowledged(operation, reply, floor);

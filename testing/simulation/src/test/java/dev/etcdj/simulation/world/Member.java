@@ -13,11 +13,17 @@ import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.login.Credentials;
 import dev.etcdj.server.replica.Replica;
 import dev.etcdj.server.replica.ReplicaListener;
 import dev.etcdj.server.replica.Wakeups;
+import dev.etcdj.server.service.Pipeline;
+import dev.etcdj.server.service.ServiceContext;
+import dev.etcdj.server.service.StatusReporter;
+import dev.etcdj.server.service.WatchTimes;
 import dev.etcdj.server.snapshot.SnapshotInstall;
 import dev.etcdj.server.state.LeaseListener;
+import dev.etcdj.server.wire.ResponseHeaders;
 import dev.etcdj.simulation.check.Broken;
 import dev.etcdj.simulation.disk.Disk;
 import dev.etcdj.wal.Wal;
@@ -49,6 +55,7 @@ public final class Member {
 
   private Disk disk;
   private Replica replica;
+  private Pipeline pipeline;
   private IdleStreams streams;
   private long wallOriginMillis = 1_700_000_000_000L;
   private MemberStorage storage;
@@ -136,14 +143,43 @@ public final class Member {
       driven.wakeup().connect(driver::wake);
       drivers.add(driver);
     }
-    streams = random.nextInt(4) == 0 ? new IdleStreams(this) : null;
+    pipeline = newPipeline();
+    streams = null;
+    boolean hasStreams = random.nextInt(4) == 0;
     int thisLife = life;
     replica.start(
         () -> {
           serving = thisLife == life;
           world.trace().note("serves", number, life, 0);
+          if (serving && hasStreams && !replica.membership().isLearner()) {
+            streams = new IdleStreams(this);
+          }
         });
     drivers.forEach(Driver::wake);
+  }
+
+  /// Serves puts and streams, and leaves out what only other requests need.
+  private Pipeline newPipeline() {
+    ServiceContext context =
+        new ServiceContext(
+            new ServiceContext.Limits("", 0, 1 << 20, 0, Configs.ELECTION_MILLIS * 1_000_000L),
+            new ServiceContext.State(
+                replica.state(), replica.membership(), replica.applier(), replica.space(), null),
+            new ServiceContext.Consensus(
+                replica.raft(), replica.proposer(), replica.reads(), replica.ids(), null),
+            replica.renewals(),
+            replica.watches(),
+            replica.timers(),
+            new ResponseHeaders(1, replica.membership().self(), replica.applier()::headerTerm),
+            null,
+            replica.admission(),
+            null,
+            WatchTimes.NONE);
+    return new Pipeline(context, new StatusReporter(context), new Credentials(null, null), null);
+  }
+
+  public Pipeline pipeline() {
+    return pipeline;
   }
 
   private MemberStorage open(Wakeups wakeups) throws StartException {

@@ -1,5 +1,6 @@
 package dev.etcdj.simulation.world;
 
+import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.replica.Limits;
 import java.util.random.RandomGenerator;
 
@@ -93,7 +94,7 @@ public record Scenario(
     return new Limits(
         new Limits.Queues(
             tight ? 16 : 128, tight ? 2_048 : 1 << 20, tight ? 4 : 64, tight ? 2 : 32),
-        new Limits.Requests(tight ? 32 : 128, tight ? 16 : 128, tight ? 20 : 5_000),
+        new Limits.Requests(tight ? 32 : 128, tight ? 16 : 128),
         new Limits.Raft(
             new Limits.Log(
                 cutsOften ? 1 + random.nextInt(10) : 100,
@@ -103,6 +104,15 @@ public record Scenario(
             tight ? 2 : 32,
             tight ? 1_024 : 0),
         new Limits.Watch(1 << 20, 4 << random.nextInt(5)),
-        new Limits.Index(Long.MAX_VALUE, Long.MAX_VALUE));
+        new Limits.Index(Long.MAX_VALUE, Long.MAX_VALUE),
+        // With tight limits every response needs a reservation, and only one has room.
+        new Admission.Limits(
+            128,
+            1 << 20,
+            1 << 20,
+            tight ? 0 : 64 << 10,
+            tight ? 8 : 1 << 20,
+            1 << 20,
+            tight ? 20 : 5_000));
   }
 }

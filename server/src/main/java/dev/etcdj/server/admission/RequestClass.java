@@ -1,4 +1,4 @@
-package dev.etcdj.server.memory;
+package dev.etcdj.server.admission;
 
 /// Kinds of requests that must not starve each other: however many there are of one, the others
 /// find room. What members say to each other comes in on a port of its own.

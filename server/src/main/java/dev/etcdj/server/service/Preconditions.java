@@ -10,11 +10,11 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /// What every call must pass before its request is looked at (KV-20). Any thread.
-final class Admission {
+final class Preconditions {
   private final Membership membership;
   private final RaftHandle raft;
 
-  Admission(Membership membership, RaftHandle raft) {
+  Preconditions(Membership membership, RaftHandle raft) {
     this.membership = membership;
     this.raft = raft;
   }

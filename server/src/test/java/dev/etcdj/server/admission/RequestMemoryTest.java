@@ -1,4 +1,4 @@
-package dev.etcdj.server.memory;
+package dev.etcdj.server.admission;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

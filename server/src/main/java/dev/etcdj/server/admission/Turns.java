@@ -1,4 +1,4 @@
-package dev.etcdj.server.memory;
+package dev.etcdj.server.admission;
 
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// others wait for all of it. Not thread-safe.
 ///
 /// Invariant: an owner is in `order` once while something of his waits.
-public final class Turns<T> {
+final class Turns<T> {
   private final Map<Object, Set<T>> byOwner = new HashMap<>();
   private final Queue<Object> order = new ArrayDeque<>();
   private int size;

@@ -1,4 +1,4 @@
-package dev.etcdj.server.memory;
+package dev.etcdj.server.admission;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.concurrent.atomic.AtomicLong;
@@ -37,6 +37,7 @@ public final class RequestMemory {
 
   private final long limit;
   private final AtomicLong begun = new AtomicLong();
+  private final AtomicLong resets = new AtomicLong();
 
   @GuardedBy("this")
   private final Turns<Rest> waiting = new Turns<>();
@@ -64,7 +65,7 @@ public final class RequestMemory {
 
   /// Whether a request that has come in whole is to be refused. A light one never is, and neither
   /// is one that was let in.
-  public boolean refuses(int bytes) {
+  boolean refuses(int bytes) {
     return bytes > LIGHT_BYTES && bytes <= WINDOW_BYTES && isFull();
   }
 
@@ -119,6 +120,15 @@ public final class RequestMemory {
   private void hold(Rest rest) {
     rest.held = true;
     held += rest.bytes;
+  }
+
+  /// Counts a stream that the port has reset because its request could not be read.
+  public void countReset() {
+    resets.incrementAndGet();
+  }
+
+  long resetTotal() {
+    return resets.get();
   }
 
   /// Whether somebody waits for memory that another holds.

@@ -1,0 +1,69 @@
+package dev.etcdj.simulation.workload;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.proto.etcdserverpb.PutResponse;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.service.Pipeline;
+import dev.etcdj.server.service.UnaryLifecycle;
+import dev.etcdj.server.service.UnaryOperation;
+import dev.etcdj.server.service.UnaryTransport;
+import dev.etcdj.server.wire.WireMessage;
+import dev.etcdj.simulation.world.Member;
+import dev.etcdj.simulation.world.Origin;
+import dev.etcdj.simulation.world.World;
+import java.util.function.Consumer;
+
+/// A put that goes through a member's pipeline and admission, like one of a real client. Its
+/// response holds its memory while the client reads it.
+final class PipelinePut implements UnaryTransport {
+  private final World world;
+  private final long readNanos;
+  private final Consumer<PutResponse> onResponse;
+  private final Consumer<EtcdException> onError;
+  private UnaryLifecycle<PutRequest> call;
+
+  private PipelinePut(
+      World world,
+      long readNanos,
+      Consumer<PutResponse> onResponse,
+      Consumer<EtcdException> onError) {
+    this.world = world;
+    this.readNanos = readNanos;
+    this.onResponse = onResponse;
+    this.onError = onError;
+  }
+
+  @SuppressWarnings("unchecked")
+  static void send(
+      World world,
+      Member member,
+      PutRequest request,
+      long readNanos,
+      Consumer<PutResponse> onResponse,
+      Consumer<EtcdException> onError) {
+    Pipeline pipeline = member.pipeline();
+    var operation = (UnaryOperation<PutRequest>) pipeline.operations().named("etcdserverpb.KV/Put");
+    PipelinePut put = new PipelinePut(world, readNanos, onResponse, onError);
+    put.call = new UnaryLifecycle<>(pipeline, operation, new Origin(member, false), put);
+    if (put.call.admit()) {
+      put.call.onRequest(request, request.toByteArray());
+    }
+  }
+
+  @Override
+  public void sendResponse(WireMessage response) {
+    try {
+      onResponse.accept(PutResponse.parseFrom(response.toByteArray()));
+    } catch (InvalidProtocolBufferException e) {
+      throw new AssertionError(e);
+    }
+    world.time().after(readNanos, () -> call.loop().enqueue(call::close));
+  }
+
+  @Override
+  public void sendError(EtcdException error) {
+    onError.accept(error);
+    call.close();
+  }
+}
