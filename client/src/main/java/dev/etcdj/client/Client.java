@@ -17,11 +17,11 @@ import dev.etcdj.client.transport.UserPassword;
 import dev.etcdj.client.watch.Watch;
 import java.util.concurrent.CompletableFuture;
 
-/// A client of one cluster: the way in to every API.
+/// A client for one cluster, and the entry point to every API.
 ///
-/// Opening it makes no connection and starts no thread of its own. Futures complete on shared event
-/// loops: continue with the `…Async` methods when what follows blocks. Every failure is an
-/// `EtcdException` with the gRPC code and etcd's exact text.
+/// Opening a client makes no connection and starts no thread. Futures complete on shared event
+/// loops, so use the `…Async` methods for work that blocks. Every failure is an `EtcdException`
+/// with the gRPC code and etcd's exact text.
 ///
 /// ```java
 /// try (Client client = Client.open("http://127.0.0.1:2379")) {
@@ -73,71 +73,73 @@ public final class Client implements AutoCloseable {
     return open(ClientConfig.to(endpoints));
   }
 
-  /// The same connections with other settings; closing either closes both.
+  /// Returns a view with other settings. It shares this client's connections; closing either closes
+  /// both.
   public Client with(CallSettings settings) {
     return new Client(transport, calls.with(settings), keepAlives);
   }
 
-  /// A view in which every key is stored behind `prefix`, and other keys do not exist. It covers
-  /// keys, transactions, watches, the keys of leases, locks and elections. Revisions, lease ids and
-  /// the ranges of permissions are those of the whole cluster. Closing either client closes both.
+  /// Returns a view that stores every key under `prefix` and sees no other keys. The prefix applies
+  /// to keys, transactions, watches, the keys of leases, locks and elections. Revisions, lease IDs
+  /// and permission ranges belong to the whole cluster. Closing either client closes both.
   public Client namespace(ByteString prefix) {
     return new Client(transport, calls.through(new NamespaceInterceptor(prefix)), keepAlives);
   }
 
-  /// The same APIs with methods that wait for their result.
+  /// Returns the same APIs with blocking methods.
   public BlockingClient blocking() {
     return new BlockingClient(kv(), watch(), lease(), cluster(), maintenance(), auth());
   }
 
-  /// Transactions that are written as ordinary code.
+  /// Returns software transactional memory, which runs a function as a transaction.
   public Stm stm() {
     return new Stm(kv());
   }
 
-  /// The settings in force.
+  /// Returns the current call settings.
   public CallSettings settings() {
     return calls.settings();
   }
 
-  /// Keys and values.
+  /// Returns the API for keys, transactions and compaction.
   public Kv kv() {
     return new Kv(calls);
   }
 
-  /// Changes as they happen.
+  /// Returns the API for watches.
   public Watch watch() {
     return new Watch(calls);
   }
 
-  /// Keys that live only as long as someone cares.
+  /// Returns the API for leases.
   public Lease lease() {
     return new Lease(calls, keepAlives);
   }
 
   /// Opens a session for locks and elections, on a lease that is kept alive.
   ///
-  /// @param ttlSeconds after which others may have what this process held, should it die
+  /// @param ttlSeconds the lease's TTL; if this process dies, its locks are released after this
+  ///     time
   public CompletableFuture<LeaseSession> session(long ttlSeconds) {
     return LeaseSession.open(kv(), watch(), lease(), ttlSeconds);
   }
 
-  /// Who belongs to the cluster.
+  /// Returns the API for cluster membership.
   public Cluster cluster() {
     return new Cluster(calls);
   }
 
-  /// Who asks.
+  /// Returns the API for authentication, users and roles.
   public Auth auth() {
     return new Auth(calls);
   }
 
-  /// How members are doing.
+  /// Returns the API for member status, alarms, defragmentation and backups.
   public Maintenance maintenance() {
     return new Maintenance(calls);
   }
 
-  /// Cuts the connections. Calls in flight fail, watches and keep-alives end.
+  /// Closes the connections. Calls in flight fail, and watches and keepalives end.
   @Override
   public void close() {
     transport.close();

@@ -11,8 +11,8 @@
 /// There are at most two such threads in a JVM, shared by all clients; futures complete on them.
 /// A third serves connections without sockets, if there are any.
 ///
-/// Invariants: every failure is an `EtcdException`; a change is sent a second time only when the
-/// first is known to have had no effect; nothing here grows with the slowness of a reader.
+/// Invariants: every failure is an `EtcdException`; a write is retried only if the first attempt is
+/// known to have had no effect; a slow reader never makes a buffer grow.
 @NullMarked
 package dev.etcdj.client;
 

@@ -42,7 +42,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// Who asks, and who may do what: users have roles, roles have permissions on ranges of keys.
+/// Authentication, users and roles. Users have roles, and roles have permissions on key ranges.
 ///
 /// ```java
 /// auth.addUser("billing", password).thenCompose(_ -> auth.grantRole("billing", "reader"));
@@ -52,21 +52,20 @@ import java.util.function.Function;
 public final class Auth {
   private final Calls calls;
 
-  /// Over `calls`; see `Client.auth`.
+  /// Creates the API on `calls`. Applications use `Client.auth`.
   public Auth(Calls calls) {
     this.calls = calls;
   }
 
-  /// The same API with other settings.
+  /// Returns a view of this API with other settings.
   public Auth with(CallSettings settings) {
     return new Auth(calls.with(settings));
   }
 
-  /// Logs in once. `ClientConfig.withUser` does it whenever it is needed.
+  /// Logs in once. With `ClientConfig.withUser` the client logs in automatically instead.
   ///
-  /// @return the token that stands for the user from now on: give it to the requests by way of
-  ///     [dev.etcdj.client.transport.TokenSource]. It ends when it is not used for some minutes,
-  ///     and when the user's password changes
+  /// @return the user's token, which a [dev.etcdj.client.transport.TokenSource] can supply to
+  ///     requests. It expires after some minutes without use, and when the user's password changes
   public CompletableFuture<String> authenticate(String user, String password) {
     return calls.unary(
         AuthGrpc.getAuthenticateMethod(),
@@ -75,7 +74,7 @@ public final class Auth {
         AuthenticateResponse::getToken);
   }
 
-  /// Asks whether permissions are checked.
+  /// Returns whether authentication is enabled.
   public CompletableFuture<AuthStatusResponse> status() {
     return calls.unary(
         AuthGrpc.getAuthStatusMethod(),
@@ -86,7 +85,7 @@ public final class Auth {
                 ResponseHeader.of(wire.getHeader()), wire.getEnabled(), wire.getAuthRevision()));
   }
 
-  /// Has permissions checked from now on. There must be a user `root` with the role `root`.
+  /// Enables authentication. A user `root` with the role `root` must exist.
   public CompletableFuture<ResponseHeader> enable() {
     return change(
         AuthGrpc.getAuthEnableMethod(),
@@ -94,7 +93,7 @@ public final class Auth {
         AuthEnableResponse::getHeader);
   }
 
-  /// Lets everybody do everything again.
+  /// Disables authentication, so that every client has all permissions.
   public CompletableFuture<ResponseHeader> disable() {
     return change(
         AuthGrpc.getAuthDisableMethod(),
@@ -107,7 +106,7 @@ public final class Auth {
     return addUser(AuthUserAddRequest.newBuilder().setName(name).setPassword(password), false);
   }
 
-  /// Adds a user who is known by a client certificate only.
+  /// Adds a user that can authenticate only with a client certificate.
   public CompletableFuture<ResponseHeader> addUserWithoutPassword(String name) {
     return addUser(AuthUserAddRequest.newBuilder().setName(name), true);
   }
@@ -128,7 +127,7 @@ public final class Auth {
         AuthUserDeleteResponse::getHeader);
   }
 
-  /// Changes a user's password, which ends the user's tokens.
+  /// Changes a user's password, which invalidates the user's tokens.
   public CompletableFuture<ResponseHeader> changePassword(String user, String password) {
     return change(
         AuthGrpc.getUserChangePasswordMethod(),
@@ -158,7 +157,7 @@ public final class Auth {
                 ResponseHeader.of(wire.getHeader()), List.copyOf(wire.getUsersList())));
   }
 
-  /// Gives a user a role.
+  /// Grants a role to a user.
   public CompletableFuture<ResponseHeader> grantRole(String user, String role) {
     return change(
         AuthGrpc.getUserGrantRoleMethod(),
@@ -166,7 +165,7 @@ public final class Auth {
         AuthUserGrantRoleResponse::getHeader);
   }
 
-  /// Takes a role from a user.
+  /// Revokes a role from a user.
   public CompletableFuture<ResponseHeader> revokeRole(String user, String role) {
     return change(
         AuthGrpc.getUserRevokeRoleMethod(),
@@ -182,7 +181,7 @@ public final class Auth {
         AuthRoleAddResponse::getHeader);
   }
 
-  /// Deletes a role, and takes it from every user who has it.
+  /// Deletes a role and revokes it from all users.
   public CompletableFuture<ResponseHeader> deleteRole(String name) {
     return change(
         AuthGrpc.getRoleDeleteMethod(),
@@ -213,7 +212,7 @@ public final class Auth {
                 ResponseHeader.of(wire.getHeader()), List.copyOf(wire.getRolesList())));
   }
 
-  /// Gives a role a permission; one for the same range is replaced.
+  /// Grants a permission to a role, replacing any permission for the same range.
   public CompletableFuture<ResponseHeader> grantPermission(String role, RolePermission permission) {
     return change(
         AuthGrpc.getRoleGrantPermissionMethod(),
@@ -224,7 +223,7 @@ public final class Auth {
         AuthRoleGrantPermissionResponse::getHeader);
   }
 
-  /// Takes from a role the permission for exactly this range.
+  /// Revokes a role's permission for exactly this range.
   public CompletableFuture<ResponseHeader> revokePermission(String role, KeyRange range) {
     return change(
         AuthGrpc.getRoleRevokePermissionMethod(),

@@ -11,7 +11,7 @@ import dev.etcdj.client.kv.KeyRange;
 import dev.etcdj.client.transport.Futures;
 import dev.etcdj.client.transport.ResponseHeader;
 
-/// [Auth] with methods that wait; [BlockingClient] says how they fail.
+/// [Auth] with blocking methods. [BlockingClient] describes their errors.
 ///
 /// ```java
 /// client.blocking().auth().grantRole("billing", "reader");

@@ -14,18 +14,18 @@ import dev.etcdj.client.watch.Watch;
 import dev.etcdj.client.watch.WatchRequest;
 import dev.etcdj.client.watch.Watcher;
 
-/// The client's APIs with methods that wait for their result; made for virtual threads.
+/// The client's APIs with blocking methods, suitable for virtual threads.
 ///
-/// A method fails with `EtcdException`, or with its subclass `UnknownOutcomeException` when a
-/// change may have been applied. An interrupt ends the wait with `InterruptedException`; the
-/// outcome of a change is then unknown, too.
+/// A method throws `EtcdException`, or its subclass `UnknownOutcomeException` if a write may have
+/// been applied. An interrupt ends the wait with `InterruptedException`; the outcome of a write is
+/// then also unknown.
 ///
 /// ```java
 /// BlockingClient etcd = client.blocking();
 /// etcd.kv().put(PutRequest.of(key, value).withLease(etcd.lease().grant(30).id()));
 /// ```
 ///
-/// Thread: safe, but not for callbacks of the client's futures.
+/// Thread: safe, but do not call it from a callback of the client's futures.
 public final class BlockingClient {
   private final Kv kv;
   private final Watch watch;

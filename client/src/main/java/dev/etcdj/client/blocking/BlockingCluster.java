@@ -6,7 +6,7 @@ import dev.etcdj.client.cluster.MemberListResponse;
 import dev.etcdj.client.transport.Futures;
 import java.util.List;
 
-/// [Cluster] with methods that wait; [BlockingClient] says how they fail.
+/// [Cluster] with blocking methods. [BlockingClient] describes their errors.
 ///
 /// ```java
 /// List<ClusterMember> members = client.blocking().cluster().members(false).members();

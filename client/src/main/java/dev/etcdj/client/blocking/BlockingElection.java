@@ -8,7 +8,7 @@ import dev.etcdj.client.transport.Futures;
 import dev.etcdj.client.transport.ResponseHeader;
 import java.util.Optional;
 
-/// [Election] with methods that wait; [BlockingClient] says how they fail.
+/// [Election] with blocking methods. [BlockingClient] describes their errors.
 ///
 /// ```java
 /// BlockingElection election = client.blocking().election(session, "scheduler");

@@ -13,7 +13,7 @@ import dev.etcdj.client.kv.TxnRequest;
 import dev.etcdj.client.kv.TxnResponse;
 import dev.etcdj.client.transport.Futures;
 
-/// [Kv] with methods that wait; [BlockingClient] says how they fail.
+/// [Kv] with blocking methods. [BlockingClient] describes their errors.
 ///
 /// ```java
 /// BlockingKv kv = client.blocking().kv();

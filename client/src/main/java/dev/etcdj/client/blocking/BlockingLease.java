@@ -10,7 +10,7 @@ import dev.etcdj.client.lease.LeaseTimeToLiveResponse;
 import dev.etcdj.client.transport.Futures;
 import java.util.function.Consumer;
 
-/// [Lease] with methods that wait; [BlockingClient] says how they fail.
+/// [Lease] with blocking methods. [BlockingClient] describes their errors.
 ///
 /// ```java
 /// long id = client.blocking().lease().grant(30).id();

@@ -11,7 +11,7 @@ import dev.etcdj.client.transport.ResponseHeader;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/// [Maintenance] with methods that wait; [BlockingClient] says how they fail.
+/// [Maintenance] with blocking methods. [BlockingClient] describes their errors.
 ///
 /// ```java
 /// client.blocking().maintenance().defragment("http://10.0.0.1:2379");

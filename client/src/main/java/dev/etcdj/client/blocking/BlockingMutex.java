@@ -7,7 +7,7 @@ import dev.etcdj.client.transport.ResponseHeader;
 import java.time.Duration;
 import java.util.Optional;
 
-/// [Mutex] with methods that wait; [BlockingClient] says how they fail.
+/// [Mutex] with blocking methods. [BlockingClient] describes their errors.
 ///
 /// ```java
 /// BlockingMutex mutex = client.blocking().mutex(session, "locks/report");
@@ -32,9 +32,10 @@ public final class BlockingMutex {
     return QueueWait.await(mutex.lock(), mutex::unlock);
   }
 
-  /// Waits as [#lock] does, and leaves the queue when `timeout` is over.
+  /// Waits like [#lock], but leaves the queue when `timeout` expires.
   ///
-  /// @param timeout includes the time of the requests, so with zero even a free lock is missed
+  /// @param timeout includes the time of the requests, so a timeout of zero fails even for a free
+  ///     lock
   public Optional<Ownership> tryLock(Duration timeout) throws InterruptedException {
     return QueueWait.await(mutex.lock(), mutex::unlock, timeout);
   }

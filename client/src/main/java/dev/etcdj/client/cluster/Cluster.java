@@ -14,7 +14,7 @@ import dev.etcdj.proto.etcdserverpb.MemberUpdateRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Who belongs to the cluster.
+/// Lists and changes the members of the cluster.
 ///
 /// ```java
 /// long learner = client.cluster().add(List.of("http://10.0.0.4:2380"), true).join().member().id();
@@ -24,19 +24,19 @@ import java.util.concurrent.CompletableFuture;
 public final class Cluster {
   private final Calls calls;
 
-  /// Over `calls`; see `Client.cluster`.
+  /// Creates the API on `calls`. Applications use `Client.cluster`.
   public Cluster(Calls calls) {
     this.calls = calls;
   }
 
-  /// The same API with other settings.
+  /// Returns a view of this API with other settings.
   public Cluster with(CallSettings settings) {
     return new Cluster(calls.with(settings));
   }
 
   /// Lists the members.
   ///
-  /// @param serializable whether what the asked member knows will do
+  /// @param serializable whether the member may respond from its local view, which can be stale
   public CompletableFuture<MemberListResponse> members(boolean serializable) {
     return calls.unary(
         ClusterGrpc.getMemberListMethod(),
@@ -45,9 +45,9 @@ public final class Cluster {
         wire -> members(wire.getHeader(), wire.getMembersList()));
   }
 
-  /// Adds a member, which is then to be started.
+  /// Adds a member. Start its process afterwards.
   ///
-  /// @param learner whether it gets the log without a vote, until it is promoted
+  /// @param learner whether to add it as a learner, which does not vote until it is promoted
   public CompletableFuture<MemberAddResponse> add(List<String> peerUrls, boolean learner) {
     return calls.unary(
         ClusterGrpc.getMemberAddMethod(),
@@ -60,9 +60,9 @@ public final class Cluster {
                 wire.getMembersList().stream().map(ClusterMember::of).toList()));
   }
 
-  /// Removes a member; its id never comes back.
+  /// Removes a member. Its ID cannot be used again.
   ///
-  /// @return the members that are left
+  /// @return the remaining members
   public CompletableFuture<MemberListResponse> remove(long id) {
     return calls.unary(
         ClusterGrpc.getMemberRemoveMethod(),
@@ -71,7 +71,7 @@ public final class Cluster {
         wire -> members(wire.getHeader(), wire.getMembersList()));
   }
 
-  /// Changes where the others find a member.
+  /// Changes a member's peer URLs.
   public CompletableFuture<MemberListResponse> update(long id, List<String> peerUrls) {
     return calls.unary(
         ClusterGrpc.getMemberUpdateMethod(),
@@ -80,7 +80,7 @@ public final class Cluster {
         wire -> members(wire.getHeader(), wire.getMembersList()));
   }
 
-  /// Gives a learner its vote. Refused while it is far behind.
+  /// Promotes a learner to a voter. The call fails until the learner has caught up.
   public CompletableFuture<MemberListResponse> promote(long id) {
     return calls.unary(
         ClusterGrpc.getMemberPromoteMethod(),

@@ -3,8 +3,8 @@ package dev.etcdj.client.cluster;
 import dev.etcdj.client.transport.ResponseHeader;
 import java.util.List;
 
-/// A new member, and all members with it.
+/// The new member, and the member list that includes it.
 ///
-/// @param member has an id, and no name before it has started
+/// @param member has an ID, but no name until it has started
 public record MemberAddResponse(
     ResponseHeader header, ClusterMember member, List<ClusterMember> members) {}

@@ -7,7 +7,8 @@ import dev.etcdj.client.transport.Futures;
 import dev.etcdj.client.watch.Watch;
 import java.util.concurrent.CompletableFuture;
 
-/// A lease that is kept alive as long as this process lives. Locks and candidacies hang on it.
+/// A lease that is kept alive while this process runs. Locks and election candidacies are attached
+/// to it.
 ///
 /// ```java
 /// try (LeaseSession session = client.session(10).join()) {
@@ -38,24 +39,25 @@ public final class LeaseSession implements AutoCloseable {
         LeaseSession::end);
   }
 
-  /// The lease.
+  /// Returns the lease ID.
   public long leaseId() {
     return keepAlive.id();
   }
 
-  /// Completes when the lease is gone, or will be at once: from then on others may have what hung
-  /// on it.
+  /// Completes when the lease has expired or is about to. Other sessions may then acquire this
+  /// session's locks.
   public CompletableFuture<KeepAlive.End> ended() {
     return keepAlive.ended();
   }
 
-  /// Gives up the lease and all that hangs on it.
+  /// Revokes the lease, which releases all its locks and candidacies.
   public CompletableFuture<Void> end() {
     keepAlive.close();
     return lease.revoke(leaseId()).thenApply(revoked -> null);
   }
 
-  /// Ends the session and waits for it. If that fails or is interrupted, the lease expires.
+  /// Revokes the lease and waits for the response. If that fails or is interrupted, the lease
+  /// expires instead.
   @Override
   public void close() {
     try {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Software transactional memory: runs code that reads and writes keys as one serializable
 /// transaction. The code reads one revision, and its writes are committed only if nothing that it
-/// read has changed. Otherwise it runs again, so it must have no other effects.
+/// read has changed. Otherwise it runs again, so it must have no side effects.
 ///
 /// ```java
 /// client.stm().run(txn -> {
@@ -28,14 +28,14 @@ public final class Stm {
   private final Kv kv;
   private final int maxAttempts;
 
-  /// The code of a transaction. An exception ends it without a write.
+  /// The body of a transaction. An exception aborts the transaction without writing.
   @FunctionalInterface
   public interface Body<T extends @Nullable Object> {
     /// Reads and writes through `txn`; the result of the run that commits goes to the caller.
     T apply(StmTransaction txn) throws InterruptedException;
   }
 
-  /// Over `kv`; see `Client.stm`.
+  /// Creates an STM on `kv`. Applications use `Client.stm`.
   public Stm(Kv kv) {
     this(kv, DEFAULT_ATTEMPTS);
   }
@@ -45,7 +45,7 @@ public final class Stm {
     this.maxAttempts = maxAttempts;
   }
 
-  /// Changes how often the code runs at most: at least 1, by default 100.
+  /// Changes the maximum number of attempts: at least 1, and 100 by default.
   public Stm withMaxAttempts(int value) {
     if (value < 1) {
       throw new IllegalArgumentException("maxAttempts " + value);
@@ -56,7 +56,7 @@ public final class Stm {
   /// Runs `body` on this thread until it commits.
   ///
   /// @throws EtcdException with ABORTED when every attempt had a conflict; as
-  ///     `UnknownOutcomeException` when a commit may have been applied, which is never repeated
+  ///     `UnknownOutcomeException` when a commit may have been applied, which is never retried
   public <T extends @Nullable Object> T run(Body<T> body) throws InterruptedException {
     for (int attempt = 0; attempt < maxAttempts; attempt++) {
       if (attempt > 0) {
@@ -80,7 +80,7 @@ public final class Stm {
         RpcError.Code.ABORTED, "stm: a conflict in each of " + maxAttempts + " attempts");
   }
 
-  /// Does [#run] on a virtual thread. Cancelling the future interrupts it.
+  /// Calls [#run] on a virtual thread. Cancelling the future interrupts it.
   public <T extends @Nullable Object> CompletableFuture<T> runAsync(Body<T> body) {
     CompletableFuture<T> result = new CompletableFuture<>();
     Thread thread =

@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /// One attempt of an [Stm] transaction. It sees the store at the revision of its first read, and
-/// its own writes. A member takes 128 keys read and 128 written, unless `--max-txn-ops` is raised.
+/// its own writes. It can read 128 keys and write 128, unless `--max-txn-ops` is raised.
 ///
 /// ```java
 /// txn.put(copy, txn.get(original).orElse(ByteString.EMPTY));

@@ -1,9 +1,10 @@
 /// Locks and elections among processes: [Mutex], [Election], and [LeaderWatch] to follow the
 /// winner. [Stm] changes several keys together without a lock.
 ///
-/// Whoever takes part in a contest has a key below its name, on the lease of a [LeaseSession]; the
-/// oldest key wins, and each waits for the one before it. etcd's own clients do the same, so they
-/// can take part. A process that dies loses its lease, and with it its place.
+/// Each contender has a key under the lock's name, attached to the lease of a [LeaseSession]. The
+/// oldest key wins, and each contender waits for its predecessor. etcd's own clients use the same
+/// protocol, so they can share locks and elections. When a process dies, its lease expires and its
+/// key is deleted.
 @NullMarked
 package dev.etcdj.client.concurrency;
 

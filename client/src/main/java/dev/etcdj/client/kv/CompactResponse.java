@@ -2,5 +2,5 @@ package dev.etcdj.client.kv;
 
 import dev.etcdj.client.transport.ResponseHeader;
 
-/// Answer to a compaction.
+/// The response to a compaction.
 public record CompactResponse(ResponseHeader header) {}

@@ -8,10 +8,10 @@ import com.google.protobuf.ByteString;
 /// Compare unchanged = Compare.key(key, Relation.EQUAL, new ModRevision(pair.modRevision()));
 /// ```
 ///
-/// @param relation how the stored side stands to `operand`
+/// @param relation the operator, read as "stored value, operator, `operand`"
 /// Source: etcdserverpb.Compare.
 public record Compare(KeyRange range, Relation relation, Operand operand) {
-  /// How the stored side must stand to the operand.
+  /// The comparison operator.
   public enum Relation {
     EQUAL,
     GREATER,
@@ -19,7 +19,7 @@ public record Compare(KeyRange range, Relation relation, Operand operand) {
     NOT_EQUAL
   }
 
-  /// What is compared, and with what.
+  /// The field to compare and the value to compare it with.
   public sealed interface Operand {}
 
   /// The key's version; 0: it does not exist.
@@ -34,7 +34,7 @@ public record Compare(KeyRange range, Relation relation, Operand operand) {
   /// The value. A key that does not exist fails the comparison.
   public record Value(ByteString value) implements Operand {}
 
-  /// The lease's id; 0: none.
+  /// The key's lease ID; 0: no lease.
   public record LeaseId(long id) implements Operand {}
 
   /// A condition on one key.

@@ -9,7 +9,7 @@ package dev.etcdj.client.kv;
 /// @param prevKv whether to return the deleted pairs
 /// Source: etcdserverpb.DeleteRangeRequest.
 public record DeleteRequest(KeyRange range, boolean prevKv) implements Op {
-  /// A deletion that returns only how many.
+  /// Returns a request that reports only the number of deleted keys.
   public static DeleteRequest of(KeyRange range) {
     return new DeleteRequest(range, false);
   }

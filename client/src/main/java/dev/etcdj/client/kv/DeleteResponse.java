@@ -3,9 +3,9 @@ package dev.etcdj.client.kv;
 import dev.etcdj.client.transport.ResponseHeader;
 import java.util.List;
 
-/// Answer to [DeleteRequest].
+/// The response to [DeleteRequest].
 ///
-/// @param deleted how many keys there were
-/// @param prevKvs the deleted pairs, when asked for
+/// @param deleted the number of deleted keys
+/// @param prevKvs the deleted pairs, if requested
 public record DeleteResponse(ResponseHeader header, long deleted, List<KeyValue> prevKvs)
     implements OpResponse {}

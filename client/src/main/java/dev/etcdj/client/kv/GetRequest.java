@@ -6,12 +6,12 @@ package dev.etcdj.client.kv;
 /// GetRequest page = GetRequest.of(KeyRange.prefix(copyFromUtf8("jobs/"))).withLimit(100);
 /// ```
 ///
-/// @param limit most pairs to return; 0: no limit
+/// @param limit the maximum number of pairs to return; 0: no limit
 /// @param revision revision to read at; 0: the newest
 /// @param sort order of the pairs
-/// @param content what of each pair is wanted
-/// @param serializable answered by the member from what it has, which may be old
-/// @param bounds leaves out pairs outside; counting ignores it
+/// @param content which parts of each pair to return
+/// @param serializable whether the member may respond from its local store, which can be stale
+/// @param bounds filters pairs by revision; it does not affect the count
 /// Source: etcdserverpb.RangeRequest.
 public record GetRequest(
     KeyRange range,
@@ -54,11 +54,11 @@ public record GetRequest(
 
   /// Inclusive bounds; 0: none.
   public record RevisionBounds(long minMod, long maxMod, long minCreate, long maxCreate) {
-    /// Leaves nothing out.
+    /// Matches every revision.
     public static final RevisionBounds NONE = new RevisionBounds(0, 0, 0, 0);
   }
 
-  /// The newest pairs of `range`, linearizable.
+  /// Returns a linearizable request for the current pairs in `range`.
   public static GetRequest of(KeyRange range) {
     return new GetRequest(range, 0, 0, Sort.NATURAL, Content.PAIRS, false, RevisionBounds.NONE);
   }
@@ -79,12 +79,12 @@ public record GetRequest(
     return new GetRequest(range, limit, revision, value, content, serializable, bounds);
   }
 
-  /// Changes what is wanted of each pair.
+  /// Changes which parts of each pair are returned.
   public GetRequest withContent(Content value) {
     return new GetRequest(range, limit, revision, sort, value, serializable, bounds);
   }
 
-  /// Changes whether an old answer will do.
+  /// Changes whether the read is serializable, and so may be stale.
   public GetRequest withSerializable(boolean value) {
     return new GetRequest(range, limit, revision, sort, content, value, bounds);
   }

@@ -2,14 +2,14 @@ package dev.etcdj.client.kv;
 
 import com.google.protobuf.ByteString;
 
-/// Which keys a request is about.
+/// The keys that a request applies to.
 ///
 /// ```java
 /// KeyRange jobs = KeyRange.prefix(copyFromUtf8("jobs/"));
 /// ```
 ///
 /// @param key first key
-/// @param end first key behind the range; empty: `key` alone; the single byte 0: no end (KV-32..34)
+/// @param end the exclusive end; empty: only `key`; the single byte 0: no end (KV-32..34)
 public record KeyRange(ByteString key, ByteString end) {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
@@ -23,7 +23,7 @@ public record KeyRange(ByteString key, ByteString end) {
     return new KeyRange(key, end);
   }
 
-  /// `key` and all keys behind it; an empty key means every key.
+  /// `key` and all greater keys; an empty key means every key.
   public static KeyRange from(ByteString key) {
     return new KeyRange(key.isEmpty() ? ZERO : key, ZERO);
   }
@@ -41,7 +41,7 @@ public record KeyRange(ByteString key, ByteString end) {
     return new KeyRange(ZERO, ZERO);
   }
 
-  /// The smallest key behind all keys with this prefix. There is none when every byte is 0xff.
+  /// The smallest key above all keys with this prefix. There is none when every byte is 0xff.
   private static ByteString behindPrefix(ByteString prefix) {
     for (int i = prefix.size() - 1; i >= 0; i--) {
       byte last = prefix.byteAt(i);

@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 /// @param createRevision revision of the put that created it; 0 in a deletion's event
 /// @param modRevision revision of the last change
 /// @param version puts since it was created; 0 in a deletion's event
-/// @param lease id of the lease it hangs on; 0: none
+/// @param lease the ID of the attached lease; 0: none
 /// Source: mvccpb.KeyValue.
 public record KeyValue(
     ByteString key,
@@ -16,7 +16,7 @@ public record KeyValue(
     long version,
     ByteString value,
     long lease) {
-  /// Reads the wire form.
+  /// Converts the protobuf message.
   public static KeyValue of(dev.etcdj.proto.mvccpb.KeyValue wire) {
     return new KeyValue(
         wire.getKey(),

@@ -9,10 +9,10 @@ import dev.etcdj.proto.etcdserverpb.CompactionRequest;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import java.util.concurrent.CompletableFuture;
 
-/// Reads and changes keys. Futures complete on an event loop, exceptionally with `EtcdException`.
+/// Reads and writes keys. Futures complete on an event loop, and fail with `EtcdException`.
 ///
-/// A read is repeated when a member cannot answer. A change is repeated only when it was certainly
-/// not applied; when it may have been, it fails with `UnknownOutcomeException`.
+/// A read is retried if a member is unavailable. A write is retried only if it was certainly not
+/// applied. If it may have been applied, it fails with `UnknownOutcomeException`.
 ///
 /// ```java
 /// client.kv().put(key, value).thenCompose(_ -> client.kv().get(key)).thenAccept(this::show);
@@ -22,12 +22,12 @@ import java.util.concurrent.CompletableFuture;
 public final class Kv {
   private final Calls calls;
 
-  /// Over `calls`; see `Client.kv`.
+  /// Creates the API on `calls`. Applications use `Client.kv`.
   public Kv(Calls calls) {
     this.calls = calls;
   }
 
-  /// The same API with other settings.
+  /// Returns a view of this API with other settings.
   public Kv with(CallSettings settings) {
     return new Kv(calls.with(settings));
   }
@@ -42,10 +42,10 @@ public final class Kv {
     return get(GetRequest.of(KeyRange.single(key)));
   }
 
-  /// Reads a range that the member sends in pieces, and returns it whole. The member holds one
-  /// piece at a time, so large ranges cost it little memory. Not repeated on failure. What the
-  /// stream does not offer, an order of one's own and bounds, is asked for with a plain get. etcd
-  /// before 3.7 answers UNIMPLEMENTED.
+  /// Reads a range that the member streams in chunks, and returns all of it. The member holds one
+  /// chunk at a time, so a large range costs it little memory. The call is not retried. A request
+  /// with a custom order or revision bounds is sent as a plain get. etcd older than 3.7 returns
+  /// UNIMPLEMENTED.
   public CompletableFuture<GetResponse> getStreamed(GetRequest request) {
     if (!request.sort().equals(GetRequest.Sort.NATURAL)
         || !request.bounds().equals(GetRequest.RevisionBounds.NONE)) {
@@ -76,9 +76,9 @@ public final class Kv {
     return calls.unary(KVGrpc.getTxnMethod(), KvCodec.txn(request), retry, KvCodec::txn);
   }
 
-  /// Gives up the history before `revision`.
+  /// Discards the history older than `revision`.
   ///
-  /// @param physical whether to answer only when the space has been freed
+  /// @param physical whether to wait until the old values are deleted from the store
   public CompletableFuture<CompactResponse> compact(long revision, boolean physical) {
     return calls.unary(
         KVGrpc.getCompactMethod(),

@@ -1,4 +1,4 @@
 package dev.etcdj.client.kv;
 
-/// What a transaction can do.
+/// An operation in a transaction.
 public sealed interface Op permits GetRequest, PutRequest, DeleteRequest, TxnRequest {}

@@ -8,7 +8,7 @@ import com.google.protobuf.ByteString;
 /// PutRequest put = PutRequest.of(key, value).withLease(leaseId).withPrevKv(true);
 /// ```
 ///
-/// @param lease id of the lease to hang it on; 0: none
+/// @param lease the ID of the lease to attach the key to; 0: none
 /// @param prevKv whether to return the pair it replaces
 /// @param ignoreValue keep the value, which must then be empty here; the key must exist
 /// @param ignoreLease keep the lease, which must then be 0 here; the key must exist

@@ -2,7 +2,7 @@ package dev.etcdj.client.kv;
 
 import java.util.List;
 
-/// Does `success` when every condition holds, else `failure`, as one change.
+/// Atomically runs `success` if every condition holds, and `failure` otherwise.
 ///
 /// ```java
 /// Compare absent = Compare.key(key, Compare.Relation.EQUAL, new Compare.Version(0));
@@ -18,7 +18,7 @@ public record TxnRequest(List<Compare> compares, List<Op> success, List<Op> fail
     failure = List.copyOf(failure);
   }
 
-  /// Whether it changes nothing, whichever branch is taken.
+  /// Whether both branches only read.
   public boolean readOnly() {
     return success.stream().allMatch(TxnRequest::readOnly)
         && failure.stream().allMatch(TxnRequest::readOnly);

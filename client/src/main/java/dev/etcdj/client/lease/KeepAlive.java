@@ -11,15 +11,15 @@ import java.util.concurrent.CompletableFuture;
 public interface KeepAlive extends AutoCloseable {
   /// Why renewals ended.
   enum End {
-    /// The server does not know the lease any more.
+    /// The lease has expired or was revoked.
     GONE,
-    /// No renewal came through for the lease's whole time: it is gone, or will be at once.
+    /// No renewal succeeded for a whole TTL, so the lease has expired or is about to.
     LOST,
     /// The handle or the client was closed.
     CLOSED
   }
 
-  /// The lease.
+  /// Returns the lease ID.
   long id();
 
   /// Completes when renewals end, never exceptionally; on an event loop.

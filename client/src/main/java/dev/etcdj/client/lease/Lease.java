@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// Leases: keys put on one vanish with it.
+/// Leases. When a lease expires or is revoked, the keys attached to it are deleted.
 ///
 /// ```java
 /// client.lease().grant(30)
@@ -27,18 +27,18 @@ public final class Lease {
   private final Calls calls;
   private final KeepAlives keepAlives;
 
-  /// Over `calls`; see `Client.lease`.
+  /// Creates the API on `calls`. Applications use `Client.lease`.
   public Lease(Calls calls, KeepAlives keepAlives) {
     this.calls = calls;
     this.keepAlives = keepAlives;
   }
 
-  /// The same API with other settings.
+  /// Returns a view of this API with other settings.
   public Lease with(CallSettings settings) {
     return new Lease(calls.with(settings), keepAlives);
   }
 
-  /// Makes a lease.
+  /// Grants a lease.
   ///
   /// @param id 0: the server picks one
   public CompletableFuture<LeaseGrantResponse> grant(long ttlSeconds, long id) {
@@ -51,13 +51,13 @@ public final class Lease {
                 ResponseHeader.of(wire.getHeader()), wire.getID(), wire.getTTL(), wire.getError()));
   }
 
-  /// Makes a lease with an id of the server's choice.
+  /// Grants a lease with an ID that the server chooses.
   public CompletableFuture<LeaseGrantResponse> grant(long ttlSeconds) {
     return grant(ttlSeconds, 0);
   }
 
-  /// Makes a lease and keeps it alive from the beginning, as [#keepAlive] does. Its end is told in
-  /// time even if no renewal ever gets through.
+  /// Grants a lease and keeps it alive, as [#keepAlive] does. The handle reports the lease's expiry
+  /// on time even if no renewal ever succeeds.
   public CompletableFuture<KeepAlive> grantAndKeepAlive(
       long ttlSeconds, Consumer<LeaseKeepAliveResponse> listener) {
     long sentNanos = System.nanoTime();
@@ -67,7 +67,7 @@ public final class Lease {
         KeepAlive::close);
   }
 
-  /// Ends a lease, and deletes its keys.
+  /// Revokes a lease and deletes its keys.
   public CompletableFuture<LeaseRevokeResponse> revoke(long id) {
     return calls.unary(
         LeaseGrpc.getLeaseRevokeMethod(),
@@ -76,7 +76,7 @@ public final class Lease {
         wire -> new LeaseRevokeResponse(ResponseHeader.of(wire.getHeader())));
   }
 
-  /// Asks what is left of a lease.
+  /// Returns a lease's remaining TTL.
   public CompletableFuture<LeaseTimeToLiveResponse> timeToLive(long id, boolean keys) {
     return calls.unary(
         LeaseGrpc.getLeaseTimeToLiveMethod(),
@@ -110,9 +110,9 @@ public final class Lease {
     return calls.loggedIn(() -> KeepAliveOnce.start(calls, id));
   }
 
-  /// Renews a lease again and again until the handle is closed or the lease is gone.
+  /// Keeps renewing a lease until the handle is closed or the lease is gone.
   ///
-  /// @param listener told of every renewal, on an event loop; it must not block
+  /// @param listener is notified of every renewal, on an event loop; it must not block
   public KeepAlive keepAlive(long id, Consumer<LeaseKeepAliveResponse> listener) {
     return keepAlives.add(id, listener);
   }

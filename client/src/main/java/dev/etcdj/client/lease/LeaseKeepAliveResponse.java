@@ -2,9 +2,9 @@ package dev.etcdj.client.lease;
 
 import dev.etcdj.client.transport.ResponseHeader;
 
-/// A lease's new time.
+/// The response to a renewal.
 ///
-/// @param ttlSeconds how long it lives from now on; 0 or less: it is gone
+/// @param ttlSeconds the new TTL; 0 or less: the lease does not exist
 public record LeaseKeepAliveResponse(ResponseHeader header, long id, long ttlSeconds) {
   static LeaseKeepAliveResponse of(dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse wire) {
     return new LeaseKeepAliveResponse(

@@ -2,5 +2,5 @@ package dev.etcdj.client.lease;
 
 import dev.etcdj.client.transport.ResponseHeader;
 
-/// Answer to a revocation.
+/// The response to a revocation.
 public record LeaseRevokeResponse(ResponseHeader header) {}

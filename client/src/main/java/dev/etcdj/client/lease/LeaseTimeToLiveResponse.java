@@ -4,11 +4,11 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.client.transport.ResponseHeader;
 import java.util.List;
 
-/// What is left of a lease.
+/// The remaining TTL of a lease.
 ///
-/// @param ttlSeconds what is left; -1: there is no such lease
-/// @param grantedTtlSeconds what it was granted
-/// @param keys keys that hang on it, when asked for
+/// @param ttlSeconds the remaining TTL; -1: the lease does not exist
+/// @param grantedTtlSeconds the TTL that was granted
+/// @param keys the attached keys, if requested
 public record LeaseTimeToLiveResponse(
     ResponseHeader header,
     long id,

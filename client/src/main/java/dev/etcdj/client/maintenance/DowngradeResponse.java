@@ -2,7 +2,7 @@ package dev.etcdj.client.maintenance;
 
 import dev.etcdj.client.transport.ResponseHeader;
 
-/// Answer to the questions and orders about a downgrade.
+/// The response to a downgrade request.
 ///
-/// @param version the version that the cluster runs as
+/// @param version the current cluster version
 public record DowngradeResponse(ResponseHeader header, String version) {}

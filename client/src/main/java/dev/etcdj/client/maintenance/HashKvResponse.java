@@ -6,7 +6,7 @@ import dev.etcdj.client.transport.ResponseHeader;
 ///
 /// @param hash unsigned 32 bits
 /// @param compactRevision where the history begins; -1: never compacted
-/// @param hashRevision up to which it goes
+/// @param hashRevision the highest revision that the hash covers
 /// Source: etcdserverpb.HashKVResponse.
 public record HashKvResponse(
     ResponseHeader header, long hash, long compactRevision, long hashRevision) {}

@@ -17,8 +17,8 @@ import dev.etcdj.proto.etcdserverpb.StatusRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// How members are doing. What concerns one member is asked of that member, over a connection of
-/// its own that lasts for the one question.
+/// Member status, alarms, defragmentation and backups. A call that names an endpoint opens a
+/// separate connection to that member for the duration of the call.
 ///
 /// ```java
 /// StatusResponse status = client.maintenance().status("http://10.0.0.1:2379").join();
@@ -28,12 +28,12 @@ import java.util.function.Function;
 public final class Maintenance {
   private final Calls calls;
 
-  /// Over `calls`; see `Client.maintenance`.
+  /// Creates the API on `calls`. Applications use `Client.maintenance`.
   public Maintenance(Calls calls) {
     this.calls = calls;
   }
 
-  /// The same API with other settings.
+  /// Returns a view of this API with other settings.
   public Maintenance with(CallSettings settings) {
     return new Maintenance(calls.with(settings));
   }
@@ -67,8 +67,8 @@ public final class Maintenance {
                         wire.getHashRevision())));
   }
 
-  /// Frees the space on the disk that the member at `endpoint` no longer uses. Meanwhile it answers
-  /// nobody.
+  /// Shrinks the store file of the member at `endpoint`. An etcd member blocks reads and writes
+  /// meanwhile; an etcd-j member keeps serving.
   public CompletableFuture<ResponseHeader> defragment(String endpoint) {
     return ask(
         endpoint,
@@ -80,7 +80,7 @@ public final class Maintenance {
                 wire -> ResponseHeader.of(wire.getHeader())));
   }
 
-  /// Has the leader, which must be the member at `endpoint`, hand over to the member `target`.
+  /// Transfers leadership to the member `target`. The member at `endpoint` must be the leader.
   public CompletableFuture<ResponseHeader> moveLeader(String endpoint, long target) {
     return ask(
         endpoint,
@@ -92,8 +92,7 @@ public final class Maintenance {
                 wire -> ResponseHeader.of(wire.getHeader())));
   }
 
-  /// Reads all that the asked member has stored, in the form of its disk: a backup. It has no
-  /// timeout of its own.
+  /// Streams a backup of one member's store. The call has no timeout.
   public SnapshotReader snapshot() {
     return new SnapshotReader(calls);
   }
@@ -103,7 +102,7 @@ public final class Maintenance {
     return alarm(AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.GET), Retry.READ);
   }
 
-  /// Ends an alarm.
+  /// Clears an alarm.
   ///
   /// @return the alarm, if it was raised
   public CompletableFuture<AlarmResponse> disarm(Alarm alarm) {
@@ -142,7 +141,7 @@ public final class Maintenance {
     return downgrade(DowngradeAction.ENABLE, version);
   }
 
-  /// Gives a downgrade up that not every member has gone through.
+  /// Cancels a downgrade that has not completed on all members.
   public CompletableFuture<DowngradeResponse> cancelDowngrade() {
     return downgrade(DowngradeAction.CANCEL, "");
   }

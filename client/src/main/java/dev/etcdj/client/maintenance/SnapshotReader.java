@@ -19,8 +19,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Reads a snapshot piece by piece; the member sends the next piece when it is asked for, so a slow
-/// reader costs nobody memory.
+/// Reads a snapshot chunk by chunk. Flow control holds the member back, so a slow reader uses no
+/// extra memory.
 ///
 /// ```java
 /// try (OutputStream out = Files.newOutputStream(backup)) {
@@ -45,10 +45,10 @@ public final class SnapshotReader implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable Status end;
 
-  /// A piece.
+  /// One chunk.
   ///
-  /// @param bytes what follows the piece before
-  /// @param serverVersion of the member that sends it; empty: it does not say
+  /// @param bytes the next bytes of the snapshot
+  /// @param serverVersion the version of the sending member; empty: not reported
   /// @param remainingBytes still to come, without the digest at the end
   public record Part(ByteString bytes, String serverVersion, long remainingBytes) {}
 
@@ -69,10 +69,11 @@ public final class SnapshotReader implements AutoCloseable {
     return next();
   }
 
-  /// The next piece; nothing behind the last one. Ask again only when it is there.
+  /// Returns the next chunk, or empty after the last one. Call it again only after the future has
+  /// completed.
   ///
-  /// @return exceptionally with `EtcdException` when the stream broke: what has been read is then
-  ///     no snapshot
+  /// @return exceptionally with `EtcdException` if the stream broke; the data read so far is then
+  ///     incomplete
   public CompletableFuture<Optional<Part>> next() {
     CompletableFuture<Optional<Part>> next = new CompletableFuture<>();
     Status known;
@@ -93,9 +94,9 @@ public final class SnapshotReader implements AutoCloseable {
     return next;
   }
 
-  /// Waits for all pieces, writes them to `out` and closes this reader.
+  /// Waits for all chunks, writes them to `out` and closes this reader.
   ///
-  /// @throws EtcdException when the stream broke: what was written is then no snapshot
+  /// @throws EtcdException if the stream broke; the written data is then incomplete
   public void transferTo(OutputStream out) throws IOException, InterruptedException {
     try (this) {
       for (Optional<Part> part = Futures.await(next());

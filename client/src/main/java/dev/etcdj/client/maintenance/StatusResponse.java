@@ -3,11 +3,11 @@ package dev.etcdj.client.maintenance;
 import dev.etcdj.client.transport.ResponseHeader;
 import java.util.List;
 
-/// How a member is doing. Sizes are bytes; `leader`, indexes and terms are unsigned.
+/// The status of a member. Sizes are bytes; `leader`, indexes and terms are unsigned.
 ///
 /// @param storageVersion of the data's layout; empty: unknown
 /// @param leader id of the leader it sees; 0: none
-/// @param errors what is wrong with it, such as alarms
+/// @param errors the member's problems, such as alarms
 /// @param size of the backend
 /// Source: etcdserverpb.StatusResponse.
 public record StatusResponse(
@@ -21,15 +21,15 @@ public record StatusResponse(
     List<String> errors,
     Downgrade downgrade) {
 
-  /// Space of the backend.
+  /// The size of the store.
   public record Size(long db, long dbInUse, long dbQuota) {}
 
-  /// Where it is in the log.
+  /// The member's position in the Raft log.
   public record Position(long raftTerm, long raftIndex, long appliedIndex) {}
 
-  /// A downgrade under way.
+  /// The state of a downgrade.
   ///
-  /// @param present whether the member told about it at all
+  /// @param present whether the member reported downgrade information
   public record Downgrade(boolean present, boolean enabled, String targetVersion) {}
 
   static StatusResponse of(dev.etcdj.proto.etcdserverpb.StatusResponse wire) {

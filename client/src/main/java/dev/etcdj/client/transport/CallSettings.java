@@ -3,7 +3,7 @@ package dev.etcdj.client.transport;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// What a caller may ask of each call.
+/// The settings that apply to each call.
 ///
 /// ```java
 /// Client impatient = client.with(client.settings().withTimeout(Duration.ofMillis(200)));

@@ -25,8 +25,8 @@ public final class Futures {
   /// thread stays interrupted.
   ///
   /// @throws EtcdException the future's failure, with the stack trace of the caller
-  /// @throws InterruptedException after cancelling the future; the outcome of a change is unknown
-  /// @throws IllegalStateException on a thread of the client, which would wait for itself
+  /// @throws InterruptedException after cancelling the future; the outcome of a write is unknown
+  /// @throws IllegalStateException on one of the client's own threads, where waiting would deadlock
   public static <T> T await(CompletableFuture<T> future) throws InterruptedException {
     completes(future, Long.MAX_VALUE);
     return result(future);
@@ -34,7 +34,7 @@ public final class Futures {
 
   /// Waits as [#await(CompletableFuture)] does, for a limited time.
   ///
-  /// @return empty when the time is over; the future is cancelled then
+  /// @return empty after the timeout, which also cancels the future
   public static <T> Optional<T> await(CompletableFuture<T> future, Duration timeout)
       throws InterruptedException {
     return completes(future, TimeUnit.NANOSECONDS.convert(timeout))

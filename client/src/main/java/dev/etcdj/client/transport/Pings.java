@@ -2,11 +2,12 @@ package dev.etcdj.client.transport;
 
 import java.time.Duration;
 
-/// HTTP/2 pings, which find a connection that died without a word.
+/// HTTP/2 pings, which detect dead connections.
 ///
-/// @param interval between pings; gRPC raises it to 10 s, below which servers hang up
+/// @param interval the time between pings; gRPC raises it to at least 10 s, because servers
+///     disconnect clients that ping too often
 /// @param timeout how long a ping may stay unanswered
 public record Pings(Duration interval, Duration timeout) {
-  /// As etcdctl has it.
+  /// The settings that etcdctl uses.
   public static final Pings DEFAULT = new Pings(Duration.ofSeconds(2), Duration.ofSeconds(6));
 }

@@ -1,17 +1,17 @@
 package dev.etcdj.client.transport;
 
-/// What every answer carries. Ids and the term are unsigned 64-bit numbers.
+/// The header of every response. IDs and the term are unsigned 64-bit numbers.
 ///
-/// @param clusterId the cluster that answered
-/// @param memberId the member that answered
+/// @param clusterId the cluster that responded
+/// @param memberId the member that responded
 /// @param revision the store's revision when the request was applied; 0 where there is none
 /// @param raftTerm the member's term
 /// Source: etcdserverpb.ResponseHeader.
 public record ResponseHeader(long clusterId, long memberId, long revision, long raftTerm) {
-  /// An answer without a header, as nested transaction answers have.
+  /// The empty header, as in the response to a nested transaction.
   public static final ResponseHeader NONE = new ResponseHeader(0, 0, 0, 0);
 
-  /// Reads the wire form.
+  /// Converts the protobuf message.
   public static ResponseHeader of(dev.etcdj.proto.etcdserverpb.ResponseHeader wire) {
     return new ResponseHeader(
         wire.getClusterId(), wire.getMemberId(), wire.getRevision(), wire.getRaftTerm());

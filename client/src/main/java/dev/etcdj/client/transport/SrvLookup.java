@@ -29,7 +29,7 @@ public final class SrvLookup {
 
   /// Endpoints with TLS first.
   ///
-  /// @param suffix behind the service's name, for domains with several clusters; may be empty
+  /// @param suffix appended to the service name, for domains with several clusters; may be empty
   /// @throws NamingException when neither record is there
   public List<String> endpoints(String domain, String suffix) throws NamingException {
     String end = (suffix.isEmpty() ? "" : "-" + suffix) + "._tcp." + domain;

@@ -4,7 +4,7 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import java.util.List;
 
-/// A change was sent, and the client cannot tell whether it took effect. It may also take effect
+/// A write was sent, and the client cannot tell whether it took effect. It may also take effect
 /// later. Any other [EtcdException] from a single request means that the request changed nothing.
 ///
 /// ```java

@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 /// One change of one key.
 ///
 /// @param kv the new pair; of a deletion only key and modRevision
-/// @param prevKv the pair before, when asked for, there was one and it is not compacted
+/// @param prevKv the previous pair, if it was requested, exists and is not compacted
 /// Source: mvccpb.Event.
 public record Event(Type type, KeyValue kv, @Nullable KeyValue prevKv) {
-  /// What happened.
+  /// The type of change.
   public enum Type {
     PUT,
     DELETE

@@ -13,19 +13,19 @@ import dev.etcdj.client.transport.Calls;
 public final class Watch {
   private final Calls calls;
 
-  /// Over `calls`; see `Client.watch`.
+  /// Creates the API on `calls`. Applications use `Client.watch`.
   public Watch(Calls calls) {
     this.calls = calls;
   }
 
-  /// The same API with other settings; of these only `requireLeader` matters to a watch, which
-  /// then moves to another member when its own loses the leader, and ends when none has one.
+  /// Returns a view of this API with other settings. Only `requireLeader` affects a watch: it then
+  /// moves to another member when its own has no leader, and ends when no member has one.
   public Watch with(CallSettings settings) {
     return new Watch(calls.with(settings));
   }
 
-  /// Starts a watch. It goes on by itself over broken connections and changes of leader, without a
-  /// gap and without telling anything twice, until it is closed or told its last word.
+  /// Starts a watch. It resumes after broken connections and leader changes, without gaps or
+  /// duplicates, until it is closed or delivers a terminal response.
   public Watcher start(WatchRequest request) {
     Watcher watcher = new Watcher(calls, request);
     watcher.connect();

@@ -10,12 +10,12 @@ import java.util.Set;
 /// WatchRequest deletions = WatchRequest.of(jobs).without(Set.of(Event.Type.PUT));
 /// ```
 ///
-/// @param startRevision first revision wanted; 0: whatever comes after the watch is set up
+/// @param startRevision the first revision to deliver; 0: the first one after the watch is created
 /// @param prevKv whether events carry the pair they replaced
-/// @param progressNotify whether the member tells now and then how far it is (WATCH-71)
-/// @param without kinds of events that are not wanted
-/// @param bufferedResponses most responses held for a reader that is slow, at least 1; the member
-///     then waits, at the cost of nobody else
+/// @param progressNotify whether the member sends periodic progress notifications (WATCH-71)
+/// @param without the event types to filter out
+/// @param bufferedResponses how many responses the client buffers for a slow reader, at least 1;
+///     beyond that, backpressure pauses only this watch
 /// Source: etcdserverpb.WatchCreateRequest.
 public record WatchRequest(
     KeyRange range,
@@ -51,17 +51,17 @@ public record WatchRequest(
         range, startRevision, value, progressNotify, without, bufferedResponses);
   }
 
-  /// Changes whether progress is told.
+  /// Changes whether the member sends progress notifications.
   public WatchRequest withProgressNotify(boolean value) {
     return new WatchRequest(range, startRevision, prevKv, value, without, bufferedResponses);
   }
 
-  /// Changes what is not wanted.
+  /// Changes the event types to filter out.
   public WatchRequest without(Set<Event.Type> value) {
     return new WatchRequest(range, startRevision, prevKv, progressNotify, value, bufferedResponses);
   }
 
-  /// Changes how many responses are held.
+  /// Changes how many responses are buffered.
   public WatchRequest withBufferedResponses(int value) {
     return new WatchRequest(range, startRevision, prevKv, progressNotify, without, value);
   }

@@ -4,30 +4,30 @@ import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.proto.status.EtcdException;
 import java.util.List;
 
-/// What a watch tells, in order. [Compacted], [Refused], [Failed] and [Closed] are its last word.
+/// One response of a watch. [Compacted], [Refused], [Failed] and [Closed] are terminal.
 public sealed interface WatchResponse {
-  /// Changes, by revision; those of one revision are never torn apart.
+  /// Events in revision order. The events of one revision are never split.
   record Events(ResponseHeader header, List<Event> events) implements WatchResponse {}
 
-  /// Every event up to `header.revision` has been told (WATCH-70).
+  /// Every event up to `header.revision` has been delivered (WATCH-70).
   record Progress(ResponseHeader header) implements WatchResponse {}
 
-  /// The next revision wanted is no longer kept: the reader has missed changes and must read the
-  /// state anew, then watch from there.
+  /// The next revision has been compacted, so the reader has missed events. It must read the keys
+  /// again and watch from that read's revision.
   ///
   /// @param compactRevision the oldest revision that is kept
   record Compacted(ResponseHeader header, long compactRevision) implements WatchResponse {}
 
-  /// The member refuses the watch, for example for want of a permission (WATCH-11..16).
+  /// The member refuses the watch, for example for lack of a permission (WATCH-11..16).
   record Refused(ResponseHeader header, String reason) implements WatchResponse {}
 
-  /// The stream failed in a way that another attempt cannot mend.
+  /// The stream failed with an error that a retry cannot fix.
   record Failed(EtcdException error) implements WatchResponse {}
 
   /// [Watcher#close] was called, or the client closed.
   record Closed() implements WatchResponse {}
 
-  /// Whether nothing comes after it.
+  /// Whether this response is terminal.
   default boolean last() {
     return switch (this) {
       case Events _, Progress _ -> false;

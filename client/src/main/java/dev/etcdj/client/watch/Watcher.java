@@ -25,13 +25,13 @@ import org.jspecify.annotations.Nullable;
 
 /// A running watch, read with [#next], [#take] or [#poll].
 ///
-/// Each watcher has a stream of its own, so HTTP/2's flow control holds back exactly the member's
-/// side of this watcher while its reader is slow: at most `bufferedResponses` responses are here.
+/// Each watcher has its own stream, so HTTP/2 flow control pauses only this watcher when its reader
+/// is slow. The client buffers at most `bufferedResponses` responses.
 ///
-/// Position: `nextRevision` is the first revision not yet told. It follows the last event's own
-/// revision, never the header's, which may run ahead of events still to come (WATCH-46). A new
+/// Position: `nextRevision` is the first revision not yet delivered. It follows the last event's
+/// own revision, never the header's, which may run ahead of events still to come (WATCH-46). A new
 /// stream starts there, and what an old stream still delivers is dropped.
-/// Invariant: nextRevision never falls.
+/// Invariant: nextRevision never decreases.
 ///
 /// ```java
 /// while (watcher.take() instanceof WatchResponse.Events changes) {
@@ -64,9 +64,9 @@ public final class Watcher implements AutoCloseable {
     this.nextRevision = request.startRevision();
   }
 
-  /// The next response. Several may be asked for ahead; they are answered in order. After the last
-  /// word every call gives that word again. A future that is cancelled or times out takes no
-  /// response with it.
+  /// Returns the next response. Several calls may be outstanding; they complete in order. After a
+  /// terminal response, every call returns it again. A future that is cancelled or times out does
+  /// not consume a response.
   ///
   /// @return completes on an event loop or at once, never exceptionally
   public CompletableFuture<WatchResponse> next() {
@@ -92,7 +92,7 @@ public final class Watcher implements AutoCloseable {
     return answer;
   }
 
-  /// Waits for the next response. An interrupt loses none.
+  /// Waits for the next response. An interrupt does not consume a response.
   public WatchResponse take() throws InterruptedException {
     return Futures.await(next());
   }
@@ -102,8 +102,8 @@ public final class Watcher implements AutoCloseable {
     return Futures.await(next(), timeout);
   }
 
-  /// Asks the member how far it is; a [WatchResponse.Progress] follows unless the watch is behind
-  /// (WATCH-74). Nothing happens while there is no connection.
+  /// Requests a progress notification. A [WatchResponse.Progress] follows unless the watch is
+  /// behind (WATCH-74). The call does nothing while the watcher is disconnected.
   public void requestProgress() {
     Stream asked;
     synchronized (this) {
@@ -117,13 +117,13 @@ public final class Watcher implements AutoCloseable {
     }
   }
 
-  /// The first revision not yet told; 0 before anything is known. With it as `startRevision`
+  /// The first revision not yet delivered; 0 before anything is known. With it as `startRevision`
   /// another watch continues this one.
   public synchronized long nextRevision() {
     return nextRevision;
   }
 
-  /// Ends the watch. Responses already here can still be read; [WatchResponse.Closed] follows.
+  /// Ends the watch. Buffered responses can still be read; [WatchResponse.Closed] follows.
   @Override
   public void close() {
     finish(new WatchResponse.Closed());

@@ -1,7 +1,7 @@
 /// Watches: [Watch] starts one, [Watcher] is read response by response and resumes by itself.
 ///
-/// Invariants: revisions are told in order, each once, those of one revision together; a watch that
-/// has missed something says so with [WatchResponse.Compacted] and ends.
+/// Invariants: events are delivered in order, once each, and those of one revision together; a
+/// watch that has missed events ends with [WatchResponse.Compacted].
 @NullMarked
 package dev.etcdj.client.watch;
 
