@@ -547,10 +547,21 @@ public final class RunningMember implements AutoCloseable {
     } catch (InterruptedException | ExecutionException e) {
       another = false;
     }
-    LOG.atInfo()
-        .addKeyValue("transferred", another)
-        .addKeyValue("current-leader-member-id", MemberIds.hex(replica.raft().view().leader()))
-        .log("leadership transfer before the end");
+    if (another) {
+      LOG.atInfo()
+          .addKeyValue("local-member-id", MemberIds.hex(memberId()))
+          .addKeyValue("old-leader-member-id", MemberIds.hex(memberId()))
+          .addKeyValue("new-leader-member-id", MemberIds.hex(replica.raft().view().leader()))
+          .log("leadership transfer finished");
+    } else if (replica.membership().members().stream().filter(m -> !m.learner()).count() == 1) {
+      LOG.atInfo()
+          .addKeyValue("local-member-id", MemberIds.hex(memberId()))
+          .log("skipped leadership transfer for single voting member cluster");
+    } else {
+      LOG.atWarn()
+          .addKeyValue("local-member-id", MemberIds.hex(memberId()))
+          .log("leadership transfer failed");
+    }
   }
 
   /// What the store's backend tells, on its thread.
