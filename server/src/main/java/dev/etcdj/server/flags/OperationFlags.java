@@ -151,11 +151,7 @@ final class OperationFlags {
               "0s",
               "Pause between compaction batches; 0: a batch waits only for backend commits (etcd's"
                   + " default is 10ms).",
-              (all, v) -> {
-                if (v != 0) {
-                  all.compaction(c -> c.sleepNanos(v));
-                }
-              }),
+              (all, v) -> all.compaction(c -> c.sleepNanos(v))),
           Setting.of(
               "watch-progress-notify-interval",
               DURATION,

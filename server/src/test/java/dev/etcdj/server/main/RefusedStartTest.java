@@ -63,8 +63,6 @@ class RefusedStartTest {
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx512m"));
     command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-    // A logback file on the class path must not replace the process's own defaults.
-    command.add("-Dlogback.configurationFile=none.xml");
     command.add(Main.class.getName());
     command.addAll(List.of(arguments));
     Path output = folder.resolve("output");
