@@ -50,9 +50,9 @@ final class EtcdsData {
     String first =
         members > 1
             ? ("Its cluster has %d members, and all must begin with the same backup: take one while"
-                    + " etcd runs (etcdctl snapshot save backup.db), end etcd, then for each member")
+                    + " etcd runs (etcdctl snapshot save backup.db), stop etcd, then for each member")
                 .formatted(members)
-            : "To go on with its data, end etcd, then";
+            : "To go on with its data, stop etcd, then";
     return new StartException(
         ("\"%s\" is the data directory of an etcd member: its store is etcd's own (bbolt). %s run"
                 + " `%s` and start etcd-j with --data-dir %s%s")

@@ -44,7 +44,7 @@ public final class StoreLock implements AutoCloseable {
         lock.close();
         throw new OfflineException(
             file
-                + " is in use: end the etcd that runs on it, or take a backup of it (etcdctl"
+                + " is in use: stop the etcd that uses it, or take a backup of it (etcdctl"
                 + " snapshot save)");
       }
       LockSupport.parkNanos(PAUSE_NANOS);

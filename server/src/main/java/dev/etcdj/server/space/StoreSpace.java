@@ -156,7 +156,7 @@ public final class StoreSpace {
       return "the store %s has no room: %s".formatted(store, ofStore.reason());
     }
     String ofLog = logDisk.shortage();
-    return ofLog == null ? null : "the log has no room: " + ofLog;
+    return ofLog == null ? null : "the WAL has no room: " + ofLog;
   }
 
   /// Finds out whether a disk or the store has become full, or is no longer, and says so once.

@@ -145,7 +145,7 @@ class StoreSpaceTest {
     space.look();
     space.look();
     assertEquals(1, log.list.size(), log.list.toString());
-    assertEquals("the log has no room: the disk of /wal is full", space.shortage());
+    assertEquals("the WAL has no room: the disk of /wal is full", space.shortage());
     machine.logShortage = null;
     space.look();
     assertTrue(space.allows(1));

@@ -234,7 +234,7 @@ class DiskFullTest {
         int acknowledged = putUntilRefused(cluster, 1_000_000);
         assertTrue(acknowledged > 40, "three quarters of a segment are used, not " + acknowledged);
         String health = cluster.member(0).get("/health");
-        assertTrue(health.contains("the log has no room: the disk of " + wal), health);
+        assertTrue(health.contains("the WAL has no room: the disk of " + wal), health);
         assertEquals(acknowledged, count(cluster, 0));
 
         disk.remount("size=300m");
