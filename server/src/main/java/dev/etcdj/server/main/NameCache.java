@@ -5,9 +5,8 @@ import java.security.Security;
 /// Limits the JVM's cache of host names to one second.
 ///
 /// By default the JVM keeps an address for 30 s and a failed lookup for 10 s. A peer that comes
-// back
-/// at another address, as a pod does, would stay out of the cluster for that long. The settings are
-/// the whole JVM's, so an embedded member leaves them to its host program.
+/// back at another address, as a pod does, would stay out of the cluster for that long. The
+/// settings are the whole JVM's, so an embedded member leaves them to its host program.
 final class NameCache {
   private static final String SECONDS = "1";
 
