@@ -106,6 +106,11 @@ public final class LogCompactor {
     if (due && !checkpointing) {
       checkpointing = true;
       uncheckedBytes = 0;
+      LOG.atInfo()
+          .addKeyValue("local-member-applied-index", index)
+          .addKeyValue("local-member-snapshot-index", lastCheckpoint)
+          .addKeyValue("local-member-snapshot-count", limits.snapshotCount)
+          .log("triggering snapshot");
       checkpointer
           .checkpoint()
           .whenComplete(
@@ -160,7 +165,9 @@ public final class LogCompactor {
     keptUntilNanos.values().removeIf(end -> nowNanos - end >= 0);
     boolean kept = !keptUntilNanos.isEmpty();
     long cut = 0;
-    if (!kept && applied - lastMemoryCut > limits.memoryCutInterval) {
+    // As in etcd, a small --snapshot-count also makes followers need a snapshot sooner.
+    long interval = Math.min(limits.memoryCutInterval, limits.snapshotCount);
+    if (!kept && applied - lastMemoryCut > interval) {
       lastMemoryCut = applied;
       cut = applied - limits.catchupEntries;
     }
