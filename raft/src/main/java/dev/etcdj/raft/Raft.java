@@ -432,7 +432,11 @@ final class Raft {
       return membersBeforeSnapshot;
     }
     members = Changer.apply(members, change);
-    trace("switched to configuration voters=%s&&%s", members.incoming(), members.outgoing());
+    trace(
+        "switched to configuration voters=%s%s%s",
+        members.incoming(),
+        members.outgoing().isEmpty() ? "" : "&&" + members.outgoing(),
+        members.learners().isEmpty() ? "" : " learners=" + members.learners());
     if (leadership != null) {
       leadership.membersChanged();
     }

@@ -7,6 +7,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// etcd's peer protocol over Netty, sending side: streams that peers have opened here, single
 /// posts to those that have not, snapshots on their own connections. [PeerServer] is the
@@ -15,6 +17,7 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
   /// Senders that are no members but have shown the right cluster id; one more is not remembered.
   static final int MAX_REMOTES = 64;
 
+  private static final Logger LOG = LoggerFactory.getLogger(HttpPeerTransport.class);
   private final PeerContext context;
   private final SnapshotSender snapshots;
 
@@ -95,7 +98,14 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
     } else {
       peer.urls().replace(urls);
     }
-    peer.join();
+    if (!peer.isMember()) {
+      peer.join();
+      LOG.atInfo()
+          .addKeyValue("local-member-id", Long.toHexString(context.identity().self()))
+          .addKeyValue("remote-peer-id", Long.toHexString(id))
+          .addKeyValue("remote-peer-urls", urls)
+          .log("added remote peer");
+    }
   }
 
   /// Remembers a sender that is no member, so that it can be answered (CLUS-113).
@@ -115,6 +125,10 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
     for (RemotePeer peer : peers) {
       if (peer.id() == id) {
         peer.stop();
+        LOG.atInfo()
+            .addKeyValue("local-member-id", Long.toHexString(context.identity().self()))
+            .addKeyValue("removed-remote-peer-id", Long.toHexString(id))
+            .log("removed remote peer");
       } else {
         rest.add(peer);
       }

@@ -224,6 +224,7 @@ final class RemotePeer {
       long now = context.nanoClock().getAsLong();
       activeSince = now == 0 ? 1 : now;
       metrics.active(true);
+      log.atInfo().addKeyValue("peer-id", Long.toHexString(id)).log("peer became active");
     }
     log.atInfo()
         .addKeyValue("stream-reader-type", kind.path())
@@ -245,6 +246,12 @@ final class RemotePeer {
           .addKeyValue("remote-peer-id", Long.toHexString(id))
           .addKeyValue("error", reason)
           .log("lost TCP streaming connection with remote peer");
+      if (readersUp == 0) {
+        log.atWarn()
+            .addKeyValue("peer-id", Long.toHexString(id))
+            .addKeyValue("error", reason)
+            .log("peer became inactive (message send to peer failed)");
+      }
     }
   }
 

@@ -79,6 +79,10 @@ final class SnapshotReceiver {
       return refusal;
     }
     long index = snapshot.snapshot().index();
+    log.atInfo()
+        .addKeyValue("remote-snapshot-sender-id", Long.toHexString(snapshot.from()))
+        .addKeyValue("incoming-snapshot-index", index)
+        .log("receiving database snapshot");
     try {
       context.events().receiveSnapshot(index, pipe);
       pipe.transferTo(java.io.OutputStream.nullOutputStream());
@@ -98,6 +102,7 @@ final class SnapshotReceiver {
     }
     log.atInfo()
         .addKeyValue("remote-peer-id", Long.toHexString(snapshot.from()))
+        .addKeyValue("remote-snapshot-sender-id", Long.toHexString(snapshot.from()))
         .addKeyValue("incoming-snapshot-index", index)
         .log("received and saved database snapshot");
     return HttpReply.empty(204);

@@ -95,6 +95,11 @@ final class SnapshotSender {
   private boolean transfer(
       RemotePeer peer, URI url, Message.InstallSnapshot message, SnapshotSource source)
       throws IOException, ExecutionException, TimeoutException, InterruptedException {
+    log.atInfo()
+        .addKeyValue("snapshot-index", source.metadata().index())
+        .addKeyValue("remote-peer-id", Long.toHexString(peer.id()))
+        .addKeyValue("bytes", source.bytes())
+        .log("sending database snapshot");
     ByteBuf envelope = Unpooled.buffer(1024);
     MessageEncoder.writePrefixed(
         new Message.InstallSnapshot(

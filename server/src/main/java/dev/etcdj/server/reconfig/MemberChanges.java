@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Proposes changes of the members, if the majority survives them. What comes of a proposal is an
 /// [ApplyResult.Members], or why apply has refused it (CLUS-70). Any thread; nothing blocks.
@@ -26,6 +28,7 @@ public final class MemberChanges {
   /// A learner may vote once it has nine tenths of the leader's log.
   private static final double READY_SHARE = 0.9;
 
+  private static final Logger LOG = LoggerFactory.getLogger(MemberChanges.class);
   private final QuorumGuard guard;
   private final Succession succession;
   private final Proposer proposer;
@@ -155,7 +158,28 @@ public final class MemberChanges {
 
   private Proposal propose(Kind kind, long id, byte[] context, ProposalCallback callback) {
     return proposer.proposeConfChange(
-        request -> ConfChange.single(kind, id, request, Bytes.wrap(context)), callback);
+        request -> ConfChange.single(kind, id, request, Bytes.wrap(context)),
+        result -> {
+          if (!(result instanceof ApplyResult.Refused)) {
+            logApplied(kind, id);
+          }
+          callback.done(result);
+        });
+  }
+
+  private void logApplied(Kind kind, long id) {
+    String name =
+        switch (kind) {
+          case ADD_NODE -> "ConfChangeAddNode";
+          case ADD_LEARNER_NODE -> "ConfChangeAddLearnerNode";
+          case UPDATE_NODE -> "ConfChangeUpdateNode";
+          case REMOVE_NODE -> "ConfChangeRemoveNode";
+        };
+    LOG.atInfo()
+        .addKeyValue("local-member-id", MemberIds.hex(guard.membership().self()))
+        .addKeyValue("raft-conf-change", name)
+        .addKeyValue("raft-conf-change-node-id", MemberIds.hex(id))
+        .log("applied a configuration change through raft");
   }
 
   private static void require(@Nullable RpcError refusal) {

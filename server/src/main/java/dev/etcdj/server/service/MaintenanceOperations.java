@@ -19,6 +19,8 @@ import dev.etcdj.server.admission.MaintenanceTask;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.auth.Permission;
 import dev.etcdj.server.state.ApplyResult;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// `etcdserverpb.Maintenance`: Status, alarms, hashes and backups.
 final class MaintenanceOperations {
@@ -174,6 +176,8 @@ final class MaintenanceOperations {
 
   /// MAINT-1..7. Only one at a time: another caller hears "too many requests".
   static final class Defragment extends UnaryOperation<DefragmentRequest> {
+    private static final Logger LOG = LoggerFactory.getLogger(Defragment.class);
+
     private final ServiceContext context;
 
     Defragment(ServiceContext context) {
@@ -203,10 +207,12 @@ final class MaintenanceOperations {
 
     private void defragment(UnaryCall<DefragmentRequest> call) {
       try {
+        LOG.info("starting defragment");
         if (!run()) {
           // An automatic defragmentation is running.
           throw RefusalReason.MAINTENANCE.exception();
         }
+        LOG.info("finished defragment");
         call.loop().execute(() -> call.reply(DefragmentResponse.getDefaultInstance()));
       } catch (StorageException e) {
         String reason = String.valueOf(e.getMessage());

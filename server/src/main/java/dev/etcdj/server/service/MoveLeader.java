@@ -6,6 +6,7 @@ import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.admission.MaintenanceTask;
 import dev.etcdj.server.auth.Permission;
 import dev.etcdj.server.membership.Member;
+import dev.etcdj.server.raftnode.LeaderNews;
 import dev.etcdj.server.raftnode.RaftView;
 import java.util.concurrent.TimeUnit;
 
@@ -51,6 +52,7 @@ final class MoveLeader extends UnaryOperation<MoveLeaderRequest> {
       call.reply(MoveLeaderResponse.getDefaultInstance());
     } else {
       context.admission().begin(MaintenanceTask.MOVE_LEADER);
+      LeaderNews.transferStarting(view.self(), target);
       context.raft().transferLeader(target);
       await(call, target, LIMIT_NANOS);
     }
@@ -60,6 +62,7 @@ final class MoveLeader extends UnaryOperation<MoveLeaderRequest> {
   private void await(UnaryCall<MoveLeaderRequest> call, long target, long nanosLeft) {
     if (context.raft().view().leader() == target) {
       context.admission().end(MaintenanceTask.MOVE_LEADER);
+      LeaderNews.transferFinished(context.membership().self(), target);
       call.loop().execute(() -> call.reply(MoveLeaderResponse.getDefaultInstance()));
     } else if (nanosLeft <= 0) {
       context.admission().end(MaintenanceTask.MOVE_LEADER);

@@ -26,6 +26,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /// The member records, kept in buckets `members`, `members_removed` and `cluster`.
 ///
@@ -181,11 +182,16 @@ public final class ClusterMembership implements Membership, StatePart {
                 ? new Member(known.id(), known.name(), known.peerUrls(), known.clientUrls(), false)
                 : context.member(),
             batch);
-        LOG.atInfo()
-            .addKeyValue("added-peer-id", MemberIds.hex(single.nodeId()))
-            .addKeyValue("added-peer-peer-urls", context.member().peerUrls())
-            .addKeyValue("added-peer-is-learner", context.member().learner())
-            .log(context.promote() ? "promote member" : "added member");
+        String id = MemberIds.hex(single.nodeId());
+        if (context.promote()) {
+          changeLine().addKeyValue("promoted-member-id", id).log("promote member");
+        } else {
+          changeLine()
+              .addKeyValue("added-peer-id", id)
+              .addKeyValue("added-peer-peer-urls", context.member().peerUrls())
+              .addKeyValue("added-peer-is-learner", context.member().learner())
+              .log("added member");
+        }
       }
       case UPDATE_NODE -> {
         Member known = records.members.get(single.nodeId());
@@ -198,16 +204,29 @@ public final class ClusterMembership implements Membership, StatePart {
                   known.clientUrls(),
                   known.learner()),
               batch);
+          changeLine()
+              .addKeyValue("updated-remote-peer-id", MemberIds.hex(known.id()))
+              .addKeyValue("updated-remote-peer-urls", context.member().peerUrls())
+              .addKeyValue("updated-remote-peer-is-learner", known.learner())
+              .log("updated member");
         }
       }
       case REMOVE_NODE -> {
+        Member known = records.members.get(single.nodeId());
         remove(single.nodeId(), batch);
-        LOG.atInfo()
+        changeLine()
             .addKeyValue("removed-remote-peer-id", MemberIds.hex(single.nodeId()))
+            .addKeyValue("removed-remote-peer-urls", known == null ? List.of() : known.peerUrls())
             .log("removed member");
       }
     }
     return new Applied(change, null);
+  }
+
+  private LoggingEventBuilder changeLine() {
+    return LOG.atInfo()
+        .addKeyValue("cluster-id", MemberIds.hex(clusterId))
+        .addKeyValue("local-member-id", MemberIds.hex(self));
   }
 
   /// The change that [#apply] gave is in force in raft. Only now is a removed member left alone:

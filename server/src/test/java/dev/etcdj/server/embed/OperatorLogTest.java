@@ -1,0 +1,165 @@
+package dev.etcdj.server.embed;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import dev.etcdj.proto.etcdserverpb.ClusterGrpc;
+import dev.etcdj.proto.etcdserverpb.DefragmentRequest;
+import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
+import dev.etcdj.proto.etcdserverpb.MemberAddRequest;
+import dev.etcdj.proto.etcdserverpb.MemberPromoteRequest;
+import dev.etcdj.proto.etcdserverpb.MemberRemoveRequest;
+import dev.etcdj.proto.etcdserverpb.MemberUpdateRequest;
+import dev.etcdj.proto.etcdserverpb.MoveLeaderRequest;
+import dev.etcdj.server.config.ClusterConfig;
+import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.testkit.FreePorts;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/// Guarantee: replacing a member logs the lines of etcd that scripts wait for. Method: two real
+/// members. Source: the log of etcd 3.7.1 for the same steps and flags.
+@Timeout(120)
+class OperatorLogTest {
+  private final Queue<String> messages = new ConcurrentLinkedQueue<>();
+  private final List<Logger> loggers =
+      Stream.of("dev.etcdj", "raft").map(name -> (Logger) LoggerFactory.getLogger(name)).toList();
+  private final AppenderBase<ILoggingEvent> appender =
+      new AppenderBase<>() {
+        @Override
+        protected void append(ILoggingEvent event) {
+          messages.add(event.getFormattedMessage());
+        }
+      };
+  private @TempDir Path folder;
+
+  @BeforeEach
+  void captureLog() {
+    appender.start();
+    for (Logger logger : loggers) {
+      logger.setLevel(Level.INFO);
+      logger.setAdditive(false);
+      logger.addAppender(appender);
+    }
+  }
+
+  @AfterEach
+  void restoreLog() {
+    for (Logger logger : loggers) {
+      logger.setLevel(null);
+      logger.setAdditive(true);
+      logger.detachAppender(appender);
+    }
+  }
+
+  @Test
+  void replacingAMemberLogsEtcdsLines() throws Exception {
+    String oldUrl = "http://127.0.0.1:" + FreePorts.next();
+    String newUrl = "http://127.0.0.1:" + FreePorts.next();
+    try (EtcdServer old = start("old", oldUrl, "old=" + oldUrl, ClusterConfig.State.NEW)) {
+      old.ready().get(60, TimeUnit.SECONDS);
+      ManagedChannel channel =
+          NettyChannelBuilder.forAddress(old.clientAddresses().getFirst()).usePlaintext().build();
+      try {
+        var cluster = ClusterGrpc.newBlockingStub(channel);
+        var maintenance = MaintenanceGrpc.newBlockingStub(channel);
+        for (int i = 0; i < 12; i++) {
+          var _ = DiskCluster.put(channel, "k");
+        }
+        var _ = maintenance.defragment(DefragmentRequest.getDefaultInstance());
+        var learner = MemberAddRequest.newBuilder().addPeerURLs(newUrl).setIsLearner(true).build();
+        long id = cluster.memberAdd(learner).getMember().getID();
+        String both = "old=%s,new=%s".formatted(oldUrl, newUrl);
+        try (EtcdServer added = start("new", newUrl, both, ClusterConfig.State.EXISTING)) {
+          TestMember.await(() -> messages.contains("applied snapshot"));
+          TestMember.await(() -> messages.contains("promote member") || promote(cluster, id));
+          var _ =
+              cluster.memberUpdate(
+                  MemberUpdateRequest.newBuilder().setID(id).addPeerURLs(newUrl).build());
+          // A member that has not applied a committed change refuses to take over.
+          TestMember.await(() -> Collections.frequency(messages, "updated member") == 2);
+          var _ = DiskCluster.put(channel, "k");
+          var _ =
+              maintenance.moveLeader(
+                  MoveLeaderRequest.newBuilder().setTargetID(added.memberId()).build());
+          var _ =
+              ClusterGrpc.newFutureStub(channel)
+                  .memberRemove(MemberRemoveRequest.newBuilder().setID(old.memberId()).build());
+          TestMember.await(() -> messages.contains("removed remote peer"));
+        }
+        assertLogged(
+            "triggering snapshot",
+            "starting defragment",
+            "finished defragment",
+            "added member",
+            "added remote peer",
+            "applied a configuration change through raft",
+            "%x switched to configuration voters=(%x) learners=(%x)"
+                .formatted(old.memberId(), old.memberId(), id),
+            "peer became active",
+            "sending database snapshot",
+            "sent database snapshot",
+            "receiving database snapshot",
+            "received and saved database snapshot",
+            "applied snapshot",
+            "promote member",
+            "updated member",
+            "leadership transfer starting",
+            "leadership transfer finished",
+            "removed member");
+      } finally {
+        channel.shutdownNow();
+      }
+    }
+  }
+
+  /// The leader refuses until it has heard that the learner has caught up.
+  private static boolean promote(ClusterGrpc.ClusterBlockingStub cluster, long id) {
+    try {
+      var _ = cluster.memberPromote(MemberPromoteRequest.newBuilder().setID(id).build());
+      return true;
+    } catch (StatusRuntimeException e) {
+      if (!String.valueOf(e.getMessage()).contains("in sync with leader")) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  private void assertLogged(String... lines) {
+    assertEquals(List.of(), Stream.of(lines).filter(line -> !messages.contains(line)).toList());
+  }
+
+  private EtcdServer start(String name, String peerUrl, String members, ClusterConfig.State state)
+      throws Exception {
+    List<URI> any = List.of(URI.create("http://127.0.0.1:0"));
+    List<URI> own = List.of(URI.create(peerUrl));
+    return EtcdServer.start(
+        ServerConfig.builder()
+            .identity(it -> it.name(name).advertiseClientUrls(any).advertisePeerUrls(own))
+            .cluster(it -> it.state(state).initialMembers(members).strictChanges(false))
+            .storage(
+                it -> it.dataDir(folder.resolve(name)).snapshotCount(5).snapshotCatchupEntries(2))
+            .clients(it -> it.urls(any))
+            .peers(it -> it.urls(own))
+            .build());
+  }
+}
