@@ -146,7 +146,7 @@ final class HistoryLoader {
 
   /// Looks up the previous values of what a watcher will see next in `chunk`, for whole revisions
   /// and up to the size of a chunk: a chunk of deletions is small, but their previous values are
-  // not.
+  /// not.
   ///
   /// @return events looked at
   private int resolve(EventFilter filter, long from, HistoryChunk chunk) {

@@ -11,8 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /// One change as all watchers share it. It holds the stored value, and the previous value once the
 /// first watcher has asked for that; it copies neither. Thread-safe: if two threads look the
-// previous
-/// value up at once, one result is thrown away.
+/// previous value up at once, one result is thrown away.
 final class WatchEvent {
   private static final VarHandle WITH_PREVIOUS;
   private static final byte KEY_TAG = 0x0a;

@@ -100,8 +100,7 @@ final class WatchHandler
 
   /// A full queue may be waiting for this event loop: for the flush, for the connection's next turn
   /// to write, or for a window update to be read. If it is still full after all of these, the
-  // client
-  /// has no room.
+  /// client has no room.
   private void checkClientFull(long polledBefore) {
     if (polledBytes == polledBefore && !call.hasEnded() && !call.isReady()) {
       stream.clientFull();
