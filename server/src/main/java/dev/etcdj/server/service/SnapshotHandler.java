@@ -132,8 +132,14 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
   private void send(SnapshotSource source) {
     try (source) {
       Chunks chunks = new Chunks(source.bytes());
+      LOG.atInfo()
+          .addKeyValue("total-bytes", source.bytes())
+          .log("sending database snapshot to client");
       source.writeTo(chunks);
       chunks.finish();
+      LOG.atInfo()
+          .addKeyValue("total-bytes", source.bytes())
+          .log("successfully sent database snapshot to client");
       call.loop().execute(call::complete);
     } catch (IOException | RuntimeException failure) {
       if (!ended) {
