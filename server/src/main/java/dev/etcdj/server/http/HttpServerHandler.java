@@ -2,6 +2,7 @@ package dev.etcdj.server.http;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -27,6 +28,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
+import io.netty.handler.codec.http2.Http2StreamChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.handler.timeout.IdleStateHandler;
@@ -246,7 +248,9 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
     if (access == null) {
       return null;
     }
-    boolean encrypted = ctx.pipeline().get(SslHandler.class) != null;
+    Channel connection =
+        ctx.channel() instanceof Http2StreamChannel stream ? stream.parent() : ctx.channel();
+    boolean encrypted = connection.pipeline().get(SslHandler.class) != null;
     HttpReply refusal = encrypted ? null : access.refusal(head.headers().get(HttpHeaderNames.HOST));
     if (refusal != null) {
       return refusal;
