@@ -28,17 +28,21 @@ import io.netty.util.AsciiString;
 import io.netty.util.concurrent.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Tells by a connection's first bytes what it speaks: `PRI` begins HTTP/2 and goes to gRPC, a
 /// word of capitals and a space is an HTTP/1 method, all else is answered with status 400 and
-/// closed.
+/// closed. If a client has offered both protocols in its TLS handshake, it gets HTTP/2, and its
+/// [FirstRequest] decides between gRPC and the HTTP routes.
 final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
   private static final int MAX_METHOD_BYTES = 16;
   // The preface and the head of the frame that follows it. A client sends both without waiting;
   // one that stops in between has not said what it speaks.
   private static final int MIN_HTTP2_BYTES = 24 + 9;
+
+  private static final long FIRST_REQUEST_MILLIS = 1000;
 
   private final ListenPoint point;
   private final @Nullable Tls tls;
@@ -91,6 +95,7 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
   private enum Protocol {
     GRPC,
     HTTP1,
+    HTTP2_ROUTES,
     NEITHER
   }
 
@@ -120,6 +125,7 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
   private final class FirstBytes extends ByteToMessageDecoder {
     private final GrpcHttp2ConnectionHandler grpc;
     private boolean decided;
+    private @Nullable FirstRequest firstRequest;
     private @Nullable Future<?> timer;
 
     FirstBytes(GrpcHttp2ConnectionHandler grpc) {
@@ -129,7 +135,7 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
       if (tls != null && point.takesTls()) {
-        tls.accept(ctx.pipeline(), point.takesPlain());
+        tls.acceptGrpc(ctx.pipeline(), point.takesPlain());
       }
       timer =
           ctx.executor()
@@ -142,6 +148,9 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
     @Override
     protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
       Protocol protocol = decided ? null : protocolOf(in);
+      if (protocol == Protocol.GRPC && options != null && Tls.offersHttp1(ctx.channel())) {
+        protocol = byFirstRequest(ctx, in);
+      }
       if (protocol == null) {
         return;
       }
@@ -165,6 +174,9 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
               InternalProtocolNegotiationEvent.withAttributes(
                   InternalProtocolNegotiationEvent.getDefault(), own));
           DirectCalls.install(ctx.pipeline().context(grpc), direct, own);
+          if (firstRequest != null) {
+            GrpcOnly.install(grpc);
+          }
           ctx.pipeline().remove(this);
         }
         case HTTP1 -> {
@@ -178,7 +190,40 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
           ctx.pipeline().addLast(CloseWhenAnswered.INSTANCE);
           ctx.pipeline().remove(this);
         }
+        case HTTP2_ROUTES -> {
+          httpConnections.add(ctx.channel());
+          Http2Routes.install(ctx, Objects.requireNonNull(options));
+          ctx.pipeline().remove(this);
+        }
         case NEITHER -> refuse(ctx, in);
+      }
+    }
+
+    private @Nullable Protocol byFirstRequest(ChannelHandlerContext ctx, ByteBuf in) {
+      FirstRequest first = firstRequest;
+      if (first == null) {
+        first = new FirstRequest(ctx);
+        firstRequest = first;
+        var _ =
+            ctx.executor()
+                .schedule(() -> stopWaiting(ctx), FIRST_REQUEST_MILLIS, TimeUnit.MILLISECONDS);
+      }
+      return switch (first.inspect(ctx, in)) {
+        case null -> null;
+        case GRPC -> Protocol.GRPC;
+        case HTTP -> Protocol.HTTP2_ROUTES;
+        case INVALID -> Protocol.NEITHER;
+      };
+    }
+
+    private void stopWaiting(ChannelHandlerContext ctx) {
+      if (!decided && !ctx.isRemoved() && firstRequest != null) {
+        firstRequest.assumeGrpc();
+        try {
+          channelRead(ctx, Unpooled.EMPTY_BUFFER);
+        } catch (Exception e) {
+          ctx.fireExceptionCaught(e);
+        }
       }
     }
 
@@ -205,6 +250,9 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
 
     @Override
     protected void handlerRemoved0(ChannelHandlerContext ctx) {
+      if (firstRequest != null) {
+        firstRequest.close();
+      }
       cancelTimer();
     }
 

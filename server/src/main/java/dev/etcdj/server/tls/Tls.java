@@ -134,7 +134,7 @@ public final class Tls {
     TlsContexts ready = contexts;
     if (ready == null) {
       stamp = TlsFiles.stamp(config);
-      ready = TlsContexts.of(config, TlsFiles.read(config), selfSigned, clock);
+      ready = TlsContexts.of(config, TlsFiles.read(config), kind, selfSigned, clock);
       contexts = ready;
     }
     return ready;
@@ -159,7 +159,7 @@ public final class Tls {
       return;
     }
     try {
-      contexts = TlsContexts.of(config, TlsFiles.read(config), selfSigned, clock);
+      contexts = TlsContexts.of(config, TlsFiles.read(config), kind, selfSigned, clock);
       old.release();
       nextExpiryWarning = Instant.MIN;
       stamp = now;
@@ -203,22 +203,40 @@ public final class Tls {
   ///
   /// @param plainToo whoever does not begin with a handshake is served without TLS
   public void accept(ChannelPipeline pipeline, boolean plainToo) {
+    accept(pipeline, plainToo, false);
+  }
+
+  /// The same for a client port that serves gRPC: a client that offers both protocols gets HTTP/2.
+  public void acceptGrpc(ChannelPipeline pipeline, boolean plainToo) {
+    accept(pipeline, plainToo, true);
+  }
+
+  private void accept(ChannelPipeline pipeline, boolean plainToo, boolean grpc) {
     if (plainToo) {
-      pipeline.addFirst(new FirstByte());
+      pipeline.addFirst(new FirstByte(grpc));
     } else {
-      pipeline.addFirst(acceptingHandlers(pipeline).toArray(ChannelHandler[]::new));
+      pipeline.addFirst(acceptingHandlers(pipeline, grpc).toArray(ChannelHandler[]::new));
     }
   }
 
   /// In the order in which bytes from the socket pass them.
-  private List<ChannelHandler> acceptingHandlers(ChannelPipeline pipeline) {
-    SslHandler handler = handler(pipeline.channel());
+  private List<ChannelHandler> acceptingHandlers(ChannelPipeline pipeline, boolean grpc) {
+    SslHandler handler = handler(pipeline.channel(), grpc);
     List<ChannelHandler> handlers =
         new ArrayList<>(List.of(takeTurns(pipeline, handler), handler, new Handshake(kind.text())));
     if (kind == Kind.PEER && config.asksForCertificate() && !config.skipClientSanVerification()) {
       handlers.add(new PeerAddressCheck(PeerAddresses.ofSystem(), Tls::lookUpAside));
     }
+    if (grpc) {
+      handlers.addFirst(new Http1Offer());
+    }
     return handlers;
+  }
+
+  /// Whether the client of an accepted connection has said in its handshake that it speaks
+  /// HTTP/1.1 too. Most clients of gRPC do not, and all other HTTP clients do.
+  public static boolean offersHttp1(Channel connection) {
+    return Boolean.TRUE.equals(connection.attr(Http1Offer.FOUND).get());
   }
 
   /// Stands before `handler` until its handshake is over.
@@ -256,12 +274,12 @@ public final class Tls {
     }
   }
 
-  private synchronized SslHandler handler(Channel channel) {
+  private synchronized SslHandler handler(Channel channel, boolean grpc) {
     TlsContexts ready = contexts;
     if (ready == null) {
       throw new IllegalStateException("certificates are loaded before anybody may connect");
     }
-    return ready.accepting(channel.alloc());
+    return ready.accepting(channel.alloc(), grpc);
   }
 
   /// Puts TLS before everything else on a connection this member makes.
@@ -294,10 +312,16 @@ public final class Tls {
 
   /// Decides between TLS and plain text.
   private final class FirstByte extends ByteToMessageDecoder {
+    private final boolean grpc;
+
+    FirstByte(boolean grpc) {
+      this.grpc = grpc;
+    }
+
     @Override
     protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
       if (in.getByte(in.readerIndex()) == HANDSHAKE_RECORD) {
-        for (ChannelHandler handler : acceptingHandlers(ctx.pipeline()).reversed()) {
+        for (ChannelHandler handler : acceptingHandlers(ctx.pipeline(), grpc).reversed()) {
           ctx.pipeline().addAfter(ctx.name(), null, handler);
         }
       }

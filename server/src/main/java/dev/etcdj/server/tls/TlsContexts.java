@@ -62,30 +62,45 @@ final class TlsContexts {
   }
 
   private final @Nullable SslContext accepting;
+
+  /// Prefers h2 where `accepting` prefers HTTP/1.1.
+  private final @Nullable SslContext acceptingGrpc;
+
   private final SslContext dialling;
   private final Map<String, Instant> ends;
 
   private TlsContexts(
-      @Nullable SslContext accepting, SslContext dialling, Map<String, Instant> ends) {
+      @Nullable SslContext accepting,
+      @Nullable SslContext acceptingGrpc,
+      SslContext dialling,
+      Map<String, Instant> ends) {
     this.accepting = accepting;
+    this.acceptingGrpc = acceptingGrpc;
     this.dialling = dialling;
     this.ends = ends;
   }
 
   /// @param selfSigned the certificates of dialled members are not verified
-  static TlsContexts of(TlsConfig config, TlsFiles files, boolean selfSigned, InstantSource clock)
+  static TlsContexts of(
+      TlsConfig config, TlsFiles files, Tls.Kind kind, boolean selfSigned, InstantSource clock)
       throws IOException {
     ChainVerifier verifier =
         files.authorities().isEmpty()
             ? ChainVerifier.trustingSystem(clock)
             : ChainVerifier.trusting(files.authorities(), clock);
     TrustManager rules = new MemberTrustManager(verifier, files.revoked(), config);
-    SslContext accepting = files.server() == null ? null : accepting(config, files.server(), rules);
+    SingleKeyManager shown = files.server();
+    SslContext accepting = shown == null ? null : accepting(config, shown, rules, "http/1.1", "h2");
+    SslContext grpc = null;
     try {
+      if (shown != null && kind == Tls.Kind.CLIENT) {
+        grpc = accepting(config, shown, rules, "h2", "http/1.1");
+      }
       return new TlsContexts(
-          accepting, dialling(config, files.client(), rules, selfSigned), ends(files));
+          accepting, grpc, dialling(config, files.client(), rules, selfSigned), ends(files));
     } catch (IOException | RuntimeException e) {
       ReferenceCountUtil.release(accepting);
+      ReferenceCountUtil.release(grpc);
       throw e;
     }
   }
@@ -115,21 +130,20 @@ final class TlsContexts {
     return engine == SslProvider.JDK ? keys : new OpenSslCachingX509KeyManagerFactory(keys);
   }
 
-  private static SslContext accepting(TlsConfig config, SingleKeyManager shown, TrustManager rules)
+  private static SslContext accepting(
+      TlsConfig config, SingleKeyManager shown, TrustManager rules, String... protocols)
       throws SSLException {
     boolean asks = config.asksForCertificate();
     SslProvider engine = engine(shown, asks);
     return common(SslContextBuilder.forServer(keys(shown, engine)), config, engine)
         .trustManager(rules)
         .clientAuth(asks ? ClientAuth.REQUIRE : ClientAuth.NONE)
-        // Whoever speaks HTTP/1.1 at all is a browser or a probe; gRPC's clients offer h2 alone.
         .applicationProtocolConfig(
             new ApplicationProtocolConfig(
                 ApplicationProtocolConfig.Protocol.ALPN,
                 ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
                 ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
-                "http/1.1",
-                "h2"))
+                protocols))
         .build();
   }
 
@@ -200,11 +214,12 @@ final class TlsContexts {
     return ends;
   }
 
-  SslHandler accepting(ByteBufAllocator alloc) {
-    if (accepting == null) {
+  SslHandler accepting(ByteBufAllocator alloc, boolean grpc) {
+    SslContext context = grpc ? acceptingGrpc : accepting;
+    if (context == null) {
       throw new IllegalStateException("no certificate to show");
     }
-    return limited(accepting.newHandler(alloc));
+    return limited(context.newHandler(alloc));
   }
 
   SslHandler dialling(ByteBufAllocator alloc, String host, int port) {
@@ -218,6 +233,7 @@ final class TlsContexts {
 
   void release() {
     ReferenceCountUtil.release(accepting);
+    ReferenceCountUtil.release(acceptingGrpc);
     ReferenceCountUtil.release(dialling);
   }
 }

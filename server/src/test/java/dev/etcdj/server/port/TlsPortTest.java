@@ -46,6 +46,7 @@ import java.net.UnixDomainSocketAddress;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -239,6 +240,29 @@ class TlsPortTest {
     try (HttpClient client = HttpClient.newBuilder().sslContext(trusting).build()) {
       URI url = URI.create(scheme + "://127.0.0.1:" + number + "/version");
       return client.send(HttpRequest.newBuilder(url).build(), BodyHandlers.ofString()).body();
+    }
+  }
+
+  /// Such a client gets HTTP/2 from etcd, and may use one connection for both kinds of request.
+  @Test
+  void aClientThatOffersBothProtocolsReachesGrpcAndTheRoutes() throws Exception {
+    String url = "https://127.0.0.1:" + open("https://127.0.0.1:0", _ -> {});
+    HttpRequest version = HttpRequest.newBuilder(URI.create(url + "/version")).build();
+    HttpRequest range =
+        HttpRequest.newBuilder(URI.create(url + "/etcdserverpb.KV/Range"))
+            .header("content-type", "application/grpc")
+            .header("te", "trailers")
+            .POST(HttpRequest.BodyPublishers.ofByteArray(new byte[5]))
+            .build();
+    SSLContext trusting = SSLContext.getInstance("TLS");
+    trusting.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
+    try (HttpClient client = HttpClient.newBuilder().sslContext(trusting).build()) {
+      for (HttpRequest request : List.of(range, range, version, version, range)) {
+        var response = client.send(request, BodyHandlers.ofString(StandardCharsets.ISO_8859_1));
+        assertEquals(200, response.statusCode());
+        assertEquals(HttpClient.Version.HTTP_2, response.version());
+        assertTrue(response.body().endsWith(request == range ? "nobody" : "3"), response.body());
+      }
     }
   }
 

@@ -98,7 +98,7 @@ class PeerAddressesTest {
             .peers()
             .tls();
     TlsContexts contexts =
-        TlsContexts.of(config, TlsFiles.read(config), false, InstantSource.system());
+        TlsContexts.of(config, TlsFiles.read(config), Tls.Kind.PEER, false, InstantSource.system());
     for (String name : List.of(ChainGenerator.HOST, "other.test")) {
       List<Runnable> lookups = new ArrayList<>();
       EmbeddedChannel server =
@@ -108,7 +108,7 @@ class PeerAddressesTest {
               return new InetSocketAddress(FROM, 1);
             }
           };
-      server.pipeline().addLast(contexts.accepting(server.alloc()));
+      server.pipeline().addLast(contexts.accepting(server.alloc(), false));
       server.pipeline().addLast(new PeerAddressCheck(named(name), lookups::add));
       EmbeddedChannel client = new EmbeddedChannel();
       client.pipeline().addLast(contexts.dialling(client.alloc(), ChainGenerator.HOST, 2380));
