@@ -131,11 +131,20 @@ public final class RunningMember implements AutoCloseable {
   ///
   /// @throws StartException with one line for the operator; nothing is left running then
   public static RunningMember start(ServerConfig config, Seams seams) throws StartException {
+    ProcessMemory memory;
+    try {
+      memory = ProcessMemory.ofThisProcess(config.limits().memoryBytes());
+    } catch (IllegalArgumentException e) {
+      throw new StartException(String.valueOf(e.getMessage()), e);
+    }
+    return start(config, seams, new MemoryBudget(memory));
+  }
+
+  static RunningMember start(ServerConfig config, Seams seams, MemoryBudget memory)
+      throws StartException {
     TokenOptions tokens;
-    MemoryBudget memory;
     try {
       tokens = TokenOptions.of(config.auth());
-      memory = new MemoryBudget(ProcessMemory.ofThisProcess(config.limits().memoryBytes()));
     } catch (IllegalArgumentException e) {
       throw new StartException(String.valueOf(e.getMessage()), e);
     }
