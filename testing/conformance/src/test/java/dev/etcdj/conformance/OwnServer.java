@@ -9,6 +9,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// A member of ours inside this JVM, so that a fresh one costs little and runs warm code.
+/// `-DfastPath=false` sends every call through grpc-java's server.
 final class OwnServer extends Target {
   private final EtcdServer server;
 
@@ -24,6 +25,7 @@ final class OwnServer extends Target {
   static OwnServer start(Listener listener, Seat seat, String... furtherFlags) throws Exception {
     Path folder = newFolder("etcdj");
     List<String> flags = new ArrayList<>(flags(folder, seat, listener));
+    flags.add("--feature-gates=GRPCFastPath=" + System.getProperty("fastPath", "true"));
     flags.addAll(List.of(furtherFlags));
     if (!(new ConfigLoader(Map.of(), "").load(flags.toArray(String[]::new))
         instanceof ConfigLoader.Request.Run run)) {
