@@ -1,18 +1,14 @@
 package dev.etcdj.server.direct;
 
 import dev.etcdj.proto.check.OwnedBy;
-import io.grpc.InternalMetadata;
-import io.grpc.InternalStatus;
-import io.grpc.Metadata;
+import dev.etcdj.server.grpcnetty.RawMetadata;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
-import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2RemoteFlowController;
@@ -103,7 +99,7 @@ final class AnswerWriter implements Runnable {
   /// @return done when the last frame has reached the socket
   ChannelFuture write(Http2Stream stream, @Nullable AnswerBody body, Status status) {
     if (body == null) {
-      return writeHeaders(stream, trailers(status).add(HEADERS), true);
+      return writeHeaders(stream, RawMetadata.trailers(status).add(HEADERS), true);
     }
     if (status.isOk() && body instanceof AnswerBody.Framed whole && takeWindow(stream, whole)) {
       if (codecIsDue) {
@@ -115,7 +111,7 @@ final class AnswerWriter implements Runnable {
     }
     var _ = writeHeaders(stream, HEADERS, false);
     var _ = writeData(stream, body);
-    return writeHeaders(stream, trailers(status), true);
+    return writeHeaders(stream, RawMetadata.trailers(status), true);
   }
 
   /// Begins the answer of a stream.
@@ -145,7 +141,7 @@ final class AnswerWriter implements Runnable {
   /// @return done when the status has reached the socket
   ChannelFuture close(Http2Stream stream, Status status) {
     flushSoon();
-    Http2Headers trailers = trailers(status);
+    Http2Headers trailers = RawMetadata.trailers(status);
     return writeHeaders(stream, stream.isHeadersSent() ? trailers : trailers.add(HEADERS), true);
   }
 
@@ -195,27 +191,7 @@ final class AnswerWriter implements Runnable {
         .writeHeaders(context, stream.id(), headers, 0, ends, context.newPromise());
   }
 
-  private static Http2Headers trailers(Status status) {
-    Metadata metadata = new Metadata();
-    metadata.put(InternalStatus.CODE_KEY, status);
-    if (status.getDescription() != null) {
-      metadata.put(InternalStatus.MESSAGE_KEY, status.getDescription());
-    }
-    byte[][] pairs = InternalMetadata.serialize(metadata);
-    Http2Headers trailers = new DefaultHttp2Headers(false);
-    for (int at = 0; at < pairs.length; at += 2) {
-      trailers.add(new AsciiString(pairs[at], false), new AsciiString(pairs[at + 1], false));
-    }
-    return trailers;
-  }
-
-  boolean waitsForWindow(Http2Stream stream) {
+  private boolean waitsForWindow(Http2Stream stream) {
     return windows.hasFlowControlled(stream);
-  }
-
-  /// Gives up a call whose time is over, as gRPC's server does. The port adds the reason.
-  void reset(Http2Stream stream) {
-    var _ = codec.resetStream(context, stream.id(), Http2Error.CANCEL.code(), context.newPromise());
-    codec.flush(context);
   }
 }

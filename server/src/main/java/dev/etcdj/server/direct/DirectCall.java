@@ -38,6 +38,7 @@ abstract sealed class DirectCall<Q, R> extends ServerCall<Q, R>
   /// The handler, until the call has ended.
   @Nullable Listener<Q> listener;
 
+  private Status abortedWith = Status.CANCELLED;
   private boolean ended;
 
   /// Read by whoever answers.
@@ -106,7 +107,7 @@ abstract sealed class DirectCall<Q, R> extends ServerCall<Q, R>
       tracer.outboundWireSize(body.messageBytes());
       return body;
     } catch (OutOfMemoryError noBuffers) {
-      finish(Status.RESOURCE_EXHAUSTED.withDescription("no memory for the answer"));
+      finish(Status.INTERNAL.withDescription("no memory for the response"));
       return null;
     }
   }
@@ -120,12 +121,22 @@ abstract sealed class DirectCall<Q, R> extends ServerCall<Q, R>
     finish(Status.UNKNOWN);
   }
 
+  /// The port has reset the stream. A response that is on its way holds its memory until the stream
+  /// closes.
+  final void aborted(Status why) {
+    if (sent == null) {
+      end(why, false);
+    } else {
+      abortedWith = why;
+    }
+  }
+
   /// The status has reached the socket, or never will.
   void streamClosed() {
     if (status != null && sent != null && sent.isSuccess()) {
       end(status, true);
     } else {
-      end(Status.CANCELLED, false);
+      end(abortedWith, false);
     }
   }
 

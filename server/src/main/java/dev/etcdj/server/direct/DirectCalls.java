@@ -1,9 +1,10 @@
 package dev.etcdj.server.direct;
 
 import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.server.grpcnetty.GrpcCodec;
 import io.grpc.Attributes;
+import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Connection;
@@ -62,10 +63,11 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
   /// @param context of gRPC's HTTP/2 codec
   /// @param attributes of the connection, for its calls
   public static void install(
-      ChannelHandlerContext context, DirectMethods methods, Attributes attributes) {
-    Http2ConnectionHandler codec = (Http2ConnectionHandler) context.handler();
+      ChannelHandlerContext context, GrpcCodec grpc, DirectMethods methods, Attributes attributes) {
+    Http2ConnectionHandler codec = grpc.handler();
     DirectCalls calls = new DirectCalls(context, codec, methods, attributes);
     codec.decoder().frameListener(calls);
+    grpc.onAbort(calls::aborted);
     codec
         .connection()
         .addListener(
@@ -113,7 +115,7 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
       throws Http2Exception {
     RequestHead head = held.remove(id);
     if (head == null && callOf(id) instanceof DirectStreamCall<?, ?> call) {
-      tellOfLife(id);
+
       call.received(data, padding, ends);
       return 0;
     }
@@ -121,7 +123,7 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
       passOn(id, head);
       return listener.onDataRead(ctx, id, data, padding, ends);
     }
-    tellOfLife(id);
+
     int consumed = data.readableBytes() + padding;
     Http2Stream stream = connection.stream(id);
     var tracer = methods.tracer(head.method().getMethodDescriptor(), head.metadata());
@@ -143,9 +145,11 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
     return stream == null ? null : stream.getProperty(callKey);
   }
 
-  /// gRPC has no call for a frame, but learns that the client lives.
-  private void tellOfLife(int id) throws Http2Exception {
-    var _ = listener.onDataRead(context, id, Unpooled.EMPTY_BUFFER, 0, false);
+  private void aborted(Http2Stream stream, Status why) {
+    DirectCall<?, ?> call = stream.getProperty(callKey);
+    if (call != null) {
+      call.aborted(why);
+    }
   }
 
   private static boolean isOnePlainMessage(ByteBuf data) {
@@ -192,13 +196,6 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
       call.streamClosed();
     } else {
       held.remove(stream.id());
-    }
-    // When gRPC's server gives a connection up, it drops the streams that it does not know behind
-    // the codec's back. The codec would wait for them for ever.
-    if (connection.goAwaySent() && connection.numActiveStreams() == 0) {
-      context
-          .executor()
-          .execute(() -> codec.closeStream(stream, context.writeAndFlush(Unpooled.EMPTY_BUFFER)));
     }
   }
 }

@@ -13,7 +13,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.handler.codec.http2.Http2Stream;
 
-/// A stream of short messages in both directions, without a deadline.
+/// A stream of short messages in both directions.
 ///
 /// Holds the stream's window of requests that the handler has not asked for, and one that is not
 /// whole yet: the client gets no new window while a whole one waits. It is not ready while an

@@ -7,9 +7,7 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2Stream;
-import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// A unary call. Its answer leaves as a whole when the call is closed.
@@ -18,8 +16,6 @@ import org.jspecify.annotations.Nullable;
 final class DirectUnaryCall<Q, R> extends DirectCall<Q, R> {
   /// Of whoever answers, until the call is handed to `answers`.
   private @Nullable AnswerBody body;
-
-  private @Nullable Future<?> deadline;
 
   DirectUnaryCall(
       ServerMethodDefinition<Q, R> method,
@@ -32,9 +28,7 @@ final class DirectUnaryCall<Q, R> extends DirectCall<Q, R> {
 
   /// Gives the handler the whole request.
   void start(RequestHead head, ByteBuf message) {
-    if (head.timeoutNanos() != RequestHead.NO_TIMEOUT) {
-      deadline = answers.loop().schedule(this::expire, head.timeoutNanos(), TimeUnit.NANOSECONDS);
-    }
+
     try {
       Listener<Q> handler = begin(head);
       if (status == null) {
@@ -91,23 +85,5 @@ final class DirectUnaryCall<Q, R> extends DirectCall<Q, R> {
       body.release();
       body = null;
     }
-  }
-
-  /// An answer that is on its way holds its memory until the stream closes.
-  private void expire() {
-    if (sent == null) {
-      end(Status.DEADLINE_EXCEEDED, false);
-    }
-    if (sent == null || answers.waitsForWindow(stream)) {
-      answers.reset(stream);
-    }
-  }
-
-  @Override
-  void streamClosed() {
-    if (deadline != null) {
-      deadline.cancel(false);
-    }
-    super.streamClosed();
   }
 }

@@ -1,10 +1,9 @@
 package dev.etcdj.server.grpc;
 
+import dev.etcdj.server.grpcnetty.RawMetadata;
 import dev.etcdj.server.service.Caller;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
-import io.grpc.InternalMetadata;
-import io.grpc.InternalMetadata.TrustedAsciiMarshaller;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import java.nio.charset.StandardCharsets;
@@ -18,24 +17,10 @@ public final class CallMetadata {
   public static final Attributes.Key<String> CERTIFICATE_NAME =
       Attributes.Key.create("certificate-name");
 
-  private static final TrustedAsciiMarshaller<byte[]> RAW =
-      new TrustedAsciiMarshaller<>() {
-        @Override
-        public byte[] toAsciiString(byte[] value) {
-          return value;
-        }
-
-        @Override
-        public byte[] parseAsciiString(byte[] serialized) {
-          return serialized;
-        }
-      };
-  private static final Metadata.Key<byte[]> HAS_LEADER = InternalMetadata.keyOf("hasleader", RAW);
-  private static final Metadata.Key<byte[]> API_VERSION =
-      InternalMetadata.keyOf("client-api-version", RAW);
-  private static final Metadata.Key<byte[]> TOKEN = InternalMetadata.keyOf("token", RAW);
-  private static final Metadata.Key<byte[]> AUTHORIZATION =
-      InternalMetadata.keyOf("authorization", RAW);
+  private static final Metadata.Key<byte[]> HAS_LEADER = RawMetadata.key("hasleader");
+  private static final Metadata.Key<byte[]> API_VERSION = RawMetadata.key("client-api-version");
+  private static final Metadata.Key<byte[]> TOKEN = RawMetadata.key("token");
+  private static final Metadata.Key<byte[]> AUTHORIZATION = RawMetadata.key("authorization");
   private static final byte[] TRUE = "true".getBytes(StandardCharsets.US_ASCII);
 
   private CallMetadata() {}

@@ -1,6 +1,7 @@
 package dev.etcdj.server.grpc;
 
 import dev.etcdj.server.admission.ConnectionCalls;
+import dev.etcdj.server.grpcnetty.MessageBuffers;
 import io.grpc.Attributes;
 import io.grpc.ServerCall;
 

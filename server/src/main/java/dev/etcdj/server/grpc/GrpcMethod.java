@@ -1,6 +1,7 @@
 package dev.etcdj.server.grpc;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.server.grpcnetty.PackedMessages;
 import dev.etcdj.server.service.Operation;
 import dev.etcdj.server.service.Pipeline;
 import dev.etcdj.server.service.StreamOperation;

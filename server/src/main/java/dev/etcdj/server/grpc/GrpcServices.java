@@ -1,5 +1,6 @@
 package dev.etcdj.server.grpc;
 
+import dev.etcdj.server.grpcnetty.PackedMessages;
 import dev.etcdj.server.service.Operation;
 import dev.etcdj.server.service.Pipeline;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;

@@ -3,6 +3,8 @@ package dev.etcdj.server.grpc;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.grpcnetty.MessageBuffers;
+import dev.etcdj.server.grpcnetty.PackedMessages;
 import dev.etcdj.server.service.Pipeline;
 import dev.etcdj.server.service.StreamLifecycle;
 import dev.etcdj.server.service.StreamOperation;

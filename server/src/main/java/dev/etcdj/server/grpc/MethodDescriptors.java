@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.etcdj.server.grpcnetty.WireStream;
 import dev.etcdj.server.wire.WireMessage;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;

@@ -1,10 +1,10 @@
 /// Makes [dev.etcdj.server.service.Call]s of HTTP/2 streams, and answers them.
 ///
 /// Read in this order: [dev.etcdj.server.grpc.GrpcServices] turns the table of operations into
-/// services, `GrpcMethod` makes the calls, `GrpcUnaryCall` and `GrpcStreamCall` are the calls, on a
-/// [dev.etcdj.server.eventloop.CallLoop] each; then `MethodDescriptors`, `WireStream` and
-/// [dev.etcdj.server.grpc.PackedMessages], by which bytes pass through unparsed, and
-/// [dev.etcdj.server.grpc.MessageBuffers], which spares messages a buffer each.
+/// services, `GrpcMethod` makes the calls, `GrpcUnaryCall` and `GrpcStreamCall` are the adapters,
+// on a
+/// [dev.etcdj.server.eventloop.CallLoop] each; then `MethodDescriptors`, by
+/// which bytes pass through unparsed.
 ///
 /// | thread     | does                                                         | may block on |
 /// |------------|--------------------------------------------------------------|--------------|

@@ -1,5 +1,6 @@
 package dev.etcdj.server.metrics;
 
+import dev.etcdj.server.grpcnetty.GrpcCodec;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
@@ -220,7 +221,10 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
 
     @Override
     public void streamClosed(Status status) {
-      handled[status.getCode().value()].increment();
+      // etcd sees a client that closes its connection as one that cancels its calls.
+      Status.Code code =
+          GrpcCodec.isConnectionLoss(status) ? Status.Code.CANCELLED : status.getCode();
+      handled[code.value()].increment();
       if (status.getCode() == Status.Code.INTERNAL && stream != null) {
         streamFailures.with("receive", stream).increment();
       }

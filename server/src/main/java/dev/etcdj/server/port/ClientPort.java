@@ -3,7 +3,8 @@ package dev.etcdj.server.port;
 import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
 import dev.etcdj.server.direct.DirectMethods;
-import dev.etcdj.server.grpc.MessageBuffers;
+import dev.etcdj.server.grpcnetty.GrpcCodec;
+import dev.etcdj.server.grpcnetty.MessageBuffers;
 import dev.etcdj.server.http.ConnectionLimit;
 import dev.etcdj.server.http.EventLoops;
 import dev.etcdj.server.http.HttpServerOptions;
@@ -13,7 +14,6 @@ import dev.etcdj.server.tls.Tls;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
-import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
@@ -49,10 +49,11 @@ public final class ClientPort implements AutoCloseable {
   private final ChannelGroup httpConnections =
       new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
-  private final ChannelGroup grpcConnections =
-      new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+  private final GrpcConnections grpcConnections;
 
-  private ClientPort() {}
+  private ClientPort(GrpcConnections grpcConnections) {
+    this.grpcConnections = grpcConnections;
+  }
 
   /// Limits of the port.
   ///
@@ -94,7 +95,6 @@ public final class ClientPort implements AutoCloseable {
   public static ClientPort open(
       EventLoops loops, List<ListenPoint> points, @Nullable Tls tls, Served served, Limits limits)
       throws IOException {
-    ClientPort port = new ClientPort();
 
     int maxBytes = limits.maxRequestBytes + GRPC_OVERHEAD_BYTES;
     List<ServerServiceDefinition> services =
@@ -104,6 +104,7 @@ public final class ClientPort implements AutoCloseable {
             served.fastPath ? services : List.of(),
             served.tracers,
             bytes -> GoStyleServices.tooLong(bytes, maxBytes));
+    ClientPort port = new ClientPort(new GrpcConnections(services, served.memory, direct));
     for (ListenPoint point : points) {
       HttpServerOptions options =
           served.router == null ? null : new HttpServerOptions(served.router, limits.headerNanos);
@@ -114,9 +115,7 @@ public final class ClientPort implements AutoCloseable {
               options,
               port.httpConnections,
               port.grpcConnections,
-              limits.firstBytesNanos,
-              served.memory,
-              direct);
+              limits.firstBytesNanos);
       try {
         port.servers.add(server(loops, point, negotiator, served, limits, services).start());
       } catch (IOException failure) {
@@ -138,8 +137,7 @@ public final class ClientPort implements AutoCloseable {
       List<ServerServiceDefinition> services) {
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
-                loops.forChannel(point.address()),
-                InternalNettyServerCredentials.create(negotiator))
+                loops.forChannel(point.address()), GrpcCodec.credentials(negotiator::newHandler))
             .bossEventLoopGroup(loops.acceptor())
             .workerEventLoopGroup(loops.group())
             .channelFactory(limits.connections.listeners(loops.listenerType(point.address())))
@@ -202,7 +200,7 @@ public final class ClientPort implements AutoCloseable {
   ///     server is going away, so they do not come back to it
   public void drain(Runnable endStreams, long graceNanos) {
     servers.forEach(Server::shutdown);
-    grpcConnections.close().awaitUninterruptibly(graceNanos, TimeUnit.NANOSECONDS);
+    grpcConnections.drain(graceNanos);
     httpConnections.close();
     endStreams.run();
     try {
@@ -215,9 +213,10 @@ public final class ClientPort implements AutoCloseable {
     httpConnections.newCloseFuture().awaitUninterruptibly(graceNanos, TimeUnit.NANOSECONDS);
   }
 
-  /// Ends everything at once: what still runs ends with its connection (see [ServerResets]).
+  /// Ends everything at once: what still runs ends with its connection (see [ConnectionAbort]).
   @Override
   public void close() {
+    grpcConnections.abort();
     servers.forEach(Server::shutdownNow);
     for (Channel connection : httpConnections) {
       // From the head of the pipeline on, past what would wait for an answer.

@@ -1,10 +1,8 @@
 package dev.etcdj.server.port;
 
-import dev.etcdj.server.admission.RequestMemory;
-import dev.etcdj.server.direct.DirectCalls;
-import dev.etcdj.server.direct.DirectMethods;
 import dev.etcdj.server.grpc.CallMetadata;
 import dev.etcdj.server.grpc.ConnectionAttributes;
+import dev.etcdj.server.grpcnetty.GrpcCodec;
 import dev.etcdj.server.http.ConnectionCounts;
 import dev.etcdj.server.http.ConnectionLimit;
 import dev.etcdj.server.http.HttpServerHandler;
@@ -13,10 +11,6 @@ import dev.etcdj.server.http.ListenPoint;
 import dev.etcdj.server.tls.Tls;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
-import io.grpc.netty.GrpcHttp2ConnectionHandler;
-import io.grpc.netty.InternalProtocolNegotiationEvent;
-import io.grpc.netty.InternalProtocolNegotiator;
-import io.grpc.netty.InternalProtocolNegotiators;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
@@ -24,7 +18,6 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.handler.codec.ByteToMessageDecoder;
-import io.netty.util.AsciiString;
 import io.netty.util.concurrent.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -36,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// word of capitals and a space is an HTTP/1 method, all else is answered with status 400 and
 /// closed. If a client has offered both protocols in its TLS handshake, it gets HTTP/2, and its
 /// [FirstRequest] decides between gRPC and the HTTP routes.
-final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
+final class PortNegotiator {
   private static final int MAX_METHOD_BYTES = 16;
   // The preface and the head of the frame that follows it. A client sends both without waiting;
   // one that stops in between has not said what it speaks.
@@ -48,49 +41,33 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
   private final @Nullable Tls tls;
   private final @Nullable HttpServerOptions options;
   private final ChannelGroup httpConnections;
-  private final ChannelGroup grpcConnections;
+  private final GrpcConnections grpcConnections;
   private final long decisionNanos;
-  private final RequestMemory requests;
-
-  private final DirectMethods direct;
 
   /// @param tls needed where `point` takes TLS
   /// @param options null: HTTP/1 connections are closed, because there is another port for them
   /// @param httpConnections takes note of HTTP/1 connections
-  /// @param grpcConnections takes note of the others
+  /// @param grpcConnections sets up the others
   /// @param decisionNanos a connection that has not said what it is by then is closed
-  /// @param memory of gRPC connections
   PortNegotiator(
       ListenPoint point,
       @Nullable Tls tls,
       @Nullable HttpServerOptions options,
       ChannelGroup httpConnections,
-      ChannelGroup grpcConnections,
-      long decisionNanos,
-      RequestMemory memory,
-      DirectMethods direct) {
-    this.direct = direct;
+      GrpcConnections grpcConnections,
+      long decisionNanos) {
     this.point = point;
     this.tls = tls;
     this.options = options;
     this.httpConnections = httpConnections;
     this.grpcConnections = grpcConnections;
     this.decisionNanos = decisionNanos;
-    this.requests = memory;
   }
 
-  @Override
-  public AsciiString scheme() {
-    return AsciiString.of("http");
-  }
-
-  @Override
-  public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+  /// The first handler of a new connection.
+  ChannelHandler newHandler(GrpcCodec grpc) {
     return new FirstBytes(grpc);
   }
-
-  @Override
-  public void close() {}
 
   private enum Protocol {
     GRPC,
@@ -123,12 +100,12 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
   }
 
   private final class FirstBytes extends ByteToMessageDecoder {
-    private final GrpcHttp2ConnectionHandler grpc;
+    private final GrpcCodec grpc;
     private boolean decided;
     private @Nullable FirstRequest firstRequest;
     private @Nullable Future<?> timer;
 
-    FirstBytes(GrpcHttp2ConnectionHandler grpc) {
+    FirstBytes(GrpcCodec grpc) {
       this.grpc = grpc;
     }
 
@@ -158,24 +135,9 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
       cancelTimer();
       switch (protocol) {
         case GRPC -> {
-          grpcConnections.add(ctx.channel());
-          RequestFlow.install(grpc, requests);
-          ctx.pipeline()
-              .addBefore(ctx.name(), null, new SmallWrites(new ServerResets(grpc.connection())));
-          ctx.pipeline()
-              .addAfter(ctx.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));
-          ctx.pipeline().addAfter(ctx.name(), null, new FairReads(grpc, ctx.executor().ticker()));
-          // The limit holds once the client has confirmed it. Held to it before, one that begins
-          // with more calls would lose its connection.
-          grpc.connection().remote().maxActiveStreams(Integer.MAX_VALUE);
-          FinishedStreams.install(grpc, ctx.pipeline());
-          Attributes own = attributes(ctx);
-          ctx.fireUserEventTriggered(
-              InternalProtocolNegotiationEvent.withAttributes(
-                  InternalProtocolNegotiationEvent.getDefault(), own));
-          DirectCalls.install(ctx.pipeline().context(grpc), direct, own);
+          grpcConnections.start(ctx, grpc, attributes(ctx));
           if (firstRequest != null) {
-            GrpcOnly.install(grpc);
+            GrpcOnly.install(grpc.handler());
           }
           ctx.pipeline().remove(this);
         }
@@ -227,7 +189,8 @@ final class PortNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
       }
     }
 
-    /// Where the connection is from tells its calls from those of others: connections take turns.
+    /// What the calls of the connection know about it.
+
     private Attributes attributes(ChannelHandlerContext ctx) {
       Attributes.Builder all =
           ConnectionAttributes.of(

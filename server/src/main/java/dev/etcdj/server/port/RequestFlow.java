@@ -2,11 +2,13 @@ package dev.etcdj.server.port;
 
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.server.admission.RequestMemory;
-import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import dev.etcdj.server.grpcnetty.GrpcCodec;
+import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameWriter;
@@ -35,7 +37,8 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
   /// A sender that is silent for two of these in the middle of a message makes room for others.
   private static final long SWEEP_SECONDS = 5;
 
-  private final GrpcHttp2ConnectionHandler grpc;
+  private final GrpcCodec codec;
+  private final Http2ConnectionHandler grpc;
   private final Http2Connection connection;
   private final Http2LocalFlowController windows;
   private final RequestMemory memory;
@@ -48,8 +51,9 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
 
   private boolean sweeping;
 
-  private RequestFlow(GrpcHttp2ConnectionHandler grpc, RequestMemory memory) {
-    this.grpc = grpc;
+  private RequestFlow(GrpcCodec codec, RequestMemory memory) {
+    this.codec = codec;
+    this.grpc = codec.handler();
     this.connection = grpc.connection();
     this.windows = connection.local().flowController();
     this.memory = memory;
@@ -57,8 +61,8 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
   }
 
   /// Before the first frame of a connection.
-  static void install(GrpcHttp2ConnectionHandler grpc, RequestMemory memory) {
-    RequestFlow flow = new RequestFlow(grpc, memory);
+  static void install(GrpcCodec codec, RequestMemory memory) {
+    RequestFlow flow = new RequestFlow(codec, memory);
     flow.connection.local().flowController(flow);
     flow.connection.addListener(flow);
   }
@@ -213,19 +217,12 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
       }
     }
 
-    /// Ends the call as if the client had reset it, and resets it for the client. An exception
-    /// would do the same with a stack trace in the log for each.
+    /// Resets the stream. A request that has arrived whole meanwhile is left to admission: it may
+    /// have been proposed already.
     private void refuse(ChannelHandlerContext ctx) {
-      if (stream.state() == Http2Stream.State.CLOSED || stream.isResetSent()) {
-        return;
-      }
-      long code = Http2Error.ENHANCE_YOUR_CALM.code();
-      try {
-        grpc.decoder().frameListener().onRstStreamRead(ctx, stream.id(), code);
-        var _ = grpc.resetStream(ctx, stream.id(), code, ctx.newPromise());
-        ctx.flush();
-      } catch (Http2Exception failure) {
-        grpc.onError(ctx, false, failure);
+      if (!ended && stream.state() != Http2Stream.State.CLOSED && !stream.isResetSent()) {
+        memory.countReset();
+        codec.abort(ctx, stream, Http2Error.ENHANCE_YOUR_CALM, Status.RESOURCE_EXHAUSTED);
       }
     }
 

@@ -20,16 +20,9 @@ final class SmallWrites extends ChannelOutboundHandlerAdapter {
   static final int SMALL_BYTES = 4 << 10;
   static final int GATHERED_BYTES = 32 << 10;
 
-  private final ServerResets resets;
   private final FairWrites fairness = new FairWrites();
   private @Nullable ByteBuf gathered;
   private List<ChannelPromise> promises = new ArrayList<>();
-
-  /// @param resets looks at each frame that may end a stream: here, since a handler of its own
-  ///     would cost every other frame
-  SmallWrites(ServerResets resets) {
-    this.resets = resets;
-  }
 
   @Override
   public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
@@ -41,13 +34,7 @@ final class SmallWrites extends ChannelOutboundHandlerAdapter {
       ctx.write(message, promise);
       return;
     }
-    if (bytes.readableBytes() == ServerResets.FRAME_BYTES) {
-      bytes = resets.revise(ctx, bytes);
-      if (!bytes.isReadable()) {
-        // Not before all streams are reset, and without waiting for somebody else's flush.
-        ctx.executor().execute(() -> flush(ctx));
-      }
-    }
+
     ByteBuf into = gathered;
     if (into == null || into.writableBytes() < bytes.readableBytes()) {
       passOn(ctx);

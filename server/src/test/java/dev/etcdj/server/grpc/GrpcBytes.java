@@ -2,6 +2,7 @@ package dev.etcdj.server.grpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.etcdj.server.grpcnetty.WireStream;
 import dev.etcdj.server.wire.WireMessage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,6 +1,8 @@
 package dev.etcdj.server.port;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -27,6 +29,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
@@ -36,6 +39,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: a unary call that takes the short way keeps every rule of HTTP/2 and gRPC, and ends
 /// exactly once however its stream or connection ends.
@@ -200,6 +205,44 @@ class DirectCallsTest {
     send(RawHttp2.SETTINGS, 0, new byte[] {0, 1, 0, 0, 0, 0});
     ask(3, 1);
     assertEquals(0x20, client.await(RawHttp2.HEADERS).payload()[0]);
+  }
+
+  /// python-h2 refuses an update to 256 once it has asked for 16.
+  @Test
+  void aHeaderTableThatShrinksTwiceIsNotAnnouncedAboveItsLimit() throws Exception {
+    send(RawHttp2.SETTINGS, 0, new byte[] {0, 1, 0, 0, 1, 0});
+    send(RawHttp2.SETTINGS, 0, new byte[] {0, 1, 0, 0, 0, 16});
+    ask(1, 1);
+    byte[] block = client.await(RawHttp2.HEADERS).payload();
+    // Updates to 0 and to 16, and no further one.
+    assertArrayEquals(new byte[] {0x20, 0x30}, Arrays.copyOf(block, 2));
+    assertNotEquals(0x20, block[2] & 0xe0);
+  }
+
+  /// Trailers in the middle of a message are `Internal: unexpected EOF` to Go's client.
+  @ParameterizedTest
+  @ValueSource(strings = {"direct", "library"})
+  void aDeadlineInTheMiddleOfAResponseResetsTheStreamAsCancelled(String path) throws Exception {
+    byte[] deadline = "\0\fgrpc-timeout\u00021S".getBytes(StandardCharsets.US_ASCII);
+    client.write(
+        RawHttp2.HEADERS,
+        RawHttp2.END_HEADERS,
+        1,
+        Bytes.concat(RawHttp2.headersOf(RANGE), deadline));
+    client.message(1, request(1 << 20).toByteArray(), path.equals("direct"));
+    if (path.equals("library")) {
+      client.write(RawHttp2.DATA, RawHttp2.END_STREAM, 1, new byte[0]);
+    }
+    client.flush();
+    assertEquals(FIRST_WINDOW_BYTES, readData(FIRST_WINDOW_BYTES));
+
+    RawHttp2.Frame end = client.read();
+    while (end.type() != RawHttp2.HEADERS && end.type() != RawHttp2.RST_STREAM) {
+      end = client.read();
+    }
+    assertEquals(RawHttp2.RST_STREAM, end.type());
+    assertArrayEquals(new byte[] {0, 0, 0, 8}, end.payload());
+    expect(path, "cancel");
   }
 
   @Test

@@ -269,13 +269,16 @@ class DirectStreamsTest {
   }
 
   @Test
-  void aStreamWithADeadlineGoesToTheLibrary() throws Exception {
-    byte[] deadline = "\0\fgrpc-timeout\u00029S".getBytes(StandardCharsets.US_ASCII);
+  void aStreamEndsAtItsDeadline() throws Exception {
+    byte[] deadline = "\0\fgrpc-timeout\u00021S".getBytes(StandardCharsets.US_ASCII);
     send(
         RawHttp2.HEADERS,
         RawHttp2.END_HEADERS,
         1,
         Bytes.concat(RawHttp2.headersOf(KEEP_ALIVE), deadline));
-    assertEquals("library", events.take());
+    assertEquals("direct", events.take());
+    assertEquals(0, client.await(RawHttp2.HEADERS).flags() & RawHttp2.END_STREAM);
+    assertEquals(RawHttp2.END_STREAM, client.await(RawHttp2.HEADERS).flags() & RawHttp2.END_STREAM);
+    assertEquals("cancel", events.take());
   }
 }

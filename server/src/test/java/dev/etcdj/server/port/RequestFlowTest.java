@@ -103,7 +103,7 @@ class RequestFlowTest {
     kv.holding = true;
     List<ListenableFuture<PutResponse>> answers = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
-      answers.add(put(i, 60_000));
+      answers.add(put(i, 100_000));
     }
     int refused = 0;
     while (refused == 0) {
@@ -111,7 +111,7 @@ class RequestFlowTest {
       Thread.sleep(5);
     }
     // Those that came in the same turn as the refused ones go, too.
-    while (memory.bytes() > 2 * LIMIT) {
+    while (memory.bytes() > 3 * LIMIT) {
       Thread.sleep(5);
     }
     kv.holding = false;

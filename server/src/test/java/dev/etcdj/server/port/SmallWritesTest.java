@@ -14,7 +14,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.netty.handler.codec.http2.DefaultHttp2Connection;
 import io.netty.util.ReferenceCountUtil;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -29,7 +28,7 @@ final class SmallWritesTest {
   private final EmbeddedChannel channel = new EmbeddedChannel(smallWrites());
 
   private static SmallWrites smallWrites() {
-    return new SmallWrites(new ServerResets(new DefaultHttp2Connection(true)));
+    return new SmallWrites();
   }
 
   @Test

@@ -105,6 +105,7 @@ class ArchitectureTest {
           .that()
           .resideInAnyPackage(
               "dev.etcdj.server.service..",
+              "dev.etcdj.server.admission..",
               "dev.etcdj.server.wire..",
               "dev.etcdj.server.auth..",
               "dev.etcdj.server.propose..",
@@ -113,6 +114,18 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage(
               "io.grpc..", "io.netty..", "dev.etcdj.server.grpc..", "dev.etcdj.server.http..");
+
+  /// An upgrade of grpc-java can break one package, which has a contract test (ADR 19).
+  @ArchTest
+  static final ArchRule GRPC_INTERNALS_STAY_IN_ONE_PACKAGE =
+      noClasses()
+          .that()
+          .resideInAPackage("dev.etcdj.server..")
+          .and()
+          .resideOutsideOfPackage("dev.etcdj.server.grpcnetty")
+          .should()
+          .dependOnClassesThat()
+          .haveNameMatching("io\\.grpc\\.(internal\\..*|(\\w+\\.)*(Internal|GrpcHttp2).*)");
 
   @ArchTest
   static final ArchRule BYTES_KNOW_NO_CALLS =

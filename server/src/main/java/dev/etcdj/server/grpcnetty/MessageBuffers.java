@@ -1,4 +1,4 @@
-package dev.etcdj.server.grpc;
+package dev.etcdj.server.grpcnetty;
 
 import io.grpc.Attributes;
 import io.grpc.ServerCall;

@@ -1,4 +1,4 @@
-package dev.etcdj.server.grpc;
+package dev.etcdj.server.grpcnetty;
 
 import com.google.protobuf.CodedOutputStream;
 import dev.etcdj.server.wire.WireMessage;
@@ -31,13 +31,13 @@ public final class PackedMessages implements WireMessage {
   private final List<WireMessage> others = new ArrayList<>();
   private int bytes;
 
-  PackedMessages(WireMessage first) {
+  public PackedMessages(WireMessage first) {
     this.first = first;
     this.bytes = first.serializedSize();
   }
 
   /// Takes one more message if there is room for it.
-  boolean add(WireMessage message) {
+  public boolean add(WireMessage message) {
     int with = bytes + PREFIX_BYTES + message.serializedSize();
     if (PREFIX_BYTES + with > MAX_BYTES) {
       return false;
@@ -49,7 +49,7 @@ public final class PackedMessages implements WireMessage {
 
   /// Prepares the current thread for sending this as messages of `method`, and reports what gRPC
   /// will not see.
-  void prepare(String method, Meter meter) {
+  public void prepare(String method, Meter meter) {
     int count = others.size();
     if (count > 0) {
       MessageBuffers.makeRoom(PREFIX_BYTES + bytes);

@@ -1,4 +1,4 @@
-package dev.etcdj.server.grpc;
+package dev.etcdj.server.grpcnetty;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,4 +1,4 @@
-package dev.etcdj.server.grpc;
+package dev.etcdj.server.grpcnetty;
 
 import com.google.protobuf.CodedOutputStream;
 import dev.etcdj.server.wire.WireMessage;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// A [WireMessage] as gRPC wants to be given it: of known length, drained into the transport's
 /// buffers. Reading byte by byte works but serves only transports that know no better; they do not
 /// see what goes along with the message.
-final class WireStream extends InputStream implements Drainable, KnownLength {
+public final class WireStream extends InputStream implements Drainable, KnownLength {
   /// Up to this, the message is written to one array first; longer ones go through a small buffer
   /// that large pieces bypass.
   private static final int WHOLE_BYTES = 4_096;
@@ -29,7 +29,7 @@ final class WireStream extends InputStream implements Drainable, KnownLength {
   private int position;
   private boolean drained;
 
-  WireStream(WireMessage message) {
+  public WireStream(WireMessage message) {
     this.message = message;
   }
 
