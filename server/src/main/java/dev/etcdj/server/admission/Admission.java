@@ -163,6 +163,7 @@ public final class Admission {
   /// Delays a write, once, while the member is late with the events of earlier writes.
   ///
   /// @return true if the call may go on now; else `waiter` is called later
+  /// @throws EtcdException `too many requests`
   public boolean awaitWatchers(Permit permit, Waiter waiter) {
     if (permit.requestClass != RequestClass.WRITE
         || permit.cancelDelay != null

@@ -12,7 +12,8 @@ import java.util.function.LongSupplier;
 ///
 /// Delayed writes resume in their order, in batches that double for as long as the backlog stays
 /// short: all at once they would cause the next backlog. After [#MAX_DELAY_NANOS] the write of a
-/// light client goes on and any other is refused. The limit on open calls bounds the queue.
+/// light client goes on and any other is refused. Beyond [#MAX_DELAYED] only light clients are
+/// queued, and the limit on open calls bounds those.
 ///
 /// Thread-safe.
 final class WatchThrottle {
@@ -22,6 +23,10 @@ final class WatchThrottle {
   static final long MAX_DELAY_NANOS = 500_000_000L;
   static final long POLL_NANOS = 2_000_000L;
   static final int FIRST_BATCH = 32;
+
+  /// Further writes are refused at once, except those of light clients. A longer queue resumes as
+  /// one burst that causes the next backlog, and its calls fill the clients' own limits.
+  static final int MAX_DELAYED = 256;
 
   private record Delayed(long sinceNanos, boolean lightClient) {}
 
@@ -47,12 +52,16 @@ final class WatchThrottle {
   }
 
   /// @return true if the write may go on now; else `waiter` is called later
+  /// @throws dev.etcdj.proto.status.EtcdException `too many requests`
   boolean pass(Waiter waiter, boolean lightClient) {
     if (!polling && !isBacklogged()) {
       return true;
     }
     boolean first;
     synchronized (this) {
+      if (!lightClient && queue.size() >= MAX_DELAYED) {
+        throw RefusalReason.WATCH_BACKLOG.exception();
+      }
       queue.put(waiter, new Delayed(clock.nanos().getAsLong(), lightClient));
       delayedTotal++;
       first = !polling;

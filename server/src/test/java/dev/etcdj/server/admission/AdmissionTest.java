@@ -271,6 +271,16 @@ class AdmissionTest {
   }
 
   @Test
+  void aFullQueueOfDelayedWritesRefusesBusyClientsAtOnce() {
+    backlogNanos = WatchThrottle.MAX_BACKLOG_NANOS + 1;
+    for (int i = 0; i < WatchThrottle.MAX_DELAYED; i++) {
+      assertEquals("admitted", outcome(() -> write("", RequestClass.WRITE, busy)));
+    }
+    assertEquals("watch_backlog", outcome(() -> write("", RequestClass.WRITE, busy)));
+    assertEquals("admitted", outcome(() -> write("", RequestClass.WRITE, new ConnectionCalls())));
+  }
+
+  @Test
   void maintenanceTasksHaveLimitsOfTheirOwn() {
     admission.begin(MaintenanceTask.HASH);
     assertEquals("maintenance", outcome(() -> admission.begin(MaintenanceTask.HASH)));
