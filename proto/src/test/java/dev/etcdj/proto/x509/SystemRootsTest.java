@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: `SSL_CERT_FILE` and `SSL_CERT_DIR` name the system's CAs. Source: Go's
-// `root_unix.go`.
+/// `root_unix.go`.
 class SystemRootsTest {
   private static final String CA =
       """

@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
 /// 1. [#acquire], when the call opens: a slot among the open calls.
 /// 2. [#checkRequest], when the request is there: its memory.
 /// 3. [#checkProposal] and [#awaitWatchers], before a proposal: the load on raft, apply and
-// watches.
+///    watches.
 /// 4. [#responses], before a large response is built: its memory.
 ///
 /// A refusal is thrown as `too many requests`, and always before the proposal. The bounded queues
@@ -113,7 +113,7 @@ public final class Admission {
   }
 
   /// Admits a call that an admitted call makes, such as the transaction of a lock. It takes no
-  // slot.
+  /// slot.
   public Permit acquireNested(RequestClass requestClass, ConnectionCalls connection) {
     return new Permit(requestClass, connection, null, parsedRequests);
   }

@@ -2,9 +2,8 @@
 ///
 /// Read in this order: [dev.etcdj.server.grpc.GrpcServices] turns the table of operations into
 /// services, `GrpcMethod` makes the calls, `GrpcUnaryCall` and `GrpcStreamCall` are the adapters,
-// on a
-/// [dev.etcdj.server.eventloop.CallLoop] each; then `MethodDescriptors`, by
-/// which bytes pass through unparsed.
+/// on a [dev.etcdj.server.eventloop.CallLoop] each; then `MethodDescriptors`, by which bytes pass
+/// through unparsed.
 ///
 /// | thread     | does                                                         | may block on |
 /// |------------|--------------------------------------------------------------|--------------|

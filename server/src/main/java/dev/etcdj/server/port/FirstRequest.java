@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Some clients wait for the server's SETTINGS before they send a request. They get an empty one.
 /// Its acknowledgement is cut out of the input, because the codec would take it for that of its
-// own.
+/// own.
 @OwnedBy("event-loop")
 final class FirstRequest extends Http2FrameAdapter implements AutoCloseable {
   private static final int PREFACE_BYTES = 24;

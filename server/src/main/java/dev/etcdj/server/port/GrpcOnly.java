@@ -9,8 +9,7 @@ import io.netty.handler.codec.http2.Http2Headers;
 
 /// Sends a request for an HTTP route away from a connection that serves gRPC. GOAWAY and
 /// REFUSED_STREAM tell the client to repeat it on a new connection, which [Http2Routes] then
-// serves.
-/// The calls that are open go on.
+/// serves. The calls that are open go on.
 final class GrpcOnly extends Http2FrameListenerDecorator {
   private final Http2ConnectionHandler codec;
 

@@ -15,9 +15,8 @@ import io.netty.handler.codec.http2.Http2Settings;
 ///
 /// Netty queues one size update for each SETTINGS frame until the next header block. If two frames
 /// lower the size, the first update exceeds the client's present limit, which is a compression
-// error
-/// (RFC 7541, 6.3). This replaces the queued updates by two that are always valid: 0, then the
-/// present size (RFC 7541, 4.2).
+/// error (RFC 7541, 6.3). This replaces the queued updates by two that are always valid: 0, then
+/// the present size (RFC 7541, 4.2).
 @OwnedBy("event-loop")
 final class HeaderTableUpdates extends Http2FrameListenerDecorator {
   private final DefaultHttp2HeadersEncoder hpack;

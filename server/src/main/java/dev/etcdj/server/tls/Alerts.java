@@ -38,9 +38,8 @@ final class Alerts {
   }
 
   /// The JDK's engine sends `certificate_unknown` for every refusal and has no API to choose
-  // another
-  /// alert. The launcher opens `sun.security.ssl` for this method. In a JVM that does not, the
-  /// other side gets `certificate_unknown`.
+  /// another alert. The launcher opens `sun.security.ssl` for this method. In a JVM that does not,
+  /// the other side gets `certificate_unknown`.
   private static void sendThroughJdk(SSLEngine engine, Alert alert, CertificateException cause) {
     try {
       Field field = engine.getClass().getDeclaredField("conContext");

@@ -25,8 +25,7 @@ final class CipherSuites {
           "TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA");
 
   /// Go knows these and calls them insecure. The JDK has disabled them and BoringSSL has removed
-  // most,
-  /// so they may be named but are not offered.
+  /// most, so they may be named but are not offered.
   private static final List<String> NOT_OFFERED =
       List.of(
           "TLS_RSA_WITH_RC4_128_SHA",
