@@ -1,5 +1,6 @@
 package dev.etcdj.server.port;
 
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
@@ -38,8 +39,25 @@ final class GrpcOnly extends Http2FrameListenerDecorator {
       listener.onHeadersRead(ctx, id, headers, dependency, weight, exclusive, padding, ends);
       return;
     }
-    ctx.channel().close();
-    codec.resetStream(ctx, id, Http2Error.REFUSED_STREAM.code(), ctx.newPromise());
+    redirect(codec, ctx, id);
+  }
+
+  /// Tells the client to repeat a request on a new connection. The client closes this one when its
+  /// other requests are over. If the server closed it, data in flight would reset it, and the
+  // client
+  /// might lose these frames.
+  ///
+  /// @param ctx of `codec`
+  static void redirect(Http2ConnectionHandler codec, ChannelHandlerContext ctx, int stream) {
+    if (!codec.connection().goAwaySent()) {
+      codec.goAway(
+          ctx,
+          Integer.MAX_VALUE,
+          Http2Error.NO_ERROR.code(),
+          Unpooled.EMPTY_BUFFER,
+          ctx.newPromise());
+    }
+    codec.resetStream(ctx, stream, Http2Error.REFUSED_STREAM.code(), ctx.newPromise());
     ctx.flush();
   }
 }

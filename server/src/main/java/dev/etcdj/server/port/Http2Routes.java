@@ -17,10 +17,8 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.LastHttpContent;
-import io.netty.handler.codec.http2.DefaultHttp2ResetFrame;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2DataFrame;
-import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2FrameCodec;
 import io.netty.handler.codec.http2.Http2FrameCodecBuilder;
 import io.netty.handler.codec.http2.Http2HeadersFrame;
@@ -91,8 +89,9 @@ final class Http2Routes {
           && frame instanceof Http2HeadersFrame head
           && FirstRequest.isGrpc(head.headers())) {
         refused = true;
-        ctx.channel().parent().close();
-        ctx.writeAndFlush(new DefaultHttp2ResetFrame(Http2Error.REFUSED_STREAM));
+        ChannelHandlerContext codec =
+            ctx.channel().parent().pipeline().context(Http2FrameCodec.class);
+        GrpcOnly.redirect((Http2FrameCodec) codec.handler(), codec, head.stream().id());
       }
       if (!refused && (frame instanceof Http2HeadersFrame || frame instanceof Http2DataFrame)) {
         ctx.fireChannelRead(frame);

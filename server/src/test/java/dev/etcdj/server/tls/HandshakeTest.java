@@ -157,8 +157,12 @@ class HandshakeTest {
   void carriesWhatEtcdAcceptsInBothDirections() throws Exception {
     for (String chain : List.of("leaf:ed25519", "leaf:encipher", "leaf:rsa1024 leaf:encipher")) {
       for (String version : List.of("TLS1.2", "TLS1.3")) {
-        Tls member = member(chain, it -> it.maxVersion(version));
-        assertEquals("user app", connect(member, member), chain + " " + version);
+        Tls unusual = member(chain, it -> it.maxVersion(version));
+        Tls plain = member("leaf:shown", _ -> {});
+        // Reads the CA file again, which has the second chain's root now.
+        unusual.look();
+        assertEquals("user app", connect(plain, unusual), chain + " " + version);
+        assertEquals("user app", connect(unusual, plain), chain + " " + version);
       }
     }
     Tls nameless = member("leaf:subject-empty", _ -> {});
