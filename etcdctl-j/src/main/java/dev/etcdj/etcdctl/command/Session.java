@@ -15,6 +15,7 @@ import dev.etcdj.etcdctl.text.LogLine;
 import dev.etcdj.etcdctl.text.RawText;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.proto.x509.LenientCertificateProvider;
 import java.io.File;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -191,6 +192,7 @@ public final class Session implements AutoCloseable {
         && values.is("insecure-transport")) {
       return null;
     }
+    LenientCertificateProvider.install();
     return new TlsOptions(caFile, certFile, keyFile, skipVerify);
   }
 
