@@ -9,6 +9,13 @@ public final class ConnectionCalls {
 
   private int open;
 
+  /// For a client whose other calls cannot be counted. It is never a light client.
+  public static ConnectionCalls ofUnknownLoad() {
+    ConnectionCalls calls = new ConnectionCalls();
+    calls.open = LIGHT_CLIENT_CALLS + 1;
+    return calls;
+  }
+
   void begin() {
     open++;
   }

@@ -1,6 +1,7 @@
 package dev.etcdj.server.gateway;
 
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.admission.ConnectionCalls;
 import dev.etcdj.server.eventloop.CallLoop;
 import dev.etcdj.server.http.Route;
 import dev.etcdj.server.service.CallOrigin;
@@ -8,6 +9,7 @@ import dev.etcdj.server.service.Caller;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.ScheduledFuture;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -92,9 +94,17 @@ final class GatewayOrigin implements CallOrigin {
     exchange.disconnect();
   }
 
+  /// Clients of a Unix socket all have the same address.
   @Override
   public Object connection() {
-    return exchange.client();
+    return exchange.client() instanceof InetSocketAddress address ? address : exchange;
+  }
+
+  /// An HTTP client opens a connection for each call, so one connection says nothing about its
+  /// load.
+  @Override
+  public ConnectionCalls connectionCalls() {
+    return ConnectionCalls.ofUnknownLoad();
   }
 
   @Override

@@ -23,6 +23,7 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
   private final UnaryLifecycle<Q> call;
   private final JsonBody body;
   private boolean begun;
+  private boolean started;
 
   /// A large read may deliver its response after the deadline's error was sent.
   private boolean replied;
@@ -50,6 +51,11 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
     if (call.hasEnded()) {
       return;
     }
+    if (started) {
+      // A further message on a WebSocket is no second request.
+      exchange.awaitEnd();
+      return;
+    }
     try {
       body.add(piece.content());
       if (piece instanceof LastHttpContent) {
@@ -64,6 +70,7 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
   }
 
   private void start() {
+    started = true;
     Q request = method.requestOrEmpty(body.next());
     origin.startDeadline(() -> call.fail(GatewayErrors.tooLate()));
     call.onRequest(request, null);

@@ -184,6 +184,10 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
         return;
       }
       keepAlive = false;
+      if (body != null) {
+        // It may hold a permit or memory, and gets no further piece.
+        body.aborted();
+      }
       answer(
           part.decoderResult().cause() instanceof TooLongHttpHeaderException
               ? HttpReply.error(431, "431 Request Header Fields Too Large")

@@ -7,8 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.server.embed.TestMember;
 import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.Socket;
@@ -239,6 +241,32 @@ class GatewayTest {
       assertEquals("{\"code\":3,\"message\":\"etcdserver: key is not provided\"}", next(messages));
       assertEquals("closed", next(messages));
     }
+  }
+
+  @Test
+  void aSecondMessageOnTheWebSocketOfAUnaryCallIsIgnored() throws Exception {
+    try (Connection client = new Connection()) {
+      client.send(
+          "GET /v3/kv/put HTTP/1.1\r\nHost: m\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+              + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n");
+      while (!client.in.readLine().isEmpty()) {}
+      ByteArrayOutputStream frames = new ByteArrayOutputStream();
+      for (String key : List.of("first message", "second message")) {
+        byte[] json = ("{\"key\":\"" + base64(key) + "\"}").getBytes(UTF_8);
+        // A final text frame, masked with zeros.
+        frames.write(new byte[] {(byte) 0x81, (byte) (0x80 | json.length), 0, 0, 0, 0});
+        frames.write(json);
+      }
+      client.socket.getOutputStream().write(frames.toByteArray());
+      while (client.in.read() >= 0) {}
+    }
+    put("after both", ByteString.EMPTY);
+    assertEquals(List.of(1L, 0L), List.of(count("first message"), count("second message")));
+  }
+
+  private static long count(String key) {
+    RangeRequest request = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+    return KVGrpc.newBlockingStub(member.channel()).range(request).getCount();
   }
 
   private static String next(BlockingQueue<String> messages) throws InterruptedException {

@@ -1,5 +1,6 @@
 package dev.etcdj.server.member;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -28,10 +29,12 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.local.LocalAddress;
 import io.netty.channel.local.LocalChannel;
 import io.netty.channel.local.LocalIoHandler;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -43,6 +46,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -125,6 +129,21 @@ class RefusalPropertyTest {
       ResponseMemory responses = member.replica().admission().responses();
       TestMember.await(() -> responses.usedBytes() == 0 && responses.waiting() == 0);
       member.close();
+    }
+  }
+
+  @Test
+  void aMalformedChunkGivesItsPermitBack(@TempDir Path folder) throws Exception {
+    // About 40 calls may be open.
+    start(Transport.GATEWAY, folder, 1 << 20);
+    for (int i = 0; i < 50; i++) {
+      try (Socket socket = new Socket("127.0.0.1", member.clientAddresses().getFirst().getPort())) {
+        String request =
+            "POST /v3/kv/put HTTP/1.1\r\nHost: m\r\nTransfer-Encoding: chunked\r\n\r\n1\r\n{\r\nzz\r\n";
+        socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+        byte[] status = socket.getInputStream().readNBytes(12);
+        assertEquals("HTTP/1.1 400", new String(status, StandardCharsets.US_ASCII));
+      }
     }
   }
 
