@@ -16,11 +16,14 @@ final class ResponseCost {
   /// The event loop reads at most about this much for one estimate.
   private static final long MAX_READ_BYTES = 2 << 20;
 
+  /// A range of more keys is estimated from the mean size of the store's values.
+  private static final int MAX_READ_KEYS = 16;
+
   private final KvStore kv;
   private final long maxValueBytes;
   private long readBudget;
 
-  /// @param readsStore whether single keys are read for their real size; else each counts as the
+  /// @param readsStore whether small ranges are read for their real size; else each counts as the
   ///     largest value that a request can hold
   ResponseCost(ServiceContext context, boolean readsStore) {
     this.kv = context.stores().kv();
@@ -62,15 +65,18 @@ final class ResponseCost {
   }
 
   private long ofKeys(ByteString key, ByteString rangeEnd, long limit) {
-    RangeQuery query = RangeQuery.of(key, rangeEnd);
-    if (!rangeEnd.isEmpty()) {
-      return kv.estimate(query.withLimit(Math.max(0, limit))).keys() * kv.bytesPerVersion();
+    RangeQuery query = RangeQuery.of(key, rangeEnd).withLimit(Math.max(0, limit));
+    long keys = rangeEnd.isEmpty() ? 1 : kv.estimate(query).keys();
+    if (keys > MAX_READ_KEYS) {
+      return keys * kv.bytesPerVersion();
     }
     if (readBudget <= 0) {
-      return maxValueBytes;
+      return keys * maxValueBytes;
     }
-    List<byte[]> found = kv.range(query).kvs();
-    long bytes = found.isEmpty() ? 0 : found.getFirst().length;
+    long bytes = 0;
+    for (byte[] found : kv.range(query).kvs()) {
+      bytes += found.length;
+    }
     readBudget -= bytes;
     return bytes;
   }

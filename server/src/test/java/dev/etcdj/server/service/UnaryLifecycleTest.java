@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.txn.RangeQuery;
+import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
@@ -94,6 +95,24 @@ class UnaryLifecycleTest {
     unread.getLast().close();
     third.close();
     assertEquals(0, memory.usedBytes());
+  }
+
+  @Test
+  void aLargeValueAmongSmallOnesIsForeseenInARange() {
+    var _ = fillTheMemory();
+    for (int i = 0; i < 1_000; i++) {
+      store("small" + i, 1);
+    }
+    DeleteRangeRequest delete =
+        DeleteRangeRequest.newBuilder()
+            .setKey(key("l"))
+            .setRangeEnd(key("m"))
+            .setPrevKv(true)
+            .build();
+    new TestClient(pipeline).call(new KvOperations.DeleteRange(member.context), delete);
+    member.machine.run();
+    assertTrue(exists("large"));
+    assertEquals(1, memory.waiting());
   }
 
   @Test
