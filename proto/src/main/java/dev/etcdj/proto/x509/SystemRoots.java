@@ -51,6 +51,12 @@ final class SystemRoots {
   static List<ParsedCertificate> read(Map<String, String> environment) {
     String bundle = environment.getOrDefault("SSL_CERT_FILE", "");
     String directories = environment.getOrDefault("SSL_CERT_DIR", "");
+    if (bundle.isEmpty()
+        && directories.isEmpty()
+        && System.getProperty("javax.net.ssl.trustStore") != null) {
+      // The program has chosen its CAs, and the system's must not be added to them.
+      return parse(ofTheJdk());
+    }
     // The directories usually hold the bundle and each of its certificates twice.
     Set<Path> files = new LinkedHashSet<>();
     for (String name : bundle.isEmpty() ? BUNDLES : List.of(bundle)) {
@@ -68,6 +74,10 @@ final class SystemRoots {
     if (bundle.isEmpty() || directories.isEmpty()) {
       encodings.addAll(ofTheJdk());
     }
+    return parse(encodings);
+  }
+
+  private static List<ParsedCertificate> parse(List<byte[]> encodings) {
     Set<ParsedCertificate> roots = new LinkedHashSet<>();
     for (byte[] der : encodings) {
       try {

@@ -3,8 +3,13 @@ package dev.etcdj.proto.x509;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.ByteArrayInputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.CertificateFactory;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -33,6 +38,26 @@ class SystemRootsTest {
 
   private static List<String> names(Map<String, String> environment) {
     return SystemRoots.read(environment).stream().map(ParsedCertificate::commonName).toList();
+  }
+
+  @Test
+  void aTrustStoreThatTheProgramHasChosenIsTheOnlySource() throws Exception {
+    KeyStore store = KeyStore.getInstance("JKS");
+    store.load(null, null);
+    byte[] pem = CA.getBytes(StandardCharsets.US_ASCII);
+    store.setCertificateEntry(
+        "ca",
+        CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(pem)));
+    Path file = folder.resolve("trusted.jks");
+    try (OutputStream out = Files.newOutputStream(file)) {
+      store.store(out, "secret".toCharArray());
+    }
+    System.setProperty("javax.net.ssl.trustStore", file.toString());
+    try {
+      assertEquals(List.of("own"), names(Map.of()));
+    } finally {
+      System.clearProperty("javax.net.ssl.trustStore");
+    }
   }
 
   @Test
