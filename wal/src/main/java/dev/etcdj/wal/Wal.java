@@ -96,11 +96,16 @@ public final class Wal implements AutoCloseable {
   public static List<String> otherFiles(FileStore files, Path dir) {
     try {
       return files.list(dir).stream()
-          .filter(name -> !name.endsWith(TEMPORARY) && !FileStore.belongsToVolume(name))
+          .filter(name -> !isLeftover(name) && !FileStore.belongsToVolume(name))
           .toList();
     } catch (IOException failure) {
       throw new StorageException(dir, -1, "cannot be listed: " + failure.getMessage(), failure);
     }
+  }
+
+  /// Whether a WAL gives this name to a segment that is not in place yet.
+  private static boolean isLeftover(String name) {
+    return name.matches("\\d+\\.tmp|\\p{XDigit}{16}-\\p{XDigit}{16}\\.wal\\.tmp");
   }
 
   /// Makes a new log without entries, durable on return.
@@ -135,7 +140,7 @@ public final class Wal implements AutoCloseable {
     try {
       createDurably(files, dir.toAbsolutePath());
       for (String name : files.list(dir)) {
-        if (name.endsWith(TEMPORARY)) {
+        if (isLeftover(name)) {
           files.delete(dir.resolve(name));
         }
       }

@@ -248,6 +248,15 @@ class DamageTest {
   }
 
   @Test
+  void aTemporaryFileOfSomebodyElseIsNoLeftover() throws IOException {
+    Path dir = Path.of("/new/wal");
+    files.createDirectories(dir);
+    files.open(dir.resolve("backup.tmp"), Access.CREATE).close();
+    assertThrows(StorageException.class, () -> Wal.create(files, dir, METADATA, CONFIG));
+    assertEquals(List.of("backup.tmp"), files.list(dir));
+  }
+
+  @Test
   void aDiscardedLogLeavesWhatBelongsToTheVolume() throws IOException {
     Path dir = Path.of("/new/wal");
     files.createDirectories(dir.resolve("lost+found"));

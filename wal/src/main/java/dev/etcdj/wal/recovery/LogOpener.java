@@ -232,6 +232,10 @@ public final class LogOpener {
           files.delete(directory.resolve(name));
         }
       }
+      if (!unsafeNoFsync) {
+        // The last process may have been killed between renaming a segment and syncing its name.
+        files.syncDirectory(directory);
+      }
     } catch (IOException failure) {
       String reason = FullDisk.reason(files, directory, segmentBytes - end, failure);
       throw new StorageException(
