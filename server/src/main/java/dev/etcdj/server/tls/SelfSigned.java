@@ -73,7 +73,9 @@ public final class SelfSigned {
       write(folder.resolve(CERTIFICATE), certificate);
       for (Path made = absolute; !made.equals(existing); ) {
         made = Objects.requireNonNull(made.getParent());
-        sync(made);
+        if (Files.isReadable(made)) {
+          sync(made);
+        }
       }
     } catch (GeneralSecurityException | OperatorCreationException e) {
       throw new IOException("cannot make a certificate: " + e.getMessage(), e);
