@@ -44,8 +44,7 @@ final class GrpcOnly extends Http2FrameListenerDecorator {
 
   /// Tells the client to repeat a request on a new connection. The client closes this one when its
   /// other requests are over. If the server closed it, data in flight would reset it, and the
-  // client
-  /// might lose these frames.
+  /// client might lose these frames.
   ///
   /// @param ctx of `codec`
   static void redirect(Http2ConnectionHandler codec, ChannelHandlerContext ctx, int stream) {

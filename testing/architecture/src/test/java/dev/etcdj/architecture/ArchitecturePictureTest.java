@@ -105,7 +105,7 @@ class ArchitecturePictureTest {
 
   @Test
   void noWayEntersARoomTwice() throws IOException {
-    for (String way : List.of("a put", "a watch event")) {
+    for (String way : List.of("A put", "A watch event")) {
       List<String> rooms = rooms(way);
       assertTrue(rooms.size() > 4, way + " goes through " + rooms);
       assertEquals(rooms.size(), new HashSet<>(rooms).size(), way + " goes through " + rooms);
@@ -114,7 +114,7 @@ class ArchitecturePictureTest {
 
   @Test
   void theRoomsOfTheWaysExist() throws IOException {
-    for (String way : List.of("a put", "a watch event")) {
+    for (String way : List.of("A put", "A watch event")) {
       for (String room : rooms(way)) {
         String[] parts = room.split("/", 2);
         SortedSet<String> packages = PackageGraph.ofPackages(CLASSES, parts[0]).parts();
@@ -126,7 +126,7 @@ class ArchitecturePictureTest {
   /// The rooms, in order, that the page names for a way.
   private static List<String> rooms(String way) throws IOException {
     String page = Files.readString(PAGES.resolve("tour.md"));
-    String heading = "## The way of " + way + "\n";
+    String heading = "## " + way + "\n";
     int start = page.indexOf(heading);
     assertTrue(start >= 0, "the tour has no heading " + heading);
     int end = page.indexOf("\n## ", start + heading.length());
