@@ -26,6 +26,9 @@ public final class Admission {
   /// The period of [#sweep].
   public static final long SWEEP_NANOS = 200_000_000L;
 
+  /// Writes are delayed while an event has waited longer than this for its member to send it.
+  public static final long MAX_WATCH_BACKLOG_NANOS = 100_000_000L;
+
   /// Writes leave an eighth of each queue to the requests that free something or repair the
   /// cluster.
   private static final int RESERVED_PART = 8;
@@ -78,7 +81,7 @@ public final class Admission {
 
   /// @param revokesFirst whether leases may still be revoked at twice the apply backlog (KV-24)
   /// @param requestTimeoutNanos how long a write may wait for the memory of its response
-  /// @param watchBacklogNanos how long the oldest event has waited for this member to send it to a
+  /// @param watchBacklogNanos how long the oldest event has waited for any member to send it to a
   ///     watcher that reads
   public Admission(
       Limits limits,

@@ -17,8 +17,6 @@ import java.util.function.LongSupplier;
 ///
 /// Thread-safe.
 final class WatchThrottle {
-  /// Writes are delayed while an event has waited longer than this for the member.
-  static final long MAX_BACKLOG_NANOS = 100_000_000L;
 
   static final long MAX_DELAY_NANOS = 500_000_000L;
   static final long POLL_NANOS = 2_000_000L;
@@ -83,7 +81,7 @@ final class WatchThrottle {
   }
 
   private boolean isBacklogged() {
-    return backlogNanos.getAsLong() > MAX_BACKLOG_NANOS;
+    return backlogNanos.getAsLong() > Admission.MAX_WATCH_BACKLOG_NANOS;
   }
 
   private void poll() {

@@ -5,6 +5,7 @@ import dev.etcdj.server.corruption.PeerHashes;
 import dev.etcdj.server.corruption.RollbackCheck;
 import dev.etcdj.server.lease.LeaseRoutes;
 import dev.etcdj.server.peer.PeerServer;
+import dev.etcdj.server.replica.ClusterWatchBacklog;
 import dev.etcdj.server.replica.LeaderPriority;
 import dev.etcdj.server.replica.Replica;
 import dev.etcdj.server.service.Pipeline;
@@ -23,6 +24,7 @@ final class PeerRoutes {
     server.answer(EffectCheck.PATH, replica.effects()::serve);
     server.answer(RollbackCheck.PATH, replica.rollbacks()::serve);
     server.answer(LeaderPriority.PATH, replica.leaderPriority()::serve);
+    server.answer(ClusterWatchBacklog.PATH, replica.watchBacklog()::serve);
     server.answer(StoreRoute.PATH, new StoreRoute(replica, copies)::serve);
     DowngradeRoute.serve(
         server, replica.membership(), replica.reads(), replica.state().downgrade());

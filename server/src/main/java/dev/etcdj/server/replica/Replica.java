@@ -83,6 +83,7 @@ public final class Replica implements AutoCloseable {
   private final WalWriter walWriter;
   private final RaftLoop raft;
   private final StateMachine machine;
+  private final ClusterWatchBacklog watchBacklog;
   private final Admission admission;
   private final DiskWatch diskWatch;
   private final LeaderPriority leaderPriority;
@@ -156,13 +157,15 @@ public final class Replica implements AutoCloseable {
             new StateMachine.Drive(clock, wakeups.apply(), wakeups.timers()),
             listener);
     watches.attach(state().kv());
+    this.watchBacklog =
+        new ClusterWatchBacklog(watches::backlogNanos, membership(), seams.calls(), clock);
     this.admission =
         new Admission(
             limits.admission(),
             config.features().has(Feature.PRIORITY_REQUEST),
             config.timing().requestTimeoutNanos(),
             proposer(),
-            watches::backlogNanos,
+            watchBacklog::nanos,
             new Admission.Clock(clock, timers()::after));
     this.diskWatch =
         new DiskWatch(
@@ -353,6 +356,7 @@ public final class Replica implements AutoCloseable {
     directory.open();
     machine.start();
     timers().every(Admission.SWEEP_NANOS, admission::sweep);
+    timers().every(Admission.SWEEP_NANOS, watchBacklog::sweep);
     expirer.start(timers());
     effects.start(timers());
     rollbacks.start(timers(), listener::failed);
@@ -421,6 +425,10 @@ public final class Replica implements AutoCloseable {
 
   public Applier applier() {
     return machine.applier();
+  }
+
+  public ClusterWatchBacklog watchBacklog() {
+    return watchBacklog;
   }
 
   public Admission admission() {

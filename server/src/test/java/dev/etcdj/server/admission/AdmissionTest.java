@@ -1,6 +1,7 @@
 package dev.etcdj.server.admission;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.proto.status.EtcdException;
@@ -9,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: each limit refuses or delays at its bound, under its own reason, and leaves room for
@@ -20,7 +20,7 @@ class AdmissionTest {
   private final Load load = new Load();
   private final Queue<Runnable> polls = new ArrayDeque<>();
   private final List<String> outcomes = new ArrayList<>();
-  private final ConnectionCalls busy = new ConnectionCalls();
+  private final ConnectionCalls busy = ConnectionCalls.ofUnknownLoad();
   private long nanos;
   private long backlogNanos;
   private Admission admission = admission(1_000, false);
@@ -79,11 +79,17 @@ class AdmissionTest {
         new Admission.Clock(() -> nanos, (_, task) -> polls.add(task)));
   }
 
-  @BeforeEach
-  void openCalls() {
-    for (int i = 0; i < 9; i++) {
-      busy.begin();
+  @Test
+  void aConnectionIsLightUpToEightCalls() {
+    ConnectionCalls client = new ConnectionCalls();
+    for (int i = 0; i < 8; i++) {
+      admission.acquire(RequestClass.WATCH, client);
     }
+    assertTrue(client.isLightClient());
+    Permit ninth = admission.acquire(RequestClass.WATCH, client);
+    assertFalse(client.isLightClient());
+    ninth.release();
+    assertTrue(client.isLightClient());
   }
 
   /// The label under which `attempt` was refused, or "admitted".
@@ -238,7 +244,7 @@ class AdmissionTest {
 
   @Test
   void delayedWritesResumeInOrderAndInGrowingBatches() {
-    backlogNanos = WatchThrottle.MAX_BACKLOG_NANOS + 1;
+    backlogNanos = Admission.MAX_WATCH_BACKLOG_NANOS + 1;
     List<String> names = IntStream.range(0, 200).mapToObj(String::valueOf).toList();
     names.forEach(name -> write(name, RequestClass.WRITE, busy));
     write("cancelled", RequestClass.WRITE, busy).release();
@@ -260,7 +266,7 @@ class AdmissionTest {
 
   @Test
   void aLastingBacklogRefusesBusyClientsAndOnlySlowsLightOnes() {
-    backlogNanos = WatchThrottle.MAX_BACKLOG_NANOS + 1;
+    backlogNanos = Admission.MAX_WATCH_BACKLOG_NANOS + 1;
     write("busy", RequestClass.WRITE, busy);
     write("light", RequestClass.WRITE, new ConnectionCalls());
     write("revoke", RequestClass.CONTROL, busy);
@@ -272,7 +278,7 @@ class AdmissionTest {
 
   @Test
   void aFullQueueOfDelayedWritesRefusesBusyClientsAtOnce() {
-    backlogNanos = WatchThrottle.MAX_BACKLOG_NANOS + 1;
+    backlogNanos = Admission.MAX_WATCH_BACKLOG_NANOS + 1;
     for (int i = 0; i < WatchThrottle.MAX_DELAYED; i++) {
       assertEquals("admitted", outcome(() -> write("", RequestClass.WRITE, busy)));
     }

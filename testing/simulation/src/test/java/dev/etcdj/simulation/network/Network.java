@@ -6,6 +6,7 @@ import dev.etcdj.server.corruption.RollbackCheck;
 import dev.etcdj.server.lease.LeaseRoutes;
 import dev.etcdj.server.peer.PeerCalls;
 import dev.etcdj.server.peer.PeerTransport;
+import dev.etcdj.server.replica.ClusterWatchBacklog;
 import dev.etcdj.server.replica.LeaderPriority;
 import dev.etcdj.simulation.disk.MemorySnapshotStore;
 import dev.etcdj.simulation.world.Member;
@@ -288,6 +289,8 @@ public final class Network {
                   to.replica().effects().serve(body, back);
                 } else if (path.equals(RollbackCheck.PATH)) {
                   to.replica().rollbacks().serve(body, back);
+                } else if (path.equals(ClusterWatchBacklog.PATH)) {
+                  to.replica().watchBacklog().serve(body, back);
                 } else if (path.equals(LeaderPriority.PATH)) {
                   to.replica().leaderPriority().serve(body, back);
                 } else {
