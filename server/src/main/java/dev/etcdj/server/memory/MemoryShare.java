@@ -26,7 +26,7 @@ public enum MemoryShare {
   MEMTABLE(3, 2, 0, 0, 64L << 20),
   /// Encoded events for watchers: once for recent events, once for history. Streams with a
   /// backlog queue up to half of the share in direct memory.
-  WATCH_EVENTS(3, 2, 12, 0.5, 32L << 20),
+  WATCH_EVENTS(3, 2, 12, 0.5, 64L << 20),
   /// Large responses: once for those that are reserved or being sent, and once more in the heap for
   /// results of writes that were larger than expected and wait for room.
   RESPONSES(3, 2, 15, 1, Long.MAX_VALUE),

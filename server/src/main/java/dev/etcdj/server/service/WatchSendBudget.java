@@ -10,8 +10,9 @@ import java.util.concurrent.atomic.AtomicLong;
 /// fraction of what is free, so the budget lasts for many such streams. When it is used up, streams
 /// flush after each message: that costs more CPU, but no stream waits. Thread-safe.
 final class WatchSendBudget {
-  /// A dozen events of 20 KB. A larger flush saves no more CPU and delays the loop's other calls.
-  static final int MAX_TURN_BYTES = 256 << 10;
+  /// Fifty events of 20 KB. A turn begins only when the last one is sent, so on a busy machine the
+  /// size of a turn limits how fast a stream catches up.
+  static final int MAX_TURN_BYTES = 1 << 20;
 
   private static final int SHARES = 32;
 
