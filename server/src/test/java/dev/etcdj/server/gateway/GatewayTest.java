@@ -258,7 +258,7 @@ class GatewayTest {
         frames.write(json);
       }
       client.socket.getOutputStream().write(frames.toByteArray());
-      while (client.in.read() >= 0) {}
+      assertTrue(client.in.read() >= 0, "a response arrives");
     }
     put("after both", ByteString.EMPTY);
     assertEquals(List.of(1L, 0L), List.of(count("first message"), count("second message")));
