@@ -387,7 +387,8 @@ class WalWriterTest {
             WalAppend.Promise.DURABLE,
             () -> order.add("done")));
     writer.doWork();
-    assertEquals("sync 0000000000000000-0000000000000000.wal", order.get(0));
+    // The disk knows an open file by the name under which it was created.
+    assertEquals("sync 0000000000000000-0000000000000000.wal.tmp", order.get(0));
     assertEquals("done", order.get(1));
     assertTrue(order.size() > 2, order.toString());
     assertEquals(
