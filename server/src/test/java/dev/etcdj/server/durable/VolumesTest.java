@@ -61,7 +61,7 @@ class VolumesTest {
   @Test
   void aWalDirectoryWithOtherFilesIsRefusedAndKeepsThem() throws Exception {
     Files.writeString(Files.createDirectory(wal()).resolve("notes.txt"), "mine");
-    Path draft = Files.writeString(wal().resolve("draft.tmp"), "mine");
+    Path draft = Files.writeString(wal().resolve("0.tmp"), "mine");
     String refusal =
         assertThrows(StartException.class, () -> put(folder.resolve("data"), wal())).getMessage();
     assertTrue(refusal.contains("notes.txt"), refusal);
