@@ -97,7 +97,12 @@ public final class Admission {
     this.openCalls = new OpenCalls(limits.openCalls());
     this.requests = new RequestMemory(limits.requestBytes());
     this.parsedRequests = new ByteCount(limits.parsedRequestBytes());
-    this.writeLimit = new WriteLimit(load.capacity() - load.capacity() / RESERVED_PART);
+    // A flood of writes must not fill the shared slots, or it would take those of light clients
+    // too.
+    // Beside the pending writes, as many again may hold a slot while their responses are sent.
+    int slots = Math.max(WriteLimit.MINIMUM, limits.openCalls() / 4);
+    this.writeLimit =
+        new WriteLimit(Math.min(load.capacity() - load.capacity() / RESERVED_PART, slots));
     this.watchThrottle = new WatchThrottle(watchBacklogNanos, clock);
     this.responses = new ResponseMemory(limits.responseBytes(), clock.nanos());
     this.largeReads = new ResponseMemory(limits.largeReadBytes(), clock.nanos());
@@ -108,8 +113,9 @@ public final class Admission {
   ///
   /// @throws EtcdException `too many requests`
   public Permit acquire(RequestClass requestClass, ConnectionCalls connection) {
-    AtomicInteger slot = openCalls.tryAcquire(requestClass, connection.isLightClient());
+    AtomicInteger slot = openCalls.tryAcquire(requestClass, connection);
     if (slot == null) {
+      connection.refused();
       throw RefusalReason.OPEN_CALLS.exception();
     }
     return new Permit(requestClass, connection, slot, parsedRequests);

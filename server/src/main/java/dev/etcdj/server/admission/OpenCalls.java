@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 /// heap for as long as its client keeps it open.
 ///
 /// A sixteenth of the slots is reserved for each [RequestClass], and half of that for light
-/// clients. All calls share the rest. Any thread.
+/// clients. New connections leave a quarter of it to known ones. All calls share the rest. Any
+/// thread.
 final class OpenCalls {
   private static final int RESERVED_PART = 16;
 
@@ -26,12 +27,13 @@ final class OpenCalls {
   /// Takes a slot.
   ///
   /// @return the counter to decrement when the call ends; null when no slot is free
-  @Nullable AtomicInteger tryAcquire(RequestClass requestClass, boolean lightClient) {
+  @Nullable AtomicInteger tryAcquire(RequestClass requestClass, ConnectionCalls connection) {
     if (increment(shared, sharedSlots)) {
       return shared;
     }
     AtomicInteger own = reserved[requestClass.ordinal()];
-    return increment(own, lightClient ? reservedPerClass : (reservedPerClass + 1) / 2) ? own : null;
+    int quarters = !connection.isLightClient() ? 2 : connection.isNew() ? 3 : 4;
+    return increment(own, Math.ceilDiv(reservedPerClass * quarters, 4)) ? own : null;
   }
 
   private static boolean increment(AtomicInteger count, int max) {

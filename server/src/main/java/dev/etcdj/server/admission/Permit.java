@@ -14,6 +14,8 @@ public final class Permit {
   /// The counter that holds the call's slot; null for a call that runs within another call.
   private @Nullable AtomicInteger slot;
 
+  private boolean counted;
+
   private final ByteCount parsedRequests;
   private long parsedBytes;
 
@@ -29,7 +31,8 @@ public final class Permit {
     this.connection = connection;
     this.slot = slot;
     this.parsedRequests = parsedRequests;
-    if (slot != null) {
+    this.counted = slot != null;
+    if (counted) {
       connection.begin();
     }
   }
@@ -44,11 +47,21 @@ public final class Permit {
     parsedBytes += bytes;
   }
 
-  /// The call has ended. A second call does nothing.
-  public void release() {
+  /// The call has failed, so its slot is free already: an error needs no flow-control window, and
+  /// in a flood the errors that wait for a flush would fill all slots. The call still counts for
+  /// its connection.
+  public void releaseSlot() {
     if (slot != null) {
       slot.decrementAndGet();
       slot = null;
+    }
+  }
+
+  /// The call has ended. A second call does nothing.
+  public void release() {
+    releaseSlot();
+    if (counted) {
+      counted = false;
       connection.end();
     }
     if (parsedBytes > 0) {

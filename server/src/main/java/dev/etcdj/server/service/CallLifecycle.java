@@ -59,6 +59,12 @@ public abstract sealed class CallLifecycle implements Call permits UnaryLifecycl
     }
   }
 
+  final void releaseSlot() {
+    if (permit != null) {
+      permit.releaseSlot();
+    }
+  }
+
   /// Ends what the call waits for and runs [#runCloseActions]. May be called again.
   abstract void release();
 

@@ -116,6 +116,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   @Override
   public void fail(EtcdException why) {
     if (finish()) {
+      releaseSlot();
       boolean misleading = applied && CallErrors.meansNothingHappened(why);
       transport.sendError(
           misleading ? CallErrors.outcomeUnknown() : pipeline.admission().record(why));

@@ -23,7 +23,7 @@ class AdmissionTest {
   private final ConnectionCalls busy = ConnectionCalls.ofUnknownLoad();
   private long nanos;
   private long backlogNanos;
-  private Admission admission = admission(1_000, false);
+  private Admission admission = admission(100_000, false);
 
   private static final class Load implements ProposalLoad {
     int pending;
@@ -80,15 +80,19 @@ class AdmissionTest {
   }
 
   @Test
-  void aConnectionIsLightUpToEightCalls() {
+  void aConnectionIsLightWhileItKeepsToEightCalls() {
     ConnectionCalls client = new ConnectionCalls();
-    for (int i = 0; i < 8; i++) {
-      admission.acquire(RequestClass.WATCH, client);
+    List<Permit> burst = new ArrayList<>();
+    for (int i = 0; i < 9; i++) {
+      assertTrue(client.isLightClient());
+      burst.add(admission.acquire(RequestClass.WATCH, client));
+      burst.getLast().releaseSlot();
     }
-    assertTrue(client.isLightClient());
-    Permit ninth = admission.acquire(RequestClass.WATCH, client);
-    assertFalse(client.isLightClient());
-    ninth.release();
+    burst.forEach(Permit::release);
+    for (int i = 0; i < 16; i++) {
+      assertFalse(client.isLightClient());
+      admission.acquire(RequestClass.WRITE, client).release();
+    }
     assertTrue(client.isLightClient());
   }
 
@@ -132,10 +136,15 @@ class AdmissionTest {
   @Test
   void noClassTakesAllSlots() {
     admission = admission(64, false);
+    ConnectionCalls known = new ConnectionCalls();
+    for (int i = 0; i < 16; i++) {
+      admission.acquire(RequestClass.WRITE, known).release();
+    }
     Permit first = admission.acquire(RequestClass.WRITE, busy);
     assertEquals(47 + 2, openUntilRefused(RequestClass.WRITE, false));
-    assertEquals(2, openUntilRefused(RequestClass.WRITE, true));
-    assertEquals(4, openUntilRefused(RequestClass.READ, true));
+    assertEquals(1, openUntilRefused(RequestClass.WRITE, true));
+    assertEquals("admitted", outcome(() -> admission.acquire(RequestClass.WRITE, known)));
+    assertEquals(3, openUntilRefused(RequestClass.READ, true));
     first.release();
     first.release();
     assertEquals(1, openUntilRefused(RequestClass.READ, false));
@@ -219,6 +228,12 @@ class AdmissionTest {
     assertWriteLimit(WriteLimit.MINIMUM);
     sweep(1, 100);
     assertWriteLimit(WriteLimit.BURST);
+  }
+
+  @Test
+  void pendingWritesTakeAtMostAQuarterOfTheSlots() {
+    admission = admission(10_000, false);
+    assertWriteLimit(2_500);
   }
 
   private Permit write(String name, RequestClass requestClass, ConnectionCalls client) {
