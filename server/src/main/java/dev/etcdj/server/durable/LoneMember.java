@@ -8,7 +8,7 @@ import dev.etcdj.raft.log.HardState;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.membership.MemberJson;
-import dev.etcdj.server.wire.RaftpbConfChangeCodec;
+import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.wal.WalRecovery;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.etcdj.server.main;
 
 import dev.etcdj.server.embed.EtcdCluster;
 import dev.etcdj.server.embed.EtcdServer;
-import dev.etcdj.server.tls.SelfSigned;
+import dev.etcdj.server.transport.tls.SelfSigned;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -4,10 +4,10 @@ import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
-import dev.etcdj.server.metrics.Metrics;
-import dev.etcdj.server.replica.Replica;
-import dev.etcdj.server.space.AutoDefragmentation;
-import dev.etcdj.server.space.Defragmentation;
+import dev.etcdj.server.member.metrics.Metrics;
+import dev.etcdj.server.member.replica.Replica;
+import dev.etcdj.server.statemachine.space.AutoDefragmentation;
+import dev.etcdj.server.statemachine.space.Defragmentation;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 

@@ -2,10 +2,10 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.check.LostEntries;
-import dev.etcdj.server.corruption.MemberCorruptException;
+import dev.etcdj.server.cluster.corruption.MemberCorruptException;
 import dev.etcdj.server.durable.MemberLog;
-import dev.etcdj.server.logging.ExitLog;
-import dev.etcdj.server.logging.Markers;
+import dev.etcdj.server.member.logging.ExitLog;
+import dev.etcdj.server.member.logging.Markers;
 import dev.etcdj.server.membership.MemberRemovedException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

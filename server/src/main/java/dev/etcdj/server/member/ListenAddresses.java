@@ -2,7 +2,7 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.http.ListenPoint;
+import dev.etcdj.server.transport.http.ListenPoint;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.server.http.Versions;
-import dev.etcdj.server.version.Version;
+import dev.etcdj.server.cluster.version.Version;
+import dev.etcdj.server.transport.http.Versions;
 import org.jspecify.annotations.Nullable;
 
 /// What a member tells of versions.

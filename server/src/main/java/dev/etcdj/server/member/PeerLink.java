@@ -1,8 +1,8 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.server.peer.PeerEvents;
-import dev.etcdj.server.snapshot.SnapshotSource;
+import dev.etcdj.server.cluster.peer.PeerEvents;
+import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;

@@ -1,15 +1,15 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.server.corruption.EffectCheck;
-import dev.etcdj.server.corruption.PeerHashes;
-import dev.etcdj.server.corruption.RollbackCheck;
-import dev.etcdj.server.lease.LeaseRoutes;
-import dev.etcdj.server.peer.PeerServer;
-import dev.etcdj.server.replica.ClusterWatchBacklog;
-import dev.etcdj.server.replica.LeaderPriority;
-import dev.etcdj.server.replica.Replica;
-import dev.etcdj.server.service.Pipeline;
-import dev.etcdj.server.version.DowngradeRoute;
+import dev.etcdj.server.api.service.Pipeline;
+import dev.etcdj.server.cluster.corruption.EffectCheck;
+import dev.etcdj.server.cluster.corruption.PeerHashes;
+import dev.etcdj.server.cluster.corruption.RollbackCheck;
+import dev.etcdj.server.cluster.lease.LeaseRoutes;
+import dev.etcdj.server.cluster.peer.PeerServer;
+import dev.etcdj.server.cluster.version.DowngradeRoute;
+import dev.etcdj.server.member.replica.ClusterWatchBacklog;
+import dev.etcdj.server.member.replica.LeaderPriority;
+import dev.etcdj.server.member.replica.Replica;
 import java.nio.file.Path;
 
 /// What a member answers to others besides raft's messages.

@@ -1,12 +1,12 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.server.cluster.peer.HttpPeerTransport;
+import dev.etcdj.server.cluster.reconfig.MemberChanges;
+import dev.etcdj.server.cluster.reconfig.PromotionForwarder;
+import dev.etcdj.server.cluster.reconfig.QuorumGuard;
+import dev.etcdj.server.cluster.reconfig.Succession;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.peer.HttpPeerTransport;
-import dev.etcdj.server.reconfig.MemberChanges;
-import dev.etcdj.server.reconfig.PromotionForwarder;
-import dev.etcdj.server.reconfig.QuorumGuard;
-import dev.etcdj.server.reconfig.Succession;
-import dev.etcdj.server.replica.Replica;
+import dev.etcdj.server.member.replica.Replica;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
 

@@ -2,12 +2,12 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
-import dev.etcdj.server.apply.ApplyListener;
 import dev.etcdj.server.config.TimingConfig;
-import dev.etcdj.server.metrics.Metrics;
-import dev.etcdj.server.replica.ReplicaListener;
-import dev.etcdj.server.state.LeaseListener;
-import dev.etcdj.server.tracing.RequestTracing;
+import dev.etcdj.server.member.metrics.Metrics;
+import dev.etcdj.server.member.replica.ReplicaListener;
+import dev.etcdj.server.member.tracing.RequestTracing;
+import dev.etcdj.server.statemachine.apply.ApplyListener;
+import dev.etcdj.server.statemachine.state.LeaseListener;
 import dev.etcdj.wal.WalWriter;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;

@@ -1,11 +1,11 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.server.apply.ApplyListener;
-import dev.etcdj.server.apply.EntryTimes;
-import dev.etcdj.server.apply.LocalProposals;
-import dev.etcdj.server.metrics.Histogram;
-import dev.etcdj.server.metrics.ServerMetrics;
-import dev.etcdj.server.wire.RequestNames;
+import dev.etcdj.server.member.metrics.Histogram;
+import dev.etcdj.server.member.metrics.ServerMetrics;
+import dev.etcdj.server.statemachine.apply.ApplyListener;
+import dev.etcdj.server.statemachine.apply.EntryTimes;
+import dev.etcdj.server.statemachine.apply.LocalProposals;
+import dev.etcdj.server.statemachine.wire.RequestNames;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;

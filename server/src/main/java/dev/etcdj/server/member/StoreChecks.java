@@ -1,16 +1,16 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.raft.check.LostEntries;
+import dev.etcdj.server.cluster.corruption.AutoRefetch;
+import dev.etcdj.server.cluster.corruption.CorruptionMonitor;
+import dev.etcdj.server.cluster.corruption.InitialCheck;
+import dev.etcdj.server.cluster.corruption.PeerHashes;
+import dev.etcdj.server.cluster.peer.PeerClient;
+import dev.etcdj.server.cluster.propose.Connections;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.corruption.AutoRefetch;
-import dev.etcdj.server.corruption.CorruptionMonitor;
-import dev.etcdj.server.corruption.InitialCheck;
-import dev.etcdj.server.corruption.PeerHashes;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.peer.PeerClient;
-import dev.etcdj.server.propose.Connections;
-import dev.etcdj.server.replica.Replica;
+import dev.etcdj.server.member.replica.Replica;
 import java.util.Optional;
 import java.util.function.Consumer;
 

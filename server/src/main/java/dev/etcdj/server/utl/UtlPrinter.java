@@ -1,7 +1,7 @@
 package dev.etcdj.server.utl;
 
-import dev.etcdj.server.offline.BackupStatus;
-import dev.etcdj.server.offline.HistoryHash;
+import dev.etcdj.server.durable.offline.BackupStatus;
+import dev.etcdj.server.durable.offline.HistoryHash;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,5 +1,5 @@
 /// The command line of `etcdutl-j`: etcdutl's commands, flags, texts and exit codes over what
-/// [dev.etcdj.server.offline] does.
+/// [dev.etcdj.server.durable.offline] does.
 ///
 /// Read in this order: [Etcdutl] (a command line in, an exit code out), [UtlCommand] and [UtlFlag]
 /// (what can be asked), [UtlArguments] (how it is read), [UtlCommands] (what each does),

@@ -164,7 +164,7 @@ class CorruptionTest {
   void bothChecksHaveTheirTurnThoughTheyFallDueTogether() throws Exception {
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
-    Logger logger = (Logger) LoggerFactory.getLogger("dev.etcdj.server.corruption");
+    Logger logger = (Logger) LoggerFactory.getLogger("dev.etcdj.server.cluster.corruption");
     logger.setLevel(Level.INFO);
     logger.addAppender(log);
     try {

@@ -2,7 +2,7 @@ package dev.etcdj.server.embed;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.etcdj.server.flags.ConfigLoader;
+import dev.etcdj.server.config.flags.ConfigLoader;
 import dev.etcdj.testkit.FreePorts;
 import dev.etcdj.testkit.TestAuthority;
 import java.io.IOException;

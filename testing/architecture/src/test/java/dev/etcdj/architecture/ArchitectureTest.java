@@ -22,8 +22,8 @@ class ArchitectureTest {
   private static final String[] EDGES = {
     "dev.etcdj.server.member..",
     "dev.etcdj.server.main..",
-    "dev.etcdj.server.logging..",
-    "dev.etcdj.server.agent..",
+    "dev.etcdj.server.member.logging..",
+    "dev.etcdj.server.statemachine.agent..",
     "dev.etcdj.client..",
     "dev.etcdj.etcdctl..",
     "dev.etcdj.wal.io.."
@@ -34,16 +34,16 @@ class ArchitectureTest {
     "dev.etcdj.mvcc.backend..",
     "dev.etcdj.mvcc.bbolt..",
     "dev.etcdj.server.durable..",
-    "dev.etcdj.server.keys..",
-    "dev.etcdj.server.offline..",
-    "dev.etcdj.server.snapshot..",
+    "dev.etcdj.server.transport.keys..",
+    "dev.etcdj.server.durable.offline..",
+    "dev.etcdj.server.durable.snapshot..",
     "dev.etcdj.server.main..",
     // The operator's files: settings and log lines.
-    "dev.etcdj.server.flags..",
-    "dev.etcdj.server.logging..",
-    "dev.etcdj.server.metrics..",
-    "dev.etcdj.server.http..",
-    "dev.etcdj.server.tls..",
+    "dev.etcdj.server.config.flags..",
+    "dev.etcdj.server.member.logging..",
+    "dev.etcdj.server.member.metrics..",
+    "dev.etcdj.server.transport.http..",
+    "dev.etcdj.server.transport.tls..",
     "dev.etcdj.proto.x509..",
     "dev.etcdj.client..",
     "dev.etcdj.etcdctl.."
@@ -104,16 +104,19 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideInAnyPackage(
-              "dev.etcdj.server.service..",
-              "dev.etcdj.server.admission..",
-              "dev.etcdj.server.wire..",
-              "dev.etcdj.server.auth..",
-              "dev.etcdj.server.propose..",
-              "dev.etcdj.server.read..")
+              "dev.etcdj.server.api.service..",
+              "dev.etcdj.server.cluster.admission..",
+              "dev.etcdj.server.statemachine.wire..",
+              "dev.etcdj.server.statemachine.auth..",
+              "dev.etcdj.server.cluster.propose..",
+              "dev.etcdj.server.cluster.read..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
-              "io.grpc..", "io.netty..", "dev.etcdj.server.grpc..", "dev.etcdj.server.http..");
+              "io.grpc..",
+              "io.netty..",
+              "dev.etcdj.server.api.grpc..",
+              "dev.etcdj.server.transport.http..");
 
   /// An upgrade of grpc-java can break one package, which has a contract test (ADR 19).
   @ArchTest
@@ -122,7 +125,7 @@ class ArchitectureTest {
           .that()
           .resideInAPackage("dev.etcdj.server..")
           .and()
-          .resideOutsideOfPackage("dev.etcdj.server.grpcnetty")
+          .resideOutsideOfPackage("dev.etcdj.server.transport.grpcnetty")
           .should()
           .dependOnClassesThat()
           .haveNameMatching("io\\.grpc\\.(internal\\..*|(\\w+\\.)*(Internal|GrpcHttp2).*)");
@@ -131,31 +134,33 @@ class ArchitectureTest {
   static final ArchRule BYTES_KNOW_NO_CALLS =
       noClasses()
           .that()
-          .resideInAnyPackage("dev.etcdj.server.wire..", "dev.etcdj.server.auth..")
+          .resideInAnyPackage(
+              "dev.etcdj.server.statemachine.wire..", "dev.etcdj.server.statemachine.auth..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
-              "dev.etcdj.server.service..",
-              "dev.etcdj.server.propose..",
-              "dev.etcdj.server.read..");
+              "dev.etcdj.server.api.service..",
+              "dev.etcdj.server.cluster.propose..",
+              "dev.etcdj.server.cluster.read..");
 
   @ArchTest
   static final ArchRule THE_WAY_INTO_THE_LOG_KNOWS_NO_SERVICE =
       noClasses()
           .that()
-          .resideInAnyPackage("dev.etcdj.server.propose..", "dev.etcdj.server.read..")
+          .resideInAnyPackage(
+              "dev.etcdj.server.cluster.propose..", "dev.etcdj.server.cluster.read..")
           .should()
           .dependOnClassesThat()
-          .resideInAPackage("dev.etcdj.server.service..");
+          .resideInAPackage("dev.etcdj.server.api.service..");
 
   @ArchTest
   static final ArchRule THE_GRPC_ADAPTER_KNOWS_NO_PORT =
       noClasses()
           .that()
-          .resideInAPackage("dev.etcdj.server.grpc..")
+          .resideInAPackage("dev.etcdj.server.api.grpc..")
           .should()
           .dependOnClassesThat()
-          .resideInAPackage("dev.etcdj.server.http..");
+          .resideInAPackage("dev.etcdj.server.transport.http..");
 
   @ArchTest
   static final ArchRule STORAGE_KNOWS_NO_PEER =
@@ -164,7 +169,7 @@ class ArchitectureTest {
           .resideInAPackage("dev.etcdj.server.durable..")
           .should()
           .dependOnClassesThat()
-          .resideInAPackage("dev.etcdj.server.peer..");
+          .resideInAPackage("dev.etcdj.server.cluster.peer..");
 
   @ArchTest
   static final ArchRule CLIENTS_KNOW_NO_SERVER =

@@ -1,7 +1,7 @@
 package dev.etcdj.conformance;
 
+import dev.etcdj.server.config.flags.ConfigLoader;
 import dev.etcdj.server.embed.EtcdServer;
-import dev.etcdj.server.flags.ConfigLoader;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.etcdj.conformance;
 
-import dev.etcdj.server.http.EventLoops;
+import dev.etcdj.server.transport.http.EventLoops;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.EventLoop;

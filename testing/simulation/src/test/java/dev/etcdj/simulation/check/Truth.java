@@ -12,7 +12,7 @@ import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.MemoryLog;
-import dev.etcdj.server.state.ClusterMembership;
+import dev.etcdj.server.statemachine.state.ClusterMembership;
 import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.World;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package dev.etcdj.simulation.disk;
 
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
-import dev.etcdj.server.snapshot.SnapshotStore;
+import dev.etcdj.server.durable.snapshot.SnapshotStore;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;

@@ -49,14 +49,14 @@ final class ClusterMutants {
                   + "for (long stays : members.members().toList()) removed = removed.without(stays);"),
           Mutant.of(
               "a promoted learner forgets",
-              SERVER + "state/ClusterMembership.java",
+              SERVER + "statemachine/state/ClusterMembership.java",
               "private void put(Member member, WriteBatch batch) {",
               "private void put(Member member, WriteBatch batch) {"
                   + "Member was = member(member.id());"
                   + "if (was == null || was.learner() == member.learner())"),
           Mutant.of(
               "a snapshot installed without its membership",
-              SERVER + "state/ClusterMembership.java",
+              SERVER + "statemachine/state/ClusterMembership.java",
               "replace(read(view));",
               "if (before.members.isEmpty()) replace(read(view));"),
           Mutant.of(

@@ -13,12 +13,12 @@ final class Mutants {
       List.of(
           Mutant.of(
               "acknowledge before fsync",
-              SERVER + "raftnode/ReadyPump.java",
+              SERVER + "cluster/raftnode/ReadyPump.java",
               "? WalAppend.Promise.DURABLE",
               "? WalAppend.Promise.ORDERED"),
           Mutant.of(
               "answer before an earlier fsync",
-              SERVER + "raftnode/ReadyPump.java",
+              SERVER + "cluster/raftnode/ReadyPump.java",
               "if (!mustSync && undurable == 0) {",
               "if (!mustSync) {"),
           Mutant.of(
@@ -37,7 +37,7 @@ final class Mutants {
               "if (candidate == 0) {"),
           Mutant.of(
               "apply twice after a restart",
-              SERVER + "apply/Applier.java",
+              SERVER + "statemachine/apply/Applier.java",
               "appliedIndex = Meta.consistentIndex(view);",
               "appliedIndex = Math.max(0, Meta.consistentIndex(view) - 1);",
               SERVER + "durable/MemberLog.java",
@@ -45,12 +45,12 @@ final class Mutants {
               "memory, Math.max(mark.index(), consistentIndex - 1), mark.index(), promised);"),
           Mutant.of(
               "skip an entry after a restart",
-              SERVER + "apply/Applier.java",
+              SERVER + "statemachine/apply/Applier.java",
               "appliedIndex = Meta.consistentIndex(view);",
               "appliedIndex = Meta.consistentIndex(view) == 0 ? 0 : Meta.consistentIndex(view) + 1;"),
           Mutant.of(
               "consistent_index in another transaction than its data",
-              SERVER + "state/Executor.java",
+              SERVER + "statemachine/state/Executor.java",
               "    stamp(txn.batch(), index, term);\n    txn.commit();\n"
                   + "    return new ApplyResult.Executed(result);",
               "    txn.commit();\n    moveIndex(index, term);\n"
@@ -67,7 +67,7 @@ final class Mutants {
               "answer(request, log.committed());"),
           Mutant.of(
               "read before applied ≥ read index",
-              SERVER + "read/LinearizableReads.java",
+              SERVER + "cluster/read/LinearizableReads.java",
               "appliedWaits.await(state.index(), () -> release(answered.reads));",
               "release(answered.reads);"),
           Mutant.of(
@@ -85,10 +85,10 @@ final class Mutants {
               "watcher.startRevision == 0 ? last + 1 : watcher.startRevision - 1;"),
           Mutant.of(
               "let a deposed leader expire a lease",
-              SERVER + "lease/Lessor.java",
+              SERVER + "cluster/lease/Lessor.java",
               "        ledTerm = 0;\n        stranded = demote();\n",
               "        ledTerm = 0;\n",
-              SERVER + "lease/LeaseExpirer.java",
+              SERVER + "cluster/lease/LeaseExpirer.java",
               "leadership.confirm(this::revokeOverdue, () -> {});",
               "revokeOverdue();"),
           Mutant.of(
@@ -103,15 +103,15 @@ final class Mutants {
               "if (segment.name().firstIndex() <= lastIndex) {"),
           Mutant.of(
               "propose again what an earlier leader decided",
-              SERVER + "propose/Proposal.java",
+              SERVER + "cluster/propose/Proposal.java",
               "return term != 0 && term < begun;",
               "return term != 0;",
-              SERVER + "propose/Proposal.java",
+              SERVER + "cluster/propose/Proposal.java",
               "if (onlyInTerm != 0 && present != onlyInTerm) {",
               "if (onlyInTerm < 0) {"),
           Mutant.of(
               "keep leading with a store that stands still",
-              SERVER + "replica/DiskWatch.java",
+              SERVER + "member/replica/DiskWatch.java",
               "    var _ = raft.transferLeadership().thenAccept(led -> told(led, reason));\n",
               ""),
           Mutant.of(
@@ -121,25 +121,25 @@ final class Mutants {
               "return log.unstableSnapshot() == null;"),
           Mutant.of(
               "do something else on one member",
-              SERVER + "state/Executor.java",
+              SERVER + "statemachine/state/Executor.java",
               "done = state.kv().compact(revision, batch);",
               "done = state.kv().compact(revision, batch);\n"
                   + "if (state.membership().self() == state.membership().members().getFirst().id())\n"
                   + "  batch.put(dev.etcdj.mvcc.backend.Bucket.CLUSTER, new byte[1], new byte[1]);"),
           Mutant.of(
               "a stream that ends CANCELLED",
-              SERVER + "service/CallErrors.java",
+              SERVER + "api/service/CallErrors.java",
               "return RpcError.STOPPED.exception();",
               "return new EtcdException(RpcError.Code.CANCELED, \"context canceled\");"),
           Mutant.of(
               "refuse an applied write whose response has no room",
-              SERVER + "service/UnaryLifecycle.java",
+              SERVER + "api/service/UnaryLifecycle.java",
               "case WAITING -> {}",
               "case WAITING -> { if (finish()) transport.sendError("
-                  + "dev.etcdj.server.admission.RefusalReason.RESPONSE_MEMORY.exception()); }"),
+                  + "dev.etcdj.server.cluster.admission.RefusalReason.RESPONSE_MEMORY.exception()); }"),
           Mutant.of(
               "let a removed member stay",
-              SERVER + "state/Executor.java",
+              SERVER + "statemachine/state/Executor.java",
               "    state.membership().inForce(done.applied().effective());\n",
               ""));
 

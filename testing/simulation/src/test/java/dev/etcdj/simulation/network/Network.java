@@ -1,13 +1,13 @@
 package dev.etcdj.simulation.network;
 
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.server.corruption.EffectCheck;
-import dev.etcdj.server.corruption.RollbackCheck;
-import dev.etcdj.server.lease.LeaseRoutes;
-import dev.etcdj.server.peer.PeerCalls;
-import dev.etcdj.server.peer.PeerTransport;
-import dev.etcdj.server.replica.ClusterWatchBacklog;
-import dev.etcdj.server.replica.LeaderPriority;
+import dev.etcdj.server.cluster.corruption.EffectCheck;
+import dev.etcdj.server.cluster.corruption.RollbackCheck;
+import dev.etcdj.server.cluster.lease.LeaseRoutes;
+import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.cluster.peer.PeerTransport;
+import dev.etcdj.server.member.replica.ClusterWatchBacklog;
+import dev.etcdj.server.member.replica.LeaderPriority;
 import dev.etcdj.simulation.disk.MemorySnapshotStore;
 import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.World;

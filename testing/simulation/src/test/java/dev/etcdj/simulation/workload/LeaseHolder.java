@@ -7,8 +7,8 @@ import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.lease.LeaseRenewals;
-import dev.etcdj.server.state.ApplyResult;
+import dev.etcdj.server.cluster.lease.LeaseRenewals;
+import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.simulation.world.World;
 import java.util.SplittableRandom;
 

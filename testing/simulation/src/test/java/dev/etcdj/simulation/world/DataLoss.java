@@ -7,7 +7,7 @@ import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.raft.log.HardState;
 import dev.etcdj.raft.log.Snapshot;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.state.ApplyResult;
+import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.simulation.disk.Disk;
 import dev.etcdj.simulation.disk.MemorySnapshotStore;
 import dev.etcdj.wal.Wal;

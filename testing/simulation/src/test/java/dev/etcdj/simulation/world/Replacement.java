@@ -1,10 +1,10 @@
 package dev.etcdj.simulation.world;
 
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.reconfig.MemberChanges;
-import dev.etcdj.server.reconfig.PromotionForwarder;
-import dev.etcdj.server.reconfig.QuorumGuard;
-import dev.etcdj.server.reconfig.Succession;
+import dev.etcdj.server.cluster.reconfig.MemberChanges;
+import dev.etcdj.server.cluster.reconfig.PromotionForwarder;
+import dev.etcdj.server.cluster.reconfig.QuorumGuard;
+import dev.etcdj.server.cluster.reconfig.Succession;
 import java.time.Instant;
 import java.util.List;
 import java.util.SplittableRandom;

@@ -1,7 +1,7 @@
 package dev.etcdj.simulation.world;
 
-import dev.etcdj.server.admission.Admission;
-import dev.etcdj.server.replica.Limits;
+import dev.etcdj.server.cluster.admission.Admission;
+import dev.etcdj.server.member.replica.Limits;
 import java.util.random.RandomGenerator;
 
 /// What kind of world a seed makes: how many members, their settings, which faults may happen.

@@ -1,0 +1,114 @@
+package dev.etcdj.server.api.gateway;
+
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.api.eventloop.CallLoop;
+import dev.etcdj.server.api.service.CallOrigin;
+import dev.etcdj.server.api.service.Caller;
+import dev.etcdj.server.cluster.admission.ConnectionCalls;
+import dev.etcdj.server.transport.http.Route;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.ScheduledFuture;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// What the headers of an HTTP request say about its caller, as the metadata of a gRPC call would.
+final class GatewayOrigin implements CallOrigin {
+  private static final Pattern TIMEOUT = Pattern.compile("([0-9]{1,8})([HMSmun])");
+  private static final String METADATA = "Grpc-Metadata-";
+
+  private final HttpHeaders headers;
+  private final Route.Exchange exchange;
+  private final CallLoop loop = CallLoop.current();
+  private @Nullable ScheduledFuture<?> deadline;
+
+  GatewayOrigin(HttpHeaders headers, Route.Exchange exchange) {
+    this.headers = headers;
+    this.exchange = exchange;
+  }
+
+  /// Runs `tooLate` when the caller does not wait any longer, if he has said how long he does.
+  ///
+  /// @throws EtcdException when what he has said is no time
+  void startDeadline(Runnable tooLate) {
+    String text = headers.get("Grpc-Timeout");
+    if (text == null) {
+      return;
+    }
+    Matcher timeout = TIMEOUT.matcher(text);
+    if (!timeout.matches()) {
+      throw JsonSyntax.error("invalid grpc-timeout: " + text);
+    }
+    TimeUnit unit =
+        switch (timeout.group(2)) {
+          case "H" -> TimeUnit.HOURS;
+          case "M" -> TimeUnit.MINUTES;
+          case "S" -> TimeUnit.SECONDS;
+          case "m" -> TimeUnit.MILLISECONDS;
+          case "u" -> TimeUnit.MICROSECONDS;
+          default -> TimeUnit.NANOSECONDS;
+        };
+    long nanos = unit.toNanos(Long.parseLong(timeout.group(1)));
+    if (nanos > 0) {
+      deadline = loop.schedule(tooLate, nanos);
+    }
+  }
+
+  /// The call has ended.
+  void cancelDeadline() {
+    Future<?> running = deadline;
+    if (running != null) {
+      running.cancel(false);
+    }
+  }
+
+  @Override
+  public Caller caller() {
+    String token = headers.get(METADATA + "token");
+    if (token == null) {
+      token = headers.get("Authorization");
+    }
+    if (token == null) {
+      token = headers.get(METADATA + "authorization");
+    }
+    return new Caller(token, null, exchange.client());
+  }
+
+  @Override
+  public boolean requiresLeader() {
+    return "true".equals(headers.get(METADATA + "hasleader"));
+  }
+
+  @Override
+  public byte @Nullable [] clientApiVersion() {
+    String version = headers.get(METADATA + "client-api-version");
+    return version == null ? null : version.getBytes(StandardCharsets.ISO_8859_1);
+  }
+
+  @Override
+  public void disconnect() {
+    exchange.disconnect();
+  }
+
+  /// Clients of a Unix socket all have the same address.
+  @Override
+  public Object connection() {
+    return exchange.client() instanceof InetSocketAddress address ? address : exchange;
+  }
+
+  /// An HTTP client opens a connection for each call, so one connection says nothing about its
+  /// load.
+  @Override
+  public ConnectionCalls connectionCalls() {
+    return ConnectionCalls.ofUnknownLoad();
+  }
+
+  @Override
+  public CallLoop loop() {
+    return loop;
+  }
+}

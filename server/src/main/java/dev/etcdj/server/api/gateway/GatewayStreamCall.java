@@ -1,0 +1,225 @@
+package dev.etcdj.server.api.gateway;
+
+import com.google.protobuf.MessageLite;
+import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.api.service.Pipeline;
+import dev.etcdj.server.api.service.StreamLifecycle;
+import dev.etcdj.server.api.service.StreamOperation;
+import dev.etcdj.server.api.service.StreamTransport;
+import dev.etcdj.server.statemachine.wire.WireMessage;
+import dev.etcdj.server.transport.http.HttpReply;
+import dev.etcdj.server.transport.http.Route;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.LastHttpContent;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/// The adapter between an HTTP request and a [StreamLifecycle]. Each JSON value of the body is a
+/// request, and each line of the response is a message. A value is read only when the operation
+/// asks for it, which gives backpressure to a client that does not read.
+@OwnedBy("event-loop")
+final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, StreamTransport {
+  private final GatewayMethod<Q> method;
+  private final boolean takesOneRequest;
+  private final Route.Exchange exchange;
+  private final GatewayOrigin origin;
+  private final StreamLifecycle<Q> call;
+  private final JsonBody body;
+
+  /// Null until something was sent.
+  private Route.@Nullable Answer response;
+
+  private int queuedBytes = 32 << 10;
+  private boolean full;
+  private int wantedRequests;
+  private boolean opened;
+  private boolean delivering;
+
+  // The first piece of the body comes without a read.
+  private boolean awaitsPiece = true;
+  private boolean hasRequest;
+  private boolean halfClosed;
+
+  /// Whether the call ends because its body is not a request.
+  private boolean malformed;
+
+  GatewayStreamCall(
+      GatewayMethod<Q> method,
+      StreamOperation<Q> operation,
+      Pipeline pipeline,
+      Route.Exchange exchange,
+      GatewayOrigin origin) {
+    this.method = method;
+    this.takesOneRequest = operation.takesOneRequest();
+    this.exchange = exchange;
+    this.origin = origin;
+    this.call = new StreamLifecycle<>(pipeline, operation, origin, this);
+    this.body = method.newBody(call);
+    call.onClose(origin::cancelDeadline);
+  }
+
+  // ---- from the client --------------------------------------------------------------------------
+
+  @Override
+  public void content(HttpContent piece) {
+    awaitsPiece = false;
+    if (call.hasEnded() || (!opened && !call.admit())) {
+      return;
+    }
+    try {
+      if (!halfClosed) {
+        body.add(piece.content());
+      }
+      if (piece instanceof LastHttpContent) {
+        body.complete();
+        exchange.awaitEnd();
+      } else if (halfClosed) {
+        awaitPiece();
+      }
+      if (!opened) {
+        origin.startDeadline(() -> call.fail(GatewayErrors.tooLate()));
+        call.onOpen();
+        opened = true;
+      }
+    } catch (EtcdException e) {
+      failMalformed(e);
+    }
+    deliverRequests();
+  }
+
+  /// Delivers the requests that are wanted and have arrived. A request may cause the next to be
+  /// wanted.
+  private void deliverRequests() {
+    if (delivering || !opened) {
+      return;
+    }
+    delivering = true;
+    while (!call.hasEnded() && !halfClosed && wantedRequests > 0 && deliverRequest()) {
+      wantedRequests--;
+    }
+    delivering = false;
+  }
+
+  /// @return whether there was one
+  private boolean deliverRequest() {
+    Q request;
+    try {
+      byte[] json = body.next();
+      if (json == null && !(takesOneRequest && body.isComplete())) {
+        if (body.isComplete()) {
+          halfClose();
+        } else {
+          awaitPiece();
+        }
+        return false;
+      }
+      request = method.requestOrEmpty(json);
+    } catch (EtcdException e) {
+      failMalformed(e);
+      return false;
+    }
+    hasRequest = true;
+    call.onRequest(request);
+    if (takesOneRequest) {
+      halfClose();
+    }
+    return true;
+  }
+
+  private void awaitPiece() {
+    if (!awaitsPiece) {
+      awaitsPiece = true;
+      exchange.read();
+    }
+  }
+
+  private void halfClose() {
+    halfClosed = true;
+    if (!hasRequest) {
+      // Nothing will ever be sent to a client that has asked for nothing.
+      call.complete();
+      return;
+    }
+    if (!body.isComplete()) {
+      awaitPiece();
+    }
+    call.onHalfClose();
+  }
+
+  private void failMalformed(EtcdException why) {
+    malformed = true;
+    call.fail(why);
+  }
+
+  @Override
+  public void aborted() {
+    call.close();
+  }
+
+  // ---- to the client ----------------------------------------------------------------------------
+
+  @Override
+  public void request(int count) {
+    wantedRequests += count;
+    deliverRequests();
+  }
+
+  @Override
+  public boolean isReady() {
+    return response == null || response.unsentBytes() < queuedBytes;
+  }
+
+  @Override
+  public void limitQueuedBytes(int bytes) {
+    queuedBytes = bytes;
+  }
+
+  @Override
+  public void send(WireMessage message) {
+    byte[] line =
+        new JsonEncoder()
+            .raw("{\"result\":")
+            .message(method.read(message))
+            .raw("}\n")
+            .toByteArray();
+    response(200).write(line);
+    full = !isReady();
+  }
+
+  /// HTTP sends its headers with the first line, because their status may be that of an error.
+  private Route.Answer response(int status) {
+    Route.Answer begun = response;
+    if (begun == null) {
+      HttpReply head = HttpReply.of(status, GatewayErrors.JSON, new byte[0]);
+      begun =
+          exchange.begin(
+              status == 200 ? head.with("Grpc-Metadata-Content-Type", "application/grpc") : head,
+              this::partSent);
+      response = begun;
+    }
+    return begun;
+  }
+
+  private void partSent() {
+    if (full && isReady()) {
+      full = false;
+      call.onReady();
+    }
+  }
+
+  @Override
+  public void sendStatus(@Nullable EtcdException error) {
+    call.close();
+    if (response == null && (error == null || malformed)) {
+      exchange.reply(error == null ? HttpReply.empty(200) : GatewayErrors.reply(error));
+      return;
+    }
+    Route.Answer last = response(error == null ? 200 : GatewayErrors.status(error.code()));
+    if (error != null) {
+      String line = "{\"error\":" + GatewayErrors.body(error) + "}\n";
+      last.write(line.getBytes(StandardCharsets.UTF_8));
+    }
+    last.end();
+  }
+}

@@ -1,0 +1,20 @@
+/// The API as JSON by HTTP/1.1, for clients without gRPC: one more adapter in front of
+/// [dev.etcdj.server.api.service.Pipeline].
+///
+/// Read in this order: [dev.etcdj.server.api.gateway.Gateway] finds the RPC of a path, which
+/// `GatewayRoutes` lists; `GatewayMethod` makes a `GatewayUnaryCall` or a `GatewayStreamCall`, and
+/// `GatewayOrigin` knows who calls. `JsonBody` and `JsonSyntax` cut a body into values,
+/// `JsonDecoder` makes messages of them and `JsonEncoder` the other way, both by descriptor. For
+/// web pages `WebSocketExchange` stands in for a request and its answer.
+///
+/// | thread    | does                                              | may block on |
+/// |-----------|---------------------------------------------------|--------------|
+/// | rpc-*     | everything a call does, printing of replies too   | nothing      |
+/// | big-reads | prints the replies that it has read               | the store    |
+///
+/// A body is held up to twice the size that a message may have; a stream takes the next request
+/// only when the operation asks for it, and sends only while the client reads.
+@NullMarked
+package dev.etcdj.server.api.gateway;
+
+import org.jspecify.annotations.NullMarked;

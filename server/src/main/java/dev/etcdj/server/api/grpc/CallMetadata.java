@@ -1,0 +1,58 @@
+package dev.etcdj.server.api.grpc;
+
+import dev.etcdj.server.api.service.Caller;
+import dev.etcdj.server.transport.grpcnetty.RawMetadata;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/// What clients say of themselves in the metadata of a call. Values stay bytes: most calls have
+/// none, and a client may send what is no text.
+public final class CallMetadata {
+  /// Of connections whose client has shown a certificate that stands for a user: its common name.
+  public static final Attributes.Key<String> CERTIFICATE_NAME =
+      Attributes.Key.create("certificate-name");
+
+  private static final Metadata.Key<byte[]> HAS_LEADER = RawMetadata.key("hasleader");
+  private static final Metadata.Key<byte[]> API_VERSION = RawMetadata.key("client-api-version");
+  private static final Metadata.Key<byte[]> TOKEN = RawMetadata.key("token");
+  private static final Metadata.Key<byte[]> AUTHORIZATION = RawMetadata.key("authorization");
+  private static final byte[] TRUE = "true".getBytes(StandardCharsets.US_ASCII);
+
+  private CallMetadata() {}
+
+  /// Whether the client wants to be turned away without a leader.
+  static boolean requiresLeader(Metadata metadata) {
+    byte[] value = metadata.get(HAS_LEADER);
+    return value != null && Arrays.equals(value, TRUE);
+  }
+
+  static byte @Nullable [] clientApiVersion(Metadata metadata) {
+    return metadata.get(API_VERSION);
+  }
+
+  /// The first of several values (AUTH-40), of which `get` gives the last.
+  private static byte @Nullable [] first(Metadata metadata, Metadata.Key<byte[]> key) {
+    if (!metadata.containsKey(key)) {
+      return null;
+    }
+    Iterable<byte[]> values = metadata.getAll(key);
+    return values == null ? null : values.iterator().next();
+  }
+
+  /// Who made `call`.
+  static Caller caller(ServerCall<?, ?> call, Metadata metadata) {
+    byte[] token = first(metadata, TOKEN);
+    if (token == null) {
+      token = first(metadata, AUTHORIZATION);
+    }
+    return new Caller(
+        token == null ? null : new String(token, StandardCharsets.UTF_8),
+        call.getAttributes().get(CERTIFICATE_NAME),
+        call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+  }
+}

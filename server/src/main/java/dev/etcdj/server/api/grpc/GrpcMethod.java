@@ -1,0 +1,46 @@
+package dev.etcdj.server.api.grpc;
+
+import com.google.protobuf.MessageLite;
+import dev.etcdj.server.api.service.Operation;
+import dev.etcdj.server.api.service.Pipeline;
+import dev.etcdj.server.api.service.StreamOperation;
+import dev.etcdj.server.api.service.UnaryOperation;
+import dev.etcdj.server.statemachine.wire.WireMessage;
+import dev.etcdj.server.transport.grpcnetty.PackedMessages;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerMethodDefinition;
+
+/// Turns an operation into a gRPC method.
+final class GrpcMethod {
+  private GrpcMethod() {}
+
+  static ServerMethodDefinition<?, ?> of(
+      Pipeline pipeline, Operation<?> operation, PackedMessages.Meter meter) {
+    return switch (operation) {
+      case UnaryOperation<?> unary -> unary(pipeline, unary);
+      case StreamOperation<?> stream -> stream(pipeline, stream, meter);
+    };
+  }
+
+  private static <Q extends MessageLite> ServerMethodDefinition<Incoming<Q>, WireMessage> unary(
+      Pipeline pipeline, UnaryOperation<Q> operation) {
+
+    ServerCallHandler<Incoming<Q>, WireMessage> handler =
+        (stream, metadata) -> new GrpcUnaryCall<>(pipeline, operation, stream, metadata).begin();
+    return ServerMethodDefinition.create(
+        MethodDescriptors.of(MethodType.UNARY, operation.name(), operation.example()), handler);
+  }
+
+  private static <Q extends MessageLite> ServerMethodDefinition<Incoming<Q>, WireMessage> stream(
+      Pipeline pipeline, StreamOperation<Q> operation, PackedMessages.Meter meter) {
+
+    MethodType type =
+        operation.takesOneRequest() ? MethodType.SERVER_STREAMING : MethodType.BIDI_STREAMING;
+    ServerCallHandler<Incoming<Q>, WireMessage> handler =
+        (stream, metadata) ->
+            new GrpcStreamCall<>(pipeline, operation, stream, metadata, meter).begin();
+    return ServerMethodDefinition.create(
+        MethodDescriptors.of(type, operation.name(), operation.example()), handler);
+  }
+}

@@ -1,0 +1,60 @@
+package dev.etcdj.server.api.grpc;
+
+import com.google.protobuf.MessageLite;
+import dev.etcdj.server.api.eventloop.CallLoop;
+import dev.etcdj.server.api.service.CallOrigin;
+import dev.etcdj.server.api.service.Caller;
+import dev.etcdj.server.cluster.admission.ConnectionCalls;
+import dev.etcdj.server.statemachine.wire.WireMessage;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import org.jspecify.annotations.Nullable;
+
+/// What the metadata and the connection of a gRPC call say about its client.
+abstract class GrpcOrigin<Q extends MessageLite> extends ServerCall.Listener<Incoming<Q>>
+    implements CallOrigin {
+  final ServerCall<Incoming<Q>, WireMessage> call;
+  private final Metadata metadata;
+  private final CallLoop loop = CallLoop.current();
+
+  GrpcOrigin(ServerCall<Incoming<Q>, WireMessage> call, Metadata metadata) {
+    this.call = call;
+    this.metadata = metadata;
+  }
+
+  @Override
+  public final Caller caller() {
+    return CallMetadata.caller(call, metadata);
+  }
+
+  @Override
+  public final boolean requiresLeader() {
+    return CallMetadata.requiresLeader(metadata);
+  }
+
+  @Override
+  public final byte @Nullable [] clientApiVersion() {
+    return CallMetadata.clientApiVersion(metadata);
+  }
+
+  /// The counter stands for the connection: clients of a Unix socket all have the same address.
+  @Override
+  public final Object connection() {
+    return connectionCalls();
+  }
+
+  @Override
+  public final ConnectionCalls connectionCalls() {
+    return ConnectionAttributes.calls(call);
+  }
+
+  @Override
+  public final void disconnect() {
+    ConnectionAttributes.disconnect(call);
+  }
+
+  @Override
+  public final CallLoop loop() {
+    return loop;
+  }
+}

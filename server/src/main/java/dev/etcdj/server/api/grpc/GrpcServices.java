@@ -1,0 +1,95 @@
+package dev.etcdj.server.api.grpc;
+
+import dev.etcdj.server.api.service.Operation;
+import dev.etcdj.server.api.service.Pipeline;
+import dev.etcdj.server.transport.grpcnetty.PackedMessages;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.protobuf.services.HealthStatusManager;
+import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/// What the pipeline serves, as gRPC services, with health and reflection. Serve them with a direct
+/// executor: nothing blocks. What is not in them is answered UNIMPLEMENTED.
+public final class GrpcServices {
+  private final Pipeline pipeline;
+  private final HealthStatusManager health = new HealthStatusManager();
+  private final LibraryCalls libraryCalls;
+  private final List<ServerServiceDefinition> definitions = new ArrayList<>();
+
+  /// @param meter told of messages that gRPC's own counting misses
+  public GrpcServices(Pipeline pipeline, PackedMessages.Meter meter) {
+    this.pipeline = pipeline;
+    this.libraryCalls = new LibraryCalls(pipeline.admission());
+    Map<String, List<Operation<?>>> services = new LinkedHashMap<>();
+    for (Operation<?> operation : pipeline.operations().served()) {
+      String service = operation.name().substring(0, operation.name().indexOf('/'));
+      services.computeIfAbsent(service, _ -> new ArrayList<>()).add(operation);
+    }
+    services.forEach((name, operations) -> definitions.add(service(name, operations, meter)));
+    definitions.add(
+        ServerInterceptors.intercept(ProtoReflectionServiceV1.newInstance(), libraryCalls));
+    definitions.add(
+        ServerInterceptors.intercept(health.getHealthService(), new GoStyleHealth(), libraryCalls));
+    setServing(false);
+  }
+
+  private ServerServiceDefinition service(
+      String name, List<Operation<?>> operations, PackedMessages.Meter meter) {
+    List<? extends ServerMethodDefinition<?, ?>> methods =
+        operations.stream().map(operation -> GrpcMethod.of(pipeline, operation, meter)).toList();
+    ServiceDescriptor.Builder descriptor =
+        ServiceDescriptor.newBuilder(name)
+            .setSchemaDescriptor(new ServiceSchema(operations.getFirst()));
+    methods.forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
+    ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(descriptor.build());
+    methods.forEach(service::addMethod);
+    return service.build();
+  }
+
+  public List<ServerServiceDefinition> definitions() {
+    return definitions;
+  }
+
+  /// Ends the streams that would never end by themselves. Any thread.
+  public void drain() {
+    pipeline.drain();
+    libraryCalls.drain();
+  }
+
+  /// What the gRPC health service says of the server as a whole (MAINT-111).
+  public void setServing(boolean serving) {
+    health.setStatus(
+        HealthStatusManager.SERVICE_NAME_ALL_SERVICES,
+        serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
+  }
+
+  /// Names no service in the error, as Go's library does not.
+  private static final class GoStyleHealth implements ServerInterceptor {
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      return next.startCall(
+          new SimpleForwardingServerCall<>(call) {
+            @Override
+            public void close(Status status, Metadata trailers) {
+              boolean unknown = status.getCode() == Status.Code.NOT_FOUND;
+              super.close(unknown ? status.withDescription("unknown service") : status, trailers);
+            }
+          },
+          headers);
+    }
+  }
+}

@@ -1,0 +1,126 @@
+package dev.etcdj.server.api.grpc;
+
+import com.google.protobuf.MessageLite;
+import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.api.service.Pipeline;
+import dev.etcdj.server.api.service.StreamLifecycle;
+import dev.etcdj.server.api.service.StreamOperation;
+import dev.etcdj.server.api.service.StreamTransport;
+import dev.etcdj.server.statemachine.wire.WireMessage;
+import dev.etcdj.server.transport.grpcnetty.MessageBuffers;
+import dev.etcdj.server.transport.grpcnetty.PackedMessages;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import org.jspecify.annotations.Nullable;
+
+/// The adapter between a streaming gRPC call and its [StreamLifecycle].
+@OwnedBy("event-loop")
+final class GrpcStreamCall<Q extends MessageLite> extends GrpcOrigin<Q> implements StreamTransport {
+  private final StreamLifecycle<Q> lifecycle;
+  private final String method;
+  private final PackedMessages.Meter meter;
+  private final boolean packs;
+
+  GrpcStreamCall(
+      Pipeline pipeline,
+      StreamOperation<Q> operation,
+      ServerCall<Incoming<Q>, WireMessage> call,
+      Metadata metadata,
+      PackedMessages.Meter meter) {
+    super(call, metadata);
+    this.lifecycle = new StreamLifecycle<>(pipeline, operation, this, this);
+    this.method = operation.name();
+    this.meter = meter;
+    this.packs = MessageBuffers.serve(call);
+  }
+
+  GrpcStreamCall<Q> begin() {
+    if (lifecycle.admit()) {
+      lifecycle.onOpen();
+    }
+    return this;
+  }
+
+  @Override
+  public void onMessage(Incoming<Q> message) {
+    lifecycle.onRequest(message.message());
+  }
+
+  @Override
+  public void onHalfClose() {
+    lifecycle.onHalfClose();
+  }
+
+  @Override
+  public void onReady() {
+    lifecycle.onReady();
+  }
+
+  @Override
+  public void onCancel() {
+    lifecycle.close();
+  }
+
+  @Override
+  public void onComplete() {
+    lifecycle.close();
+  }
+
+  @Override
+  public void request(int count) {
+    call.request(count);
+  }
+
+  @Override
+  public void sendHeaders() {
+    call.sendHeaders(new Metadata());
+  }
+
+  @Override
+  public boolean isReady() {
+    return call.isReady();
+  }
+
+  @Override
+  public void limitQueuedBytes(int bytes) {
+    call.setOnReadyThreshold(bytes);
+  }
+
+  @Override
+  public void send(WireMessage message) {
+    call.sendMessage(message);
+  }
+
+  @Override
+  public boolean sendBatch(WireMessage first, StreamLifecycle.Messages source) {
+    PackedMessages packed = new PackedMessages(first);
+    boolean more = !packs || pack(packed, source);
+    packed.prepare(method, meter);
+    call.sendMessage(packed);
+    return more;
+  }
+
+  /// Adds the messages that fit.
+  ///
+  /// @return whether there may be more
+  private static boolean pack(PackedMessages packed, StreamLifecycle.Messages source) {
+    while (source.mayFollow()) {
+      WireMessage message = source.poll();
+      if (message == null) {
+        return false;
+      }
+      if (!packed.add(message)) {
+        source.putBack(message);
+        return true;
+      }
+    }
+    return true;
+  }
+
+  @Override
+  public void sendStatus(@Nullable EtcdException error) {
+    call.close(error == null ? Status.OK : Statuses.of(error), new Metadata());
+  }
+}

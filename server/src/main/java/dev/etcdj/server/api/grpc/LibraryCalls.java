@@ -1,0 +1,109 @@
+package dev.etcdj.server.api.grpc;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.cluster.admission.Admission;
+import dev.etcdj.server.cluster.admission.Permit;
+import dev.etcdj.server.cluster.admission.RequestClass;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// The calls of gRPC's own services, of which some last until their clients end them, for when the
+/// server has to. As many entries as there are calls.
+final class LibraryCalls implements ServerInterceptor {
+  private final Set<Tracked<?, ?>> open = ConcurrentHashMap.newKeySet();
+
+  // Written by who ends the member, read by the loops on which calls begin.
+  private volatile boolean draining;
+
+  private final Admission admission;
+
+  LibraryCalls(Admission admission) {
+    this.admission = admission;
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    Permit permit;
+    try {
+      permit = admission.acquire(RequestClass.CONTROL, ConnectionAttributes.calls(call));
+    } catch (EtcdException refusal) {
+      call.close(Statuses.of(admission.record(refusal)), new Metadata());
+      return new ServerCall.Listener<>() {};
+    }
+    Tracked<Q, R> tracked = new Tracked<>(call);
+    open.add(tracked);
+    ServerCall.Listener<Q> listener = next.startCall(tracked, headers);
+    // drain() may have looked before.
+    if (draining) {
+      tracked.stop();
+    }
+    return new SimpleForwardingServerCallListener<>(listener) {
+      @Override
+      public void onComplete() {
+        open.remove(tracked);
+        permit.release();
+        super.onComplete();
+      }
+
+      @Override
+      public void onCancel() {
+        open.remove(tracked);
+        permit.release();
+        super.onCancel();
+      }
+    };
+  }
+
+  /// Ends all of them, and each that still comes. Any thread.
+  void drain() {
+    draining = true;
+    open.forEach(Tracked::stop);
+  }
+
+  /// A call that two may end: its service, and who stops the server. Whoever comes second is not
+  /// heard.
+  private static final class Tracked<Q, R> extends SimpleForwardingServerCall<Q, R> {
+    @GuardedBy("this")
+    private boolean ended;
+
+    Tracked(ServerCall<Q, R> call) {
+      super(call);
+    }
+
+    void stop() {
+      close(Statuses.of(RpcError.STOPPED.exception()), new Metadata());
+    }
+
+    @Override
+    public synchronized void sendHeaders(Metadata headers) {
+      if (!ended) {
+        super.sendHeaders(headers);
+      }
+    }
+
+    @Override
+    public synchronized void sendMessage(R message) {
+      if (!ended) {
+        super.sendMessage(message);
+      }
+    }
+
+    @Override
+    public synchronized void close(Status status, Metadata trailers) {
+      if (!ended) {
+        ended = true;
+        super.close(status, trailers);
+      }
+    }
+  }
+}

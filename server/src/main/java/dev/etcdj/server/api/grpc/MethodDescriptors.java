@@ -1,0 +1,91 @@
+package dev.etcdj.server.api.grpc;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.etcdj.server.statemachine.wire.WireMessage;
+import dev.etcdj.server.transport.grpcnetty.WireStream;
+import io.grpc.KnownLength;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+
+/// Method descriptors with marshallers of our own: requests keep their bytes, responses write
+/// themselves.
+final class MethodDescriptors {
+  /// Deep enough for the deepest transaction that the operation limit allows.
+  private static final int MAX_DEPTH = 1_000;
+
+  private MethodDescriptors() {}
+
+  /// @param name service and method
+  /// @param example of the request's type, for its parser
+  static <Q extends MessageLite> MethodDescriptor<Incoming<Q>, WireMessage> of(
+      MethodType type, String name, Q example) {
+    @SuppressWarnings("unchecked") // a message's parser parses its own type
+    Parser<Q> parser = (Parser<Q>) example.getParserForType();
+    return MethodDescriptor.<Incoming<Q>, WireMessage>newBuilder(new Requests<>(parser), RESPONSES)
+        .setType(type)
+        .setFullMethodName(name)
+        .setSampledToLocalTracing(false)
+        .build();
+  }
+
+  private static final MethodDescriptor.Marshaller<WireMessage> RESPONSES =
+      new MethodDescriptor.Marshaller<>() {
+        @Override
+        public InputStream stream(WireMessage value) {
+          return new WireStream(value);
+        }
+
+        @Override
+        public WireMessage parse(InputStream stream) {
+          throw new UnsupportedOperationException("a server parses no responses");
+        }
+      };
+
+  private record Requests<Q extends MessageLite>(Parser<Q> parser)
+      implements MethodDescriptor.Marshaller<Incoming<Q>> {
+    @Override
+    public InputStream stream(Incoming<Q> value) {
+      throw new UnsupportedOperationException("a server sends no requests");
+    }
+
+    @Override
+    public Incoming<Q> parse(InputStream stream) {
+      byte[] bytes = readAll(stream);
+      // Protobuf aliases only the bytes of a ByteString; from a bare array it copies each value.
+      CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
+      in.enableAliasing(true);
+      in.setRecursionLimit(MAX_DEPTH);
+      try {
+        Q message = parser.parseFrom(in);
+        in.checkLastTagWas(0);
+        return new Incoming<>(message, bytes);
+      } catch (InvalidProtocolBufferException e) {
+        // The port answers it, with the text that clients know.
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  private static byte[] readAll(InputStream stream) {
+    try {
+      if (!(stream instanceof KnownLength)) {
+        return stream.readAllBytes();
+      }
+      byte[] bytes = new byte[stream.available()];
+      int read = stream.readNBytes(bytes, 0, bytes.length);
+      if (read != bytes.length) {
+        throw new IOException("message ends after " + read + " of " + bytes.length + " bytes");
+      }
+      return bytes;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,131 @@
+package dev.etcdj.server.api.service;
+
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.cluster.admission.RefusalReason;
+import dev.etcdj.server.cluster.admission.ResponseMemory;
+import dev.etcdj.server.cluster.admission.Waiter;
+import dev.etcdj.server.statemachine.wire.WireMessage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+
+/// Runs reads of large ranges off the event loops. The reading thread also writes the response into
+/// the transport's buffers, so no loop stalls, and the read transaction is closed before the client
+/// has received a byte.
+///
+/// A read reserves a quarter of its [ResponseMemory] until it knows the size of its response. If
+/// that size does not fit, the read closes its transaction and runs again when there is room.
+/// Beyond `maxWaiting` a read is refused.
+public final class BigReads {
+  /// @param maxResponseBytes the largest response; it has to fit into memory in one piece
+  public record Limits(int maxWaiting, long maxResponseBytes) {}
+
+  /// Reads, and hands the response to `send`, which is done with it when it returns. May block in
+  /// the store and may be run again. An [EtcdException] that it throws is the call's error.
+  interface Read {
+    void run(Consumer<WireMessage> send);
+  }
+
+  private final Limits limits;
+  private final ResponseMemory memory;
+  private final Executor executor;
+
+  /// @param executor its threads may block in the store; at most four reads are given to it at once
+  public BigReads(Limits limits, ResponseMemory memory, Executor executor) {
+    this.limits = limits;
+    this.memory = memory;
+    this.executor = executor;
+  }
+
+  /// Responds to `call` with what `read` builds, when its turn comes. From here on nothing else
+  /// responds to it. On the call's loop.
+  void submit(UnaryCall<?> call, Read read) {
+    if (memory.waiting() >= limits.maxWaiting()) {
+      throw RefusalReason.READ_QUEUE.exception();
+    }
+    Job job = new Job(call, read);
+    call.onClose(job::callClosed);
+    if (job.reservation.reserve(memory.limit() / 4, 0)) {
+      job.granted();
+    }
+  }
+
+  private final class Job implements Waiter, Runnable {
+    private final UnaryCall<?> call;
+    private final Read read;
+    private final ResponseMemory.Reservation reservation;
+
+    /// One for the open call and one for each run; the last one releases the reservation. A reader
+    /// that still writes the response of a closed call still uses the memory.
+    private final AtomicInteger users = new AtomicInteger(1);
+
+    // Written by the call's loop, read by the reader.
+    private volatile boolean closed;
+
+    Job(UnaryCall<?> call, Read read) {
+      this.call = call;
+      this.read = read;
+      this.reservation = memory.newReservation(call.connection(), call::disconnect, this);
+    }
+
+    @Override
+    public void granted() {
+      users.incrementAndGet();
+      try {
+        executor.execute(this);
+      } catch (RejectedExecutionException stopping) {
+        call.failed(CallErrors.stopped());
+        leave();
+      }
+    }
+
+    @Override
+    public void failed(EtcdException why) {
+      call.failed(why);
+    }
+
+    @Override
+    public void run() {
+      try {
+        if (!closed) {
+          read.run(this::send);
+        }
+      } catch (EtcdException e) {
+        reservation.release();
+        call.failed(e);
+      } catch (RuntimeException e) {
+        reservation.release();
+        call.loop().enqueue(() -> CallErrors.thrown(call, "big read", e));
+      } finally {
+        leave();
+      }
+    }
+
+    private void send(WireMessage response) {
+      long bytes = response.serializedSize();
+      if (bytes > limits.maxResponseBytes()) {
+        throw new EtcdException(
+            RpcError.Code.RESOURCE_EXHAUSTED,
+            "trying to send message larger than max (%d vs. %d)"
+                .formatted(bytes, limits.maxResponseBytes()));
+      }
+      if (!closed && reservation.resize(bytes)) {
+        call.replyHere(response);
+        reservation.sending();
+      }
+    }
+
+    void callClosed() {
+      closed = true;
+      leave();
+    }
+
+    private void leave() {
+      if (users.decrementAndGet() == 0) {
+        reservation.release();
+      }
+    }
+  }
+}

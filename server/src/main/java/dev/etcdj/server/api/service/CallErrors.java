@@ -1,0 +1,62 @@
+package dev.etcdj.server.api.service;
+
+import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Decides what a caller is told when the server ends its call. Nothing that the server does by
+/// itself looks to a client as if it had cancelled.
+final class CallErrors {
+  private static final Logger LOG = LoggerFactory.getLogger(CallErrors.class);
+
+  private CallErrors() {}
+
+  /// Ends `call` because of what was thrown while it was served; nothing else is harmed.
+  static void thrown(Call call, String operation, RuntimeException cause) {
+    if (cause instanceof EtcdException error) {
+      call.fail(error);
+    } else {
+      var line = LOG.atError();
+      // What a disk has done is told by its words.
+      line =
+          cause instanceof StorageException
+              ? line.addKeyValue("error", cause.getMessage())
+              : line.setCause(cause);
+      line.log("call {} failed", operation);
+      call.fail(new EtcdException(RpcError.Code.INTERNAL, "internal error"));
+    }
+  }
+
+  /// The member is stopping, or the state that the call waited on is gone with no other in its
+  /// place.
+  static EtcdException stopped() {
+    return RpcError.STOPPED.exception();
+  }
+
+  /// There is no leader, and the caller wants one.
+  static EtcdException noLeader() {
+    return RpcError.NO_LEADER.exception();
+  }
+
+  /// Whether clients take `error` to mean that the request changed nothing and may be sent again.
+  static boolean meansNothingHappened(EtcdException error) {
+    String text = error.text();
+    return text.equals(RpcError.REQUEST_TOO_MANY_REQUESTS.text())
+        || text.equals(RpcError.NO_LEADER.text())
+        || text.equals(RpcError.PROPOSAL_DROPPED.text());
+  }
+
+  /// The request may have been applied, and its response cannot be delivered. etcd's clients know
+  /// the timeout as the error that leaves the outcome unknown.
+  static EtcdException outcomeUnknown() {
+    return RpcError.TIMEOUT.exception();
+  }
+
+  /// The response exceeds what a gRPC message can hold.
+  static EtcdException responseTooLarge() {
+    return new EtcdException(
+        RpcError.Code.RESOURCE_EXHAUSTED, "trying to send message larger than max (2147483647)");
+  }
+}

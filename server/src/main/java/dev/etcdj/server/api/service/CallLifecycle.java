@@ -1,0 +1,142 @@
+package dev.etcdj.server.api.service;
+
+import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.cluster.admission.ConnectionCalls;
+import dev.etcdj.server.cluster.admission.Permit;
+import dev.etcdj.server.cluster.admission.RequestClass;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// What unary and streaming calls share, on every transport: a call is admitted, finishes once with
+/// a response or an error, and is closed once, which releases everything that it holds.
+///
+/// An adapter calls [#admit] when the call opens and [#close] when the transport is done with it.
+@OwnedBy("event-loop")
+public abstract sealed class CallLifecycle implements Call permits UnaryLifecycle, StreamLifecycle {
+  final Pipeline pipeline;
+  private final Operation<?> operation;
+  private final CallOrigin origin;
+  private @Nullable Permit permit;
+  private @Nullable Runnable onClose;
+  private boolean finished;
+
+  CallLifecycle(Pipeline pipeline, Operation<?> operation, CallOrigin origin) {
+    this.pipeline = pipeline;
+    this.operation = operation;
+    this.origin = origin;
+  }
+
+  /// Acquires the call's permit.
+  ///
+  /// @return false if the call was refused, and the error is sent
+  public final boolean admit() {
+    try {
+      permit = pipeline.admission().acquire(operation.requestClass(), origin.connectionCalls());
+      return true;
+    } catch (EtcdException refusal) {
+      fail(refusal);
+      return false;
+    }
+  }
+
+  /// Admits a call that runs within another call.
+  final void admitNested(RequestClass requestClass) {
+    permit = pipeline.admission().acquireNested(requestClass, origin.connectionCalls());
+  }
+
+  /// The permit of a call that was admitted.
+  public final Permit permit() {
+    return Objects.requireNonNull(permit, "the call was not admitted");
+  }
+
+  /// The last byte was sent, or the client is gone. A second call does nothing.
+  public final void close() {
+    var _ = finish();
+    release();
+    if (permit != null) {
+      permit.release();
+    }
+  }
+
+  final void releaseSlot() {
+    if (permit != null) {
+      permit.releaseSlot();
+    }
+  }
+
+  /// Ends what the call waits for and runs [#runCloseActions]. May be called again.
+  abstract void release();
+
+  final void runCloseActions() {
+    Runnable actions = onClose;
+    onClose = null;
+    if (actions != null) {
+      actions.run();
+    }
+  }
+
+  /// @return true the first time: the caller then sends the end of the call
+  final boolean finish() {
+    boolean first = !finished;
+    finished = true;
+    return first;
+  }
+
+  /// Ends the call because its operation threw.
+  final void thrown(RuntimeException cause) {
+    CallErrors.thrown(this, operation.name(), cause);
+  }
+
+  @Override
+  public final boolean hasEnded() {
+    return finished;
+  }
+
+  @Override
+  public final void onClose(Runnable action) {
+    Runnable earlier = onClose;
+    onClose =
+        earlier == null
+            ? action
+            : () -> {
+              earlier.run();
+              action.run();
+            };
+  }
+
+  @Override
+  public final Caller caller() {
+    return origin.caller();
+  }
+
+  @Override
+  public final boolean requiresLeader() {
+    return origin.requiresLeader();
+  }
+
+  @Override
+  public final byte @Nullable [] clientApiVersion() {
+    return origin.clientApiVersion();
+  }
+
+  @Override
+  public final Object connection() {
+    return origin.connection();
+  }
+
+  @Override
+  public final ConnectionCalls connectionCalls() {
+    return origin.connectionCalls();
+  }
+
+  @Override
+  public final void disconnect() {
+    origin.disconnect();
+  }
+
+  @Override
+  public final CallExecutor loop() {
+    return origin.loop();
+  }
+}

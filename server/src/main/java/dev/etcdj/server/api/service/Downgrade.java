@@ -1,0 +1,117 @@
+package dev.etcdj.server.api.service;
+
+import dev.etcdj.proto.etcdserverpb.DowngradeRequest;
+import dev.etcdj.proto.etcdserverpb.DowngradeResponse;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.membershippb.DowngradeInfoSetRequest;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.cluster.version.ReleaseNumber;
+import dev.etcdj.server.statemachine.auth.Permission;
+import dev.etcdj.server.statemachine.state.ApplyResult;
+import org.jspecify.annotations.Nullable;
+
+/// `Maintenance.Downgrade` (CLUS-140..143): lets the cluster go to the version before its own, or
+/// says whether it could. The leader then does what is left (RAFT-165).
+final class Downgrade extends UnaryOperation<DowngradeRequest> {
+  private final ServiceContext context;
+
+  Downgrade(ServiceContext context) {
+    super(
+        "etcdserverpb.Maintenance/Downgrade",
+        DowngradeRequest.getDefaultInstance(),
+        LearnerPolicy.REFUSED);
+    this.context = context;
+  }
+
+  @Override
+  public Permission permission(DowngradeRequest request) {
+    return Permission.ROOT;
+  }
+
+  /// What was decided before counts, so that two callers cannot both begin.
+  @Override
+  public Route route(DowngradeRequest request) {
+    return Route.READ_LINEARIZABLE;
+  }
+
+  /// Looks at the request only now: who may not ask is not told what is wrong with it.
+  @Override
+  void read(UnaryCall<DowngradeRequest> call) {
+    DowngradeRequest request = call.request();
+    check(request);
+    String running = context.stores().downgrade().target();
+    if (request.getAction() == DowngradeRequest.DowngradeAction.CANCEL) {
+      if (running == null) {
+        reply(call); // nobody needs to know that there was nothing to do
+      } else {
+        propose(call, null);
+      }
+      return;
+    }
+    ReleaseNumber target = ReleaseNumber.parse(request.getVersion());
+    if (target == null || !clusterVersion().mayGoDownTo(target)) {
+      throw RpcError.INVALID_DOWNGRADE_TARGET_VERSION.exception();
+    }
+    if (running != null) {
+      throw RpcError.DOWNGRADE_IN_PROCESS.exception();
+    }
+    if (request.getAction() == DowngradeRequest.DowngradeAction.ENABLE) {
+      propose(call, target);
+    } else {
+      reply(call);
+    }
+  }
+
+  private void check(DowngradeRequest request) {
+    switch (request.getAction()) {
+      case VALIDATE, ENABLE -> {
+        if (ReleaseNumber.parse(request.getVersion()) == null) {
+          throw RpcError.WRONG_DOWNGRADE_VERSION_FORMAT.exception();
+        }
+      }
+      case CANCEL -> {}
+      case UNRECOGNIZED -> throw RpcError.UNKNOWN_METHOD.exception();
+    }
+  }
+
+  /// @param target null to end the job
+  private void propose(UnaryCall<DowngradeRequest> call, @Nullable ReleaseNumber target) {
+    DowngradeInfoSetRequest job =
+        target == null
+            ? DowngradeInfoSetRequest.getDefaultInstance()
+            : DowngradeInfoSetRequest.newBuilder()
+                .setEnabled(true)
+                .setVer(target.clusterVersion())
+                .build();
+    var _ =
+        context
+            .proposer()
+            .propose(
+                InternalRaftRequest.DOWNGRADE_INFO_SET_FIELD_NUMBER,
+                job,
+                result -> {
+                  if (result instanceof ApplyResult.Refused(var why)) {
+                    call.failed(why);
+                  } else {
+                    call.loop().execute(() -> reply(call));
+                  }
+                });
+  }
+
+  private void reply(UnaryCall<DowngradeRequest> call) {
+    call.reply(
+        DowngradeResponse.newBuilder()
+            .setHeader(context.headers().message(context.stores().kv().revision()))
+            .setVersion(clusterVersion().toString())
+            .build());
+  }
+
+  private ReleaseNumber clusterVersion() {
+    String decided = context.membership().clusterVersion();
+    ReleaseNumber version = decided == null ? null : ReleaseNumber.parse(decided);
+    if (version == null) {
+      throw RpcError.CLUSTER_VERSION_UNAVAILABLE.exception();
+    }
+    return version;
+  }
+}

@@ -1,0 +1,74 @@
+package dev.etcdj.server.api.service;
+
+import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
+import dev.etcdj.proto.etcdserverpb.WatchRequest;
+import dev.etcdj.proto.etcdserverpb.WatchResponse;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.api.concurrency.RecipeClient;
+import dev.etcdj.server.cluster.admission.RequestClass;
+import dev.etcdj.server.statemachine.wire.WireMessage;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
+
+/// The adapter of a watch stream whose client is in this member and takes every message at once.
+@OwnedBy("event-loop")
+final class InProcessWatch implements StreamTransport, RecipeClient.Watching {
+  private final StreamLifecycle<WatchRequest> call;
+  private final Queue<WatchCreateRequest> requests;
+  private final RecipeClient.Listener listener;
+  private boolean closed;
+
+  InProcessWatch(
+      InProcessClient.Api api,
+      CallOrigin origin,
+      List<WatchCreateRequest> requests,
+      RecipeClient.Listener listener) {
+    this.call = new StreamLifecycle<>(api.pipeline(), api.watch(), origin, this);
+    this.requests = new ArrayDeque<>(requests);
+    this.listener = listener;
+  }
+
+  InProcessWatch begin() {
+    call.admitNested(RequestClass.WATCH);
+    call.start();
+    return this;
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    // Later, because the listener may call this while the handler sends.
+    call.loop().enqueue(call::close);
+  }
+
+  @Override
+  public void request(int count) {
+    for (int i = 0; i < count && !requests.isEmpty(); i++) {
+      WatchRequest request = WatchRequest.newBuilder().setCreateRequest(requests.remove()).build();
+      call.loop().enqueue(() -> call.onRequest(request));
+    }
+  }
+
+  @Override
+  public boolean isReady() {
+    return !closed;
+  }
+
+  @Override
+  public void send(WireMessage message) {
+    if (!closed) {
+      listener.received(InProcessClient.parse(message, WatchResponse.parser()));
+    }
+  }
+
+  @Override
+  public void sendStatus(@Nullable EtcdException error) {
+    if (!closed) {
+      close();
+      listener.ended(error != null ? error : CallErrors.stopped());
+    }
+  }
+}

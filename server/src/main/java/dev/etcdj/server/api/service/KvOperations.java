@@ -1,0 +1,396 @@
+package dev.etcdj.server.api.service;
+
+import dev.etcdj.mvcc.KvStore;
+import dev.etcdj.mvcc.RangeView;
+import dev.etcdj.mvcc.TxnView;
+import dev.etcdj.mvcc.txn.OpResult;
+import dev.etcdj.mvcc.txn.RangeQuery;
+import dev.etcdj.proto.etcdserverpb.CompactionRequest;
+import dev.etcdj.proto.etcdserverpb.CompactionResponse;
+import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.proto.etcdserverpb.RequestOp;
+import dev.etcdj.proto.etcdserverpb.TxnRequest;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.statemachine.auth.AuthInfo;
+import dev.etcdj.server.statemachine.auth.Permission;
+import dev.etcdj.server.statemachine.auth.Permissions;
+import dev.etcdj.server.statemachine.state.ApplyResult;
+import dev.etcdj.server.statemachine.state.Command;
+import dev.etcdj.server.statemachine.wire.Commands;
+import dev.etcdj.server.statemachine.wire.Replies;
+import dev.etcdj.server.statemachine.wire.ResponseHeaders;
+import dev.etcdj.server.statemachine.wire.WireMessage;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/// `etcdserverpb.KV`.
+final class KvOperations {
+  private KvOperations() {}
+
+  // ---- reads ------------------------------------------------------------------------------------
+
+  static final class Range extends UnaryOperation<RangeRequest> {
+    private final ServiceContext context;
+
+    Range(ServiceContext context) {
+      super(
+          "etcdserverpb.KV/Range",
+          RangeRequest.getDefaultInstance(),
+          LearnerPolicy.SERIALIZABLE_ONLY);
+      this.context = context;
+    }
+
+    @Override
+    public Permission permission(RangeRequest request) {
+      return new Permission.Read(request.getKey(), request.getRangeEnd());
+    }
+
+    @Override
+    boolean isRepeatable(RangeRequest request) {
+      return true;
+    }
+
+    @Override
+    public void validate(RangeRequest request) {
+      Validation.range(request);
+    }
+
+    @Override
+    public Route route(RangeRequest request) {
+      return request.getSerializable() ? Route.READ_SERIALIZABLE : Route.READ_LINEARIZABLE;
+    }
+
+    @Override
+    void read(UnaryCall<RangeRequest> call, AuthInfo who) {
+      RangeQuery query = Commands.query(call.request());
+      if (ReadSize.isSmall(context.stores().kv(), query)) {
+        var result = context.stores().kv().range(query);
+        Access.requireCurrent(who, context.stores());
+        call.reply(new Replies.Range(context.headers().encode(result.revision()), result));
+      } else {
+        context.bigReads().submit(call, send -> readInPlace(query, who, send));
+      }
+    }
+
+    private void readInPlace(RangeQuery query, AuthInfo who, Consumer<WireMessage> send) {
+      try (RangeView range = context.stores().kv().openRange(query)) {
+        Access.requireCurrent(who, context.stores());
+        send.accept(new Replies.RangeInPlace(context.headers().encode(range.revision()), range));
+      }
+    }
+  }
+
+  static final class RangeStream extends StreamOperation<RangeRequest> {
+    private final ServiceContext context;
+
+    RangeStream(ServiceContext context) {
+      super(
+          "etcdserverpb.KV/RangeStream",
+          RangeRequest.getDefaultInstance(),
+          LearnerPolicy.REFUSED,
+          true);
+      this.context = context;
+    }
+
+    @Override
+    public Permission permission(RangeRequest request) {
+      return new Permission.Read(request.getKey(), request.getRangeEnd());
+    }
+
+    @Override
+    protected StreamHandler<RangeRequest> open(StreamCall call, Access access) {
+      return new RangeStreamHandler(this, context, call, access);
+    }
+  }
+
+  // ---- writes -----------------------------------------------------------------------------------
+
+  /// What the store executes. Apply checks the permission.
+  private abstract static class Write<Q extends com.google.protobuf.MessageLite>
+      extends ProposedOperation<Q, ApplyResult.Executed> {
+    final ServiceContext context;
+
+    Write(String name, Q example, int field, ServiceContext context) {
+      super(name, example, LearnerPolicy.REFUSED, field, ApplyResult.Executed.class);
+      this.context = context;
+    }
+
+    /// Apply asks for it, unless nothing is proposed.
+    @Override
+    public final Permission permissionToBegin(Q request) {
+      return route(request) == Route.PROPOSE ? Permission.NOTHING : permission(request);
+    }
+
+    @Override
+    protected final void answer(UnaryCall<Q> call, ApplyResult.Executed result) {
+      ResponseHeaders headers = context.headers();
+      call.reply(
+          switch (result.result()) {
+            case OpResult.Put put -> new Replies.Put(headers.encode(put.revision()), put.prevKv());
+            case OpResult.DeleteRange delete ->
+                new Replies.Delete(headers.encode(delete.revision()), delete);
+            case OpResult.Nested txn -> new Replies.Txn(headers.encode(txn.revision()), txn);
+            case OpResult.Range range ->
+                new Replies.Range(headers.encode(range.result().revision()), range.result());
+          });
+    }
+  }
+
+  static final class Put extends Write<PutRequest> {
+    Put(ServiceContext context) {
+      super(
+          "etcdserverpb.KV/Put",
+          PutRequest.getDefaultInstance(),
+          InternalRaftRequest.PUT_FIELD_NUMBER,
+          context);
+    }
+
+    @Override
+    public Permission permission(PutRequest request) {
+      return Permissions.of(Commands.put(request));
+    }
+
+    @Override
+    public long quotaCost(PutRequest request) {
+      return Commands.cost(request);
+    }
+
+    @Override
+    long responseCost(PutRequest request, boolean readsStore) {
+      return new ResponseCost(context, readsStore).of(request);
+    }
+
+    @Override
+    public void validate(PutRequest request) {
+      Validation.put(request);
+    }
+
+    @Override
+    protected Command command(PutRequest request) {
+      return new Command.Put(Commands.put(request));
+    }
+  }
+
+  static final class DeleteRange extends Write<DeleteRangeRequest> {
+    DeleteRange(ServiceContext context) {
+      super(
+          "etcdserverpb.KV/DeleteRange",
+          DeleteRangeRequest.getDefaultInstance(),
+          InternalRaftRequest.DELETE_RANGE_FIELD_NUMBER,
+          context);
+    }
+
+    @Override
+    public Permission permission(DeleteRangeRequest request) {
+      return Permissions.of(Commands.delete(request));
+    }
+
+    @Override
+    long responseCost(DeleteRangeRequest request, boolean readsStore) {
+      return new ResponseCost(context, readsStore).of(request);
+    }
+
+    @Override
+    public void validate(DeleteRangeRequest request) {
+      Validation.delete(request);
+    }
+
+    @Override
+    protected Command command(DeleteRangeRequest request) {
+      return new Command.DeleteRange(Commands.delete(request));
+    }
+  }
+
+  /// Goes through the log unless it only reads.
+  static final class Txn extends Write<TxnRequest> {
+    /// With so many operations it weighs no more than a put with a value of some length.
+    private static final int FEW_OPS = 4;
+
+    /// Request, command and result of one, measured with small keys and values.
+    private static final long HEAP_BYTES_PER_OP = 512;
+
+    Txn(ServiceContext context) {
+      super(
+          "etcdserverpb.KV/Txn",
+          TxnRequest.getDefaultInstance(),
+          InternalRaftRequest.TXN_FIELD_NUMBER,
+          context);
+    }
+
+    @Override
+    public Permission permission(TxnRequest request) {
+      return Permissions.of(Commands.convert(request));
+    }
+
+    @Override
+    public long quotaCost(TxnRequest request) {
+      return Commands.cost(request);
+    }
+
+    @Override
+    public long heapCost(TxnRequest request) {
+      int ops = ops(request);
+      return ops <= FEW_OPS ? 0 : ops * HEAP_BYTES_PER_OP;
+    }
+
+    private static int ops(TxnRequest request) {
+      return request.getCompareCount()
+          + ops(request.getSuccessList())
+          + ops(request.getFailureList());
+    }
+
+    private static int ops(List<RequestOp> ops) {
+      int count = ops.size();
+      for (RequestOp op : ops) {
+        if (op.hasRequestTxn()) {
+          count += ops(op.getRequestTxn());
+        }
+      }
+      return count;
+    }
+
+    @Override
+    long responseCost(TxnRequest request, boolean readsStore) {
+      return new ResponseCost(context, readsStore).of(request);
+    }
+
+    @Override
+    boolean isRepeatable(TxnRequest request) {
+      return onlyRanges(request);
+    }
+
+    @Override
+    public void validate(TxnRequest request) {
+      Validation.txn(request, context.limits().maxTxnOps());
+    }
+
+    @Override
+    public Route route(TxnRequest request) {
+      if (!onlyRanges(request)) {
+        return Route.PROPOSE;
+      }
+      return isSerializable(request) ? Route.READ_SERIALIZABLE : Route.READ_LINEARIZABLE;
+    }
+
+    @Override
+    protected Command command(TxnRequest request) {
+      return Commands.txn(request);
+    }
+
+    @Override
+    void read(UnaryCall<TxnRequest> call, AuthInfo who) {
+      var txn = Commands.convert(call.request());
+      KvStore kv = context.stores().kv();
+      if (ReadSize.isSmall(kv, txn.success()) && ReadSize.isSmall(kv, txn.failure())) {
+        call.reply(read(txn, who));
+      } else {
+        context.bigReads().submit(call, send -> readInPlace(txn, who, send));
+      }
+    }
+
+    private WireMessage read(dev.etcdj.mvcc.txn.Txn txn, AuthInfo who) {
+      OpResult.Nested result = context.stores().kv().readOnlyTxn(txn);
+      Access.requireCurrent(who, context.stores());
+      return new Replies.Txn(context.headers().encode(result.revision()), result);
+    }
+
+    private void readInPlace(dev.etcdj.mvcc.txn.Txn txn, AuthInfo who, Consumer<WireMessage> send) {
+      try (TxnView result = context.stores().kv().openTxn(txn)) {
+        Access.requireCurrent(who, context.stores());
+        send.accept(new Replies.Txn(context.headers().encode(result.revision()), result));
+      }
+    }
+
+    /// KV-94.
+    private static boolean onlyRanges(TxnRequest request) {
+      return onlyRanges(request.getSuccessList()) && onlyRanges(request.getFailureList());
+    }
+
+    private static boolean onlyRanges(List<RequestOp> ops) {
+      for (RequestOp op : ops) {
+        if (!op.hasRequestRange()) {
+          return false;
+        }
+      }
+      return true;
+    }
+
+    /// KV-94, KV-95.
+    private static boolean isSerializable(TxnRequest request) {
+      return isSerializable(request.getSuccessList()) && isSerializable(request.getFailureList());
+    }
+
+    private static boolean isSerializable(List<RequestOp> ops) {
+      for (RequestOp op : ops) {
+        if (!op.getRequestRange().getSerializable()) {
+          return false;
+        }
+      }
+      return true;
+    }
+  }
+
+  static final class Compact extends ProposedOperation<CompactionRequest, ApplyResult.Compacted> {
+    private final ServiceContext context;
+
+    Compact(ServiceContext context) {
+      super(
+          "etcdserverpb.KV/Compact",
+          CompactionRequest.getDefaultInstance(),
+          LearnerPolicy.REFUSED,
+          InternalRaftRequest.COMPACTION_FIELD_NUMBER,
+          ApplyResult.Compacted.class);
+      this.context = context;
+    }
+
+    @Override
+    public Permission permission(CompactionRequest request) {
+      return Permission.ROOT;
+    }
+
+    @Override
+    protected Command command(CompactionRequest request) {
+      return new Command.Compact(request.getRevision());
+    }
+
+    @Override
+    protected void answer(UnaryCall<CompactionRequest> call, ApplyResult.Compacted result) {
+      if (!call.request().getPhysical()) {
+        reply(call, result);
+        return;
+      }
+      CompletableFuture<Void> done =
+          result.physicalDone().thenCompose(_ -> context.stores().backend().commit());
+      var _ =
+          done.whenComplete(
+              (_, failure) ->
+                  call.loop()
+                      .execute(
+                          () -> {
+                            if (failure == null) {
+                              reply(call, result);
+                            } else if (failure.getCause() instanceof EtcdException replaced) {
+                              call.fail(replaced);
+                            } else {
+                              call.fail(CallErrors.stopped());
+                            }
+                          }));
+    }
+
+    private void reply(UnaryCall<CompactionRequest> call, ApplyResult.Compacted result) {
+      EtcdException refusal = result.refusal();
+      if (refusal != null) {
+        call.fail(refusal);
+      } else {
+        call.reply(
+            CompactionResponse.newBuilder()
+                .setHeader(context.headers().message(result.revision()))
+                .build());
+      }
+    }
+  }
+}

@@ -1,0 +1,272 @@
+package dev.etcdj.server.api.service;
+
+import dev.etcdj.mvcc.HashResult;
+import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.etcdserverpb.AlarmRequest;
+import dev.etcdj.proto.etcdserverpb.AlarmResponse;
+import dev.etcdj.proto.etcdserverpb.DefragmentRequest;
+import dev.etcdj.proto.etcdserverpb.DefragmentResponse;
+import dev.etcdj.proto.etcdserverpb.HashKVRequest;
+import dev.etcdj.proto.etcdserverpb.HashKVResponse;
+import dev.etcdj.proto.etcdserverpb.HashRequest;
+import dev.etcdj.proto.etcdserverpb.HashResponse;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
+import dev.etcdj.proto.etcdserverpb.StatusRequest;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.cluster.admission.MaintenanceTask;
+import dev.etcdj.server.cluster.admission.RefusalReason;
+import dev.etcdj.server.statemachine.auth.Permission;
+import dev.etcdj.server.statemachine.state.ApplyResult;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// `etcdserverpb.Maintenance`: Status, alarms, hashes and backups.
+final class MaintenanceOperations {
+  private MaintenanceOperations() {}
+
+  static final class Status extends UnaryOperation<StatusRequest> {
+    private final StatusReporter reporter;
+
+    Status(StatusReporter reporter) {
+      super(
+          "etcdserverpb.Maintenance/Status",
+          StatusRequest.getDefaultInstance(),
+          LearnerPolicy.SERVED);
+      this.reporter = reporter;
+    }
+
+    @Override
+    public Permission permission(StatusRequest request) {
+      return Permission.ANY_USER;
+    }
+
+    @Override
+    public Route route(StatusRequest request) {
+      return Route.READ_SERIALIZABLE;
+    }
+
+    @Override
+    void read(UnaryCall<StatusRequest> call) {
+      call.reply(reporter.status());
+    }
+  }
+
+  /// MAINT-12. Walks the whole store: on a virtual thread of its own. Beyond the limit a call is
+  /// refused with "too many requests".
+  static final class HashKv extends UnaryOperation<HashKVRequest> {
+
+    private final ServiceContext context;
+
+    HashKv(ServiceContext context) {
+      super(
+          "etcdserverpb.Maintenance/HashKV",
+          HashKVRequest.getDefaultInstance(),
+          LearnerPolicy.REFUSED);
+      this.context = context;
+    }
+
+    @Override
+    public Permission permission(HashKVRequest request) {
+      return Permission.ROOT;
+    }
+
+    @Override
+    public Route route(HashKVRequest request) {
+      return Route.READ_SERIALIZABLE;
+    }
+
+    @Override
+    void read(UnaryCall<HashKVRequest> call) {
+      context.admission().begin(MaintenanceTask.HASH_KV);
+      Thread.ofVirtual().name("hash-kv").start(() -> hash(call));
+    }
+
+    private void hash(UnaryCall<HashKVRequest> call) {
+      try {
+        HashResult hash = context.stores().kv().hash(call.request().getRevision());
+        call.loop().execute(() -> call.reply(answer(hash)));
+      } catch (RuntimeException e) {
+        call.loop().execute(() -> CallErrors.thrown(call, name(), e));
+      } finally {
+        context.admission().end(MaintenanceTask.HASH_KV);
+      }
+    }
+
+    private HashKVResponse answer(HashResult hash) {
+      return HashKVResponse.newBuilder()
+          .setHeader(context.headers().message(hash.currentRevision()))
+          .setHash(hash.hash())
+          .setCompactRevision(hash.compactRevision())
+          .setHashRevision(hash.hashRevision())
+          .build();
+    }
+  }
+
+  /// MAINT-15..20.
+  static final class Snapshot extends StreamOperation<SnapshotRequest> {
+
+    private final ServiceContext context;
+    private final StatusReporter reporter;
+
+    Snapshot(ServiceContext context, StatusReporter reporter) {
+      super(
+          "etcdserverpb.Maintenance/Snapshot",
+          SnapshotRequest.getDefaultInstance(),
+          LearnerPolicy.SERVED,
+          true);
+      this.context = context;
+      this.reporter = reporter;
+    }
+
+    @Override
+    public Permission permission(SnapshotRequest request) {
+      return Permission.ROOT;
+    }
+
+    @Override
+    protected StreamHandler<SnapshotRequest> open(StreamCall call, Access access) {
+      return new SnapshotHandler(this, context, reporter.storageVersion(), call, access);
+    }
+  }
+
+  /// MAINT-10, MAINT-11. One at a time: it holds a view of the store for the whole walk.
+  static final class Hash extends UnaryOperation<HashRequest> {
+    private final ServiceContext context;
+
+    Hash(ServiceContext context) {
+      super(
+          "etcdserverpb.Maintenance/Hash", HashRequest.getDefaultInstance(), LearnerPolicy.REFUSED);
+      this.context = context;
+    }
+
+    @Override
+    public Permission permission(HashRequest request) {
+      return Permission.ROOT;
+    }
+
+    @Override
+    public Route route(HashRequest request) {
+      return Route.READ_SERIALIZABLE;
+    }
+
+    @Override
+    void read(UnaryCall<HashRequest> call) {
+      context.admission().begin(MaintenanceTask.HASH);
+      Thread.ofVirtual().name("hash").start(() -> hash(call));
+    }
+
+    private void hash(UnaryCall<HashRequest> call) {
+      try {
+        long revision = context.stores().kv().revision();
+        HashResponse answer =
+            HashResponse.newBuilder()
+                .setHeader(context.headers().message(revision))
+                .setHash(context.stores().kv().hashAll())
+                .build();
+        call.loop().execute(() -> call.reply(answer));
+      } catch (RuntimeException e) {
+        call.loop().execute(() -> CallErrors.thrown(call, name(), e));
+      } finally {
+        context.admission().end(MaintenanceTask.HASH);
+      }
+    }
+  }
+
+  /// MAINT-1..7. Only one at a time: another caller hears "too many requests".
+  static final class Defragment extends UnaryOperation<DefragmentRequest> {
+    private static final Logger LOG = LoggerFactory.getLogger(Defragment.class);
+
+    private final ServiceContext context;
+
+    Defragment(ServiceContext context) {
+      super(
+          "etcdserverpb.Maintenance/Defragment",
+          DefragmentRequest.getDefaultInstance(),
+          LearnerPolicy.REFUSED);
+      this.context = context;
+    }
+
+    @Override
+    public Permission permission(DefragmentRequest request) {
+      return Permission.ROOT;
+    }
+
+    @Override
+    public Route route(DefragmentRequest request) {
+      return Route.READ_SERIALIZABLE;
+    }
+
+    /// The copying is one long call into LMDB, which would hold a virtual thread's carrier.
+    @Override
+    void read(UnaryCall<DefragmentRequest> call) {
+      context.admission().begin(MaintenanceTask.DEFRAGMENT);
+      Thread.ofPlatform().daemon().name("defragment").start(() -> defragment(call));
+    }
+
+    private void defragment(UnaryCall<DefragmentRequest> call) {
+      try {
+        LOG.info("starting defragment");
+        if (!run()) {
+          // An automatic defragmentation is running.
+          throw RefusalReason.MAINTENANCE.exception();
+        }
+        LOG.info("finished defragment");
+        call.loop().execute(() -> call.reply(DefragmentResponse.getDefaultInstance()));
+      } catch (StorageException e) {
+        String reason = String.valueOf(e.getMessage());
+        call.failed(new EtcdException(RpcError.Code.UNKNOWN, reason));
+      } catch (RuntimeException e) {
+        call.loop().execute(() -> CallErrors.thrown(call, name(), e));
+      }
+    }
+
+    /// Ends the task before the response is sent, so that the client's next call is admitted.
+    private boolean run() {
+      try {
+        return context.state().defragmentation().run();
+      } finally {
+        context.admission().end(MaintenanceTask.DEFRAGMENT);
+      }
+    }
+  }
+
+  static final class Alarm extends ProposedOperation<AlarmRequest, ApplyResult.Alarms> {
+    private final ServiceContext context;
+
+    Alarm(ServiceContext context) {
+      super(
+          "etcdserverpb.Maintenance/Alarm",
+          AlarmRequest.getDefaultInstance(),
+          LearnerPolicy.REFUSED,
+          InternalRaftRequest.ALARM_FIELD_NUMBER,
+          ApplyResult.Alarms.class);
+      this.context = context;
+    }
+
+    @Override
+    public Permission permission(AlarmRequest request) {
+      boolean asks = request.getAction() == AlarmRequest.AlarmAction.GET;
+      return asks ? Permission.ANY_USER : Permission.ROOT;
+    }
+
+    /// Looks at the action only now: who may not ask is not told what is wrong with it.
+    @Override
+    protected byte[] body(UnaryCall<AlarmRequest> call) {
+      if (call.request().getAction() == AlarmRequest.AlarmAction.UNRECOGNIZED) {
+        throw new EtcdException(RpcError.Code.INVALID_ARGUMENT, "etcdserver: unknown alarm action");
+      }
+      return call.requestBytes();
+    }
+
+    @Override
+    protected void answer(UnaryCall<AlarmRequest> call, ApplyResult.Alarms result) {
+      call.reply(
+          AlarmResponse.newBuilder()
+              .setHeader(context.headers().message(result.revision()))
+              .addAllAlarms(result.alarms())
+              .build());
+    }
+  }
+}

@@ -1,0 +1,132 @@
+package dev.etcdj.server.api.service;
+
+import com.google.protobuf.MessageLite;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.api.login.Credentials;
+import dev.etcdj.server.cluster.admission.Admission;
+import dev.etcdj.server.statemachine.auth.AuthInfo;
+
+/// The stages of every request, on every transport. Their order decides which error a client sees
+/// when several apply, so it is etcd's:
+///
+/// 1. preconditions: learner, version of the client, leader (KV-20)
+/// 2. quota, then validation (KV-21)
+/// 3. a write: overload, authentication, authorisation unless apply does it, proposal (KV-22); a
+///    read: the read index if it is linearizable, authentication, authorisation, the read (KV-50,
+///    AUTH-78)
+///
+/// [UnaryLifecycle] and [StreamLifecycle] hold the state of a call and turn what a stage throws
+/// into its error. Everything runs on the call's loop and does not block.
+public final class Pipeline {
+  private final ServiceContext context;
+  private final Operations operations;
+  private final Preconditions preconditions;
+  private final Admission admission;
+  private final Access access;
+  private final OpenStreams streams = new OpenStreams();
+
+  public Pipeline(
+      ServiceContext context,
+      StatusReporter status,
+      Credentials credentials,
+      Authenticator authenticator) {
+    this.context = context;
+    this.operations = Operations.of(context, status, credentials, this);
+    this.preconditions = new Preconditions(context.membership(), context.raft());
+    this.admission = context.admission();
+    this.access = new Access(authenticator, context.stores());
+    var _ =
+        new LeaderMonitor(
+            context.raft(), context.timers(), context.limits().electionTimeoutNanos(), streams);
+  }
+
+  /// What there is to serve.
+  public Operations operations() {
+    return operations;
+  }
+
+  public Admission admission() {
+    return admission;
+  }
+
+  /// Stage 1.
+  ///
+  /// @return false if the call has been ended with an error
+  boolean checkPreconditions(Operation<?> operation, Call call) {
+    EtcdException refusal = preconditions.refusal(operation, call);
+    if (refusal != null) {
+      call.fail(refusal);
+    }
+    return refusal == null;
+  }
+
+  /// Stages 2 and 3 of a unary call.
+  ///
+  /// @param wireBytes the size of the request in the transport's buffers
+  <Q extends MessageLite> void start(UnaryLifecycle<Q> call, int wireBytes) {
+    UnaryOperation<Q> operation = call.operation;
+    Q request = call.request();
+    if (!context.state().space().allows(operation.quotaCost(request))) {
+      // The error is sent once the alarm is raised (KV-120).
+      context.state().space().refuse(() -> call.failed(RpcError.NO_SPACE.exception()));
+      return;
+    }
+    operation.validate(request);
+    admission.checkRequest(call.permit(), wireBytes, operation.heapCost(request));
+    if (operation.route(request) != UnaryOperation.Route.READ_LINEARIZABLE) {
+      resume(call);
+    } else if (operation.learners() == LearnerPolicy.SERIALIZABLE_ONLY
+        && preconditions.isLearner()) {
+      call.fail(RpcError.NOT_SUPPORTED_FOR_LEARNER.exception());
+    } else {
+      context.reads().await(call);
+    }
+  }
+
+  /// Stage 3, which begins again whenever the call has waited: for the read index, for its token to
+  /// be known, or for admission.
+  <Q extends MessageLite> void resume(UnaryLifecycle<Q> call) {
+    UnaryOperation<Q> operation = call.operation;
+    Q request = call.request();
+    switch (operation.route(request)) {
+      case PROPOSE -> propose(operation, call, request);
+      case COMPOSED -> operation.read(call);
+      case READ_SERIALIZABLE, READ_LINEARIZABLE -> {
+        AuthInfo who = access.admitted(operation, request, call, call);
+        if (who != null) {
+          operation.read(call, who);
+        }
+      }
+    }
+  }
+
+  private <Q extends MessageLite> void propose(
+      UnaryOperation<Q> operation, UnaryLifecycle<Q> call, Q request) {
+    if (context.proposer().isStopped()) {
+      throw CallErrors.stopped();
+    }
+    admission.checkProposal(call.permit(), operation.revokesLease());
+    AuthInfo who = access.authenticate(call, call);
+    if (who != null
+        && access.authorise(who, operation, request, call)
+        && admission.awaitWatchers(call.permit(), call)
+        && call.reserveResponse()) {
+      operation.propose(context.proposer(), call, who);
+    }
+  }
+
+  /// Serves a stream. Its handler authorises it, since some streams do so for each request.
+  <Q extends MessageLite> StreamHandler<Q> open(StreamOperation<Q> operation, StreamCall call) {
+    StreamHandler<Q> handler = operation.open(call, access);
+    call.onClose(() -> streams.remove(call));
+    streams.add(call, call.requiresLeader(), !operation.takesOneRequest());
+    return handler;
+  }
+
+  /// Ends the streams that would never end by themselves, now and from now on: the member is about
+  /// to stop, and their clients should go on elsewhere. Any thread.
+  public void drain() {
+    streams.drain();
+  }
+}

@@ -1,0 +1,173 @@
+package dev.etcdj.server.api.service;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.mvcc.KvStore;
+import dev.etcdj.mvcc.txn.RangeQuery;
+import dev.etcdj.mvcc.txn.RangeResult;
+import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.cluster.read.ReadCallback;
+import dev.etcdj.server.statemachine.auth.AuthInfo;
+import dev.etcdj.server.statemachine.wire.Commands;
+import dev.etcdj.server.statemachine.wire.KeyRanges;
+import dev.etcdj.server.statemachine.wire.Replies;
+import dev.etcdj.server.statemachine.wire.StoredKeyValue;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// One `RangeStream`: reads a chunk whenever the client has room for one, so nothing piles up and
+/// no snapshot of the store is held meanwhile (KV-55..61).
+final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallback, Runnable {
+  private static final long FIRST_CHUNK_KEYS = 10;
+
+  private final KvOperations.RangeStream operation;
+  private final ServiceContext context;
+  private final StreamCall call;
+  private final Access access;
+  private @Nullable RangeRequest request;
+  private @Nullable RangeQuery query;
+  private AuthInfo who = AuthInfo.NONE;
+  private boolean queued;
+
+  // Set by the first chunk: what is read, what the last chunk tells, and where to go on.
+  private boolean begun;
+  private long revision;
+  private long headerRevision;
+  private long count;
+  private long left;
+  private long chunkKeys = FIRST_CHUNK_KEYS;
+  private ByteString from = ByteString.EMPTY;
+
+  RangeStreamHandler(
+      KvOperations.RangeStream operation, ServiceContext context, StreamCall call, Access access) {
+    this.operation = operation;
+    this.context = context;
+    this.call = call;
+    this.access = access;
+    call.request(2);
+  }
+
+  @Override
+  public void onRequest(RangeRequest received) {
+    request = received;
+  }
+
+  @Override
+  public void onHalfClose() {
+    RangeRequest received = request;
+    if (received == null) {
+      call.fail(new EtcdException(RpcError.Code.INTERNAL, "half-closed without a request"));
+      return;
+    }
+    Validation.rangeStream(received);
+    if (received.getSerializable()) {
+      begin();
+    } else {
+      context.reads().await(this);
+    }
+  }
+
+  /// What is acknowledged may be read, or the caller can be recognised.
+  @Override
+  public void ready() {
+    call.loop().execute(this::begin);
+  }
+
+  @Override
+  public void failed(EtcdException why) {
+    call.failed(why);
+  }
+
+  private void begin() {
+    RangeRequest received = request;
+    AuthInfo admitted =
+        call.hasEnded() || received == null
+            ? null
+            : access.admitted(operation, received, call, this);
+    if (admitted == null || received == null) {
+      return;
+    }
+    who = admitted;
+    call.open();
+    query = Commands.query(received);
+    from = received.getKey();
+    left = received.getLimit() > 0 ? received.getLimit() : Long.MAX_VALUE;
+    onReady();
+  }
+
+  /// Waits for its turn: what is sent from here would make room, and so on without end.
+  @Override
+  public void onReady() {
+    if (!queued) {
+      queued = true;
+      call.loop().enqueueBackground(this);
+    }
+  }
+
+  /// Sends a chunk if there is room for one.
+  @Override
+  public void run() {
+    queued = false;
+    RangeQuery asked = query;
+    if (asked == null || from.isEmpty() || call.hasEnded() || !call.isReady()) {
+      return;
+    }
+    try {
+      sendChunk(asked);
+      onReady();
+    } catch (RuntimeException e) {
+      CallErrors.thrown(call, operation.name(), e);
+    }
+  }
+
+  private void sendChunk(RangeQuery asked) {
+    long keys = Math.min(chunkKeys, left);
+    RangeQuery chunk = chunk(asked, keys);
+    KvStore store = context.stores().kv();
+    RangeResult result = begun ? store.rangeChunk(chunk) : store.range(chunk);
+    if (!begun) {
+      begun = true;
+      // An older revision stays as asked, the current one is pinned (KV-57).
+      revision = asked.revision() > 0 ? asked.revision() : result.revision();
+      headerRevision = result.revision();
+      count = result.count();
+    }
+    List<byte[]> kvs = result.kvs();
+    left -= kvs.size();
+    boolean last = !result.more() || left == 0 || kvs.isEmpty();
+    if (last) {
+      // KV-61
+      Access.requireCurrent(who, context.stores());
+    }
+    Replies.Range reply =
+        last
+            ? new Replies.Range(context.headers().encode(headerRevision), kvs, result.more(), count)
+            : new Replies.Range(null, kvs, false, 0);
+    call.send(Replies.Wrapped.chunk(reply));
+    if (last) {
+      call.complete();
+      return;
+    }
+    from = KeyRanges.after(StoredKeyValue.key(kvs.getLast()));
+    adjust(reply.serializedSize());
+  }
+
+  private RangeQuery chunk(RangeQuery asked, long keys) {
+    return RangeQuery.of(from, asked.rangeEnd())
+        .withRevision(begun ? revision : asked.revision())
+        .withLimit(keys)
+        .withKeysOnly(asked.keysOnly())
+        .withCountOnly(asked.countOnly());
+  }
+
+  /// KV-60.
+  private void adjust(int bytes) {
+    int target = context.limits().maxRequestBytes();
+    if (bytes < target / 2) {
+      chunkKeys = Math.min(chunkKeys * 2, Integer.MAX_VALUE);
+    } else if (bytes > 2L * target) {
+      chunkKeys = Math.max(1, chunkKeys / 2);
+    }
+  }
+}

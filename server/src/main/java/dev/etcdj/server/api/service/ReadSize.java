@@ -1,0 +1,47 @@
+package dev.etcdj.server.api.service;
+
+import dev.etcdj.mvcc.KvStore;
+import dev.etcdj.mvcc.txn.RangeCost;
+import dev.etcdj.mvcc.txn.RangeQuery;
+import dev.etcdj.mvcc.txn.TxnOp;
+import java.util.List;
+
+/// Tells reads that an event loop may do itself from those that would keep it from other clients.
+final class ReadSize {
+  /// A read of no more keys is done on the event loop.
+  private static final int SMALL_RANGE_KEYS = 1_000;
+
+  /// So is one that walks no more of the index for its count.
+  private static final int COUNTED_KEYS = 100_000;
+
+  /// And so is one whose values are about this long together.
+  private static final long SMALL_BYTES = 2 << 20;
+
+  private ReadSize() {}
+
+  /// Whether the read touches few keys for sure.
+  static boolean isSmall(KvStore kv, RangeQuery query) {
+    return query.rangeEnd().isEmpty() || share(kv, query) <= 1;
+  }
+
+  /// Whether the ranges of a transaction's branch do so together.
+  static boolean isSmall(KvStore kv, List<TxnOp> ops) {
+    double shares = 0;
+    for (TxnOp op : ops) {
+      if (op instanceof TxnOp.Range range) {
+        shares += share(kv, range.query());
+      }
+    }
+    return shares <= 1;
+  }
+
+  /// The read's part of what an event loop may do, by the limit that it comes closest to.
+  private static double share(KvStore kv, RangeQuery query) {
+    RangeCost cost = kv.estimate(query);
+    double keys = cost.keys();
+    double bytes = query.keysOnly() ? 0 : keys * kv.bytesPerVersion();
+    return Math.max(
+        Math.max(keys / SMALL_RANGE_KEYS, (double) cost.countedKeys() / COUNTED_KEYS),
+        bytes / SMALL_BYTES);
+  }
+}

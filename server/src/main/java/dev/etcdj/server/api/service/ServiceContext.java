@@ -1,0 +1,88 @@
+package dev.etcdj.server.api.service;
+
+import dev.etcdj.mvcc.watch.WatchHub;
+import dev.etcdj.server.cluster.admission.Admission;
+import dev.etcdj.server.cluster.lease.LeaseRenewals;
+import dev.etcdj.server.cluster.propose.Proposer;
+import dev.etcdj.server.cluster.propose.RequestIds;
+import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.cluster.raftnode.RaftHandle;
+import dev.etcdj.server.cluster.read.LinearizableReads;
+import dev.etcdj.server.cluster.reconfig.MemberChanges;
+import dev.etcdj.server.durable.snapshot.SnapshotSource;
+import dev.etcdj.server.membership.Membership;
+import dev.etcdj.server.statemachine.apply.Applier;
+import dev.etcdj.server.statemachine.space.Defragmentation;
+import dev.etcdj.server.statemachine.space.StoreSpace;
+import dev.etcdj.server.statemachine.state.ReplicatedState;
+import dev.etcdj.server.statemachine.wire.ResponseHeaders;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/// The parts of a member that operations stand on, in groups.
+///
+/// @param leases renewals and queries, wherever the leader is
+/// @param timers for what is checked now and then
+/// @param snapshots writes the applied state into a file that goes when it is closed
+public record ServiceContext(
+    Limits limits,
+    State state,
+    Consensus consensus,
+    LeaseRenewals leases,
+    WatchHub watches,
+    Timers timers,
+    ResponseHeaders headers,
+    BigReads bigReads,
+    Admission admission,
+    Supplier<CompletableFuture<SnapshotSource>> snapshots,
+    WatchTimes watchTimes) {
+
+  /// @param version as reported by Status (CLUS-130)
+  /// @param quotaConfiguredBytes as configured (CLUS-131)
+  public record Limits(
+      String version,
+      int maxTxnOps,
+      int maxRequestBytes,
+      long quotaConfiguredBytes,
+      long electionTimeoutNanos) {}
+
+  /// What the log has made of this member so far.
+  public record State(
+      ReplicatedState stores,
+      Membership membership,
+      Applier applier,
+      StoreSpace space,
+      Defragmentation defragmentation) {}
+
+  /// The ways into the log, and of reading after it.
+  public record Consensus(
+      RaftHandle raft,
+      Proposer proposer,
+      LinearizableReads reads,
+      RequestIds ids,
+      MemberChanges changes) {}
+
+  RaftHandle raft() {
+    return consensus.raft();
+  }
+
+  Proposer proposer() {
+    return consensus.proposer();
+  }
+
+  LinearizableReads reads() {
+    return consensus.reads();
+  }
+
+  MemberChanges changes() {
+    return consensus.changes();
+  }
+
+  ReplicatedState stores() {
+    return state.stores();
+  }
+
+  Membership membership() {
+    return state.membership();
+  }
+}

@@ -1,0 +1,251 @@
+package dev.etcdj.server.api.service;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
+import dev.etcdj.proto.etcdserverpb.SnapshotResponse;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.cluster.admission.MaintenanceTask;
+import dev.etcdj.server.cluster.read.ReadCallback;
+import dev.etcdj.server.durable.snapshot.SnapshotSource;
+import dev.etcdj.server.statemachine.wire.WireMessage;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// One `Maintenance.Snapshot`: the state of one moment as a bbolt file in messages of 32 KiB, then
+/// its SHA-256 (MAINT-15..18).
+///
+/// A virtual thread reads the file and is [#CHUNKS_AHEAD] messages ahead of the caller at most. A
+/// caller that takes nothing for [#STALL_NANOS], or up to twice as long, loses the call: the rest
+/// of its file waits on this member's disk, and only a few backups run at once.
+final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallback {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotHandler.class);
+  private static final long STALL_NANOS = TimeUnit.MINUTES.toNanos(5);
+  private static final int CHUNK_BYTES = 32 << 10;
+  private static final int CHUNKS_AHEAD = 16;
+
+  private final MaintenanceOperations.Snapshot operation;
+  private final ServiceContext context;
+  private final String version;
+  private final StreamCall call;
+  private final Access access;
+  private final Semaphore room = new Semaphore(CHUNKS_AHEAD);
+
+  /// Sent while there was no room in the transport. On the call's loop.
+  private int unread;
+
+  /// Whether a message was sent since the last look. On the call's loop.
+  private boolean moved;
+
+  /// Written on the call's loop, read by the thread that sends.
+  private volatile boolean ended;
+
+  SnapshotHandler(
+      MaintenanceOperations.Snapshot operation,
+      ServiceContext context,
+      String version,
+      StreamCall call,
+      Access access) {
+    this.operation = operation;
+    this.context = context;
+    this.version = version;
+    this.call = call;
+    this.access = access;
+    call.request(2);
+  }
+
+  @Override
+  public void onRequest(SnapshotRequest request) {}
+
+  @Override
+  public void onHalfClose() {
+    begin();
+  }
+
+  @Override
+  public void ready() {
+    call.loop().execute(this::begin);
+  }
+
+  @Override
+  public void failed(EtcdException why) {
+    call.failed(why);
+  }
+
+  private void begin() {
+    if (call.hasEnded()
+        || !access.permits(operation, SnapshotRequest.getDefaultInstance(), call, this)) {
+      return;
+    }
+    try {
+      context.admission().begin(MaintenanceTask.BACKUP);
+    } catch (EtcdException refusal) {
+      call.fail(refusal);
+      return;
+    }
+    call.open();
+    var _ =
+        context
+            .snapshots()
+            .get()
+            .whenComplete(
+                (source, failure) -> {
+                  if (failure != null) {
+                    context.admission().end(MaintenanceTask.BACKUP);
+                    call.failed(CallErrors.stopped());
+                  } else {
+                    lookLater();
+                    Thread.ofVirtual().name("snapshot-save").start(() -> send(source));
+                  }
+                });
+  }
+
+  private void lookLater() {
+    var _ = context.timers().after(STALL_NANOS, () -> call.loop().execute(this::endIfStalled));
+  }
+
+  private void endIfStalled() {
+    if (call.hasEnded()) {
+      return;
+    }
+    if (moved) {
+      moved = false;
+      lookLater();
+    } else {
+      giveUp(RpcError.Code.DEADLINE_EXCEEDED, "the receiver has taken nothing for 5 minutes");
+    }
+  }
+
+  /// Any thread.
+  private void giveUp(RpcError.Code code, String why) {
+    LOG.atWarn().addKeyValue("error", why).log("failed to send database snapshot to client");
+    call.failed(new EtcdException(code, "etcdserver: cannot send the snapshot: " + why));
+  }
+
+  private void send(SnapshotSource source) {
+    try (source) {
+      Chunks chunks = new Chunks(source.bytes());
+      LOG.atInfo()
+          .addKeyValue("total-bytes", source.bytes())
+          .log("sending database snapshot to client");
+      source.writeTo(chunks);
+      chunks.finish();
+      LOG.atInfo()
+          .addKeyValue("total-bytes", source.bytes())
+          .log("successfully sent database snapshot to client");
+      call.loop().execute(call::complete);
+    } catch (IOException | RuntimeException failure) {
+      if (!ended) {
+        giveUp(RpcError.Code.INTERNAL, String.valueOf(failure.getMessage()));
+      }
+    } finally {
+      context.admission().end(MaintenanceTask.BACKUP);
+    }
+  }
+
+  @Override
+  public void onReady() {
+    room.release(unread);
+    unread = 0;
+  }
+
+  @Override
+  public void onEnd() {
+    ended = true;
+    room.release(CHUNKS_AHEAD);
+  }
+
+  /// Cuts what is written into messages.
+  private final class Chunks extends OutputStream {
+    private final MessageDigest digest = sha256();
+    /// Used in turn: one fills, the others are on their way to the call's loop, which copies them.
+    private final byte[][] chunks = new byte[CHUNKS_AHEAD + 1][CHUNK_BYTES];
+
+    private byte[] chunk = chunks[0];
+    private int sent;
+    private int filled;
+    private long remaining;
+
+    Chunks(long bytes) {
+      remaining = bytes;
+    }
+
+    @Override
+    public void write(int one) throws IOException {
+      write(new byte[] {(byte) one}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int from, int length) throws IOException {
+      digest.update(bytes, from, length);
+      int at = from;
+      while (at < from + length) {
+        int taken = Math.min(CHUNK_BYTES - filled, from + length - at);
+        System.arraycopy(bytes, at, chunk, filled, taken);
+        filled += taken;
+        at += taken;
+        if (filled == CHUNK_BYTES) {
+          sendChunk();
+        }
+      }
+    }
+
+    private void sendChunk() throws IOException {
+      remaining -= filled;
+      sendBlob(UnsafeByteOperations.unsafeWrap(chunk, 0, filled));
+      filled = 0;
+      chunk = chunks[++sent % chunks.length];
+    }
+
+    /// Sends what is left, then the digest.
+    void finish() throws IOException {
+      if (filled > 0) {
+        sendChunk();
+      }
+      sendBlob(UnsafeByteOperations.unsafeWrap(digest.digest()));
+    }
+
+    private void sendBlob(ByteString blob) throws IOException {
+      room.acquireUninterruptibly();
+      if (ended) {
+        throw new IOException("the caller is gone");
+      }
+      WireMessage message =
+          WireMessage.of(
+              SnapshotResponse.newBuilder()
+                  .setRemainingBytes(remaining)
+                  .setBlob(blob)
+                  .setVersion(version)
+                  .build());
+      call.loop().execute(() -> deliver(message));
+    }
+
+    private void deliver(WireMessage message) {
+      if (call.hasEnded()) {
+        return;
+      }
+      call.send(message);
+      moved = true;
+      if (call.isReady()) {
+        room.release();
+      } else {
+        unread++;
+      }
+    }
+
+    private static MessageDigest sha256() {
+      try {
+        return MessageDigest.getInstance("SHA-256");
+      } catch (NoSuchAlgorithmException e) {
+        throw new IllegalStateException(e);
+      }
+    }
+  }
+}

@@ -1,0 +1,189 @@
+package dev.etcdj.server.api.service;
+
+import com.google.protobuf.MessageLite;
+import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.statemachine.wire.WireMessage;
+import org.jspecify.annotations.Nullable;
+
+/// A streaming call from its admission to its last byte, on every transport. It stands between the
+/// adapter and the [StreamHandler]: the handler hears nothing after the end, and what it throws
+/// ends this call only.
+@OwnedBy("event-loop")
+public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
+    implements StreamCall {
+  private final StreamOperation<Q> operation;
+  private final StreamTransport transport;
+  private final Messages messages = new Messages();
+
+  /// Null before the stream is served and after it has ended.
+  private @Nullable StreamHandler<Q> handler;
+
+  private boolean headersSent;
+
+  public StreamLifecycle(
+      Pipeline pipeline,
+      StreamOperation<Q> operation,
+      CallOrigin origin,
+      StreamTransport transport) {
+    super(pipeline, operation, origin);
+    this.operation = operation;
+    this.transport = transport;
+  }
+
+  // ---- from the adapter -------------------------------------------------------------------------
+
+  /// Begins to serve an admitted call. No request may be delivered before this returns.
+  public void onOpen() {
+    if (!hasEnded() && pipeline.checkPreconditions(operation, this)) {
+      start();
+    }
+  }
+
+  /// Serves a stream whose preconditions hold.
+  void start() {
+    try {
+      handler = pipeline.open(operation, this);
+    } catch (RuntimeException e) {
+      thrown(e);
+    }
+    if (hasEnded()) {
+      release();
+    }
+  }
+
+  /// A request that the handler has asked for has arrived.
+  public void onRequest(Q request) {
+    try {
+      if (handler != null) {
+        handler.onRequest(request);
+      }
+    } catch (RuntimeException e) {
+      thrown(e);
+    }
+  }
+
+  /// The client sends no more requests.
+  public void onHalfClose() {
+    try {
+      if (handler != null) {
+        handler.onHalfClose();
+      }
+    } catch (RuntimeException e) {
+      thrown(e);
+    }
+  }
+
+  /// The transport has room for a message again.
+  public void onReady() {
+    try {
+      if (handler != null) {
+        handler.onReady();
+      }
+    } catch (RuntimeException e) {
+      thrown(e);
+    }
+  }
+
+  @Override
+  void release() {
+    StreamHandler<Q> ending = handler;
+    handler = null;
+    messages.putBack = null;
+    runCloseActions();
+    if (ending != null) {
+      ending.onEnd();
+    }
+  }
+
+  // ---- for the handler --------------------------------------------------------------------------
+
+  @Override
+  public void request(int count) {
+    transport.request(count);
+  }
+
+  @Override
+  public void open() {
+    if (!headersSent && !hasEnded()) {
+      headersSent = true;
+      transport.sendHeaders();
+    }
+  }
+
+  @Override
+  public boolean isReady() {
+    return !hasEnded() && transport.isReady();
+  }
+
+  @Override
+  public void limitQueuedBytes(int bytes) {
+    transport.limitQueuedBytes(bytes);
+  }
+
+  @Override
+  public void send(WireMessage message) {
+    if (!hasEnded()) {
+      open();
+      transport.send(message);
+    }
+  }
+
+  @Override
+  public boolean sendNext(MessageSource source) {
+    messages.source = source;
+    WireMessage first = hasEnded() ? null : messages.poll();
+    if (first == null) {
+      return false;
+    }
+    open();
+    return transport.sendBatch(first, messages);
+  }
+
+  @Override
+  public void complete() {
+    end(null);
+  }
+
+  @Override
+  public void fail(EtcdException why) {
+    end(why);
+  }
+
+  @Override
+  public void failed(EtcdException why) {
+    loop().execute(() -> fail(why));
+  }
+
+  private void end(@Nullable EtcdException error) {
+    if (finish()) {
+      release();
+      transport.sendStatus(error == null ? null : pipeline.admission().record(error));
+    }
+  }
+
+  /// The messages of a handler, for a transport that sends several in one write.
+  public static final class Messages implements MessageSource {
+    private @Nullable MessageSource source;
+    private @Nullable WireMessage putBack;
+
+    private Messages() {}
+
+    @Override
+    public @Nullable WireMessage poll() {
+      WireMessage kept = putBack;
+      putBack = null;
+      return kept != null || source == null ? kept : source.poll();
+    }
+
+    @Override
+    public boolean mayFollow() {
+      return source != null && source.mayFollow();
+    }
+
+    /// Keeps a message that did not fit; the next write begins with it.
+    public void putBack(WireMessage message) {
+      putBack = message;
+    }
+  }
+}

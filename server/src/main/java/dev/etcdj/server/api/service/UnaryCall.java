@@ -1,0 +1,41 @@
+package dev.etcdj.server.api.service;
+
+import com.google.protobuf.MessageLite;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.cluster.propose.Proposal;
+import dev.etcdj.server.cluster.propose.ProposalCallback;
+import dev.etcdj.server.cluster.read.ReadCallback;
+import dev.etcdj.server.statemachine.wire.WireMessage;
+
+/// A call with one request and one response, as its operation sees it. It is also the callback of
+/// its own proposal or read, so that waiting costs no object. [UnaryLifecycle] implements it.
+public interface UnaryCall<Q extends MessageLite> extends Call, ProposalCallback, ReadCallback {
+  /// The request.
+  Q request();
+
+  /// The request as it came in.
+  byte[] requestBytes();
+
+  /// Takes note of the proposal whose answer the call waits for: it is given up when the caller
+  /// is gone.
+  void waitsFor(Proposal proposal);
+
+  /// Records that a write of this call was applied, for an operation that takes the result of its
+  /// proposal itself. From here on no error tells the client to try again.
+  void markApplied();
+
+  /// Ends the call with its reply; a call that has ended already stays as it is.
+  void reply(WireMessage message);
+
+  /// Ends the call with a reply that is written on this thread, off the call's loop: for long
+  /// ones. Only for whoever the call was handed to, so that nothing else answers it.
+  void replyHere(WireMessage message);
+
+  /// As [#reply], with a generated message.
+  default void reply(MessageLite message) {
+    reply(WireMessage.of(message));
+  }
+
+  @Override
+  void failed(EtcdException why);
+}

@@ -1,0 +1,260 @@
+package dev.etcdj.server.api.service;
+
+import com.google.protobuf.MessageLite;
+import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.cluster.admission.Admission;
+import dev.etcdj.server.cluster.admission.ResponseMemory;
+import dev.etcdj.server.cluster.admission.Waiter;
+import dev.etcdj.server.cluster.propose.Proposal;
+import dev.etcdj.server.statemachine.state.ApplyResult;
+import dev.etcdj.server.statemachine.wire.WireMessage;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// A unary call from its admission to its last byte, on every transport. It is also the callback of
+/// whatever the call waits for, and brings the call back to its loop.
+///
+/// Invariant: once a proposal of the call was applied, the call ends with its response or with an
+/// error that leaves the outcome unknown, never with one that tells the client to try again.
+@OwnedBy("event-loop")
+public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
+    implements UnaryCall<Q>, Waiter, Runnable {
+  final UnaryOperation<Q> operation;
+  private final UnaryTransport transport;
+  private @Nullable Q request;
+  private byte @Nullable [] requestBytes;
+  private @Nullable Proposal proposal;
+  private boolean applied;
+  private ResponseMemory.@Nullable Reservation reservation;
+
+  /// A response that waits for memory.
+  private @Nullable WireMessage waitingResponse;
+
+  // Written by other threads, one at a time, and handed over by the loop's queue.
+  private @Nullable ApplyResult result;
+  private @Nullable EtcdException error;
+
+  public UnaryLifecycle(
+      Pipeline pipeline, UnaryOperation<Q> operation, CallOrigin origin, UnaryTransport transport) {
+    super(pipeline, operation, origin);
+    this.operation = operation;
+    this.transport = transport;
+  }
+
+  /// The request of an admitted call has arrived.
+  ///
+  /// @param bytes what it was parsed from; null if it did not arrive as protobuf
+  public void onRequest(Q received, byte @Nullable [] bytes) {
+    if (!hasEnded() && pipeline.checkPreconditions(operation, this)) {
+      start(received, bytes);
+    }
+  }
+
+  /// Serves a request whose preconditions hold.
+  void start(Q received, byte @Nullable [] bytes) {
+    request = received;
+    requestBytes = bytes;
+    try {
+      pipeline.start(this, bytes == null ? 0 : bytes.length);
+    } catch (RuntimeException e) {
+      thrown(e);
+    }
+    if (hasEnded()) {
+      // The transport may need a while to send a refusal, and in a flood the requests would fill
+      // the heap meanwhile.
+      request = null;
+      requestBytes = null;
+    }
+  }
+
+  public UnaryTransport transport() {
+    return transport;
+  }
+
+  /// Whether a proposal of this call was applied.
+  boolean isApplied() {
+    return applied;
+  }
+
+  @Override
+  void release() {
+    if (proposal != null) {
+      proposal.cancel();
+      proposal = null;
+    }
+    waitingResponse = null;
+    if (reservation != null) {
+      reservation.release();
+    }
+    runCloseActions();
+  }
+
+  // ---- for the operation ------------------------------------------------------------------------
+
+  @Override
+  public Q request() {
+    return Objects.requireNonNull(request, "the call has no request");
+  }
+
+  @Override
+  public byte[] requestBytes() {
+    return requestBytes != null ? requestBytes : request().toByteArray();
+  }
+
+  @Override
+  public void waitsFor(Proposal pending) {
+    proposal = pending;
+  }
+
+  @Override
+  public void markApplied() {
+    applied = true;
+    proposal = null;
+  }
+
+  @Override
+  public void fail(EtcdException why) {
+    if (finish()) {
+      releaseSlot();
+      boolean misleading = applied && CallErrors.meansNothingHappened(why);
+      transport.sendError(
+          misleading ? CallErrors.outcomeUnknown() : pipeline.admission().record(why));
+    }
+  }
+
+  // ---- the response -----------------------------------------------------------------------------
+
+  /// Reserves memory for the response of a write before it is proposed, so that results do not pile
+  /// up in the heap. While memory is plentiful an upper bound is reserved, which needs no read of
+  /// the store.
+  ///
+  /// @return false if the call has to wait; it then resumes in the pipeline
+  boolean reserveResponse() {
+    Admission admission = pipeline.admission();
+    if (reservation != null) {
+      return true;
+    }
+    long bound = operation.responseCost(request(), false);
+    if (!admission.isLargeResponse(bound) || reservation().reserveIfPlentiful(bound)) {
+      return true;
+    }
+    long expected = operation.responseCost(request(), true);
+    return !admission.isLargeResponse(expected)
+        || reservation().reserve(expected, admission.requestTimeoutNanos());
+  }
+
+  private ResponseMemory.Reservation reservation() {
+    if (reservation == null) {
+      reservation =
+          pipeline.admission().responses().newReservation(connection(), this::disconnect, this);
+    }
+    return reservation;
+  }
+
+  @Override
+  public void reply(WireMessage response) {
+    if (hasEnded()) {
+      return;
+    }
+    int bytes = response.serializedSize();
+    if (bytes == Integer.MAX_VALUE) {
+      fail(CallErrors.responseTooLarge());
+    } else if (!pipeline.admission().isLargeResponse(bytes)) {
+      if (reservation != null) {
+        reservation.release();
+      }
+      send(response);
+    } else if (!applied && operation.isRepeatable(request())) {
+      // A read that has to wait drops its response, and reads again when there is room.
+      if (reservation == null ? reservation().reserve(bytes, 0) : reservation.resize(bytes)) {
+        send(response);
+      }
+    } else {
+      replyWhenThereIsRoom(response, bytes);
+    }
+  }
+
+  private void replyWhenThereIsRoom(WireMessage response, int bytes) {
+    waitingResponse = response;
+    switch (reservation().resizeBuilt(bytes)) {
+      case RESERVED -> send(response);
+      case WAITING -> {}
+      case OVERFLOW -> {
+        waitingResponse = null;
+        fail(CallErrors.outcomeUnknown());
+      }
+    }
+  }
+
+  private void send(WireMessage response) {
+    waitingResponse = null;
+    if (finish()) {
+      if (reservation != null) {
+        reservation.sending();
+      }
+      transport.sendResponse(response);
+    }
+  }
+
+  @Override
+  public void replyHere(WireMessage response) {
+    if (response.serializedSize() == Integer.MAX_VALUE) {
+      failed(CallErrors.responseTooLarge());
+    } else {
+      transport.sendResponse(response);
+    }
+  }
+
+  // ---- from other threads -----------------------------------------------------------------------
+
+  @Override
+  public void done(ApplyResult outcome) {
+    result = outcome;
+    loop().execute(this);
+  }
+
+  /// A limiter calls this for one call after the other, and a call that goes on may release memory
+  /// for the next: run at once, they would nest without bound.
+  @Override
+  public void granted() {
+    loop().enqueue(this);
+  }
+
+  @Override
+  public void ready() {
+    loop().execute(this);
+  }
+
+  @Override
+  public void failed(EtcdException why) {
+    error = why;
+    loop().execute(this);
+  }
+
+  /// Goes on with what the call has waited for.
+  @Override
+  public void run() {
+    ApplyResult outcome = result;
+    result = null;
+    if (hasEnded()) {
+      return;
+    }
+    try {
+      if (error != null) {
+        fail(error);
+      } else if (outcome instanceof ApplyResult.Refused refused) {
+        fail(refused.error());
+      } else if (outcome != null) {
+        markApplied();
+        operation.applied(this, outcome);
+      } else if (waitingResponse != null) {
+        send(waitingResponse);
+      } else {
+        pipeline.resume(this);
+      }
+    } catch (RuntimeException e) {
+      thrown(e);
+    }
+  }
+}

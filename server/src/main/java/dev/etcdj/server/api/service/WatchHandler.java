@@ -1,0 +1,313 @@
+package dev.etcdj.server.api.service;
+
+import dev.etcdj.mvcc.watch.WatchMessage;
+import dev.etcdj.mvcc.watch.WatchSpec;
+import dev.etcdj.mvcc.watch.WatchStream;
+import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
+import dev.etcdj.proto.etcdserverpb.WatchRequest;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.cluster.read.ReadCallback;
+import dev.etcdj.server.statemachine.auth.AuthInfo;
+import dev.etcdj.server.statemachine.wire.WatchReply;
+import dev.etcdj.server.statemachine.wire.WireMessage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/// One `Watch` stream. It takes messages from its [WatchStream] in turns, and a turn begins only
+/// when the client has room. So a client that does not read holds the messages of one turn, which
+/// [WatchSendBudget] bounds. Requests are taken one by one, and not while their responses wait.
+final class WatchHandler
+    implements StreamHandler<WatchRequest>, StreamCall.MessageSource, ReadCallback, Runnable {
+  /// What every stream may queue without the shared budget, beside one message.
+  private static final int QUEUED_BYTES = 8 << 10;
+
+  private final WatchOperations.Watch operation;
+  private final ServiceContext context;
+  private final WatchSendBudget budget;
+  private final StreamCall call;
+  private final Access access;
+  private final WatchStream stream;
+  // Several wake-ups before the loop gets to send are one.
+  private final AtomicBoolean woken = new AtomicBoolean();
+  private final Runnable backgroundTurn = this::backgroundTurn;
+  private boolean backgroundQueued;
+
+  /// Bytes of all messages that were taken from the stream.
+  private long polledBytes;
+
+  /// What this stream holds of the budget, until the transport has room again.
+  private long acquiredBytes;
+
+  private boolean wantsRequest;
+
+  /// What the present round of sending has sent, and how many events.
+  private WatchTimes.@Nullable Kind sent;
+
+  private int events;
+
+  /// A request whose caller cannot be recognised yet.
+  private @Nullable WatchRequest held;
+
+  WatchHandler(
+      WatchOperations.Watch operation,
+      ServiceContext context,
+      WatchSendBudget budget,
+      StreamCall call,
+      Access access) {
+    this.budget = budget;
+    this.operation = operation;
+    this.context = context;
+    this.call = call;
+    this.access = access;
+    this.stream = context.watches().openStream(this::wake);
+    call.limitQueuedBytes(QUEUED_BYTES);
+    call.request(1);
+  }
+
+  /// The hub has something, or the client has room. Any thread.
+  private void wake() {
+    if (woken.compareAndSet(false, true)) {
+      call.loop().enqueue(this);
+    }
+  }
+
+  @Override
+  public void run() {
+    woken.set(false);
+    if (stream.isBehind()) {
+      queueBackgroundTurn();
+    } else {
+      sendAll();
+    }
+  }
+
+  private void queueBackgroundTurn() {
+    if (!backgroundQueued) {
+      backgroundQueued = true;
+      call.loop().enqueueBackground(backgroundTurn);
+    }
+  }
+
+  private void backgroundTurn() {
+    backgroundQueued = false;
+    if (call.isReady()) {
+      sendAll();
+    } else if (!call.hasEnded()) {
+      long polled = polledBytes;
+      call.loop().enqueueAfterPoll(() -> checkClientFull(polled));
+    }
+  }
+
+  /// A full queue may be waiting for this event loop: for the flush, for the connection's next turn
+  /// to write, or for a window update to be read. If it is still full after all of these, the
+  /// client has no room.
+  private void checkClientFull(long polledBefore) {
+    if (polledBytes == polledBefore && !call.hasEnded() && !call.isReady()) {
+      stream.clientFull();
+    }
+  }
+
+  // ---- requests ---------------------------------------------------------------------------------
+
+  @Override
+  public void onRequest(WatchRequest request) {
+    held = request;
+    serve(request);
+  }
+
+  private void serve(WatchRequest request) {
+    switch (request.getRequestUnionCase()) {
+      case CREATE_REQUEST -> {
+        if (!create(request)) {
+          return;
+        }
+      }
+      case CANCEL_REQUEST -> stream.cancel(request.getCancelRequest().getWatchId());
+      case PROGRESS_REQUEST -> stream.requestProgress();
+      // WATCH-1
+      case REQUESTUNION_NOT_SET -> {}
+    }
+    answered();
+  }
+
+  private void answered() {
+    held = null;
+    wantsRequest = true;
+    sendAll();
+  }
+
+  /// Makes a watcher, or says why not: a refusal ends no stream (WATCH-13).
+  ///
+  /// @return false when the caller cannot be recognised yet
+  private boolean create(WatchRequest request) {
+    WatchCreateRequest create = request.getCreateRequest();
+    try {
+      // Before the permission comes the revision (WATCH-10), which the stream looks at.
+      if (create.getStartRevision() >= 0) {
+        AuthInfo who = access.authenticate(call, this);
+        if (who == null) {
+          return false;
+        }
+        EtcdException refusal = access.refusal(who, operation, request);
+        if (refusal != null) {
+          throw refusal;
+        }
+      }
+      stream.create(spec(create));
+    } catch (EtcdException e) {
+      stream.refuse(AuthRefusals.reason(e));
+    }
+    return true;
+  }
+
+  /// The caller of the held request can be recognised now.
+  @Override
+  public void ready() {
+    call.loop()
+        .execute(
+            () -> {
+              if (held != null && !call.hasEnded()) {
+                serve(held);
+              }
+            });
+  }
+
+  /// The caller of the held request is nobody, or nobody can say.
+  @Override
+  public void failed(EtcdException why) {
+    if (!AuthRefusals.isRefusal(why)) {
+      call.failed(why);
+      return;
+    }
+    call.loop()
+        .execute(
+            () -> {
+              if (held != null && !call.hasEnded()) {
+                stream.refuse(AuthRefusals.reason(why));
+                answered();
+              }
+            });
+  }
+
+  /// Unknown filters are ignored (WATCH-55).
+  private static WatchSpec spec(WatchCreateRequest request) {
+    return new WatchSpec(
+        WatchOperations.Watch.key(request),
+        request.getRangeEnd(),
+        request.getStartRevision(),
+        request.getWatchId(),
+        request.getPrevKv(),
+        request.getProgressNotify(),
+        request.getFragment(),
+        request.getFiltersList().contains(WatchCreateRequest.FilterType.NOPUT),
+        request.getFiltersList().contains(WatchCreateRequest.FilterType.NODELETE));
+  }
+
+  /// The client's half-close ends nothing (WATCH-3).
+  @Override
+  public void onHalfClose() {}
+
+  // ---- responses --------------------------------------------------------------------------------
+
+  /// Called in the middle of a flush, which would not end while each stream that got room filled
+  /// it at once: waits for its turn instead.
+  @Override
+  public void onReady() {
+    stream.clientReady();
+    releaseBudget();
+    wake();
+  }
+
+  /// Sends one turn of messages if the client has room.
+  private void sendAll() {
+    if (call.hasEnded()) {
+      return;
+    }
+    call.open();
+    if (!call.isReady()) {
+      queueBackgroundTurn();
+      return;
+    }
+    long began = context.watchTimes().begin();
+    boolean more = sendTurn();
+    if (sent != null) {
+      context.watchTimes().sent(began, sent, events);
+      sent = null;
+      events = 0;
+    }
+    if (more) {
+      queueBackgroundTurn();
+    }
+    // A stream that always has more to send must still take requests.
+    if (wantsRequest && stream.acceptsControl()) {
+      wantsRequest = false;
+      call.request(1);
+    }
+  }
+
+  /// @return whether there may be more. If not, the stream wakes this handler when there is
+  private boolean sendTurn() {
+    releaseBudget();
+    long turnBegin = polledBytes;
+    do {
+      if (!call.sendNext(this)) {
+        return false;
+      }
+    } while (call.isReady() && polledBytes - turnBegin < WatchSendBudget.MAX_TURN_BYTES);
+
+    long fullAt = polledBytes;
+    long allowed = budget.turnBytes();
+    boolean more = true;
+    while (more && polledBytes - turnBegin < allowed && !call.hasEnded()) {
+      more = call.sendNext(this);
+    }
+    if (!call.hasEnded()) {
+      acquiredBytes = polledBytes - fullAt;
+      budget.acquire(acquiredBytes);
+    }
+    return more;
+  }
+
+  private void releaseBudget() {
+    if (acquiredBytes > 0) {
+      budget.release(acquiredBytes);
+      acquiredBytes = 0;
+    }
+  }
+
+  @Override
+  public @Nullable WireMessage poll() {
+    WatchMessage message = stream.poll();
+    if (message == null) {
+      return null;
+    }
+    count(message);
+    WatchReply reply = WatchReply.of(context.headers(), message);
+    polledBytes += reply.serializedSize();
+    return reply;
+  }
+
+  private void count(WatchMessage message) {
+    if (message instanceof WatchMessage.Events some) {
+      events += some.events().size();
+      sent = WatchTimes.Kind.EVENTS;
+    } else if (events == 0) {
+      sent =
+          message instanceof WatchMessage.Progress
+              ? WatchTimes.Kind.PROGRESS
+              : WatchTimes.Kind.CONTROL;
+    }
+  }
+
+  /// Messages of the past are long, and sent one at a time.
+  @Override
+  public boolean mayFollow() {
+    return !stream.isBehind();
+  }
+
+  @Override
+  public void onEnd() {
+    releaseBudget();
+    stream.close();
+  }
+}

@@ -1,0 +1,49 @@
+package dev.etcdj.server.api.service;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
+import dev.etcdj.proto.etcdserverpb.WatchRequest;
+import dev.etcdj.server.statemachine.auth.Permission;
+
+/// `etcdserverpb.Watch`.
+final class WatchOperations {
+  private WatchOperations() {}
+
+  static final class Watch extends StreamOperation<WatchRequest> {
+    private static final ByteString LEAST_KEY = ByteString.copyFrom(new byte[1]);
+
+    private final ServiceContext context;
+    private final WatchSendBudget sendBudget;
+
+    Watch(ServiceContext context) {
+      super(
+          "etcdserverpb.Watch/Watch",
+          WatchRequest.getDefaultInstance(),
+          LearnerPolicy.REFUSED,
+          false);
+      this.context = context;
+      this.sendBudget = new WatchSendBudget(context.watches().options().ringBytes() / 2);
+    }
+
+    /// An empty key stands for the least key (WATCH-10).
+    static ByteString key(WatchCreateRequest request) {
+      return request.getKey().isEmpty() ? LEAST_KEY : request.getKey();
+    }
+
+    /// Of each request: to watch is to read (AUTH-75). The range counts as it was sent, so that a
+    /// lone zero byte as its end asks for all that follows (WATCH-14).
+    @Override
+    public Permission permission(WatchRequest request) {
+      if (!request.hasCreateRequest()) {
+        return Permission.NOTHING;
+      }
+      WatchCreateRequest create = request.getCreateRequest();
+      return new Permission.Read(key(create), create.getRangeEnd());
+    }
+
+    @Override
+    protected StreamHandler<WatchRequest> open(StreamCall call, Access access) {
+      return new WatchHandler(this, context, sendBudget, call, access);
+    }
+  }
+}

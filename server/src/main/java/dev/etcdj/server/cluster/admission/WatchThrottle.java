@@ -1,0 +1,114 @@
+package dev.etcdj.server.cluster.admission;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/// Delays new writes while the member is late with the events of earlier writes, so that writers
+/// slow down before a watcher that reads falls behind.
+///
+/// Delayed writes resume in their order, in batches that double for as long as the backlog stays
+/// short: all at once they would cause the next backlog. After [#MAX_DELAY_NANOS] the write of a
+/// light client goes on and any other is refused. Beyond [#MAX_DELAYED] only light clients are
+/// queued, and the limit on open calls bounds those.
+///
+/// Thread-safe.
+final class WatchThrottle {
+
+  static final long MAX_DELAY_NANOS = 500_000_000L;
+  static final long POLL_NANOS = 2_000_000L;
+  static final int FIRST_BATCH = 32;
+
+  /// Further writes are refused at once, except those of light clients. A longer queue resumes as
+  /// one burst that causes the next backlog, and its calls fill the clients' own limits.
+  static final int MAX_DELAYED = 256;
+
+  private record Delayed(long sinceNanos, boolean lightClient) {}
+
+  private final LongSupplier backlogNanos;
+  private final Admission.Clock clock;
+
+  @GuardedBy("this")
+  private final Map<Waiter, Delayed> queue = new LinkedHashMap<>();
+
+  @GuardedBy("this")
+  private long batch = FIRST_BATCH;
+
+  @GuardedBy("this")
+  private long delayedTotal;
+
+  // Whether a poll is scheduled. Written under the lock; read by every write, which must not pass
+  // those in the queue.
+  private volatile boolean polling;
+
+  WatchThrottle(LongSupplier backlogNanos, Admission.Clock clock) {
+    this.backlogNanos = backlogNanos;
+    this.clock = clock;
+  }
+
+  /// @return true if the write may go on now; else `waiter` is called later
+  /// @throws dev.etcdj.proto.status.EtcdException `too many requests`
+  boolean pass(Waiter waiter, boolean lightClient) {
+    if (!polling && !isBacklogged()) {
+      return true;
+    }
+    boolean first;
+    synchronized (this) {
+      if (!lightClient && queue.size() >= MAX_DELAYED) {
+        throw RefusalReason.WATCH_BACKLOG.exception();
+      }
+      queue.put(waiter, new Delayed(clock.nanos().getAsLong(), lightClient));
+      delayedTotal++;
+      first = !polling;
+      polling = true;
+    }
+    if (first) {
+      clock.scheduler().after(POLL_NANOS, this::poll);
+    }
+    return false;
+  }
+
+  /// The call has ended.
+  synchronized void cancel(Waiter waiter) {
+    queue.remove(waiter);
+  }
+
+  synchronized long delayedTotal() {
+    return delayedTotal;
+  }
+
+  private boolean isBacklogged() {
+    return backlogNanos.getAsLong() > Admission.MAX_WATCH_BACKLOG_NANOS;
+  }
+
+  private void poll() {
+    boolean backlogged = isBacklogged();
+    long now = clock.nanos().getAsLong();
+    List<Waiter> resumed = new ArrayList<>();
+    List<Waiter> refused = new ArrayList<>();
+    boolean again;
+    synchronized (this) {
+      for (var writes = queue.entrySet().iterator(); writes.hasNext(); writes.remove()) {
+        Map.Entry<Waiter, Delayed> write = writes.next();
+        if (!backlogged && resumed.size() < batch) {
+          resumed.add(write.getKey());
+        } else if (now - write.getValue().sinceNanos() >= MAX_DELAY_NANOS) {
+          (write.getValue().lightClient() ? resumed : refused).add(write.getKey());
+        } else {
+          break;
+        }
+      }
+      again = !queue.isEmpty();
+      polling = again;
+      batch = backlogged || !again ? FIRST_BATCH : 2 * batch;
+    }
+    resumed.forEach(Waiter::granted);
+    refused.forEach(waiter -> waiter.failed(RefusalReason.WATCH_BACKLOG.exception()));
+    if (again) {
+      clock.scheduler().after(POLL_NANOS, this::poll);
+    }
+  }
+}

@@ -1,0 +1,156 @@
+package dev.etcdj.server.cluster.corruption;
+
+import com.google.gson.JsonParseException;
+import dev.etcdj.mvcc.HashResult;
+import dev.etcdj.mvcc.KvStore;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.cluster.peer.PeerClient;
+import dev.etcdj.server.cluster.peer.PeerServer;
+import dev.etcdj.server.membership.Member;
+import dev.etcdj.server.membership.MemberIds;
+import dev.etcdj.server.membership.Membership;
+import dev.etcdj.server.transport.http.HttpCall;
+import dev.etcdj.server.transport.http.HttpReply;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Hashes of the members' stores, over the peer port (MAINT-74).
+public final class PeerHashes {
+  private static final String PATH = "/members/hashkv";
+  private static final String CLUSTER_ID = "X-Etcd-Cluster-ID";
+  private static final int MAX_ANSWER_BYTES = 64 << 10;
+
+  /// Walks of the store at a time; more are told to ask again. Two leaders in a row and a member
+  /// that starts may ask at once.
+  private static final int MAX_HASHING = 4;
+
+  private final Membership membership;
+  private final PeerClient client;
+  private final long timeoutNanos;
+
+  /// What came of asking a member.
+  ///
+  /// @param hash null when there was no answer
+  /// @param error why not; empty when there was one
+  record Answer(Member member, @Nullable HashResult hash, String error) {}
+
+  /// @param timeoutNanos for each URL of a member
+  public PeerHashes(Membership membership, PeerClient client, long timeoutNanos) {
+    this.membership = membership;
+    this.client = client;
+    this.timeoutNanos = timeoutNanos;
+  }
+
+  /// Asks all other members for their hash at `revision`, and waits for them.
+  List<Answer> at(long revision) {
+    List<CompletableFuture<Answer>> asked = new ArrayList<>();
+    for (Member member : membership.members()) {
+      if (member.id() != membership.self()) {
+        asked.add(ask(member, revision));
+      }
+    }
+    return asked.stream().map(CompletableFuture::join).toList();
+  }
+
+  /// One URL after the other, until one answers.
+  private CompletableFuture<Answer> ask(Member member, long revision) {
+    CompletableFuture<Answer> answer =
+        CompletableFuture.completedFuture(new Answer(member, null, "it has no peer URL"));
+    for (String url : member.peerUrls()) {
+      answer =
+          answer.thenCompose(
+              known ->
+                  known.hash() != null
+                      ? CompletableFuture.completedFuture(known)
+                      : ask(member, url, revision));
+    }
+    return answer;
+  }
+
+  private CompletableFuture<Answer> ask(Member member, String url, long revision) {
+    return client
+        .call(
+            URI.create(url),
+            "GET",
+            PATH,
+            HashMessage.request(revision),
+            headers -> {
+              headers.set("Content-Type", "application/json");
+              headers.set(CLUSTER_ID, MemberIds.hex(membership.clusterId()));
+            },
+            timeoutNanos,
+            MAX_ANSWER_BYTES)
+        .handle(
+            (response, failure) -> {
+              if (response == null) {
+                return new Answer(member, null, String.valueOf(failure));
+              }
+              return read(member, response);
+            });
+  }
+
+  private static Answer read(Member member, PeerClient.Response response) {
+    if (response.status() != 200) {
+      String text = new String(response.body(), StandardCharsets.UTF_8).strip();
+      return new Answer(member, null, text);
+    }
+    try {
+      return new Answer(member, HashMessage.hash(response.body()), "");
+    } catch (JsonParseException e) {
+      return new Answer(member, null, String.valueOf(e.getMessage()));
+    }
+  }
+
+  /// Tells other members the hashes of this one's store.
+  public static void serve(PeerServer server, Membership membership, Supplier<KvStore> store) {
+    Semaphore places = new Semaphore(MAX_HASHING);
+    String cluster = MemberIds.hex(membership.clusterId());
+    server.addHandler(
+        "GET",
+        PATH,
+        call -> {
+          String asked = call.header(CLUSTER_ID);
+          if (asked != null && !asked.isEmpty() && !asked.equals(cluster)) {
+            return done(HttpReply.error(412, "cluster ID mismatch"));
+          }
+          if (!places.tryAcquire()) {
+            return done(HttpReply.error(503, "too many requests"));
+          }
+          CompletableFuture<HttpReply> reply = new CompletableFuture<>();
+          Thread.ofVirtual()
+              .name("hash-for-peer")
+              .start(
+                  () -> {
+                    try {
+                      reply.complete(answer(call, store.get()).with(CLUSTER_ID, cluster));
+                    } catch (RuntimeException e) {
+                      reply.completeExceptionally(e);
+                    } finally {
+                      places.release();
+                    }
+                  });
+          return reply;
+        });
+  }
+
+  private static CompletableFuture<HttpReply> done(HttpReply reply) {
+    return CompletableFuture.completedFuture(reply);
+  }
+
+  private static HttpReply answer(HttpCall call, KvStore store) {
+    try {
+      return HttpReply.json(200, HashMessage.answer(store.hash(HashMessage.revision(call.body()))));
+    } catch (JsonParseException e) {
+      return HttpReply.error(400, "error unmarshalling request");
+    } catch (EtcdException e) {
+      // Members hear the store's own words, without what clients see before them.
+      return HttpReply.error(400, e.text().replace("etcdserver: ", ""));
+    }
+  }
+}

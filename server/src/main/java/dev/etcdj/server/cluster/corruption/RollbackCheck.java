@@ -1,0 +1,220 @@
+package dev.etcdj.server.cluster.corruption;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.raft.check.LostEntries;
+import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.durable.Watermarks;
+import dev.etcdj.server.membership.Member;
+import dev.etcdj.server.membership.MemberIds;
+import dev.etcdj.server.membership.Membership;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Finds out that this member runs on an older copy of its data, whoever leads (ADR 17).
+///
+/// Members tell each other how far they have applied the log, and keep what they hear in their
+/// [Watermarks]. An entry is durable before it is applied, and never taken back after that. So a
+/// member whose log ends below its watermark has lost entries.
+///
+/// Question and answer are the same message, and both sides check it: of two members that start,
+/// the later one brings the news. Members of etcd do not answer. Thread-safe.
+public final class RollbackCheck {
+  /// Where members answer.
+  public static final String PATH = "/members/watermarks";
+
+  static final long PERIOD_NANOS = 1_000_000_000L;
+  static final long REFUSED_PAUSE_NANOS = 30_000_000_000L;
+
+  /// Also the longest that a start waits for a member that stands still.
+  private static final long TIMEOUT_NANOS = 1_000_000_000L;
+
+  private final Membership membership;
+  private final long lastIndexAtStart;
+  private final LongSupplier appliedIndex;
+  private final Watermarks watermarks;
+  private final Runnable save;
+  private final PeerCalls peers;
+  private final LongSupplier nanoClock;
+  private final CompletableFuture<LostEntries> found = new CompletableFuture<>();
+
+  /// By member id.
+  @GuardedBy("this")
+  private final Map<Long, Exchange> exchanges = new HashMap<>();
+
+  /// What has come of the messages to one member.
+  private static final class Exchange {
+    /// This member's watermark there; -1 until it has said so.
+    private long known = -1;
+
+    private int failures;
+    private long notBeforeNanos;
+  }
+
+  /// Five numbers of 8 bytes, big-endian.
+  ///
+  /// @param applied by the sender
+  /// @param watermark what the sender keeps for the receiver
+  private record Report(long clusterId, long from, long to, long applied, long watermark) {
+    private static final int BYTES = 5 * Long.BYTES;
+
+    static @Nullable Report decode(byte[] bytes) {
+      ByteBuffer in = ByteBuffer.wrap(bytes);
+      return bytes.length == BYTES
+          ? new Report(in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getLong())
+          : null;
+    }
+
+    byte[] encode() {
+      ByteBuffer out = ByteBuffer.allocate(BYTES).putLong(clusterId).putLong(from).putLong(to);
+      return out.putLong(applied).putLong(watermark).array();
+    }
+  }
+
+  /// @param lastIndexAtStart where the log ended when it was opened; with `Long.MAX_VALUE` this
+  ///     member is never found out
+  /// @param save has another thread save `watermarks`
+  public RollbackCheck(
+      Membership membership,
+      long lastIndexAtStart,
+      LongSupplier appliedIndex,
+      Watermarks watermarks,
+      Runnable save,
+      PeerCalls peers,
+      LongSupplier nanoClock) {
+    this.membership = membership;
+    this.lastIndexAtStart = lastIndexAtStart;
+    this.appliedIndex = appliedIndex;
+    this.watermarks = watermarks;
+    this.save = save;
+    this.peers = peers;
+    this.nanoClock = nanoClock;
+  }
+
+  /// Asks the members that run, before this one votes or acknowledges anything. It has to [#serve]
+  /// by now, or two members that start together may miss each other.
+  ///
+  /// @return completed when all have answered or have not in time: with the loss, or empty
+  public CompletableFuture<Optional<LostEntries>> ask() {
+    return exchange().thenApply(_ -> Optional.ofNullable(found.getNow(null)));
+  }
+
+  /// Keeps the others informed from now on. Nothing is sent to one that knows it all.
+  ///
+  /// @param end ends this member, when another shows that entries are lost; on any thread
+  public void start(Timers timers, Consumer<Throwable> end) {
+    var _ = found.thenAccept(end);
+    timers.every(PERIOD_NANOS, this::report);
+  }
+
+  /// Sends a report to each member that has not heard the latest.
+  public void report() {
+    var _ = exchange();
+  }
+
+  private CompletableFuture<Void> exchange() {
+    forgetRemoved();
+    return CompletableFuture.allOf(
+        membership.members().stream()
+            .filter(member -> member.id() != membership.self() && !member.peerUrls().isEmpty())
+            .map(this::exchangeWith)
+            .toArray(CompletableFuture[]::new));
+  }
+
+  private synchronized void forgetRemoved() {
+    exchanges.keySet().removeIf(id -> membership.member(id) == null);
+    watermarks.forget(membership::isRemoved);
+  }
+
+  private CompletableFuture<Void> exchangeWith(Member member) {
+    String url = urlIfDue(member);
+    if (url == null) {
+      return CompletableFuture.completedFuture(null);
+    }
+    CompletableFuture<Void> over = new CompletableFuture<>();
+    peers.post(
+        url,
+        PATH,
+        reportTo(member.id()),
+        TIMEOUT_NANOS,
+        (status, body) -> {
+          if (status != 200 || take(body) == null) {
+            failed(member.id(), status == 404 ? REFUSED_PAUSE_NANOS : 0);
+          }
+          over.complete(null);
+        });
+    return over;
+  }
+
+  private synchronized @Nullable String urlIfDue(Member member) {
+    Exchange exchange = exchangeOf(member.id());
+    boolean pauses = exchange.failures > 0 && nanoClock.getAsLong() - exchange.notBeforeNanos < 0;
+    return pauses || exchange.known >= appliedIndex.getAsLong()
+        ? null
+        : member.peerUrls().get(Math.floorMod(exchange.failures, member.peerUrls().size()));
+  }
+
+  private synchronized void failed(long id, long pauseNanos) {
+    Exchange exchange = exchangeOf(id);
+    exchange.failures++;
+    exchange.notBeforeNanos = nanoClock.getAsLong() + pauseNanos;
+  }
+
+  private synchronized Exchange exchangeOf(long id) {
+    return exchanges.computeIfAbsent(id, _ -> new Exchange());
+  }
+
+  /// Takes another member's report and answers with this one's.
+  public void serve(byte[] request, PeerCalls.Answer answer) {
+    Report report = take(request);
+    if (report == null) {
+      answer.done(400, new byte[0]);
+    } else {
+      answer.done(200, reportTo(report.from()));
+    }
+  }
+
+  private byte[] reportTo(long id) {
+    long applied = appliedIndex.getAsLong();
+    return new Report(membership.clusterId(), membership.self(), id, applied, watermarks.of(id))
+        .encode();
+  }
+
+  /// Null when it is not for this member: a URL may have passed to another, even of another
+  /// cluster. Nor does a removed member count: `--force-new-cluster` may have gone back behind it.
+  private @Nullable Report take(byte[] bytes) {
+    Report report = Report.decode(bytes);
+    if (report == null
+        || report.clusterId() != membership.clusterId()
+        || report.to() != membership.self()
+        || membership.isRemoved(report.from())) {
+      return null;
+    }
+    long held = Math.max(lastIndexAtStart, appliedIndex.getAsLong());
+    if (report.watermark() > held) {
+      found.complete(
+          new LostEntries(
+              "member %s knows that this member had applied index %d, but its log ended at %d: the data directory is an older copy, or its disk has lost writes"
+                  .formatted(MemberIds.hex(report.from()), report.watermark(), lastIndexAtStart)));
+    }
+    // After a restore with the same ids, an accuser is of the old cluster. What it has applied must
+    // not be held against it once it is restored too.
+    if (!found.isDone() && membership.member(report.from()) != null) {
+      note(report);
+    }
+    return report;
+  }
+
+  private synchronized void note(Report report) {
+    exchangeOf(report.from()).known = report.watermark();
+    if (watermarks.raise(report.from(), report.applied())) {
+      save.run();
+    }
+  }
+}

@@ -1,0 +1,64 @@
+package dev.etcdj.server.cluster.lease;
+
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.cluster.raftnode.RaftHandle;
+import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.cluster.read.LinearizableReads;
+import dev.etcdj.server.cluster.read.ReadCallback;
+import java.util.function.LongSupplier;
+
+/// Makes sure that this member leads, not only that it did before its disk or process stalled
+/// (LEASE-52), or before the others chose a successor of whom it has not heard.
+public final class LeadershipCheck {
+  private static final int FRESH_TICKS = 3;
+
+  private final RaftHandle raft;
+  private final LinearizableReads reads;
+  private final LongSupplier nanoClock;
+  private final long freshNanos;
+
+  public LeadershipCheck(
+      RaftHandle raft, LinearizableReads reads, LongSupplier nanoClock, long tickNanos) {
+    this.raft = raft;
+    this.reads = reads;
+    this.nanoClock = nanoClock;
+    this.freshNanos = FRESH_TICKS * tickNanos;
+  }
+
+  /// The present term.
+  long term() {
+    return raft.view().term();
+  }
+
+  /// Runs one of the two: at once while raft ticks steadily, else after a read-index round.
+  void confirm(Runnable leads, Runnable doesNot) {
+    RaftView view = raft.view();
+    if (!view.isLeader()) {
+      doesNot.run();
+    } else if (nanoClock.getAsLong() - raft.lastTickNanos() <= freshNanos
+        && !raft.mayHaveSuccessor()) {
+      leads.run();
+    } else {
+      reads.await(
+          new ReadCallback() {
+            @Override
+            public void ready() {
+              // The answer may be a later leader's.
+              RaftView now = raft.view();
+              (now.isLeader() && now.term() == view.term() ? leads : doesNot).run();
+            }
+
+            @Override
+            public void failed(EtcdException why) {
+              doesNot.run();
+            }
+
+            /// A leader that hands over because its disk stalls applies nothing.
+            @Override
+            public boolean readsStore() {
+              return false;
+            }
+          });
+    }
+  }
+}

@@ -1,0 +1,27 @@
+package dev.etcdj.server.cluster.lease;
+
+import dev.etcdj.server.statemachine.state.LeaseRecord;
+import java.util.ArrayList;
+import java.util.List;
+
+/// When a lease expires, on the leader. Everything in it is guarded by the [Lessor] that made it.
+final class LeaseDeadline {
+  final LeaseRecord lease;
+
+  long expiryNanos;
+  // When to look at it next: at expiry, or when an offered revoke is offered again (LEASE-37).
+  // Never after expiryNanos unless it was offered.
+  long dueNanos;
+  // Index in the queue, -1 when not queued.
+  int position = -1;
+  // The time left is on its way into the log. What is renewed meanwhile would be cut short by it.
+  boolean checkpointing;
+  // Renewals that wait for the revoke of an overdue lease (LEASE-53), or for its checkpoint.
+  final List<Lessor.Renewal> waiting = new ArrayList<>(0);
+
+  LeaseDeadline(LeaseRecord lease, long expiryNanos) {
+    this.lease = lease;
+    this.expiryNanos = expiryNanos;
+    this.dueNanos = expiryNanos;
+  }
+}

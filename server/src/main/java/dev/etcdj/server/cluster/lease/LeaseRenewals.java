@@ -1,0 +1,464 @@
+package dev.etcdj.server.cluster.lease;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseCheckpoint;
+import dev.etcdj.proto.etcdserverpb.LeaseCheckpointRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse;
+import dev.etcdj.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.etcdj.proto.leasepb.LeaseInternalRequest;
+import dev.etcdj.proto.leasepb.LeaseInternalResponse;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.cluster.propose.Proposer;
+import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.cluster.raftnode.RaftHandle;
+import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.cluster.read.AppliedWaits;
+import dev.etcdj.server.cluster.read.CommittedWait;
+import dev.etcdj.server.membership.Member;
+import dev.etcdj.server.membership.Membership;
+import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Keepalives and time-to-live queries wherever they come in: done here by the leader, forwarded
+/// to it by everybody else. Any thread; nothing blocks. Pending work is bounded by its callers: a
+/// client stream has one keepalive under way.
+public final class LeaseRenewals {
+  private static final long ROUND_PAUSE_NANOS = 50_000_000L;
+
+  /// @param timeoutNanos for a whole forward, rounds and pauses included (LEASE-55)
+  /// @param fast a lease that is known is renewed at once, without a wait for what is committed to
+  ///     be applied first (LEASE-50)
+  public record Limits(long timeoutNanos, long electionTimeoutNanos, boolean fast) {}
+
+  /// The way to the leader.
+  ///
+  /// @param check makes sure that this member is it
+  /// @param forwarder reaches it when another member is
+  public record Leader(
+      RaftHandle raft, Membership membership, LeadershipCheck check, PeerCalls forwarder) {}
+
+  private final Limits limits;
+  private final Lessor lessor;
+  private final Leader leader;
+  private final CommittedWait committed;
+  private final Proposer proposer;
+  private final Timers timers;
+  private final LongSupplier nanoClock;
+  private final LongAdder renewed = new LongAdder();
+
+  /// To the leader that was last asked. Callers replace it; one that loses the race is used once.
+  private volatile @Nullable RenewalBatches batches;
+
+  public LeaseRenewals(
+      Limits limits,
+      Lessor lessor,
+      Leader leader,
+      AppliedWaits appliedWaits,
+      Proposer proposer,
+      Timers timers,
+      LongSupplier nanoClock) {
+    this.limits = limits;
+    this.lessor = lessor;
+    this.leader = leader;
+    this.committed = new CommittedWait(leader.raft(), appliedWaits, timers);
+    this.proposer = proposer;
+    this.timers = timers;
+    this.nanoClock = nanoClock;
+  }
+
+  /// All ids as a client lists them (LEASE-70).
+  public List<Long> ids() {
+    return lessor.ids();
+  }
+
+  /// Receives one outcome, on any thread.
+  public interface KeepAliveCallback {
+    /// @param ttlSeconds 0: no such lease (LEASE-42)
+    void renewed(long ttlSeconds);
+
+    void failed(EtcdException why);
+  }
+
+  /// Receives one outcome, on any thread.
+  public interface TimeToLiveCallback {
+    /// `found` false: no such lease (LEASE-63).
+    void done(Lessor.TimeToLive timeToLive);
+
+    void failed(EtcdException why);
+  }
+
+  /// Renews a lease (LEASE-41..43).
+  public void keepAlive(long id, KeepAliveCallback callback) {
+    KeepAlive alone = new KeepAlive(id, callback);
+    RenewalBatches shared = batchesToLeader();
+    if (shared == null) {
+      alone.round();
+      return;
+    }
+    shared.renew(
+        id,
+        ttlSeconds -> {
+          if (ttlSeconds == RenewalBatches.NOT_RENEWED) {
+            alone.round();
+          } else {
+            callback.renewed(ttlSeconds);
+          }
+        });
+  }
+
+  /// Null unless another member is known to lead. One with several URLs is asked by etcd's way,
+  /// which tries them in turn.
+  private @Nullable RenewalBatches batchesToLeader() {
+    RaftView view = leader.raft().view();
+    Member member = view.isLeader() ? null : leader.membership().member(view.leader());
+    if (member == null || member.peerUrls().size() != 1) {
+      return null;
+    }
+    String url = member.peerUrls().getFirst();
+    RenewalBatches known = batches;
+    if (known == null || !known.reaches(url, view.term())) {
+      known =
+          new RenewalBatches(leader.forwarder(), url, view.term(), limits.electionTimeoutNanos());
+      batches = known;
+    }
+    return known;
+  }
+
+  /// Asks for a lease's time to live (LEASE-61..65).
+  public void timeToLive(long id, boolean withKeys, TimeToLiveCallback callback) {
+    new Query(id, withKeys, callback).round();
+  }
+
+  /// Renewals done on this member as the leader, for metrics.
+  public long renewedTotal() {
+    return renewed.sum();
+  }
+
+  // ---- on the leader ----------------------------------------------------------------------------
+
+  /// Steps of LEASE-50..54. `demoted` runs when this member may not lead any more.
+  private void renewHere(long id, KeepAliveCallback callback, Runnable demoted) {
+    leader
+        .check()
+        .confirm(
+            () -> {
+              if (limits.fast()) {
+                renew(id, true, true, callback, demoted);
+              } else {
+                committed.await(() -> renew(id, false, true, callback, demoted), callback::failed);
+              }
+            },
+            // An error would end the streams of keepalives at each transfer of leadership.
+            demoted);
+  }
+
+  private void renew(
+      long id, boolean mayWait, boolean mayReset, KeepAliveCallback callback, Runnable demoted) {
+    lessor.renew(
+        id,
+        (outcome, ttl) -> {
+          switch (outcome) {
+            case RENEWED -> {
+              renewed.increment();
+              callback.renewed(ttl);
+            }
+            case NOT_PRIMARY -> demoted.run();
+            case NOT_FOUND -> {
+              if (mayWait) {
+                committed.await(
+                    () -> renew(id, false, mayReset, callback, demoted), callback::failed);
+              } else {
+                callback.renewed(0);
+              }
+            }
+            case CHECKPOINTED -> {
+              if (mayReset) {
+                resetCheckpoint(id, () -> renew(id, mayWait, false, callback, demoted));
+              } else {
+                demoted.run();
+              }
+            }
+          }
+        });
+  }
+
+  /// LEASE-54; whatever comes of it, the lease is looked up again.
+  private void resetCheckpoint(long id, Runnable then) {
+    var request =
+        LeaseCheckpointRequest.newBuilder()
+            .addCheckpoints(LeaseCheckpoint.newBuilder().setID(id).setRemainingTTL(0))
+            .build();
+    var _ =
+        proposer.propose(
+            InternalRaftRequest.LEASE_CHECKPOINT_FIELD_NUMBER, request, _ -> then.run());
+  }
+
+  private void lookHere(long id, boolean withKeys, TimeToLiveCallback callback) {
+    committed.await(
+        () -> {
+          Lessor.TimeToLive found = lessor.timeToLive(id, withKeys);
+          if (found.primary() || !found.found()) {
+            callback.done(found);
+          } else {
+            callback.failed(RpcError.LEADER_CHANGED.exception());
+          }
+        },
+        callback::failed);
+  }
+
+  // ---- from wherever a client asks --------------------------------------------------------------
+
+  /// A request that goes round until a leader answers it or its time is up.
+  private abstract class Attempt {
+    private final long deadlineNanos = nanoClock.getAsLong() + limits.timeoutNanos();
+    private boolean sawLeader;
+
+    abstract void here();
+
+    abstract void fail(EtcdException why);
+
+    abstract String path();
+
+    abstract byte[] body();
+
+    /// Whether the answer settles the request; anything else is worth another try (LEASE-92).
+    abstract boolean settles(int status, byte[] body);
+
+    final void round() {
+      RaftView view = leader.raft().view();
+      if (nanoClock.getAsLong() - deadlineNanos >= 0) {
+        fail((sawLeader ? RpcError.TIMEOUT : RpcError.NO_LEADER).exception());
+      } else if (view.isLeader()) {
+        here();
+      } else {
+        Member member = view.hasLeader() ? leader.membership().member(view.leader()) : null;
+        if (member == null) {
+          again(limits.electionTimeoutNanos());
+        } else {
+          sawLeader = true;
+          forward(member.peerUrls(), 0);
+        }
+      }
+    }
+
+    final void demoted() {
+      sawLeader = true;
+      again(ROUND_PAUSE_NANOS);
+    }
+
+    private void again(long pauseNanos) {
+      var _ = timers.after(pauseNanos, this::round);
+    }
+
+    private void forward(List<String> urls, int next) {
+      long left = deadlineNanos - nanoClock.getAsLong();
+      if (next == urls.size() || left <= 0) {
+        again(ROUND_PAUSE_NANOS);
+        return;
+      }
+      leader
+          .forwarder()
+          .post(
+              urls.get(next),
+              path(),
+              body(),
+              left,
+              (status, body) -> {
+                if (!settles(status, body)) {
+                  forward(urls, next + 1);
+                }
+              });
+    }
+  }
+
+  private final class KeepAlive extends Attempt {
+    private final long id;
+    private final KeepAliveCallback callback;
+
+    KeepAlive(long id, KeepAliveCallback callback) {
+      this.id = id;
+      this.callback = callback;
+    }
+
+    @Override
+    void here() {
+      renewHere(id, callback, this::demoted);
+    }
+
+    @Override
+    void fail(EtcdException why) {
+      callback.failed(why);
+    }
+
+    @Override
+    String path() {
+      return LeaseRoutes.KEEP_ALIVE;
+    }
+
+    @Override
+    byte[] body() {
+      return LeaseKeepAliveRequest.newBuilder().setID(id).build().toByteArray();
+    }
+
+    @Override
+    boolean settles(int status, byte[] body) {
+      if (status == 404) {
+        callback.renewed(0);
+        return true;
+      }
+      if (status != 200) {
+        return false;
+      }
+      try {
+        callback.renewed(LeaseKeepAliveResponse.parseFrom(body).getTTL());
+        return true;
+      } catch (InvalidProtocolBufferException e) {
+        return false;
+      }
+    }
+  }
+
+  private final class Query extends Attempt {
+    private final long id;
+    private final boolean withKeys;
+    private final TimeToLiveCallback callback;
+
+    Query(long id, boolean withKeys, TimeToLiveCallback callback) {
+      this.id = id;
+      this.withKeys = withKeys;
+      this.callback = callback;
+    }
+
+    @Override
+    void here() {
+      lookHere(id, withKeys, callback);
+    }
+
+    @Override
+    void fail(EtcdException why) {
+      callback.failed(why);
+    }
+
+    @Override
+    String path() {
+      return LeaseRoutes.INTERNAL;
+    }
+
+    @Override
+    byte[] body() {
+      return LeaseInternalRequest.newBuilder()
+          .setLeaseTimeToLiveRequest(
+              LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(withKeys))
+          .build()
+          .toByteArray();
+    }
+
+    @Override
+    boolean settles(int status, byte[] body) {
+      if (status == 404) {
+        callback.done(new Lessor.TimeToLive(false, false, 0, -1, List.of()));
+        return true;
+      }
+      if (status != 200) {
+        return false;
+      }
+      try {
+        var found = LeaseInternalResponse.parseFrom(body).getLeaseTimeToLiveResponse();
+        callback.done(
+            new Lessor.TimeToLive(
+                true, true, found.getGrantedTTL(), found.getTTL(), found.getKeysList()));
+        return true;
+      } catch (InvalidProtocolBufferException e) {
+        return false;
+      }
+    }
+  }
+
+  // ---- for the peer port ------------------------------------------------------------------------
+
+  /// Serves a forwarded keepalive (LEASE-90, LEASE-91).
+  public void serveKeepAlive(byte[] body, PeerCalls.Answer answer) {
+    long id;
+    try {
+      id = LeaseKeepAliveRequest.parseFrom(body).getID();
+    } catch (InvalidProtocolBufferException e) {
+      answer.done(400, PeerAnswers.text("error unmarshalling request"));
+      return;
+    }
+    renewHere(
+        id,
+        new KeepAliveCallback() {
+          @Override
+          public void renewed(long ttlSeconds) {
+            if (ttlSeconds == 0) {
+              answer.done(404, PeerAnswers.text(RpcError.LEASE_NOT_FOUND.text()));
+            } else {
+              answer.done(200, PeerAnswers.keepAlive(id, ttlSeconds));
+            }
+          }
+
+          @Override
+          public void failed(EtcdException why) {
+            answer.done(PeerAnswers.status(why), PeerAnswers.text(why.text()));
+          }
+        },
+        () -> answer.done(400, PeerAnswers.text(RpcError.NOT_PRIMARY_LESSOR.text())));
+  }
+
+  /// Serves a request of [RenewalBatches].
+  public void serveBatch(byte[] body, PeerCalls.Answer answer) {
+    if (!RenewalBatches.isRequest(body)) {
+      answer.done(400, PeerAnswers.text("error unmarshalling request"));
+      return;
+    }
+    Runnable renewAll = () -> answer.done(200, RenewalBatches.answer(body, this::renewAtOnce));
+    Runnable refuse = () -> answer.done(400, PeerAnswers.text(RpcError.NOT_PRIMARY_LESSOR.text()));
+    leader
+        .check()
+        .confirm(
+            limits.fast() ? renewAll : () -> committed.await(renewAll, _ -> refuse.run()), refuse);
+  }
+
+  private long renewAtOnce(long id) {
+    long ttlSeconds = lessor.renewAtOnce(id);
+    if (ttlSeconds > 0) {
+      renewed.increment();
+    }
+    return ttlSeconds;
+  }
+
+  /// Serves a forwarded time-to-live query (LEASE-90, LEASE-91).
+  public void serveInternal(byte[] body, PeerCalls.Answer answer) {
+    LeaseTimeToLiveRequest request;
+    try {
+      request = LeaseInternalRequest.parseFrom(body).getLeaseTimeToLiveRequest();
+    } catch (InvalidProtocolBufferException e) {
+      answer.done(400, PeerAnswers.text("error unmarshalling request"));
+      return;
+    }
+    lookHere(
+        request.getID(),
+        request.getKeys(),
+        new TimeToLiveCallback() {
+          @Override
+          public void done(Lessor.TimeToLive found) {
+            if (!found.found()) {
+              answer.done(404, PeerAnswers.text(RpcError.LEASE_NOT_FOUND.text()));
+            } else {
+              answer.done(200, PeerAnswers.timeToLive(request.getID(), found));
+            }
+          }
+
+          @Override
+          public void failed(EtcdException why) {
+            answer.done(PeerAnswers.status(why), PeerAnswers.text(why.text()));
+          }
+        });
+  }
+}

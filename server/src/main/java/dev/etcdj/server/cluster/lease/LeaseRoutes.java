@@ -1,0 +1,24 @@
+package dev.etcdj.server.cluster.lease;
+
+import dev.etcdj.server.cluster.peer.PeerServer;
+
+/// Where the leader answers lease calls of other members (LEASE-90..92).
+public final class LeaseRoutes {
+  /// Path of keepalives.
+  public static final String KEEP_ALIVE = "/leases";
+
+  /// Path of many keepalives at once. Ours: etcd has none.
+  public static final String BATCH = "/members/renewals";
+
+  /// Path of time-to-live queries.
+  public static final String INTERNAL = "/leases/internal";
+
+  private LeaseRoutes() {}
+
+  /// Serves what other members forward to this one.
+  public static void serve(PeerServer server, LeaseRenewals renewals) {
+    server.answer(KEEP_ALIVE, renewals::serveKeepAlive);
+    server.answer(BATCH, renewals::serveBatch);
+    server.answer(INTERNAL, renewals::serveInternal);
+  }
+}

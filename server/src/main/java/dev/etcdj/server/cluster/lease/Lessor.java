@@ -1,0 +1,374 @@
+package dev.etcdj.server.cluster.lease;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
+import dev.etcdj.proto.leasepb.Lease;
+import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.statemachine.state.LeaseListener;
+import dev.etcdj.server.statemachine.state.LeaseRecord;
+import dev.etcdj.server.statemachine.state.LeaseStore;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/// When each lease expires, known to the leader alone. Deadlines live in memory and move by
+/// keepalives; which leases there are, the log says ([LeaseStore]).
+///
+/// Whether this member is the primary, which expires and renews leases, is decided here and
+/// nowhere else: from when it has applied the first entry of its term ([#termBegan]) until it no
+/// longer leads ([#leadershipChanged]).
+///
+/// Invariant: not primary, it has no deadlines; primary, it has one for each lease in the store.
+///
+/// Thread-safe: one lock, a leaf (nothing is called while it is held).
+public final class Lessor implements LeaseListener {
+  private static final long NANOS = 1_000_000_000L;
+  // A new primary spreads expiries when there are this many leases (LEASE-76) …
+  private static final int SPREAD_FROM = 1_000;
+  // … so that no more than these fall due in a second.
+  private static final long SPREAD_PER_SECOND = 750;
+
+  private final LeaseStore leases;
+  private final LongSupplier nanoClock;
+  private final long electionTimeoutNanos;
+
+  @GuardedBy("this")
+  private final Map<Long, LeaseDeadline> deadlines = new HashMap<>();
+
+  @GuardedBy("this")
+  private final DeadlineQueue queue = new DeadlineQueue();
+
+  @GuardedBy("this")
+  private final CheckpointSchedule checkpoints;
+
+  @GuardedBy("this")
+  private boolean primary;
+
+  /// Term that this member leads, 0 when it does not lead.
+  @GuardedBy("this")
+  private long ledTerm;
+
+  /// @param leases which it follows once it listens to them ([LeaseStore#listen])
+  /// @param checkpointNanos between two checkpoints of a lease; [Long#MAX_VALUE] for none ever
+  public Lessor(
+      LeaseStore leases, LongSupplier nanoClock, long electionTimeoutNanos, long checkpointNanos) {
+    this.leases = leases;
+    this.nanoClock = nanoClock;
+    this.electionTimeoutNanos = electionTimeoutNanos;
+    this.checkpoints = new CheckpointSchedule(checkpointNanos);
+  }
+
+  // ---- leadership -------------------------------------------------------------------------------
+
+  /// Takes note of who leads. Losing leadership ends all expiry (LEASE-77). Raft loop only.
+  public void leadershipChanged(RaftView view) {
+    List<Renewal> stranded = List.of();
+    synchronized (this) {
+      if (ledTerm != 0 && (!view.isLeader() || view.term() != ledTerm)) {
+        ledTerm = 0;
+        stranded = demote();
+      }
+      if (view.isLeader()) {
+        ledTerm = view.term();
+      }
+    }
+    stranded.forEach(renewal -> renewal.done(Renewed.NOT_PRIMARY, 0));
+  }
+
+  /// @return the renewals that wait here in vain
+  @GuardedBy("this")
+  private List<Renewal> demote() {
+    primary = false;
+    List<Renewal> stranded = new ArrayList<>();
+    deadlines.values().forEach(deadline -> stranded.addAll(deadline.waiting));
+    deadlines.clear();
+    queue.clear();
+    checkpoints.clear();
+    return stranded;
+  }
+
+  /// The first entry of `term` is applied. If this member leads in that term, it begins to expire
+  /// leases (LEASE-75): all start anew, spread out when there are many. Apply loop only.
+  ///
+  /// @return whether this member leads in that term
+  public boolean termBegan(long term) {
+    // Only the apply loop changes them, so none comes or goes before the deadlines are set.
+    List<LeaseRecord> all = leases.all();
+    synchronized (this) {
+      if (ledTerm != term) {
+        return false;
+      }
+      if (!primary) {
+        primary = true;
+        promote(all);
+      }
+      return true;
+    }
+  }
+
+  @GuardedBy("this")
+  private void promote(List<LeaseRecord> all) {
+    long now = nanoClock.getAsLong();
+    boolean spread = all.size() >= SPREAD_FROM;
+    List<LeaseRecord> inOrder = all;
+    if (spread) {
+      inOrder =
+          all.stream().sorted(Comparator.comparingLong(LeaseRecord::inheritedSeconds)).toList();
+    }
+    long previous = now;
+    for (LeaseRecord lease : inOrder) {
+      long expiry = now + lease.inheritedSeconds() * NANOS + electionTimeoutNanos;
+      if (spread && expiry - previous < NANOS / SPREAD_PER_SECOND) {
+        expiry = previous + NANOS / SPREAD_PER_SECOND;
+      }
+      previous = expiry;
+      schedule(lease, expiry);
+    }
+  }
+
+  @GuardedBy("this")
+  private void schedule(LeaseRecord lease, long expiryNanos) {
+    LeaseDeadline deadline = new LeaseDeadline(lease, expiryNanos);
+    deadlines.put(lease.id(), deadline);
+    queue.put(deadline);
+    checkpoints.put(deadline, nanoClock.getAsLong());
+  }
+
+  // ---- what the log does to leases --------------------------------------------------------------
+
+  @Override
+  public void granted(LeaseRecord lease) {
+    synchronized (this) {
+      if (primary) {
+        schedule(lease, nanoClock.getAsLong() + lease.ttlSeconds() * NANOS);
+      }
+    }
+  }
+
+  @Override
+  public void removed(long id) {
+    List<Renewal> waiting;
+    synchronized (this) {
+      LeaseDeadline deadline = deadlines.remove(id);
+      if (deadline == null) {
+        return;
+      }
+      queue.remove(deadline);
+      checkpoints.remove(deadline);
+      waiting = List.copyOf(deadline.waiting);
+    }
+    waiting.forEach(renewal -> renewal.done(Renewed.NOT_FOUND, 0));
+  }
+
+  @Override
+  public void replaced() {
+    List<Renewal> stranded;
+    synchronized (this) {
+      stranded = demote();
+    }
+    stranded.forEach(renewal -> renewal.done(Renewed.NOT_PRIMARY, 0));
+  }
+
+  // ---- expiry -----------------------------------------------------------------------------------
+
+  /// Whether this member expires and renews leases. Any thread.
+  public synchronized boolean isPrimary() {
+    return primary;
+  }
+
+  /// Whether a lease may be overdue. Any thread.
+  synchronized boolean hasOverdue() {
+    LeaseDeadline first = queue.first();
+    return first != null && first.dueNanos - nanoClock.getAsLong() <= 0;
+  }
+
+  /// Whether a lease has expired that is not revoked yet. Looks at all of them. Any thread.
+  public synchronized boolean hasExpired() {
+    long now = nanoClock.getAsLong();
+    return deadlines.values().stream().anyMatch(deadline -> deadline.expiryNanos - now <= 0);
+  }
+
+  /// Ids of overdue leases, each to be revoked now; one whose revoke does not come is offered again
+  /// after `offerAgainNanos`. Empty when not primary.
+  public synchronized List<Long> takeOverdue(int max, long offerAgainNanos) {
+    List<Long> overdue = new ArrayList<>();
+    long now = nanoClock.getAsLong();
+    for (LeaseDeadline first = queue.first();
+        first != null && first.dueNanos - now <= 0 && overdue.size() < max;
+        first = queue.first()) {
+      if (first.expiryNanos - now > 0) {
+        // A keepalive only moves the expiry; the queue learns of it here.
+        first.dueNanos = first.expiryNanos;
+      } else {
+        first.dueNanos = now + offerAgainNanos;
+        overdue.add(first.lease.id());
+      }
+      queue.put(first);
+    }
+    return overdue;
+  }
+
+  // ---- checkpoints ------------------------------------------------------------------------------
+
+  /// Whether the time left of a lease may have to be written down. Any thread.
+  synchronized boolean hasCheckpointsDue() {
+    return checkpoints.hasDue(nanoClock.getAsLong());
+  }
+
+  /// Leases whose time left, in whole seconds and rounded up, the log should keep now. They wait
+  /// with renewals until [#checkpointed]. A lease that has all its time has 0 written down, or
+  /// nothing when that is what the log says (LEASE-81).
+  synchronized List<Lease> takeCheckpoints(int max) {
+    List<Lease> taken = new ArrayList<>();
+    long now = nanoClock.getAsLong();
+    for (LeaseDeadline next = checkpoints.takeDue(now);
+        next != null;
+        next = taken.size() < max ? checkpoints.takeDue(now) : null) {
+      long left = next.expiryNanos - now;
+      if (left <= 0) {
+        continue;
+      }
+      long seconds = (left + NANOS - 1) / NANOS;
+      long remaining = seconds < next.lease.ttlSeconds() ? seconds : 0;
+      if (remaining == next.lease.remainingTtlSeconds()) {
+        checkpoints.put(next, now);
+      } else {
+        next.checkpointing = true;
+        taken.add(Lease.newBuilder().setID(next.lease.id()).setRemainingTTL(remaining).build());
+      }
+    }
+    return taken;
+  }
+
+  /// What came from [#takeCheckpoints] is applied, or will not be. Any thread.
+  void checkpointed(List<Lease> taken) {
+    Map<Long, List<Renewal>> held = new HashMap<>();
+    synchronized (this) {
+      long now = nanoClock.getAsLong();
+      for (Lease lease : taken) {
+        LeaseDeadline deadline = deadlines.get(lease.getID());
+        if (deadline != null && deadline.checkpointing) {
+          deadline.checkpointing = false;
+          checkpoints.put(deadline, now);
+          if (!deadline.waiting.isEmpty() && deadline.expiryNanos - now > 0) {
+            held.put(lease.getID(), List.copyOf(deadline.waiting));
+            deadline.waiting.clear();
+          }
+        }
+      }
+    }
+    held.forEach((id, renewals) -> renewals.forEach(renewal -> renew(id, renewal)));
+  }
+
+  // ---- clients ----------------------------------------------------------------------------------
+
+  /// What came of a keepalive.
+  public enum Renewed {
+    RENEWED,
+    NOT_FOUND,
+    NOT_PRIMARY,
+    /// A checkpointed remaining TTL must be reset first (LEASE-54).
+    CHECKPOINTED
+  }
+
+  /// Receives the outcome of a keepalive, at once or later, from any thread.
+  @FunctionalInterface
+  public interface Renewal {
+    /// @param ttlSeconds the granted TTL when renewed
+    void done(Renewed outcome, long ttlSeconds);
+  }
+
+  /// Moves the expiry to now + TTL. An overdue lease is never resurrected: the renewal waits for
+  /// its revoke, or for the end of this leadership (LEASE-53). One whose time left is on its way
+  /// into the log waits for that. Any thread.
+  public void renew(long id, Renewal renewal) {
+    renew(id, true, renewal);
+  }
+
+  /// The same where there is nothing to wait for. Any thread.
+  ///
+  /// @return the granted TTL in seconds; 0 when the lease was not renewed
+  long renewAtOnce(long id) {
+    long[] granted = {0};
+    renew(id, false, (_, ttlSeconds) -> granted[0] = ttlSeconds);
+    return granted[0];
+  }
+
+  private void renew(long id, boolean mayWait, Renewal renewal) {
+    Renewed outcome;
+    long ttl = 0;
+    synchronized (this) {
+      LeaseDeadline deadline = deadlines.get(id);
+      if (!primary) {
+        outcome = Renewed.NOT_PRIMARY;
+      } else if (deadline == null) {
+        outcome = Renewed.NOT_FOUND;
+      } else if (deadline.checkpointing) {
+        if (mayWait) {
+          deadline.waiting.add(renewal);
+        }
+        return;
+      } else if (deadline.lease.remainingTtlSeconds() > 0) {
+        outcome = Renewed.CHECKPOINTED;
+      } else {
+        long now = nanoClock.getAsLong();
+        if (deadline.expiryNanos - now <= 0) {
+          if (mayWait) {
+            deadline.waiting.add(renewal);
+          }
+          return;
+        }
+        ttl = deadline.lease.ttlSeconds();
+        deadline.expiryNanos = now + ttl * NANOS;
+        checkpoints.put(deadline, now);
+        outcome = Renewed.RENEWED;
+      }
+    }
+    renewal.done(outcome, ttl);
+  }
+
+  /// A lease as its time-to-live is asked for.
+  ///
+  /// @param remainingSeconds until expiry, truncated; not positive when overdue (LEASE-62)
+  public record TimeToLive(
+      boolean primary,
+      boolean found,
+      long ttlSeconds,
+      long remainingSeconds,
+      List<ByteString> keys) {}
+
+  /// How long a lease lives, and its keys if asked for. Any thread.
+  public TimeToLive timeToLive(long id, boolean withKeys) {
+    boolean nowPrimary;
+    LeaseDeadline deadline;
+    long remaining = -1;
+    synchronized (this) {
+      nowPrimary = primary;
+      deadline = deadlines.get(id);
+      if (deadline != null) {
+        remaining = (deadline.expiryNanos - nanoClock.getAsLong()) / NANOS;
+      }
+    }
+    if (deadline == null) {
+      return new TimeToLive(nowPrimary, !nowPrimary && leases.exists(id), 0, -1, List.of());
+    }
+    List<ByteString> keys = withKeys ? leases.keys(id) : List.of();
+    return new TimeToLive(true, true, deadline.lease.ttlSeconds(), remaining, keys);
+  }
+
+  /// All ids; the primary sorts them by remaining time (LEASE-70). Any thread.
+  public List<Long> ids() {
+    synchronized (this) {
+      if (primary) {
+        return deadlines.values().stream()
+            .sorted((a, b) -> Long.signum(a.expiryNanos - b.expiryNanos))
+            .map(deadline -> deadline.lease.id())
+            .toList();
+      }
+    }
+    return leases.ids();
+  }
+}

@@ -1,0 +1,147 @@
+package dev.etcdj.server.cluster.lease;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.server.cluster.peer.PeerCalls;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.function.LongConsumer;
+import java.util.function.LongUnaryOperator;
+
+/// Forwards keepalives to one leader, many in one request: those that come while [#MAX_UNDER_WAY]
+/// requests are under way share the next. etcd's own way takes a request for each, and so a
+/// connection for each keepalive that is under way.
+///
+/// The leader renews what it can renew at once. Everything else is left to etcd's way, so that no
+/// keepalive waits for another lease's revoke or checkpoint. So is everything once the leader has
+/// turned out to be one of etcd's.
+///
+/// ```text
+/// request   a lease's id, 8 bytes big-endian, for each keepalive
+/// answer    its TTL in seconds, or NOT_RENEWED, in the same form and order
+/// ```
+///
+/// Any thread. Bounded by its callers: a client stream has one keepalive under way.
+final class RenewalBatches {
+  /// In place of a TTL: nothing is known, ask for this lease alone.
+  static final long NOT_RENEWED = 0;
+
+  static final int MAX_LEASES = 1_024;
+
+  /// More than one, since a stream's next keepalive waits for its last, and so for any delay here.
+  static final int MAX_UNDER_WAY = 4;
+
+  private record Waiter(long id, LongConsumer outcome) {}
+
+  private final PeerCalls calls;
+  private final String leaderUrl;
+  private final long term;
+  private final long timeoutNanos;
+
+  @GuardedBy("this")
+  private final Queue<Waiter> waiting = new ArrayDeque<>();
+
+  @GuardedBy("this")
+  private int underWay;
+
+  /// Written by whoever gets the answer, read by callers.
+  private volatile boolean unknownToLeader;
+
+  /// @param timeoutNanos of one request
+  RenewalBatches(PeerCalls calls, String leaderUrl, long term, long timeoutNanos) {
+    this.calls = calls;
+    this.leaderUrl = leaderUrl;
+    this.term = term;
+    this.timeoutNanos = timeoutNanos;
+  }
+
+  /// Whether this leads to that leader.
+  boolean reaches(String url, long inTerm) {
+    return term == inTerm && leaderUrl.equals(url);
+  }
+
+  /// @param outcome is given the TTL in seconds or [#NOT_RENEWED], once, on any thread
+  void renew(long id, LongConsumer outcome) {
+    if (unknownToLeader) {
+      outcome.accept(NOT_RENEWED);
+    } else if (add(new Waiter(id, outcome))) {
+      sendNext();
+    }
+  }
+
+  /// @return whether the caller has to send
+  private synchronized boolean add(Waiter waiter) {
+    waiting.add(waiter);
+    boolean sends = underWay < MAX_UNDER_WAY;
+    if (sends) {
+      underWay++;
+    }
+    return sends;
+  }
+
+  /// When none waits, the caller's place among those under way is free again.
+  private synchronized List<Waiter> take() {
+    List<Waiter> batch = new ArrayList<>();
+    while (batch.size() < MAX_LEASES && !waiting.isEmpty()) {
+      batch.add(waiting.remove());
+    }
+    if (batch.isEmpty()) {
+      underWay--;
+    }
+    return batch;
+  }
+
+  private void sendNext() {
+    List<Waiter> batch = take();
+    if (batch.isEmpty()) {
+      return;
+    }
+    ByteBuffer ids = ByteBuffer.allocate(batch.size() * Long.BYTES);
+    for (Waiter waiter : batch) {
+      ids.putLong(waiter.id());
+    }
+    calls.post(
+        leaderUrl,
+        LeaseRoutes.BATCH,
+        ids.array(),
+        timeoutNanos,
+        (status, body) -> answered(batch, status, body));
+  }
+
+  private void answered(List<Waiter> batch, int status, byte[] body) {
+    if (status == 200 && body.length == batch.size() * Long.BYTES) {
+      sendNext();
+      ByteBuffer ttls = ByteBuffer.wrap(body);
+      for (Waiter waiter : batch) {
+        waiter.outcome().accept(ttls.getLong());
+      }
+      return;
+    }
+    if (status == 404) {
+      unknownToLeader = true;
+    }
+    // Those who wait would fare no better, and another member may lead by now.
+    for (List<Waiter> failed = batch; !failed.isEmpty(); failed = take()) {
+      failed.forEach(waiter -> waiter.outcome().accept(NOT_RENEWED));
+    }
+  }
+
+  /// Whether `body` is a request of this kind.
+  static boolean isRequest(byte[] body) {
+    return body.length % Long.BYTES == 0 && body.length <= MAX_LEASES * Long.BYTES;
+  }
+
+  /// The leader's answer to a request.
+  ///
+  /// @param renew from an id to its TTL or [#NOT_RENEWED]
+  static byte[] answer(byte[] request, LongUnaryOperator renew) {
+    ByteBuffer ids = ByteBuffer.wrap(request);
+    ByteBuffer ttls = ByteBuffer.allocate(request.length);
+    while (ids.hasRemaining()) {
+      ttls.putLong(renew.applyAsLong(ids.getLong()));
+    }
+    return ttls.array();
+  }
+}

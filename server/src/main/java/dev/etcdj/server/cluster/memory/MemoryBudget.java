@@ -1,0 +1,74 @@
+package dev.etcdj.server.cluster.memory;
+
+import dev.etcdj.proto.check.Check;
+
+/// The size of each [MemoryShare] in one process. The constructor checks that all shares fit
+/// together when all are full. Immutable.
+public final class MemoryBudget {
+  /// The heap that one open call holds, measured with idle watch streams.
+  static final int CALL_BYTES = 3 << 10;
+
+  /// The shares leave this much of the heap to the collector and to the member's fixed parts.
+  static final int SPARE_HEAP_PERCENT = 5;
+
+  /// Direct memory outside the shares: the WAL's buffer, connections to peers, and the unused parts
+  /// of the 4 MiB chunks in which Netty allocates (bench case `squeeze`).
+  private static final long SPARE_DIRECT_BYTES = 18L << 20;
+
+  private final long heapBytes;
+  private final long directBytes;
+
+  /// @throws dev.etcdj.proto.check.InvariantViolation if the shares do not fit
+  public MemoryBudget(ProcessMemory process) {
+    this.heapBytes = process.heapBytes();
+    this.directBytes =
+        process.directBytes() - Math.min(process.directBytes() / 2, SPARE_DIRECT_BYTES);
+    Check.that(
+        sharedHeapBytes() <= heapBytes / 100 * (100 - SPARE_HEAP_PERCENT),
+        "the memory shares exceed the heap");
+    Check.that(sharedDirectBytes() <= directBytes, "the memory shares exceed direct memory");
+  }
+
+  public long bytes(MemoryShare share) {
+    return share.bytes(heapBytes, directBytes);
+  }
+
+  /// The heap that all shares take when they are full.
+  long sharedHeapBytes() {
+    long sum = 0;
+    for (MemoryShare share : MemoryShare.values()) {
+      sum += share.timesInHeap * bytes(share);
+    }
+    return sum;
+  }
+
+  /// The direct memory that all shares take when they are full.
+  long sharedDirectBytes() {
+    long sum = 0;
+    for (MemoryShare share : MemoryShare.values()) {
+      sum += (long) (share.timesInDirect * bytes(share));
+    }
+    return sum;
+  }
+
+  /// The number of calls that may be open.
+  public int openCalls() {
+    return Math.clamp(bytes(MemoryShare.CALLS) / CALL_BYTES, 1, Integer.MAX_VALUE);
+  }
+
+  /// The number of proposals that may be pending, a power of two. Their calls hold their memory.
+  public int pendingProposals() {
+    return (int) Long.highestOneBit(Math.clamp(heapBytes >> 14, 1 << 12, 1 << 16));
+  }
+
+  /// The largest response of a read. One that exceeds its share is sent alone.
+  public long maxResponseBytes() {
+    return MemoryShare.LARGE_READS.uncappedBytes(heapBytes, directBytes);
+  }
+
+  /// A member does not start on a store whose index is larger. Between its share and this size it
+  /// starts with NOSPACE, so that an operator can delete keys.
+  public long maxIndexBytes() {
+    return heapBytes / 4 * 3;
+  }
+}

@@ -1,0 +1,176 @@
+package dev.etcdj.server.config.flags;
+
+import dev.etcdj.server.config.ConfigException;
+import dev.etcdj.server.config.ConfigException.Kind;
+import dev.etcdj.server.config.Feature;
+import dev.etcdj.server.config.LogConfig;
+import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.config.flags.Setting.Given;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Turns the command line, the environment or a configuration file into a validated
+/// [ServerConfig].
+public final class ConfigLoader {
+  private static final Logger LOG = LoggerFactory.getLogger(ConfigLoader.class);
+
+  private final Map<String, String> environment;
+  private final String versionText;
+  private final Logging logging;
+
+  /// What the command line asks for.
+  public sealed interface Request {
+    /// Run a member.
+    record Run(ServerConfig config) implements Request {}
+
+    /// Print this and end with 0.
+    record Print(String text) implements Request {}
+  }
+
+  /// Makes log lines go where the settings want them.
+  @FunctionalInterface
+  public interface Logging {
+    /// @throws ConfigException when a line could not be written there
+    void use(LogConfig settings) throws ConfigException;
+  }
+
+  /// @param environment all variables of the process; only `ETCD_*` are looked at
+  /// @param versionText what `--version` prints
+  public ConfigLoader(Map<String, String> environment, String versionText) {
+    this(environment, versionText, _ -> {});
+  }
+
+  /// @param logging told as soon as the settings of logs are known, so that what is wrong with the
+  ///     others is logged by them
+  public ConfigLoader(Map<String, String> environment, String versionText, Logging logging) {
+    this.environment = environment;
+    this.versionText = versionText;
+    this.logging = logging;
+  }
+
+  /// What a process prints to standard error behind a refusal of its command line's grammar.
+  public static String usage() {
+    return HelpText.USAGE;
+  }
+
+  /// @throws ConfigException with one line that says what is wrong
+  public Request load(String... arguments) throws ConfigException {
+    CommandLineFlags parsed = CommandLineFlags.parse(List.of(arguments));
+    if (parsed.help()) {
+      return new Request.Print(HelpText.text());
+    }
+    if (!parsed.rest().isEmpty()) {
+      throw new ConfigException(
+          Kind.CHECK, "\"%s\" is not a valid flag".formatted(parsed.rest().getFirst()));
+    }
+    if (Boolean.TRUE.equals(last(parsed.given(), Flags.VERSION, false))) {
+      return new Request.Print(versionText);
+    }
+    String file =
+        last(
+            parsed.given(),
+            Flags.CONFIG_FILE,
+            environment.getOrDefault(Flags.CONFIG_FILE.variable(), ""));
+    return new Request.Run(file.isEmpty() ? fromFlags(parsed.given()) : fromFile(Path.of(file)));
+  }
+
+  private static <T> T last(List<Given<?>> given, Setting<T> flag, T otherwise) {
+    T value = otherwise;
+    for (Given<?> each : given) {
+      if (each.flag().name().equals(flag.name())) {
+        @SuppressWarnings("unchecked") // A value is of its flag's type.
+        T own = (T) each.value();
+        value = own;
+      }
+    }
+    return value;
+  }
+
+  private ServerConfig fromFlags(List<Given<?>> flags) throws ConfigException {
+    Environment variables = Environment.read(environment, flags);
+    List<Given<?>> given = new ArrayList<>(flags);
+    given.addAll(variables.given());
+    ServerConfig.Builder settings = ServerConfig.builder();
+    settle(settings, given);
+    for (String name : variables.unknown()) {
+      LOG.atWarn()
+          .addKeyValue("environment-variable", name)
+          .log("unrecognized environment variable");
+    }
+    return finish(settings, given);
+  }
+
+  private ServerConfig fromFile(Path file) throws ConfigException {
+    ServerConfig.Builder settings = ServerConfig.builder();
+    List<Given<?>> given = new ArrayList<>();
+    // Only on a command line must a member that is told where to listen also be told what to say.
+    Flags.named("advertise-client-urls").ifPresent(flag -> given.add(flag.given(flag.byDefault())));
+    given.addAll(ConfigFile.read(file));
+    settle(settings, given);
+    LOG.atInfo()
+        .addKeyValue("path", file)
+        .log(
+            "loaded server configuration, other configuration command line flags and environment"
+                + " variables will be ignored if provided");
+    return finish(settings, given);
+  }
+
+  private void settle(ServerConfig.Builder settings, List<Given<?>> given) throws ConfigException {
+    for (Given<?> each : given) {
+      try {
+        each.giveTo(settings);
+      } catch (InvalidPathException e) {
+        throw new ConfigException(
+            Kind.CHECK, "invalid path for %s: %s".formatted(each.flag().name(), e.getReason()));
+      }
+    }
+    logging.use(settings.buildLogs());
+  }
+
+  private static ServerConfig finish(ServerConfig.Builder settings, List<Given<?>> given)
+      throws ConfigException {
+    Map<String, Given<?>> last = new LinkedHashMap<>();
+    given.forEach(each -> last.put(each.flag().name(), each));
+    AdvertisedUrls.complete(last, settings);
+    for (Given<?> each : last.values()) {
+      warnIfOld(each.flag());
+      Setting.Effect effect = each.flag().effect();
+      if (effect.kind() == Setting.Effect.Kind.FULL || !each.isChange()) {
+        continue;
+      }
+      if (effect.kind() == Setting.Effect.Kind.REFUSED) {
+        throw new ConfigException(Kind.CHECK, effect.reason());
+      }
+      LOG.atWarn()
+          .addKeyValue("flag", "--" + each.flag().name())
+          .addKeyValue("reason", effect.reason())
+          .log("flag has no effect");
+    }
+    ServerConfig config = settings.build();
+    for (Feature feature : Feature.values()) {
+      boolean asDefault = config.features().enabled().contains(feature) == feature.byDefault();
+      if (!asDefault && !feature.reason().isEmpty()) {
+        LOG.atWarn()
+            .addKeyValue("feature", feature.label())
+            .addKeyValue("reason", feature.reason())
+            .log("feature gate has no effect");
+      }
+    }
+    return config;
+  }
+
+  private static void warnIfOld(Setting<?> flag) {
+    Flags.deprecation(flag).ifPresent(LOG::warn);
+    if (Flags.isIgnored(flag)) {
+      LOG.atWarn()
+          .addKeyValue("flag-name", flag.name())
+          .log("flag is no longer supported - ignoring");
+    }
+  }
+}

@@ -1,0 +1,61 @@
+package dev.etcdj.server.config.flags;
+
+import dev.etcdj.server.config.ConfigException;
+import dev.etcdj.server.config.ConfigException.Kind;
+import dev.etcdj.server.config.flags.Setting.Given;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/// What `ETCD_*` variables say.
+///
+/// @param given one for each variable that belongs to a flag and is not empty
+/// @param unknown names that belong to no flag
+record Environment(List<Given<?>> given, List<String> unknown) {
+  private static final String PREFIX = "ETCD_";
+
+  /// @param flags of the command line: a variable may not say the same thing again
+  /// @throws ConfigException in etcd's words
+  static Environment read(Map<String, String> variables, List<Given<?>> flags)
+      throws ConfigException {
+    Set<String> taken =
+        flags.stream().map(given -> given.flag().name()).collect(Collectors.toSet());
+    List<Given<?>> given = new ArrayList<>();
+    List<String> unknown = new ArrayList<>();
+    ConfigException refused = null;
+    for (Map.Entry<String, String> variable : new TreeMap<>(variables).entrySet()) {
+      String key = variable.getKey();
+      if (!key.startsWith(PREFIX)) {
+        continue;
+      }
+      Setting<?> flag =
+          Flags.named(key.substring(PREFIX.length()).toLowerCase(Locale.ROOT).replace('_', '-'))
+              .orElse(null);
+      if (flag != null && taken.contains(flag.name())) {
+        throw new ConfigException(Kind.SHADOWED, key);
+      }
+      if (flag == null || flag.equals(Flags.VERSION) || variable.getValue().isEmpty()) {
+        unknown.add(key);
+        continue;
+      }
+      try {
+        given.add(flag.given(variable.getValue()));
+      } catch (IllegalArgumentException e) {
+        // Of several that are wrong, etcd names the last.
+        refused =
+            new ConfigException(
+                Kind.CHECK,
+                "invalid value \"%s\" for %s: %s"
+                    .formatted(variable.getValue(), key, e.getMessage()));
+      }
+    }
+    if (refused != null) {
+      throw refused;
+    }
+    return new Environment(given, unknown);
+  }
+}

@@ -1,5 +1,0 @@
-/// Finds the members of a cluster that is bootstrapped, for who does not name them.
-@NullMarked
-package dev.etcdj.server.discovery;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,10 @@
+package dev.etcdj.server.durable.snapshot;
+
+import dev.etcdj.mvcc.backend.ReadView;
+import dev.etcdj.raft.log.Snapshot;
+
+/// The applied state between two entries, with what raft has to know about it. Whoever takes it
+/// closes the view.
+///
+/// @param metadata without contents
+public record AppliedSnapshot(Snapshot metadata, ReadView view) {}

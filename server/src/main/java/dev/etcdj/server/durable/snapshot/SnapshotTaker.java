@@ -1,0 +1,46 @@
+package dev.etcdj.server.durable.snapshot;
+
+import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.raft.log.Snapshot;
+import dev.etcdj.server.statemachine.apply.ApplyLoop;
+import dev.etcdj.server.statemachine.state.ClusterMembership;
+import dev.etcdj.server.statemachine.state.ReplicatedState;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/// The one source of snapshots, whoever wants one: a peer that is behind, a backup. Any thread.
+public final class SnapshotTaker {
+  /// How long a receiver that stands still may keep a view of the store open.
+  private static final long PATIENCE_NANOS = 1_000_000_000L;
+
+  private final ApplyLoop applyLoop;
+  private final ReplicatedState state;
+
+  public SnapshotTaker(ApplyLoop applyLoop, ReplicatedState state) {
+    this.applyLoop = applyLoop;
+    this.state = state;
+  }
+
+  /// Takes the state between two entries. Costs next to nothing; whoever gets it closes its view.
+  public CompletableFuture<AppliedSnapshot> take() {
+    return applyLoop.atBoundary(
+        point ->
+            new AppliedSnapshot(
+                new Snapshot(
+                    point.index(),
+                    point.term(),
+                    ClusterMembership.confState(state.membership().members()),
+                    Bytes.EMPTY),
+                state.backend().read()));
+  }
+
+  /// Takes the state to be sent once. What a slow receiver has not taken waits in `folder`.
+  ///
+  /// @param writer runs each walk over the store on a thread of its own
+  public CompletableFuture<SnapshotSource> takeToSend(Path folder, Executor writer) {
+    return take()
+        .thenApplyAsync(
+            taken -> StreamedSnapshot.begin(folder, taken, PATIENCE_NANOS, writer), writer);
+  }
+}

@@ -1,0 +1,196 @@
+package dev.etcdj.server.durable.snapshot;
+
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import dev.etcdj.mvcc.backend.BulkIo;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Carries bytes from one thread to another without making the writer wait long. They go through a
+/// ring in memory while the reader keeps up, and through a file without a name once it has not.
+///
+/// The writer waits for `patienceNanos` at a time at most, and in all for that and a second for
+/// each 20 MB.
+final class Spool {
+  private static final int RING_BYTES = 2 * BulkIo.SLICE_BYTES;
+  private static final long NANOS_PER_BYTE = 50;
+
+  /// What the file leaves of its disk: the member needs it for two segments of its log.
+  static final long SPARED_BYTES = 128 << 20;
+
+  private final Path path;
+  private final LongSupplier freeBytes;
+  private final long patienceNanos;
+  private final byte[] ring = new byte[RING_BYTES];
+
+  /// Guards all that follows. Never held while the file is used.
+  private final ReentrantLock lock = new ReentrantLock();
+
+  private final Condition changed = lock.newCondition();
+  private long patienceLeftNanos;
+
+  /// Invariant: the bytes from `taken` up to `inRing` are in the ring, those from there up to
+  /// `written` in the file.
+  private long taken;
+
+  private long inRing;
+  private long written;
+
+  /// Set by the writer alone.
+  private @Nullable FileChannel file;
+
+  private @Nullable IOException ended;
+
+  /// @param path where the file is made, if one is needed
+  /// @param freeBytes of the disk there
+  Spool(Path path, LongSupplier freeBytes, long patienceNanos) {
+    this.path = path;
+    this.freeBytes = freeBytes;
+    this.patienceNanos = patienceNanos;
+    this.patienceLeftNanos = patienceNanos;
+  }
+
+  /// Takes all of `slice`, which is [BulkIo#SLICE_BYTES] long at most.
+  ///
+  /// @throws IOException when the file cannot be written, or after [#end]
+  void write(ByteBuffer slice) throws IOException {
+    FileChannel to = file;
+    if (to == null) {
+      if (offer(slice)) {
+        return;
+      }
+      to = FileChannel.open(path, CREATE_NEW, READ, WRITE, DELETE_ON_CLOSE);
+      file = to;
+    }
+    int bytes = slice.remaining();
+    if (freeBytes.getAsLong() - bytes < SPARED_BYTES) {
+      throw new IOException("the receiver is slow, and the disk has no room for what waits for it");
+    }
+    while (slice.hasRemaining()) {
+      to.write(slice);
+    }
+    to.force(false);
+    BulkIo.endSlice();
+    lock.lock();
+    try {
+      requireOpen();
+      written += bytes;
+      changed.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private boolean offer(ByteBuffer slice) throws IOException {
+    int bytes = slice.remaining();
+    lock.lock();
+    try {
+      requireOpen();
+      patienceLeftNanos = Math.min(patienceNanos, patienceLeftNanos + bytes * NANOS_PER_BYTE);
+      while (inRing + bytes - taken > RING_BYTES) {
+        if (patienceLeftNanos <= 0) {
+          return false;
+        }
+        patienceLeftNanos = changed.awaitNanos(patienceLeftNanos);
+        requireOpen();
+      }
+      int at = (int) (inRing % RING_BYTES);
+      slice.get(ring, at, Math.min(bytes, RING_BYTES - at)).get(ring, 0, slice.remaining());
+      inRing += bytes;
+      written = inRing;
+      changed.signalAll();
+      return true;
+    } catch (InterruptedException e) {
+      throw new InterruptedIOException();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /// Waits for the next bytes. The reader has to know how many there are in all.
+  ///
+  /// @return how many were put at the beginning of `into`
+  /// @throws IOException when the file cannot be read, or after [#end]
+  int read(byte[] into) throws IOException {
+    FileChannel from;
+    long offset;
+    int bytes;
+    lock.lock();
+    try {
+      while (taken == written && ended == null) {
+        changed.awaitUninterruptibly();
+      }
+      requireOpen();
+      from = taken < inRing ? null : file;
+      if (from == null) {
+        return readRing(into);
+      }
+      offset = taken - inRing;
+      bytes = (int) Math.min(into.length, written - taken);
+      taken += bytes;
+    } finally {
+      lock.unlock();
+    }
+    for (ByteBuffer rest = ByteBuffer.wrap(into, 0, bytes); rest.hasRemaining(); ) {
+      if (from.read(rest, offset + rest.position()) < 0) {
+        throw new IOException(path + " became shorter while it was read");
+      }
+    }
+    return bytes;
+  }
+
+  private int readRing(byte[] into) {
+    int at = (int) (taken % RING_BYTES);
+    int bytes = (int) Math.min(inRing - taken, Math.min(into.length, RING_BYTES - at));
+    System.arraycopy(ring, at, into, 0, bytes);
+    taken += bytes;
+    if (inRing - taken <= RING_BYTES - BulkIo.SLICE_BYTES) {
+      changed.signalAll();
+    }
+    return bytes;
+  }
+
+  private void requireOpen() throws IOException {
+    if (ended != null) {
+      throw new IOException(ended.getMessage(), ended);
+    }
+  }
+
+  /// Makes both sides fail from now on, with the first reason that is given. Any thread.
+  void end(IOException why) {
+    lock.lock();
+    try {
+      ended = ended == null ? why : ended;
+      changed.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /// The writer's last call. If there is a file, it waits for [#end] and gives the room back.
+  void release() {
+    FileChannel held = file;
+    if (held == null) {
+      return;
+    }
+    lock.lock();
+    try {
+      while (ended == null) {
+        changed.awaitUninterruptibly();
+      }
+    } finally {
+      lock.unlock();
+    }
+    BulkIo.free(held, true);
+  }
+}

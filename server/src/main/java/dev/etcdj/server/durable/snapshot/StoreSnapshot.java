@@ -1,0 +1,120 @@
+package dev.etcdj.server.durable.snapshot;
+
+import dev.etcdj.mvcc.backend.Bucket;
+import dev.etcdj.mvcc.backend.BulkIo;
+import dev.etcdj.mvcc.backend.ReadView;
+import dev.etcdj.mvcc.bbolt.BboltWriter;
+import dev.etcdj.mvcc.schema.Meta;
+import dev.etcdj.mvcc.schema.NamedRows;
+import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.raft.log.Snapshot;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+
+/// The store as of one applied entry, written into a bbolt file that is deleted when it was sent.
+public final class StoreSnapshot implements SnapshotSource {
+  private final Snapshot metadata;
+  private final Path file;
+
+  private StoreSnapshot(Snapshot metadata, Path file) {
+    this.metadata = metadata;
+    this.file = file;
+  }
+
+  /// Writes what `view` shows, then closes it. Blocks for as long as the store is large.
+  ///
+  /// @throws StorageException when the file cannot be written
+  public static StoreSnapshot write(Path folder, Snapshot metadata, ReadView view) {
+    Path file = fileIn(folder, metadata, view);
+    try (view) {
+      copy(view, BboltWriter.create(file));
+      return new StoreSnapshot(metadata, file);
+    } catch (RuntimeException e) {
+      delete(file);
+      throw e;
+    }
+  }
+
+  /// A name that a start removes.
+  static Path fileIn(Path folder, Snapshot metadata, ReadView view) {
+    return folder.resolve(
+        "tmp-send-%016x-%d".formatted(metadata.index(), System.identityHashCode(view)));
+  }
+
+  /// Gives `writer` all that `view` shows, and closes it.
+  public static void copy(ReadView view, BboltWriter writer) {
+    try (writer) {
+      for (Bucket bucket : Bucket.values()) {
+        writer.bucket(bucket.text());
+        if (bucket == Bucket.AUTH_USERS || bucket == Bucket.AUTH_ROLES) {
+          NamedRows.forEach(view, bucket, (name, row) -> writer.put(name.toByteArray(), row));
+        } else if (bucket == Bucket.META) {
+          Meta.forEach(view, writer::put);
+        } else {
+          view.scanLent(
+              bucket,
+              new byte[0],
+              null,
+              (key, value, length) -> {
+                writer.put(ByteBuffer.wrap(key), ByteBuffer.wrap(value, 0, length));
+                return true;
+              });
+        }
+      }
+      writer.finish();
+    }
+  }
+
+  @Override
+  public Snapshot metadata() {
+    return metadata;
+  }
+
+  @Override
+  public long bytes() {
+    try {
+      return Files.size(file);
+    } catch (IOException e) {
+      throw new StorageException(file, -1, "cannot be measured", e);
+    }
+  }
+
+  /// The contents from `offset` on, up to `atMost` bytes of them; none behind the end.
+  public byte[] read(long offset, int atMost) throws IOException {
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+      ByteBuffer part = ByteBuffer.allocate(Math.clamp(channel.size() - offset, 0, atMost));
+      while (part.hasRemaining() && channel.read(part, offset + part.position()) >= 0) {}
+      return part.array();
+    }
+  }
+
+  @Override
+  public void writeTo(OutputStream out) throws IOException {
+    Files.copy(file, out);
+  }
+
+  @Override
+  public void close() {
+    FileChannel held = BulkIo.hold(file);
+    try {
+      delete(file);
+    } finally {
+      if (held != null) {
+        Thread.ofVirtual().name("snapshot-free").start(() -> BulkIo.free(held, true));
+      }
+    }
+  }
+
+  private static void delete(Path file) {
+    try {
+      Files.deleteIfExists(file);
+    } catch (IOException e) {
+      throw new StorageException(file, -1, "cannot be deleted", e);
+    }
+  }
+}

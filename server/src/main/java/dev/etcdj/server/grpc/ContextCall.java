@@ -1,8 +1,0 @@
-package dev.etcdj.server.grpc;
-
-import io.grpc.Context;
-
-/// A call that tells in which context it began, for whoever has put something there.
-public interface ContextCall {
-  Context context();
-}

@@ -1,0 +1,220 @@
+package dev.etcdj.server.member.replica;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.cluster.propose.Connections;
+import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.cluster.raftnode.RaftHandle;
+import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.config.TimingConfig;
+import dev.etcdj.server.membership.Member;
+import dev.etcdj.server.membership.MemberIds;
+import dev.etcdj.server.membership.Membership;
+import java.nio.ByteBuffer;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Brings leadership to the member in which the operator wants it (`--leader-priority`).
+///
+/// A leader asks the other voters for their priorities now and then, and hands over to the one with
+/// the highest if that is above its own. A member that has not applied what was committed a moment
+/// ago, that is corrupt, or whose disk was in trouble lately, does not tell its own. Members of
+/// etcd cannot: they have the default priority.
+///
+/// Leadership cannot go back and forth for this: a leader has led for a while before it hands over,
+/// and its successor has been connected for as long. Each pause of a member is twice as long as the
+/// one before, so that a preferred member which comes and goes does ever less harm.
+///
+/// Elections know nothing of priorities, so no promise of raft depends on them.
+public final class LeaderPriority {
+  /// Where members answer.
+  public static final String PATH = "/members/leader-priority";
+
+  static final long PERIOD_NANOS = 2_500_000_000L;
+  static final long FIRST_PAUSE_NANOS = 10_000_000_000L;
+  static final long LONGEST_PAUSE_NANOS = 64 * FIRST_PAUSE_NANOS;
+
+  /// After this time without a hand-over the pauses begin anew.
+  static final long FORGET_NANOS = 3_600_000_000_000L;
+
+  /// By how much a successor may be behind.
+  static final long LAG_NANOS = 200_000_000L;
+
+  private static final Logger LOG = LoggerFactory.getLogger(LeaderPriority.class);
+  private static final long TIMEOUT_NANOS = 1_000_000_000L;
+
+  private final int own;
+  private final RaftHandle raft;
+  private final Membership membership;
+  private final Connections connections;
+  private final LongSupplier appliedIndex;
+  private final BooleanSupplier healthy;
+  private final PeerCalls peers;
+  private final LongSupplier nanoClock;
+  private final LongAdder handOvers = new LongAdder();
+
+  @GuardedBy("this")
+  private long term;
+
+  /// When this member began to lead, or last tried to hand over.
+  @GuardedBy("this")
+  private long sinceNanos;
+
+  @GuardedBy("this")
+  private long pauseNanos = FIRST_PAUSE_NANOS;
+
+  /// A member that could lead.
+  private record Candidate(long id, int priority) {
+    /// Below every priority: it does not want to lead, or did not answer.
+    static final int NONE = -1;
+  }
+
+  /// @param own this member's priority
+  /// @param healthy tells whether this member's disk and store let it lead
+  LeaderPriority(
+      int own,
+      RaftHandle raft,
+      Membership membership,
+      Connections connections,
+      LongSupplier appliedIndex,
+      BooleanSupplier healthy,
+      PeerCalls peers,
+      LongSupplier nanoClock) {
+    this.own = own;
+    this.raft = raft;
+    this.membership = membership;
+    this.connections = connections;
+    this.appliedIndex = appliedIndex;
+    this.healthy = healthy;
+    this.peers = peers;
+    this.nanoClock = nanoClock;
+  }
+
+  /// Looks for a better leader from now on, whenever this member leads.
+  void start(Timers timers) {
+    timers.every(
+        PERIOD_NANOS,
+        () -> {
+          RaftView now = raft.view();
+          if (now.isLeader() && hasPaused(now.term())) {
+            var _ = timers.after(LAG_NANOS, () -> ask(now.committed()));
+          }
+        });
+  }
+
+  private synchronized boolean hasPaused(long currentTerm) {
+    long now = nanoClock.getAsLong();
+    if (term != currentTerm) {
+      if (now - sinceNanos > FORGET_NANOS) {
+        pauseNanos = FIRST_PAUSE_NANOS;
+      }
+      term = currentTerm;
+      sinceNanos = now;
+    }
+    return now - sinceNanos >= pauseNanos;
+  }
+
+  private void ask(long committed) {
+    List<CompletableFuture<Candidate>> asked =
+        membership.members().stream()
+            .filter(member -> !member.learner() && isConnected(member.id()))
+            .map(member -> ask(member, committed))
+            .toList();
+    var _ =
+        CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
+            .thenRun(() -> choose(asked.stream().map(CompletableFuture::join).toList(), committed));
+  }
+
+  /// This member itself has no connection.
+  private boolean isConnected(long id) {
+    long since = connections.activeSince(id);
+    return since != 0 && nanoClock.getAsLong() - since >= FIRST_PAUSE_NANOS;
+  }
+
+  private CompletableFuture<Candidate> ask(Member member, long committed) {
+    CompletableFuture<Candidate> candidate = new CompletableFuture<>();
+    peers.post(
+        member.peerUrls().getFirst(),
+        PATH,
+        ByteBuffer.allocate(3 * Long.BYTES)
+            .putLong(membership.clusterId())
+            .putLong(member.id())
+            .putLong(committed)
+            .array(),
+        TIMEOUT_NANOS,
+        (status, body) ->
+            candidate.complete(
+                new Candidate(
+                    member.id(),
+                    switch (status) {
+                      case 200 -> body.length == 1 ? body[0] : Candidate.NONE;
+                      case 404 -> TimingConfig.DEFAULT_LEADER_PRIORITY;
+                      default -> Candidate.NONE;
+                    })));
+    return candidate;
+  }
+
+  /// Tells the leader this member's priority, if it can lead. Any thread.
+  public void serve(byte[] request, PeerCalls.Answer answer) {
+    ByteBuffer asked = ByteBuffer.wrap(request);
+    if (request.length != 3 * Long.BYTES
+        || asked.getLong() != membership.clusterId()
+        || asked.getLong() != membership.self()) {
+      // A URL may have passed to another member, even of another cluster.
+      answer.done(400, new byte[0]);
+    } else if (appliedIndex.getAsLong() < asked.getLong() || !healthy.getAsBoolean()) {
+      answer.done(503, new byte[0]);
+    } else {
+      answer.done(200, new byte[] {(byte) own});
+    }
+  }
+
+  private void choose(List<Candidate> candidates, long committed) {
+    List<Candidate> better =
+        candidates.stream().filter(candidate -> candidate.priority() > own).toList();
+    if (better.isEmpty()) {
+      return;
+    }
+    // Members of etcd have not said how far they are. Empty if this member leads no more.
+    var _ =
+        raft.matchIndexes()
+            .thenAccept(
+                matches ->
+                    better.stream()
+                        .filter(each -> matches.getOrDefault(each.id(), 0L) >= committed)
+                        .max(Comparator.comparingInt(Candidate::priority))
+                        .ifPresent(this::handOver));
+  }
+
+  private void handOver(Candidate successor) {
+    synchronized (this) {
+      sinceNanos = nanoClock.getAsLong();
+      pauseNanos = Math.min(2 * pauseNanos, LONGEST_PAUSE_NANOS);
+    }
+    var _ =
+        raft.transferLeadership(successor.id())
+            .thenAccept(anotherLeads -> told(anotherLeads, successor));
+  }
+
+  private void told(boolean anotherLeads, Candidate successor) {
+    if (anotherLeads) {
+      handOvers.increment();
+      LOG.atInfo()
+          .addKeyValue("transferee-id", MemberIds.hex(successor.id()))
+          .addKeyValue("priority", successor.priority())
+          .addKeyValue("own-priority", own)
+          .log("leadership was handed over to a member of higher priority");
+    }
+  }
+
+  /// How often a member of higher priority took over from this one. Any thread.
+  public long handOvers() {
+    return handOvers.sum();
+  }
+}

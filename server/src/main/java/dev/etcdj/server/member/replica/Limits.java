@@ -1,0 +1,96 @@
+package dev.etcdj.server.member.replica;
+
+import dev.etcdj.server.cluster.admission.Admission;
+import dev.etcdj.server.cluster.memory.MemoryBudget;
+import dev.etcdj.server.cluster.memory.MemoryShare;
+
+/// How much of everything a replica holds at most.
+public record Limits(
+    Queues queues,
+    Requests requests,
+    Raft raft,
+    Watch watch,
+    Index index,
+    Admission.Limits admission) {
+  /// A restart reads at least what was written since the last checkpoint.
+  private static final long CHECKPOINT_BYTES = 256L << 20;
+
+  /// Each collection of the young generation copies what the ring holds.
+  private static final int RING_REVISIONS = 16_384;
+
+  /// A leader whose disk stalls commits with its followers alone until these are used up. That
+  /// should last until it has handed over (bench case `failover`).
+  private static final int WAL_APPENDS = 16_384;
+
+  /// The most entries in one append to a follower.
+  private static final int APPEND_BYTES = 1 << 20;
+
+  /// A response up to this size fits into the first flow-control window of its stream.
+  private static final int SMALL_RESPONSE_BYTES = 64 << 10;
+
+  /// etcd's limit (KV-24).
+  private static final int UNAPPLIED_ENTRIES = 5_000;
+
+  /// Those of a member that serves, within `budget`.
+  public static Limits within(MemoryBudget budget) {
+    long logBytes = budget.bytes(MemoryShare.RAFT_LOG);
+    return new Limits(
+        new Queues(4096, budget.bytes(MemoryShare.PROPOSALS), WAL_APPENDS, 64),
+        new Requests(budget.pendingProposals(), 1 << 16),
+        new Raft(
+            new Log(100, logBytes, CHECKPOINT_BYTES),
+            APPEND_BYTES,
+            512,
+            Math.max(logBytes / 2, 2L * APPEND_BYTES)),
+        new Watch(budget.bytes(MemoryShare.WATCH_EVENTS), RING_REVISIONS),
+        new Index(budget.bytes(MemoryShare.INDEX), budget.maxIndexBytes()),
+        new Admission.Limits(
+            budget.openCalls(),
+            budget.bytes(MemoryShare.REQUESTS),
+            budget.bytes(MemoryShare.PARSED_REQUESTS),
+            SMALL_RESPONSE_BYTES,
+            budget.bytes(MemoryShare.RESPONSES),
+            budget.bytes(MemoryShare.LARGE_READS),
+            UNAPPLIED_ENTRIES));
+  }
+
+  /// What waits for an agent.
+  ///
+  /// @param raft client proposals, and other inputs, that wait for the raft loop
+  /// @param proposalBytes bytes of those proposals
+  /// @param wal appends that wait for the log writer
+  /// @param apply tasks that wait for the apply loop
+  public record Queues(int raft, long proposalBytes, int wal, int apply) {}
+
+  /// What waits for an answer.
+  ///
+  /// @param proposals that wait for their entry; a power of two
+  /// @param reads linearizable reads that wait
+  public record Requests(int proposals, int reads) {}
+
+  /// Of consensus.
+  ///
+  /// @param messageBytes entries in one append to a follower
+  /// @param inflightMessages appends to a follower that are under way
+  /// @param inflightBytes and their payload
+  public record Raft(Log log, long messageBytes, int inflightMessages, long inflightBytes) {}
+
+  /// Of the log; see [dev.etcdj.server.cluster.raftnode.LogCompactor.Limits].
+  ///
+  /// @param memoryCutInterval applied entries between two cuts of the log in memory (LIM-30)
+  /// @param memoryBytes that it takes in memory
+  /// @param checkpointBytes written between two checkpoints
+  public record Log(long memoryCutInterval, long memoryBytes, long checkpointBytes) {}
+
+  /// Of the recent events that watchers share.
+  ///
+  /// @param ringBytes bytes of encoded events
+  /// @param ringRevisions revisions they belong to
+  public record Watch(long ringBytes, int ringRevisions) {}
+
+  /// Of keys and their changes in memory.
+  ///
+  /// @param bytes above which nothing is added
+  /// @param mostBytes above which the store is not opened
+  public record Index(long bytes, long mostBytes) {}
+}

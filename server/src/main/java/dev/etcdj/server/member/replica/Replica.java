@@ -1,0 +1,574 @@
+package dev.etcdj.server.member.replica;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.mvcc.KvStore;
+import dev.etcdj.mvcc.watch.WatchHub;
+import dev.etcdj.proto.etcdserverpb.AlarmType;
+import dev.etcdj.raft.RaftConfig;
+import dev.etcdj.raft.RawNode;
+import dev.etcdj.raft.ReadState;
+import dev.etcdj.raft.message.Message;
+import dev.etcdj.raft.trace.TraceSink;
+import dev.etcdj.server.cluster.admission.Admission;
+import dev.etcdj.server.cluster.corruption.CorruptAlarm;
+import dev.etcdj.server.cluster.corruption.EffectCheck;
+import dev.etcdj.server.cluster.corruption.RollbackCheck;
+import dev.etcdj.server.cluster.lease.LeadershipCheck;
+import dev.etcdj.server.cluster.lease.LeaseCheckpointer;
+import dev.etcdj.server.cluster.lease.LeaseExpirer;
+import dev.etcdj.server.cluster.lease.LeaseRenewals;
+import dev.etcdj.server.cluster.lease.Lessor;
+import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.cluster.peer.PeerTransport;
+import dev.etcdj.server.cluster.propose.Proposer;
+import dev.etcdj.server.cluster.propose.RequestIds;
+import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.cluster.raftnode.LeaderNews;
+import dev.etcdj.server.cluster.raftnode.LogCompactor;
+import dev.etcdj.server.cluster.raftnode.RaftEvents;
+import dev.etcdj.server.cluster.raftnode.RaftLoop;
+import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.cluster.raftnode.ReadyPump;
+import dev.etcdj.server.cluster.read.CommittedWait;
+import dev.etcdj.server.cluster.read.LinearizableReads;
+import dev.etcdj.server.config.Feature;
+import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.MemberStorage;
+import dev.etcdj.server.durable.snapshot.SnapshotTaker;
+import dev.etcdj.server.durable.snapshot.StoreInstaller;
+import dev.etcdj.server.membership.PeerDirectory;
+import dev.etcdj.server.statemachine.agent.Agent;
+import dev.etcdj.server.statemachine.agent.ChainedAgent;
+import dev.etcdj.server.statemachine.agent.FunctionAgent;
+import dev.etcdj.server.statemachine.agent.Wakeup;
+import dev.etcdj.server.statemachine.apply.Applier;
+import dev.etcdj.server.statemachine.apply.ApplyLoop;
+import dev.etcdj.server.statemachine.apply.ApplyTask;
+import dev.etcdj.server.statemachine.space.StoreSpace;
+import dev.etcdj.server.statemachine.state.ClusterMembership;
+import dev.etcdj.server.statemachine.state.LeaseStore;
+import dev.etcdj.server.statemachine.state.ReplicatedState;
+import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
+import dev.etcdj.wal.WalWriter;
+import dev.etcdj.wal.io.FullDisk;
+import dev.etcdj.wal.segment.SegmentPreparer;
+import java.util.List;
+import java.util.function.IntUnaryOperator;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// A member without its ports and threads: opens what storage holds and puts the parts together.
+/// No logic of its own.
+///
+/// Its owner lets something drive the [#agents], then calls [#start]; [#stop] and then, when
+/// nothing drives them any more, [#close] end it.
+public final class Replica implements AutoCloseable {
+  private static final long SPACE_LOOK_NANOS = 500_000_000L;
+
+  private final ServerConfig config;
+  private final Limits limits;
+  private final MemberStorage storage;
+  private final Wakeups wakeups;
+  private final Seams seams;
+  private final ReplicaListener listener;
+  private final long tickNanos;
+  private final long electionNanos;
+
+  /// Last of the entries by which `--force-new-cluster` has removed the others, else 0.
+  private final long forcedIndex;
+
+  private final WatchHub watches;
+  private final Directory directory;
+  private final WalWriter walWriter;
+  private final RaftLoop raft;
+  private final StateMachine machine;
+  private final ClusterWatchBacklog watchBacklog;
+  private final Admission admission;
+  private final DiskWatch diskWatch;
+  private final LeaderPriority leaderPriority;
+  private final SnapshotTaker snapshots;
+  private final LeaseRenewals renewals;
+  private final LeaseExpirer expirer;
+  private final EffectCheck effects;
+  private final RollbackCheck rollbacks;
+  private final LeaseCheckpointer checkpointer;
+
+  /// What a replica takes from outside instead of from the JVM.
+  ///
+  /// @param nanoClock monotonic
+  /// @param startMillis wall clock, different at each start of a member
+  /// @param randomInt a number from 0 to below its argument
+  /// @param peers sends to other members, who are told of it through [#start]
+  /// @param calls what is asked of other members beside raft
+  public record Seams(
+      LongSupplier nanoClock,
+      long startMillis,
+      IntUnaryOperator randomInt,
+      TraceSink trace,
+      PeerTransport peers,
+      PeerCalls calls) {}
+
+  /// An agent and what wakes it.
+  public record Driven(Agent agent, Wakeup wakeup) {}
+
+  /// @param storage its backend wakes `wakeups.backend()`
+  public Replica(
+      ServerConfig config,
+      Limits limits,
+      MemberStorage storage,
+      Wakeups wakeups,
+      Seams seams,
+      ReplicaListener listener) {
+    this.config = config;
+    this.limits = limits;
+    this.storage = storage;
+    this.wakeups = wakeups;
+    this.seams = seams;
+    this.listener = listener;
+    this.electionNanos = config.timing().electionNanos();
+    this.tickNanos = config.timing().heartbeatNanos();
+    this.forcedIndex = config.cluster().forceNew() ? storage.log().memory().lastIndex() : 0;
+    long self = storage.log().metadata().nodeId();
+    LongSupplier clock = seams.nanoClock();
+
+    this.watches = new WatchHub(watchOptions(), clock, seams.randomInt(), wakeups.watch());
+    this.directory = new Directory();
+    SlowSyncs syncs =
+        new SlowSyncs(
+            config.timing().leaderFsyncLimitNanos(), listener.walMetrics(), clock.getAsLong());
+    this.walWriter =
+        new WalWriter(
+            storage.log().wal(), limits.queues().wal(), wakeups.wal(), syncs, listener::failed);
+    this.raft = raftLoop(self);
+    this.machine =
+        new StateMachine(
+            config,
+            limits,
+            new StateMachine.Identity(
+                self, storage.log().metadata().clusterId(), seams.startMillis()),
+            new StateMachine.Storage(
+                storage.backend(),
+                DataDir.of(config.storage()).db(),
+                this::openKv,
+                state -> new StoreInstaller(storage.install(), state, watches),
+                new DiskOfLog(storage.log().wal().preparer(), wakeups.segments())),
+            new StateMachine.Others(raft, directory, seams.peers()::activeSince),
+            new StateMachine.Drive(clock, wakeups.apply(), wakeups.timers()),
+            listener);
+    watches.attach(state().kv());
+    this.watchBacklog =
+        new ClusterWatchBacklog(watches::backlogNanos, membership(), seams.calls(), clock);
+    this.admission =
+        new Admission(
+            limits.admission(),
+            config.features().has(Feature.PRIORITY_REQUEST),
+            config.timing().requestTimeoutNanos(),
+            proposer(),
+            watchBacklog::nanos,
+            new Admission.Clock(clock, timers()::after));
+    this.diskWatch =
+        new DiskWatch(
+            space(), raft, now -> syncs.isSlow(now, raft.syncStallNanos()), electionNanos, clock);
+    this.leaderPriority =
+        new LeaderPriority(
+            config.timing().leaderPriority(),
+            raft,
+            membership(),
+            seams.peers()::activeSince,
+            applier()::appliedIndex,
+            () -> diskWatch.isTrusted() && !state().alarms().isActive(self, AlarmType.CORRUPT),
+            seams.calls(),
+            clock);
+    this.snapshots = new SnapshotTaker(applyLoop(), state());
+
+    // What only a leader does, or a member that lives.
+    LeadershipCheck leadership = new LeadershipCheck(raft, reads(), clock, tickNanos);
+    this.renewals =
+        new LeaseRenewals(
+            new LeaseRenewals.Limits(
+                config.timing().requestTimeoutNanos(),
+                electionNanos,
+                config.features().has(Feature.FAST_LEASE_KEEP_ALIVE)),
+            lessor(),
+            new LeaseRenewals.Leader(raft, membership(), leadership, seams.calls()),
+            machine.appliedWaits(),
+            proposer(),
+            timers(),
+            clock);
+    this.expirer =
+        new LeaseExpirer(
+            lessor(),
+            leadership,
+            proposer(),
+            () -> state().auth().current().member(),
+            config.timing().requestTimeoutNanos());
+    this.effects =
+        new EffectCheck(
+            applyLoop(),
+            applier().effects(),
+            raft,
+            membership(),
+            state().alarms(),
+            seams.calls(),
+            clock,
+            new CorruptAlarm(proposer()));
+    this.rollbacks =
+        new RollbackCheck(
+            membership(),
+            // Who forces a new cluster accepts that entries are lost.
+            config.cluster().forceNew() ? Long.MAX_VALUE : storage.log().memory().lastIndex(),
+            applier()::appliedIndex,
+            storage.watermarks(),
+            wakeups.watermarks(),
+            seams.calls(),
+            clock);
+    this.checkpointer = new LeaseCheckpointer(lessor(), leadership, proposer());
+  }
+
+  private WatchHub.Options watchOptions() {
+    return new WatchHub.Options(
+        limits.watch().ringBytes(),
+        limits.watch().ringRevisions(),
+        config.limits().maxRequestBytes() + (512 << 10),
+        config.timing().watchProgressNotifyNanos(),
+        1_000);
+  }
+
+  private KvStore openKv(LeaseStore leases) {
+    return KvStore.open(
+        storage.backend(),
+        leases,
+        listener.events(watches),
+        new KvStore.Options(
+            config.compaction().batchLimit(),
+            config.compaction().sleepNanos(),
+            seams.nanoClock(),
+            wakeups.compaction(),
+            listener.storeMetrics(),
+            limits.index().mostBytes()));
+  }
+
+  private RaftLoop raftLoop(long self) {
+    RawNode node = new RawNode(raftConfig(self));
+    ReadyPump pump =
+        new ReadyPump(
+            self,
+            storage.log().memory(),
+            walWriter::submit,
+            walWriter::flush,
+            this::apply,
+            seams.peers());
+    LogCompactor logCompactor =
+        new LogCompactor(
+            storage.log().memory(),
+            new StoreCheckpoint(
+                this::applyLoop,
+                storage.backend(),
+                storage.install(),
+                this::membership,
+                listener,
+                seams.nanoClock()),
+            walWriter::release,
+            new LogCompactor.Limits(
+                config.storage().snapshotCount(),
+                limits.raft().log().checkpointBytes(),
+                config.storage().snapshotCatchupEntries(),
+                limits.raft().log().memoryCutInterval(),
+                limits.raft().log().memoryBytes()),
+            storage.log().snapshotIndex());
+    return new RaftLoop(
+        node,
+        pump,
+        logCompactor,
+        new Events(),
+        new RaftLoop.Ticks(seams.nanoClock(), tickNanos, config.timing().electionTicks()),
+        wakeups.raft(),
+        wakeups.raft()::invoke,
+        new RaftLoop.Capacity(limits.queues().raft(), limits.queues().proposalBytes()));
+  }
+
+  private RaftConfig raftConfig(long self) {
+    return RaftConfig.builder(
+            self, storage.log().memory(), new RaftpbConfChangeCodec(), seams.randomInt())
+        .applied(storage.log().applied())
+        .trace(seams.trace())
+        .timing(config.timing().electionTicks(), 1)
+        .maxSizePerMessage(limits.raft().messageBytes())
+        .maxInflight(limits.raft().inflightMessages(), limits.raft().inflightBytes())
+        .preVote(config.timing().preVote())
+        .build();
+  }
+
+  private boolean apply(ApplyTask task) {
+    return applyLoop().offer(task);
+  }
+
+  /// How often this member has handed leadership over because of its disk.
+  public long handOvers() {
+    return diskWatch.handOvers();
+  }
+
+  /// Everything that has to be driven, in the order in which it is to be started.
+  public List<Driven> agents() {
+    var preparer = storage.log().wal().preparer();
+    preparer.wakeWith(wakeups.segments());
+    return List.of(
+        new Driven(
+            new FunctionAgent(
+                "backend",
+                listener.commits(storage.backend()::doWork),
+                storage.backend()::nanosUntilDue),
+            wakeups.backend()),
+        new Driven(
+            new FunctionAgent(
+                "compaction", () -> state().kv().doWork(), () -> state().kv().nanosUntilDue()),
+            wakeups.compaction()),
+        new Driven(
+            new FunctionAgent("watch-sync", watches::doWork, watches::nanosUntilDue),
+            wakeups.watch()),
+        new Driven(
+            new ChainedAgent(
+                new FunctionAgent("wal-sync", walWriter::doWork, Replica::never),
+                walWriter::isLightlyLoaded,
+                List.of(wakeups.raft(), wakeups.apply())),
+            wakeups.wal()),
+        new Driven(
+            new FunctionAgent("wal-segments", preparer::doWork, Replica::never),
+            wakeups.segments()),
+        new Driven(
+            new FunctionAgent("watermarks", storage.watermarks()::save, Replica::never),
+            wakeups.watermarks()),
+        new Driven(applyLoop(), wakeups.apply()),
+        new Driven(timers(), wakeups.timers()),
+        new Driven(raft, wakeups.raft()));
+  }
+
+  private static long never() {
+    return Long.MAX_VALUE;
+  }
+
+  /// Begins to talk to the other members and tells them of this one.
+  ///
+  /// @param published runs once the cluster knows this member, so that clients may come; on the
+  ///     apply loop, must not block
+  public void start(Runnable published) {
+    directory.open();
+    machine.start();
+    timers().every(Admission.SWEEP_NANOS, admission::sweep);
+    timers().every(Admission.SWEEP_NANOS, watchBacklog::sweep);
+    expirer.start(timers());
+    effects.start(timers());
+    rollbacks.start(timers(), listener::failed);
+    checkpointer.start(timers());
+    timers().every(SPACE_LOOK_NANOS, diskWatch::look);
+    leaderPriority.start(timers());
+    if (config.timing().initialElectionTickAdvance()) {
+      new FirstElection(
+              raft,
+              membership(),
+              seams.peers(),
+              applier()::appliedIndex,
+              config.timing().electionTicks())
+          .start(timers(), storage.bootstrap());
+    }
+    Runnable known =
+        () -> {
+          // At once, so that a copy from before this start is found however soon the member ends.
+          var _ = timers().after(0, rollbacks::report);
+          published.run();
+        };
+    new Publisher(config, membership().self(), proposer(), timers(), known).publish();
+  }
+
+  /// Hands what other members have sent to raft. Any thread.
+  ///
+  /// Members that a forced cluster has left behind may still run, and have added others. Their
+  /// logs have other entries where this one has their removal, so raft must not hear them, not even
+  /// before the removal is applied (`LostDataTest`).
+  ///
+  /// @return how many were taken
+  public int receive(List<Message> messages) {
+    if (forcedIndex == 0) {
+      return raft.step(messages);
+    }
+    return applier().appliedIndex() < forcedIndex
+        ? 0
+        : raft.step(
+            messages.stream().filter(one -> membership().member(one.from()) != null).toList());
+  }
+
+  /// Where snapshots of the applied state come from.
+  public SnapshotTaker snapshots() {
+    return snapshots;
+  }
+
+  private ApplyLoop applyLoop() {
+    return machine.applyLoop();
+  }
+
+  public ReplicatedState state() {
+    return machine.state();
+  }
+
+  public WatchHub watches() {
+    return watches;
+  }
+
+  public ClusterMembership membership() {
+    return machine.membership();
+  }
+
+  public RaftLoop raft() {
+    return raft;
+  }
+
+  public Applier applier() {
+    return machine.applier();
+  }
+
+  public ClusterWatchBacklog watchBacklog() {
+    return watchBacklog;
+  }
+
+  public Admission admission() {
+    return admission;
+  }
+
+  public Proposer proposer() {
+    return machine.proposer();
+  }
+
+  public LinearizableReads reads() {
+    return machine.reads();
+  }
+
+  public CommittedWait committedWait() {
+    return machine.committedWait();
+  }
+
+  public Lessor lessor() {
+    return machine.lessor();
+  }
+
+  public LeaseExpirer expirer() {
+    return expirer;
+  }
+
+  /// Whether a leader's snapshot is being put in force.
+  public boolean isInstallingSnapshot() {
+    return applyLoop().isInstalling();
+  }
+
+  public LeaseRenewals renewals() {
+    return renewals;
+  }
+
+  public EffectCheck effects() {
+    return effects;
+  }
+
+  public RollbackCheck rollbacks() {
+    return rollbacks;
+  }
+
+  public LeaderPriority leaderPriority() {
+    return leaderPriority;
+  }
+
+  public RequestIds ids() {
+    return machine.ids();
+  }
+
+  public StoreSpace space() {
+    return machine.space();
+  }
+
+  /// The store's backend has become full, or has room again. Any thread.
+  public void spaceChanged() {
+    diskWatch.look();
+  }
+
+  public Timers timers() {
+    return machine.timers();
+  }
+
+  /// Refuses clients from now on, and those that wait, and ends long work. Any thread.
+  public void stop() {
+    machine.stop();
+    storage.install().cutOff();
+  }
+
+  /// Makes durable what can be and lets go of the storage. Only when no agent is driven any more.
+  @Override
+  public void close() {
+    watches.close();
+    var _ = storage.watermarks().save();
+    walWriter.close();
+    state().kv().close();
+    storage.backend().close();
+  }
+
+  /// The log says itself what it lacks.
+  private record DiskOfLog(SegmentPreparer segments, Runnable wake) implements StoreSpace.LogDisk {
+    @Override
+    public @Nullable String shortage() {
+      FullDisk full = segments.shortage();
+      return full == null ? null : full.toString();
+    }
+
+    @Override
+    public void lookAgain() {
+      if (segments.isOutOfRoom()) {
+        wake.run();
+      }
+    }
+  }
+
+  /// Raft's news for everybody whose answers depend on who leads.
+  private final class Events implements RaftEvents {
+    @Override
+    public void changed(RaftView before, RaftView now) {
+      LeaderNews.of(before, now)
+          .ifPresent(line -> seams.trace().event(now.self(), now.term(), line));
+      machine.changed(before, now);
+    }
+
+    @Override
+    public void readStates(List<ReadState> states) {
+      machine.readStates(states);
+    }
+  }
+
+  /// Nobody is talked to before everything stands. Its lock is held by nobody who waits: a member
+  /// that joins applies its first entries while [#start] runs, and what they change must neither be
+  /// missed nor undone.
+  private final class Directory implements PeerDirectory {
+    @GuardedBy("this")
+    private boolean isOpen;
+
+    synchronized void open() {
+      isOpen = true;
+      membership().members().forEach(member -> memberAt(member.id(), member.peerUrls()));
+      if (membership().isRemoved(membership().self())) {
+        listener.removed();
+      }
+    }
+
+    @Override
+    public synchronized void memberAt(long id, List<String> peerUrls) {
+      if (isOpen) {
+        seams.peers().addPeer(id, peerUrls);
+      }
+    }
+
+    @Override
+    public synchronized void memberRemoved(long id) {
+      if (isOpen && id == membership().self()) {
+        listener.removed();
+      } else if (isOpen) {
+        seams.peers().removePeer(id);
+      }
+    }
+  }
+}

@@ -1,0 +1,291 @@
+package dev.etcdj.server.member.replica;
+
+import dev.etcdj.mvcc.KvStore;
+import dev.etcdj.mvcc.backend.Backend;
+import dev.etcdj.raft.ReadState;
+import dev.etcdj.server.cluster.lease.Lessor;
+import dev.etcdj.server.cluster.propose.Connections;
+import dev.etcdj.server.cluster.propose.LeaderHistory;
+import dev.etcdj.server.cluster.propose.Proposer;
+import dev.etcdj.server.cluster.propose.RequestIds;
+import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.cluster.propose.Waiters;
+import dev.etcdj.server.cluster.raftnode.RaftEvents;
+import dev.etcdj.server.cluster.raftnode.RaftHandle;
+import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.cluster.read.AppliedWaits;
+import dev.etcdj.server.cluster.read.CommittedWait;
+import dev.etcdj.server.cluster.read.LinearizableReads;
+import dev.etcdj.server.config.Feature;
+import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.membership.PeerDirectory;
+import dev.etcdj.server.statemachine.apply.Applier;
+import dev.etcdj.server.statemachine.apply.ApplyListener;
+import dev.etcdj.server.statemachine.apply.ApplyLoop;
+import dev.etcdj.server.statemachine.apply.SnapshotInstaller;
+import dev.etcdj.server.statemachine.space.StoreSpace;
+import dev.etcdj.server.statemachine.state.AlarmStore;
+import dev.etcdj.server.statemachine.state.ClusterMembership;
+import dev.etcdj.server.statemachine.state.LeaseListener;
+import dev.etcdj.server.statemachine.state.LeaseStore;
+import dev.etcdj.server.statemachine.state.ReplicatedState;
+import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/// What a member makes of its log: the replicated state, who applies entries to it, and the ways in
+/// for writes and reads. It knows consensus as a [RaftHandle] alone. Wiring, no logic of its own.
+///
+/// Its owner drives [#applyLoop] and [#timers], and passes on what raft tells.
+public final class StateMachine implements RaftEvents {
+  private static final long READ_RETRY_NANOS = 500_000_000L;
+
+  private final Lessor lessor;
+  private final ReplicatedState state;
+  private final RequestIds ids;
+  private final Waiters waiters;
+  private final StoreSpace space;
+  private final Applier applier;
+  private final ApplyLoop applyLoop;
+  private final Timers timers;
+  private final LeaderHistory leaderHistory;
+  private final Proposer proposer;
+  private final AppliedWaits appliedWaits;
+  private final LinearizableReads reads;
+  private final CommittedWait committedWait;
+  private final Listener listener;
+
+  /// Whose it is.
+  ///
+  /// @param startMillis wall clock, different at each start of the member
+  public record Identity(long member, long cluster, long startMillis) {}
+
+  /// Where its state lies.
+  ///
+  /// @param file the store, for messages
+  /// @param openKv opens the keys over `backend`, attached to the given leases
+  /// @param installer puts a leader's snapshot in force
+  /// @param logDisk what the disk of the log lacks
+  public record Storage(
+      Backend backend,
+      Path file,
+      Function<LeaseStore, KvStore> openKv,
+      Function<ReplicatedState, SnapshotInstaller> installer,
+      StoreSpace.LogDisk logDisk) {}
+
+  /// Its way to the other members.
+  ///
+  /// @param directory is told who they are
+  /// @param connections which of them were in touch, and since when
+  public record Others(RaftHandle raft, PeerDirectory directory, Connections connections) {}
+
+  /// What drives it.
+  ///
+  /// @param nanoClock monotonic
+  /// @param wakeApply tells the driver of the apply loop that there is work
+  /// @param wakeTimers and that of the timers
+  public record Drive(LongSupplier nanoClock, Runnable wakeApply, Runnable wakeTimers) {}
+
+  /// Is told what happens in a state machine.
+  public interface Listener {
+    /// Puts something between the leases and whoever follows their changes.
+    LeaseListener leases(LeaseListener next);
+
+    /// Times the entries that are applied.
+    ApplyListener applied();
+
+    /// This member leads and has applied the first entry of its term. Apply loop.
+    void termBegan();
+  }
+
+  public StateMachine(
+      ServerConfig config,
+      Limits limits,
+      Identity identity,
+      Storage storage,
+      Others others,
+      Drive drive,
+      Listener listener) {
+    this.listener = listener;
+    LongSupplier clock = drive.nanoClock();
+    RaftHandle raft = others.raft();
+    long electionNanos = config.timing().electionNanos();
+
+    LeaseStore leases = new LeaseStore(LeaseStore.minTtlSeconds(config.timing().electionMillis()));
+    this.lessor = new Lessor(leases, clock, electionNanos, checkpointNanos(config));
+    leases.listen(listener.leases(lessor));
+    ClusterMembership membership =
+        new ClusterMembership(
+            identity.member(),
+            identity.cluster(),
+            config.cluster().maxLearners(),
+            others.directory());
+    this.state =
+        new ReplicatedState(
+            storage.backend(),
+            leases,
+            new AlarmStore(),
+            membership,
+            () -> storage.openKv().apply(leases));
+
+    this.ids = new RequestIds(identity.member(), identity.startMillis());
+    this.waiters = new Waiters(ids, limits.requests().proposals());
+    this.space =
+        new StoreSpace(
+            state,
+            storage.file(),
+            storage.logDisk(),
+            config.limits().quotaBackendBytes(),
+            limits.index().bytes(),
+            this::raiseNoSpace,
+            drive.wakeApply());
+    this.applier =
+        new Applier(
+            state,
+            raft::applyConfChange,
+            new RaftpbConfChangeCodec(),
+            waiters,
+            space,
+            this::termBegan,
+            listener.applied());
+    this.applyLoop =
+        new ApplyLoop(
+            applier,
+            storage.installer().apply(state),
+            space::mayApply,
+            limits.queues().apply(),
+            drive.wakeApply());
+
+    this.timers = new Timers(clock, drive.wakeTimers());
+    this.leaderHistory = new LeaderHistory(clock);
+    this.proposer =
+        new Proposer(
+            new Proposer.Limits(
+                config.limits().maxRequestBytes(),
+                config.timing().requestTimeoutNanos(),
+                electionNanos),
+            raft,
+            membership,
+            waiters,
+            leaderHistory,
+            others.connections(),
+            applier::appliedIndex,
+            clock);
+    this.appliedWaits = new AppliedWaits(applier::appliedIndex);
+    applyLoop.onApplied(appliedWaits::applied);
+    this.reads =
+        new LinearizableReads(
+            new LinearizableReads.Limits(
+                READ_RETRY_NANOS, config.timing().requestTimeoutNanos(), limits.requests().reads()),
+            raft,
+            membership,
+            ids,
+            appliedWaits,
+            applier::appliedTerm,
+            clock);
+    this.committedWait = new CommittedWait(raft, appliedWaits, timers);
+  }
+
+  private static long checkpointNanos(ServerConfig config) {
+    return config.features().has(Feature.LEASE_CHECKPOINT)
+        ? config.timing().leaseCheckpointNanos()
+        : Long.MAX_VALUE;
+  }
+
+  /// Begins to watch over the requests that wait.
+  public void start() {
+    proposer.start(timers);
+    reads.start(timers);
+  }
+
+  /// Refuses requests from now on, and those that wait. Any thread.
+  public void stop() {
+    proposer.stop();
+    reads.stop();
+  }
+
+  @Override
+  public void changed(RaftView before, RaftView now) {
+    leaderHistory.changed(now);
+    lessor.leadershipChanged(now);
+    if (now.leaderChanges() != before.leaderChanges()) {
+      reads.leaderChanged();
+    }
+  }
+
+  @Override
+  public void readStates(List<ReadState> states) {
+    states.forEach(reads::onReadState);
+  }
+
+  private void raiseNoSpace(Runnable then) {
+    proposer.raiseNoSpace(then);
+  }
+
+  /// The first entry of a leader's term is applied. Apply loop.
+  private void termBegan(long term) {
+    proposer.termBegan(term);
+    reads.termBegan();
+    if (lessor.termBegan(term)) {
+      listener.termBegan();
+    }
+  }
+
+  public Lessor lessor() {
+    return lessor;
+  }
+
+  public ReplicatedState state() {
+    return state;
+  }
+
+  public ClusterMembership membership() {
+    return state.membership();
+  }
+
+  public RequestIds ids() {
+    return ids;
+  }
+
+  public Waiters waiters() {
+    return waiters;
+  }
+
+  public StoreSpace space() {
+    return space;
+  }
+
+  public Applier applier() {
+    return applier;
+  }
+
+  public ApplyLoop applyLoop() {
+    return applyLoop;
+  }
+
+  public Timers timers() {
+    return timers;
+  }
+
+  public LeaderHistory leaderHistory() {
+    return leaderHistory;
+  }
+
+  public Proposer proposer() {
+    return proposer;
+  }
+
+  public AppliedWaits appliedWaits() {
+    return appliedWaits;
+  }
+
+  public LinearizableReads reads() {
+    return reads;
+  }
+
+  public CommittedWait committedWait() {
+    return committedWait;
+  }
+}

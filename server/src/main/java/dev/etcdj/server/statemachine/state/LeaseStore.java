@@ -1,0 +1,221 @@
+package dev.etcdj.server.statemachine.state;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.etcdj.mvcc.LeaseAttachments;
+import dev.etcdj.mvcc.backend.Bucket;
+import dev.etcdj.mvcc.backend.ReadView;
+import dev.etcdj.mvcc.backend.WriteBatch;
+import dev.etcdj.mvcc.schema.RowKeys;
+import dev.etcdj.proto.check.InvariantViolation;
+import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.statemachine.auth.LeaseKeys;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// The leases of the cluster and the keys on them. It knows nothing of time: when a lease expires
+/// is decided by the leader alone ([dev.etcdj.server.cluster.lease.Lessor]), which then proposes to
+/// revoke it.
+///
+/// Thread-safe: changed by the apply loop, read by any thread. Its lock is a leaf: nothing is
+/// called while it is held.
+public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart {
+  /// Longest TTL (LEASE-12).
+  public static final long MAX_TTL_SECONDS = 9_000_000_000L;
+
+  private final long minTtlSeconds;
+
+  @GuardedBy("this")
+  private final Map<Long, LeaseRecord> leases = new HashMap<>();
+
+  /// Its keys are copies, so that no entry's whole data is kept by a key in it.
+  @OwnedBy("apply-loop")
+  private final Map<ByteString, LeaseRecord> leaseByKey = new HashMap<>();
+
+  /// Set while the member is put together, before the apply loop runs.
+  private LeaseListener listener = LeaseListener.NONE;
+
+  /// @param minTtlSeconds shortest TTL, to which shorter ones are raised (LEASE-13)
+  public LeaseStore(long minTtlSeconds) {
+    this.minTtlSeconds = minTtlSeconds;
+  }
+
+  /// The minimum that goes with an election timeout: one and a half of it, in whole seconds,
+  /// rounded up (LIM-60).
+  public static long minTtlSeconds(long electionMillis) {
+    return (electionMillis * 3 / 2 + 999) / 1_000;
+  }
+
+  /// Tells `changes` of every change from now on. Before the apply loop runs.
+  public void listen(LeaseListener changes) {
+    listener = changes;
+  }
+
+  /// As in [StatePart] (LEASE-95). Keys are attached by whoever opens the key-value store over the
+  /// same contents.
+  @Override
+  public void load(ReadView view) {
+    Map<Long, LeaseRecord> loaded = new HashMap<>();
+    view.scan(
+        Bucket.LEASE,
+        new byte[0],
+        null,
+        (_, value) -> {
+          var stored = parse(value);
+          long ttl = Math.max(stored.getTTL(), minTtlSeconds);
+          loaded.put(
+              stored.getID(), new LeaseRecord(stored.getID(), ttl, stored.getRemainingTTL()));
+          return true;
+        });
+    synchronized (this) {
+      leases.clear();
+      leases.putAll(loaded);
+      leaseByKey.clear();
+    }
+    listener.replaced();
+  }
+
+  private static dev.etcdj.proto.leasepb.Lease parse(byte[] value) {
+    try {
+      return dev.etcdj.proto.leasepb.Lease.parseFrom(value);
+    } catch (InvalidProtocolBufferException e) {
+      throw new InvariantViolation("bucket lease holds a value that is no lease: " + e);
+    }
+  }
+
+  // ---- changed by apply -------------------------------------------------------------------------
+
+  @Override
+  public void attach(ByteString key, long lease) {
+    if (lease == 0 && leaseByKey.isEmpty()) {
+      return;
+    }
+    synchronized (this) {
+      LeaseRecord before = leaseByKey.get(key);
+      LeaseRecord after = lease == 0 ? null : leases.get(lease);
+      if (before == after) {
+        return;
+      }
+      byte[] copy = key.toByteArray();
+      if (before != null) {
+        before.keys.remove(copy);
+        leaseByKey.remove(key);
+      }
+      if (after != null) {
+        ByteString own = UnsafeByteOperations.unsafeWrap(copy);
+        after.keys.put(copy, own);
+        leaseByKey.put(own, after);
+      }
+    }
+  }
+
+  @Override
+  public long leaseOf(ByteString key) {
+    LeaseRecord lease = leaseByKey.get(key);
+    return lease == null ? 0 : lease.id();
+  }
+
+  /// Makes a lease and writes its record. Apply loop only.
+  ///
+  /// @return its TTL in seconds, raised to the minimum
+  /// @throws dev.etcdj.proto.status.EtcdException LEASE_TTL_TOO_LARGE, LEASE_EXIST
+  public long grant(long id, long ttlSeconds, WriteBatch batch) {
+    if (ttlSeconds > MAX_TTL_SECONDS) {
+      throw RpcError.LEASE_TTL_TOO_LARGE.exception();
+    }
+    LeaseRecord lease = new LeaseRecord(id, Math.max(ttlSeconds, minTtlSeconds), 0);
+    synchronized (this) {
+      if (id == 0 || leases.putIfAbsent(id, lease) != null) {
+        throw id == 0 ? RpcError.LEASE_NOT_FOUND.exception() : RpcError.LEASE_EXIST.exception();
+      }
+    }
+    writeRecord(lease, batch);
+    listener.granted(lease);
+    return lease.ttlSeconds();
+  }
+
+  /// Takes all keys off a lease. Apply loop only.
+  ///
+  /// @return them in byte order, the order their deletion takes (LEASE-32), or null when there is
+  ///     no such lease
+  public synchronized @Nullable List<ByteString> detachKeys(long id) {
+    LeaseRecord lease = leases.get(id);
+    if (lease == null) {
+      return null;
+    }
+    List<ByteString> keys = new ArrayList<>(lease.keys.values());
+    lease.keys.clear();
+    keys.forEach(leaseByKey::remove);
+    return keys;
+  }
+
+  /// Removes the record of a lease, in the batch that deletes its keys (LEASE-33), and forgets it.
+  /// Apply loop only.
+  public void remove(long id, WriteBatch batch) {
+    synchronized (this) {
+      if (leases.remove(id) == null) {
+        return;
+      }
+    }
+    batch.delete(Bucket.LEASE, RowKeys.lease(id));
+    listener.removed(id);
+  }
+
+  /// Sets the remaining TTL; an unknown lease is ignored (LEASE-82). Apply loop only.
+  public void checkpoint(long id, long remainingTtlSeconds, WriteBatch batch) {
+    LeaseRecord lease;
+    synchronized (this) {
+      lease = leases.get(id);
+    }
+    if (lease != null) {
+      lease.checkpoint(remainingTtlSeconds);
+      writeRecord(lease, batch);
+    }
+  }
+
+  private static void writeRecord(LeaseRecord lease, WriteBatch batch) {
+    var record =
+        dev.etcdj.proto.leasepb.Lease.newBuilder()
+            .setID(lease.id())
+            .setTTL(lease.ttlSeconds())
+            .setRemainingTTL(lease.remainingTtlSeconds())
+            .build();
+    batch.put(Bucket.LEASE, RowKeys.lease(lease.id()), record.toByteArray());
+  }
+
+  // ---- readings ---------------------------------------------------------------------------------
+
+  @Override
+  public synchronized boolean exists(long lease) {
+    return leases.containsKey(lease);
+  }
+
+  /// Keys on a lease in byte order; none when there is no such lease. Any thread.
+  @Override
+  public synchronized List<ByteString> keys(long id) {
+    LeaseRecord lease = leases.get(id);
+    return lease == null ? List.of() : List.copyOf(lease.keys.values());
+  }
+
+  /// All leases in no order. Any thread.
+  public synchronized List<LeaseRecord> all() {
+    return List.copyOf(leases.values());
+  }
+
+  /// All ids in no order. Any thread.
+  @Override
+  public synchronized List<Long> ids() {
+    return List.copyOf(leases.keySet());
+  }
+
+  /// Leases there are, for metrics.
+  public synchronized int count() {
+    return leases.size();
+  }
+}

@@ -1,0 +1,90 @@
+package dev.etcdj.server.transport.http;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.channel.local.LocalAddress;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.function.Consumer;
+
+/// One listening socket and the connections it has accepted.
+public final class Listener implements AutoCloseable {
+  private final Channel socket;
+  private final ChannelGroup accepted;
+
+  private Listener(Channel socket, ChannelGroup accepted) {
+    this.socket = socket;
+    this.accepted = accepted;
+  }
+
+  /// Listens at `point`.
+  ///
+  /// @param limit bounds the connections of all sockets that share it
+  /// @param setUp adds a connection's handlers behind the one given
+  /// @throws IOException when the address cannot be listened on, naming it
+  public static Listener open(
+      EventLoops loops,
+      ListenPoint point,
+      ConnectionLimit limit,
+      Consumer<ChannelHandlerContext> setUp)
+      throws IOException {
+    ChannelGroup accepted = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+    ServerBootstrap bootstrap =
+        new ServerBootstrap()
+            .group(loops.acceptor(), loops.group())
+            .channelFactory(limit.listeners(loops.listenerType(point.address())))
+            .childHandler(
+                new ChannelInitializer<Channel>() {
+                  @Override
+                  protected void initChannel(Channel channel) {
+                    accepted.add(channel);
+                    Anchor anchor = new Anchor();
+                    channel.pipeline().addLast(anchor);
+                    setUp.accept(channel.pipeline().context(anchor));
+                    channel.pipeline().remove(anchor);
+                  }
+                });
+    if (!(point.address() instanceof LocalAddress)) {
+      bootstrap.option(ChannelOption.SO_BACKLOG, 1024);
+    }
+    if (point.address() instanceof InetSocketAddress) {
+      bootstrap
+          .option(ChannelOption.SO_REUSEADDR, true)
+          .childOption(ChannelOption.TCP_NODELAY, true)
+          .childOption(ChannelOption.SO_KEEPALIVE, true);
+      if (point.shared()) {
+        bootstrap.option(loops.sharedPort(), true);
+      }
+    }
+    ChannelFuture bound = bootstrap.bind(loops.forChannel(point.address())).awaitUninterruptibly();
+    if (!bound.isSuccess()) {
+      throw new IOException(
+          "cannot listen on " + point.name() + ": " + bound.cause().getMessage(), bound.cause());
+    }
+    return new Listener(bound.channel(), accepted);
+  }
+
+  /// Where it listens, with the real port.
+  public SocketAddress address() {
+    return socket.localAddress();
+  }
+
+  /// Stops listening and closes the connections.
+  @Override
+  public void close() {
+    socket.close().awaitUninterruptibly();
+    accepted.close().awaitUninterruptibly();
+  }
+
+  /// Marks a place in a pipeline.
+  private static final class Anchor extends ChannelInboundHandlerAdapter {}
+}

@@ -1,0 +1,36 @@
+package dev.etcdj.server.transport.port;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelOutboundBuffer;
+import java.util.concurrent.TimeUnit;
+
+/// Bounds what one connection writes in a turn of its event loop. HTTP/2 writes for as long as the
+/// socket takes it, and a client that reads a long answer quickly would keep the loop for its whole
+/// window (bench case `lists`).
+///
+/// At the bound the channel counts as full until the loop has looked at its other sockets. One per
+/// connection, on its event loop.
+final class FairWrites {
+  static final int TURN_BYTES = 512 << 10;
+
+  /// Our place among the reasons for which Netty calls a channel full.
+  private static final int REASON = 1;
+
+  private long turnBytes;
+
+  /// Counts what is written to `channel`.
+  void wrote(Channel channel, int bytes) {
+    turnBytes += bytes;
+    ChannelOutboundBuffer buffer = channel.unsafe().outboundBuffer();
+    if (turnBytes < TURN_BYTES || buffer == null) {
+      return;
+    }
+    turnBytes = 0;
+    buffer.setUserDefinedWritability(REASON, false);
+    // A plain task would still run in this turn.
+    var _ =
+        channel
+            .eventLoop()
+            .schedule(() -> buffer.setUserDefinedWritability(REASON, true), 0, TimeUnit.SECONDS);
+  }
+}

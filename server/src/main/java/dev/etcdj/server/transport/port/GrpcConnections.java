@@ -1,0 +1,71 @@
+package dev.etcdj.server.transport.port;
+
+import dev.etcdj.server.cluster.admission.RequestMemory;
+import dev.etcdj.server.transport.direct.DirectCalls;
+import dev.etcdj.server.transport.direct.DirectMethods;
+import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
+import io.grpc.Attributes;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPipeline;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.util.AsciiString;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/// Sets up the connections of a port that speak gRPC, and keeps the set of those that are open.
+final class GrpcConnections {
+  private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+  private final RequestMemory requests;
+  private final DirectMethods direct;
+  private final Set<CharSequence> unaryPaths;
+
+  GrpcConnections(
+      List<ServerServiceDefinition> services, RequestMemory requests, DirectMethods direct) {
+    this.requests = requests;
+    this.direct = direct;
+    this.unaryPaths =
+        services.stream()
+            .flatMap(service -> service.getServiceDescriptor().getMethods().stream())
+            .filter(method -> method.getType() == MethodDescriptor.MethodType.UNARY)
+            .map(method -> AsciiString.of("/" + method.getFullMethodName()))
+            .collect(Collectors.toCollection(HashSet::new));
+  }
+
+  /// Builds the pipeline of a connection behind `first`, which has seen the HTTP/2 preface.
+  void start(ChannelHandlerContext first, GrpcCodec codec, Attributes attributes) {
+    Http2ConnectionHandler http2 = codec.handler();
+    ChannelPipeline pipeline = first.pipeline();
+    RequestFlow.install(codec, requests);
+    FinishedStreams.install(http2, pipeline);
+    // The limit holds once the client has confirmed it. If it held before, a client that begins
+    // with more calls would lose its connection.
+    http2.connection().remote().maxActiveStreams(Integer.MAX_VALUE);
+    pipeline.addBefore(first.name(), null, new SmallWrites());
+    ChannelHandlerContext context = codec.start(first, attributes);
+    pipeline.addAfter(first.name(), null, new FairReads(http2, first.executor().ticker()));
+    // Each frame listener stands in front of those installed before it.
+    DirectCalls.install(context, codec, direct, attributes);
+    CallDeadlines.install(codec, unaryPaths);
+    HeaderTableUpdates.install(http2);
+    ConnectionAbort.install(context, http2.connection());
+    open.add(first.channel());
+  }
+
+  /// Sends GOAWAY on each connection, and waits for at most `graceNanos` until that is done.
+  void drain(long graceNanos) {
+    open.close().awaitUninterruptibly(graceNanos, TimeUnit.NANOSECONDS);
+  }
+
+  /// Gives up each connection; its client sees the calls end as UNAVAILABLE.
+  void abort() {
+    open.forEach(ConnectionAbort::abort);
+  }
+}

@@ -1,0 +1,234 @@
+package dev.etcdj.server.transport.port;
+
+import dev.etcdj.server.api.grpc.CallMetadata;
+import dev.etcdj.server.api.grpc.ConnectionAttributes;
+import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
+import dev.etcdj.server.transport.http.ConnectionCounts;
+import dev.etcdj.server.transport.http.ConnectionLimit;
+import dev.etcdj.server.transport.http.HttpServerHandler;
+import dev.etcdj.server.transport.http.HttpServerOptions;
+import dev.etcdj.server.transport.http.ListenPoint;
+import dev.etcdj.server.transport.tls.Tls;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.util.concurrent.Future;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Tells by a connection's first bytes what it speaks: `PRI` begins HTTP/2 and goes to gRPC, a
+/// word of capitals and a space is an HTTP/1 method, all else is answered with status 400 and
+/// closed. If a client has offered both protocols in its TLS handshake, it gets HTTP/2, and its
+/// [FirstRequest] decides between gRPC and the HTTP routes.
+final class PortNegotiator {
+  private static final int MAX_METHOD_BYTES = 16;
+  // The preface and the head of the frame that follows it. A client sends both without waiting;
+  // one that stops in between has not said what it speaks.
+  private static final int MIN_HTTP2_BYTES = 24 + 9;
+
+  private static final long FIRST_REQUEST_MILLIS = 1000;
+
+  private final ListenPoint point;
+  private final @Nullable Tls tls;
+  private final @Nullable HttpServerOptions options;
+  private final ChannelGroup httpConnections;
+  private final GrpcConnections grpcConnections;
+  private final long decisionNanos;
+
+  /// @param tls needed where `point` takes TLS
+  /// @param options null: HTTP/1 connections are closed, because there is another port for them
+  /// @param httpConnections takes note of HTTP/1 connections
+  /// @param grpcConnections sets up the others
+  /// @param decisionNanos a connection that has not said what it is by then is closed
+  PortNegotiator(
+      ListenPoint point,
+      @Nullable Tls tls,
+      @Nullable HttpServerOptions options,
+      ChannelGroup httpConnections,
+      GrpcConnections grpcConnections,
+      long decisionNanos) {
+    this.point = point;
+    this.tls = tls;
+    this.options = options;
+    this.httpConnections = httpConnections;
+    this.grpcConnections = grpcConnections;
+    this.decisionNanos = decisionNanos;
+  }
+
+  /// The first handler of a new connection.
+  ChannelHandler newHandler(GrpcCodec grpc) {
+    return new FirstBytes(grpc);
+  }
+
+  private enum Protocol {
+    GRPC,
+    HTTP1,
+    HTTP2_ROUTES,
+    NEITHER
+  }
+
+  /// What these bytes begin, or null when they are too few to tell.
+  private static @Nullable Protocol protocolOf(ByteBuf in) {
+    int length = Math.min(in.readableBytes(), MAX_METHOD_BYTES);
+    for (int i = 0; i < length; i++) {
+      byte next = in.getByte(in.readerIndex() + i);
+      if (next == ' ') {
+        boolean preface =
+            i == 3
+                && in.getByte(in.readerIndex()) == 'P'
+                && in.getByte(in.readerIndex() + 1) == 'R'
+                && in.getByte(in.readerIndex() + 2) == 'I';
+        if (preface) {
+          return in.readableBytes() < MIN_HTTP2_BYTES ? null : Protocol.GRPC;
+        }
+        return i > 0 ? Protocol.HTTP1 : Protocol.NEITHER;
+      }
+      if (next < 'A' || next > 'Z') {
+        return Protocol.NEITHER;
+      }
+    }
+    return length == MAX_METHOD_BYTES ? Protocol.NEITHER : null;
+  }
+
+  private final class FirstBytes extends ByteToMessageDecoder {
+    private final GrpcCodec grpc;
+    private boolean decided;
+    private @Nullable FirstRequest firstRequest;
+    private @Nullable Future<?> timer;
+
+    FirstBytes(GrpcCodec grpc) {
+      this.grpc = grpc;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+      if (tls != null && point.takesTls()) {
+        tls.acceptGrpc(ctx.pipeline(), point.takesPlain());
+      }
+      timer =
+          ctx.executor()
+              .schedule(
+                  () -> ConnectionLimit.end(ctx.channel(), ConnectionCounts.End.SILENT),
+                  decisionNanos,
+                  TimeUnit.NANOSECONDS);
+    }
+
+    @Override
+    protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
+      Protocol protocol = decided ? null : protocolOf(in);
+      if (protocol == Protocol.GRPC && options != null && Tls.offersHttp1(ctx.channel())) {
+        protocol = byFirstRequest(ctx, in);
+      }
+      if (protocol == null) {
+        return;
+      }
+      decided = true;
+      cancelTimer();
+      switch (protocol) {
+        case GRPC -> {
+          grpcConnections.start(ctx, grpc, attributes(ctx));
+          if (firstRequest != null) {
+            GrpcOnly.install(grpc.handler());
+          }
+          ctx.pipeline().remove(this);
+        }
+        case HTTP1 -> {
+          if (options == null) {
+            in.skipBytes(in.readableBytes());
+            ctx.close();
+            return;
+          }
+          httpConnections.add(ctx.channel());
+          HttpServerHandler.install(ctx, options);
+          ctx.pipeline().addLast(CloseWhenAnswered.INSTANCE);
+          ctx.pipeline().remove(this);
+        }
+        case HTTP2_ROUTES -> {
+          httpConnections.add(ctx.channel());
+          Http2Routes.install(ctx, Objects.requireNonNull(options));
+          ctx.pipeline().remove(this);
+        }
+        case NEITHER -> refuse(ctx, in);
+      }
+    }
+
+    private @Nullable Protocol byFirstRequest(ChannelHandlerContext ctx, ByteBuf in) {
+      FirstRequest first = firstRequest;
+      if (first == null) {
+        first = new FirstRequest(ctx);
+        firstRequest = first;
+        var _ =
+            ctx.executor()
+                .schedule(() -> stopWaiting(ctx), FIRST_REQUEST_MILLIS, TimeUnit.MILLISECONDS);
+      }
+      return switch (first.inspect(ctx, in)) {
+        case null -> null;
+        case GRPC -> Protocol.GRPC;
+        case HTTP -> Protocol.HTTP2_ROUTES;
+        case INVALID -> Protocol.NEITHER;
+      };
+    }
+
+    private void stopWaiting(ChannelHandlerContext ctx) {
+      if (!decided && !ctx.isRemoved() && firstRequest != null) {
+        firstRequest.assumeGrpc();
+        try {
+          channelRead(ctx, Unpooled.EMPTY_BUFFER);
+        } catch (Exception e) {
+          ctx.fireExceptionCaught(e);
+        }
+      }
+    }
+
+    /// What the calls of the connection know about it.
+
+    private Attributes attributes(ChannelHandlerContext ctx) {
+      Attributes.Builder all =
+          ConnectionAttributes.of(
+                  () -> ConnectionLimit.end(ctx.channel(), ConnectionCounts.End.UNREAD))
+              .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, ctx.channel().remoteAddress())
+              .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, ctx.channel().localAddress());
+      String name = tls == null ? null : tls.identity(ctx.pipeline());
+      return name == null ? all.build() : all.set(CallMetadata.CERTIFICATE_NAME, name).build();
+    }
+
+    private void refuse(ChannelHandlerContext ctx, ByteBuf in) {
+      in.skipBytes(in.readableBytes());
+      ctx.writeAndFlush(
+              Unpooled.copiedBuffer(
+                  "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\n"
+                      + "Connection: close\r\n\r\n400 Bad Request: neither HTTP nor gRPC\n",
+                  StandardCharsets.US_ASCII))
+          .addListener(ChannelFutureListener.CLOSE);
+    }
+
+    @Override
+    protected void handlerRemoved0(ChannelHandlerContext ctx) {
+      if (firstRequest != null) {
+        firstRequest.close();
+      }
+      cancelTimer();
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) throws Exception {
+      cancelTimer();
+      super.channelInactive(ctx);
+    }
+
+    private void cancelTimer() {
+      if (timer != null) {
+        timer.cancel(false);
+      }
+    }
+  }
+}

@@ -1,0 +1,326 @@
+package dev.etcdj.server.transport.port;
+
+import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.server.cluster.admission.RequestMemory;
+import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
+import io.grpc.Status;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameWriter;
+import io.netty.handler.codec.http2.Http2LocalFlowController;
+import io.netty.handler.codec.http2.Http2Stream;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Has the requests of one connection accounted for before they are read. gRPC gathers a message
+/// in memory until it is whole, and gives the sender a new window for each part that it has
+/// gathered. So each stream begins with a small window, and the window for the rest of a longer
+/// message is held back until [RequestMemory] has room for it. The sender's other calls go on.
+///
+/// A message belongs to its stream until the call has ended, because the bytes live on in the
+/// proposal. On streams that stay open it is forgotten when it is whole.
+@OwnedBy("event-loop")
+final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlowController {
+  private static final int WINDOW_BYTES = RequestMemory.WINDOW_BYTES;
+
+  /// Of the connection: the windows of the streams are what bounds it.
+  private static final int CONNECTION_WINDOW_BYTES = 8 << 20;
+
+  /// Of each message: whether it is compressed, and its length (gRPC over HTTP/2).
+  private static final int PREFIX_BYTES = 5;
+
+  /// A sender that is silent for two of these in the middle of a message makes room for others.
+  private static final long SWEEP_SECONDS = 5;
+
+  private final GrpcCodec codec;
+  private final Http2ConnectionHandler grpc;
+  private final Http2Connection connection;
+  private final Http2LocalFlowController windows;
+  private final RequestMemory memory;
+  private final Http2Connection.PropertyKey bodyKey;
+  private @Nullable ChannelHandlerContext context;
+  private boolean widened;
+
+  /// Streams with a [Body].
+  private int bodies;
+
+  private boolean sweeping;
+
+  private RequestFlow(GrpcCodec codec, RequestMemory memory) {
+    this.codec = codec;
+    this.grpc = codec.handler();
+    this.connection = grpc.connection();
+    this.windows = connection.local().flowController();
+    this.memory = memory;
+    this.bodyKey = connection.newKey();
+  }
+
+  /// Before the first frame of a connection.
+  static void install(GrpcCodec codec, RequestMemory memory) {
+    RequestFlow flow = new RequestFlow(codec, memory);
+    flow.connection.local().flowController(flow);
+    flow.connection.addListener(flow);
+  }
+
+  /// @param stream null for one that is closed, whose sender does not know it yet
+  @Override
+  public void receiveFlowControlledFrame(
+      @Nullable Http2Stream stream, ByteBuf data, int padding, boolean endOfStream)
+      throws Http2Exception {
+    windows.receiveFlowControlledFrame(stream, data, padding, endOfStream);
+    if (stream == null) {
+      return;
+    }
+    if (!widened) {
+      widened = true;
+      windows.incrementWindowSize(connection.connectionStream(), CONNECTION_WINDOW_BYTES);
+    }
+    Body body = stream.getProperty(bodyKey);
+    if (body == null) {
+      if (isOneLightMessage(data)) {
+        return;
+      }
+      body = new Body(stream);
+      stream.setProperty(bodyKey, body);
+      bodies++;
+      sweepLater();
+    }
+    body.receive(data, endOfStream);
+  }
+
+  /// Nearly every request, so it costs no more than this look.
+  private static boolean isOneLightMessage(ByteBuf data) {
+    int bytes = data.readableBytes();
+    return bytes == 0
+        || (bytes >= PREFIX_BYTES
+            && bytes <= PREFIX_BYTES + RequestMemory.LIGHT_BYTES
+            && data.getInt(data.readerIndex() + 1) == bytes - PREFIX_BYTES);
+  }
+
+  @Override
+  public boolean consumeBytes(@Nullable Http2Stream stream, int bytes) throws Http2Exception {
+    Body body = stream == null ? null : stream.getProperty(bodyKey);
+    if (body != null && body.waits) {
+      body.withheldBytes += bytes;
+      return false;
+    }
+    return windows.consumeBytes(stream, bytes);
+  }
+
+  @Override
+  public void onStreamClosed(Http2Stream stream) {
+    Body body = stream.getProperty(bodyKey);
+    if (body != null) {
+      bodies--;
+      body.waits = false;
+      body.forget();
+    }
+  }
+
+  private void sweepLater() {
+    ChannelHandlerContext ctx = context;
+    if (!sweeping && ctx != null) {
+      sweeping = true;
+      var _ = ctx.executor().schedule(this::sweep, SWEEP_SECONDS, TimeUnit.SECONDS);
+    }
+  }
+
+  private void sweep() {
+    sweeping = false;
+    ChannelHandlerContext ctx = context;
+    if (bodies == 0 || ctx == null || !ctx.channel().isActive()) {
+      return;
+    }
+    try {
+      connection.forEachActiveStream(
+          stream -> {
+            Body body = stream.getProperty(bodyKey);
+            if (body != null) {
+              body.sweep(ctx);
+            }
+            return true;
+          });
+    } catch (Http2Exception failure) {
+      grpc.onError(ctx, false, failure);
+    }
+    sweepLater();
+  }
+
+  /// What a stream's sender has begun to send.
+  private final class Body {
+    private final Http2Stream stream;
+    private int prefixBytes;
+    private int length;
+
+    /// Of the present message, its prefix aside.
+    private long missingBytes;
+
+    private long begunBytes;
+    private RequestMemory.@Nullable Rest rest;
+    private boolean waits;
+    private int withheldBytes;
+    private boolean ended;
+    private boolean silent;
+
+    Body(Http2Stream stream) {
+      this.stream = stream;
+    }
+
+    void receive(ByteBuf data, boolean endOfStream) throws Http2Exception {
+      ended = endOfStream;
+      silent = false;
+      int at = data.readerIndex();
+      int end = data.writerIndex();
+      while (at < end) {
+        if (missingBytes > 0) {
+          int step = (int) Math.min(missingBytes, end - at);
+          missingBytes -= step;
+          at += step;
+        } else {
+          length = length << 8 | data.getByte(at++) & 0xff;
+          if (++prefixBytes == PREFIX_BYTES) {
+            prefixBytes = 0;
+            begin(Integer.toUnsignedLong(length));
+          }
+        }
+      }
+    }
+
+    /// The first byte of the prefix, which tells of compression, has left `length` by now.
+    private void begin(long bytes) throws Http2Exception {
+      forget();
+      missingBytes = bytes;
+      if (bytes <= RequestMemory.LIGHT_BYTES) {
+        return;
+      }
+      begunBytes = Math.min(bytes, WINDOW_BYTES);
+      if (!memory.begin(begunBytes)) {
+        waits = true;
+        ChannelHandlerContext ctx = context;
+        if (ctx != null) {
+          // After the frame that is being read: gRPC still expects it.
+          ctx.executor().execute(() -> refuse(ctx));
+        }
+        return;
+      }
+      if (bytes > WINDOW_BYTES) {
+        rest = new RequestMemory.Rest(RequestFlow.this, bytes - WINDOW_BYTES, this::admitted);
+        waits = !memory.admit(rest);
+        if (!waits) {
+          open();
+        }
+      }
+    }
+
+    /// Resets the stream. A request that has arrived whole meanwhile is left to admission: it may
+    /// have been proposed already.
+    private void refuse(ChannelHandlerContext ctx) {
+      if (!ended && stream.state() != Http2Stream.State.CLOSED && !stream.isResetSent()) {
+        memory.countReset();
+        codec.abort(ctx, stream, Http2Error.ENHANCE_YOUR_CALM, Status.RESOURCE_EXHAUSTED);
+      }
+    }
+
+    /// Any thread.
+    private void admitted() {
+      ChannelHandlerContext ctx = context;
+      if (ctx != null) {
+        ctx.executor().execute(() -> goOn(ctx));
+      }
+    }
+
+    private void goOn(ChannelHandlerContext ctx) {
+      if (!waits) {
+        return;
+      }
+      waits = false;
+      silent = false;
+      try {
+        windows.consumeBytes(stream, withheldBytes);
+        withheldBytes = 0;
+        open();
+        ctx.flush();
+      } catch (Http2Exception failure) {
+        grpc.onError(ctx, false, failure);
+      }
+    }
+
+    /// Lets the sender send all that is missing at once.
+    private void open() throws Http2Exception {
+      int window = (int) Math.min(missingBytes, Integer.MAX_VALUE / 2);
+      windows.incrementWindowSize(stream, Math.max(window, WINDOW_BYTES));
+    }
+
+    private void forget() {
+      if (begunBytes > 0) {
+        memory.end(begunBytes);
+        begunBytes = 0;
+      }
+      RequestMemory.Rest held = rest;
+      if (held != null) {
+        rest = null;
+        memory.release(held);
+      }
+    }
+
+    private void sweep(ChannelHandlerContext ctx) {
+      boolean whole = missingBytes == 0 && prefixBytes == 0;
+      if (whole && !ended) {
+        forget();
+      } else if (!whole && !waits && silent && memory.isWanted()) {
+        // Not from within the visit of all streams, which it would change.
+        ctx.executor().execute(() -> refuse(ctx));
+      }
+      silent = true;
+    }
+  }
+
+  // ---- as without it ----------------------------------------------------------------------------
+
+  @Override
+  public void channelHandlerContext(ChannelHandlerContext ctx) throws Http2Exception {
+    context = ctx;
+    windows.channelHandlerContext(ctx);
+  }
+
+  @Override
+  public Http2LocalFlowController frameWriter(Http2FrameWriter writer) {
+    windows.frameWriter(writer);
+    return this;
+  }
+
+  @Override
+  public int unconsumedBytes(Http2Stream stream) {
+    return windows.unconsumedBytes(stream);
+  }
+
+  @Override
+  public void initialWindowSize(int bytes) throws Http2Exception {
+    windows.initialWindowSize(bytes);
+  }
+
+  @Override
+  public int initialWindowSize() {
+    return windows.initialWindowSize();
+  }
+
+  @Override
+  public int initialWindowSize(Http2Stream stream) {
+    return windows.initialWindowSize(stream);
+  }
+
+  @Override
+  public int windowSize(Http2Stream stream) {
+    return windows.windowSize(stream);
+  }
+
+  @Override
+  public void incrementWindowSize(Http2Stream stream, int delta) throws Http2Exception {
+    windows.incrementWindowSize(stream, delta);
+  }
+}

@@ -1,0 +1,211 @@
+package dev.etcdj.server.api.eventloop;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.netty.channel.ManualIoEventLoop;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.concurrent.FastThreadLocal;
+import io.netty.util.concurrent.MockTicker;
+import io.netty.util.concurrent.Ticker;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/// Guarantee: no call keeps a loop from the rest of its work. Method: a real event loop, told what
+/// to do in an order that only taking turns can change.
+final class CallLoopTest {
+  private static final long TURN_AND_MORE_NANOS = 2_000_000;
+
+  private final MultiThreadIoEventLoopGroup group =
+      new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+
+  @AfterEach
+  void stop() {
+    group.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+  }
+
+  /// Netty looks at its sockets and at what is due in the same place.
+  @Test
+  void callsThatNeverEndLeaveTheLoopToItsSockets() throws Exception {
+    CompletableFuture<Integer> executed = new CompletableFuture<>();
+    group.execute(
+        () -> {
+          CallLoop loop = CallLoop.current();
+          int[] count = {0};
+          Runnable again =
+              new Runnable() {
+                @Override
+                public void run() {
+                  count[0]++;
+                  if (!executed.isDone()) {
+                    loop.enqueue(this);
+                  }
+                }
+              };
+          loop.enqueue(again);
+          var unused = group.schedule(() -> executed.complete(count[0]), 1, TimeUnit.NANOSECONDS);
+        });
+    int tasks = executed.get(30, TimeUnit.SECONDS);
+    assertTrue(tasks <= 1_024, () -> tasks + " calls before the loop looked elsewhere");
+  }
+
+  /// Such as one of a class that cannot be loaded: it must not silence the loop for good.
+  @Test
+  void anErrorInOneCallLeavesTheOthersTheirLoop() throws Exception {
+    CompletableFuture<CallLoop> started = new CompletableFuture<>();
+    group.execute(() -> started.complete(CallLoop.current()));
+    CallLoop loop = started.get(30, TimeUnit.SECONDS);
+    CompletableFuture<String> next = new CompletableFuture<>();
+    loop.enqueue(
+        () -> {
+          loop.enqueue(() -> next.complete("served"));
+          throw new LinkageError("as a test wants it");
+        });
+    assertEquals("served", next.get(30, TimeUnit.SECONDS));
+    CompletableFuture<String> later = new CompletableFuture<>();
+    loop.enqueue(() -> later.complete("served"));
+    assertEquals("served", later.get(30, TimeUnit.SECONDS));
+  }
+
+  /// In an overload the sockets always have something, and answers would wait for ever behind them.
+  @Test
+  void whatWaitedForTheSocketsGetsAsLongAsTheyHad() {
+    MockTicker clock = Ticker.newMockTicker();
+    ManualIoEventLoop loop =
+        new ManualIoEventLoop(null, Thread.currentThread(), NioIoHandler.newFactory(), clock);
+    int[] done = {0};
+    loop.execute(
+        () -> {
+          CallLoop calls = CallLoop.current();
+          for (int i = 0; i < 5_000; i++) {
+            calls.enqueue(
+                () -> {
+                  done[0]++;
+                  clock.advance(100, TimeUnit.MICROSECONDS);
+                });
+          }
+        });
+    loop.runNow();
+    assertEquals(12, done[0], "the first turn is short");
+    for (int socketMillis : new int[] {40, 60}) {
+      int before = done[0];
+      clock.advance(socketMillis, TimeUnit.MILLISECONDS);
+      loop.runNow();
+      assertEquals(10 * socketMillis, done[0] - before, 20);
+    }
+    shutDown(loop, clock);
+  }
+
+  @Test
+  void backgroundTasksGetAllOfAnIdleLoopAndAThirdOfABusyOne() {
+    MockTicker clock = Ticker.newMockTicker();
+    ManualIoEventLoop loop =
+        new ManualIoEventLoop(null, Thread.currentThread(), NioIoHandler.newFactory(), clock);
+    int[] done = {0};
+    loop.execute(
+        () -> {
+          CallLoop calls = CallLoop.current();
+          calls.enqueueBackground(
+              new Runnable() {
+                @Override
+                public void run() {
+                  clock.advance(100, TimeUnit.MICROSECONDS);
+                  if (++done[0] < 1_000) {
+                    calls.enqueueBackground(this);
+                  }
+                }
+              });
+        });
+    loop.runNow();
+    for (int turn = 1; turn <= 10; turn++) {
+      clock.advance(1, TimeUnit.NANOSECONDS);
+      loop.runNow();
+      assertEquals(2 * turn, done[0], "an idle loop runs a slice in every turn");
+    }
+    clock.advance(10, TimeUnit.MILLISECONDS);
+    loop.runNow();
+    assertEquals(20 + 50, done[0], "10 ms of other work are followed by a slice of 5 ms");
+    shutDown(loop, clock);
+  }
+
+  /// A connection that has used up its turn becomes writable again by a timer and then a task.
+  @Test
+  void aTaskAfterThePollFollowsWhatEarlierTimersHaveQueued() throws Exception {
+    List<String> order = new ArrayList<>();
+    CompletableFuture<List<String>> done = new CompletableFuture<>();
+    group.execute(
+        () -> {
+          Runnable writable = () -> order.add("writable");
+          var _ = group.schedule(() -> group.execute(writable), 0, TimeUnit.SECONDS);
+          CallLoop.current().enqueueAfterPoll(() -> done.complete(List.copyOf(order)));
+        });
+    assertEquals(List.of("writable"), done.get(30, TimeUnit.SECONDS));
+  }
+
+  private static void shutDown(ManualIoEventLoop loop, MockTicker clock) {
+    // The next test on this thread must not find this loop's CallLoop.
+    FastThreadLocal.removeAll();
+    loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    for (int i = 0; i < 1_000 && !loop.isTerminated(); i++) {
+      clock.advance(1, TimeUnit.SECONDS);
+      loop.runNow();
+    }
+    assertTrue(loop.isTerminated());
+  }
+
+  @Test
+  void backgroundTasksLetOthersGoFirst() throws Exception {
+    List<String> order = new ArrayList<>();
+    CompletableFuture<List<String>> done = new CompletableFuture<>();
+    group.execute(
+        () -> {
+          CallLoop loop = CallLoop.current();
+          loop.enqueueBackground(
+              () -> {
+                order.add("background 1");
+                loop.enqueue(() -> order.add("call"));
+                spin(TURN_AND_MORE_NANOS);
+              });
+          loop.enqueueBackground(
+              () -> {
+                order.add("background 2");
+                done.complete(order);
+              });
+        });
+    assertEquals(List.of("background 1", "call", "background 2"), done.get(30, TimeUnit.SECONDS));
+  }
+
+  @Test
+  void aBackgroundTaskMayQueueItselfAgain() throws Exception {
+    CompletableFuture<Integer> done = new CompletableFuture<>();
+    group.execute(
+        () -> {
+          CallLoop loop = CallLoop.current();
+          int[] left = {1_000};
+          loop.enqueueBackground(
+              new Runnable() {
+                @Override
+                public void run() {
+                  if (--left[0] > 0) {
+                    loop.enqueueBackground(this);
+                  } else {
+                    done.complete(left[0]);
+                  }
+                }
+              });
+        });
+    assertEquals(0, done.get(30, TimeUnit.SECONDS));
+  }
+
+  private static void spin(long nanos) {
+    long until = System.nanoTime() + nanos;
+    while (System.nanoTime() < until) {
+      Thread.onSpinWait();
+    }
+  }
+}

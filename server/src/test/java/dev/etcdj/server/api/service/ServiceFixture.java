@@ -1,0 +1,186 @@
+package dev.etcdj.server.api.service;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.mvcc.backend.BackendOptions;
+import dev.etcdj.mvcc.backend.MemoryBackend;
+import dev.etcdj.mvcc.watch.WatchHub;
+import dev.etcdj.proto.authpb.Permission;
+import dev.etcdj.proto.etcdserverpb.AuthEnableRequest;
+import dev.etcdj.proto.etcdserverpb.AuthRoleAddRequest;
+import dev.etcdj.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserAddRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserGrantRoleRequest;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.raft.log.EntryType;
+import dev.etcdj.server.api.login.Credentials;
+import dev.etcdj.server.api.login.TokenOptions;
+import dev.etcdj.server.cluster.admission.Admission;
+import dev.etcdj.server.cluster.lease.LeadershipCheck;
+import dev.etcdj.server.cluster.lease.LeaseRenewals;
+import dev.etcdj.server.statemachine.apply.Machine;
+import dev.etcdj.server.statemachine.apply.ScriptedRaft;
+import dev.etcdj.server.statemachine.auth.AuthInfo;
+import dev.etcdj.server.statemachine.space.Defragmentation;
+import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
+import dev.etcdj.server.statemachine.wire.ResponseHeaders;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+
+/// What operations stand on, over the apply floor's fixture: no ports, no threads, and a raft that
+/// says what the test tells it to.
+final class ServiceFixture {
+  final ScriptedRaft raft = new ScriptedRaft();
+  final Machine machine;
+  final ServiceContext context;
+  final Credentials credentials;
+  final Admission admission;
+
+  /// What admission takes for the backlog of the watchers.
+  long watchBacklogNanos;
+
+  ServiceFixture() {
+    WatchHub watches =
+        new WatchHub(
+            new WatchHub.Options(1 << 20, 1_000, 2 << 20, 600 * Machine.SECOND, 1_000),
+            () -> 0,
+            bound -> bound / 2,
+            () -> {});
+    machine =
+        new Machine(
+            new MemoryBackend(BackendOptions.of(() -> 0, () -> {})),
+            raft,
+            watches,
+            -1,
+            () -> {},
+            () -> {});
+    watches.attach(machine.kv);
+    LeadershipCheck leadership =
+        new LeadershipCheck(raft, machine.reads, machine.nanos::get, Machine.SECOND / 10);
+    admission =
+        new Admission(
+            new Admission.Limits(1_000, 1 << 20, 100_000, 1_000, 800_000, 64 << 20, 5_000),
+            false,
+            7 * Machine.SECOND,
+            machine.proposer,
+            () -> watchBacklogNanos,
+            new Admission.Clock(machine.nanos::get, machine.timers::after));
+    machine.timers.every(Admission.SWEEP_NANOS, admission::sweep);
+    context =
+        new ServiceContext(
+            new ServiceContext.Limits("3.7.1", 128, 1_572_864, -1, Machine.SECOND),
+            new ServiceContext.State(
+                machine.state,
+                machine.membership,
+                machine.applier,
+                machine.space,
+                new Defragmentation(
+                    machine.state.backend(),
+                    Path.of("memory"),
+                    machine.nanos::get,
+                    Defragmentation.Listener.NONE)),
+            new ServiceContext.Consensus(
+                raft, machine.proposer, machine.reads, machine.ids, machine.memberChanges()),
+            new LeaseRenewals(
+                new LeaseRenewals.Limits(7 * Machine.SECOND, Machine.SECOND, true),
+                machine.lessor,
+                new LeaseRenewals.Leader(
+                    raft,
+                    machine.membership,
+                    leadership,
+                    (_, _, _, _, answer) -> answer.done(0, new byte[0])),
+                machine.appliedWaits,
+                machine.proposer,
+                machine.timers,
+                machine.nanos::get),
+            watches,
+            machine.timers,
+            new ResponseHeaders(0xc1, ScriptedRaft.SELF, machine.applier::headerTerm),
+            new BigReads(new BigReads.Limits(100, 1 << 30), admission.largeReads(), Runnable::run),
+            admission,
+            () -> CompletableFuture.failedFuture(new IllegalStateException("no files here")),
+            WatchTimes.NONE);
+    credentials =
+        Credentials.of(
+            new TokenOptions.Simple(300 * Machine.SECOND),
+            4,
+            machine.state.auth(),
+            machine.timers,
+            new Credentials.Seams(
+                machine.nanos::get,
+                () -> Instant.ofEpochSecond(0, machine.nanos.get()),
+                new Random(1)::nextBytes,
+                Runnable::run));
+    raft.commit(
+        EntryType.CONF_CHANGE,
+        new RaftpbConfChangeCodec().encode(Machine.bootstrapMember(ScriptedRaft.SELF)));
+    raft.commitEmpty();
+    machine.run();
+  }
+
+  /// Applies an entry.
+  void commit(InternalRaftRequest request) {
+    raft.commit(EntryType.NORMAL, Bytes.wrap(request.toByteArray()));
+    machine.run();
+  }
+
+  /// Makes the users `root` and `alice`, who may read "a" and write "b" to "d", and asks for names
+  /// from now on.
+  void enableAuth() {
+    ByteString hash = ByteString.copyFromUtf8("JA==");
+    for (String user : List.of("root", "alice")) {
+      commit(
+          InternalRaftRequest.newBuilder()
+              .setAuthUserAdd(
+                  AuthUserAddRequest.newBuilder().setName(user).setHashedPasswordBytes(hash))
+              .build());
+    }
+    commit(
+        InternalRaftRequest.newBuilder()
+            .setAuthRoleAdd(AuthRoleAddRequest.newBuilder().setName("r"))
+            .build());
+    grant(Permission.newBuilder().setKey(ByteString.copyFromUtf8("a")));
+    grant(
+        Permission.newBuilder()
+            .setPermType(Permission.Type.WRITE)
+            .setKey(ByteString.copyFromUtf8("b"))
+            .setRangeEnd(ByteString.copyFromUtf8("d")));
+    grantRole("root", "root");
+    grantRole("alice", "r");
+    commit(
+        InternalRaftRequest.newBuilder()
+            .setAuthEnable(AuthEnableRequest.getDefaultInstance())
+            .build());
+  }
+
+  private void grant(Permission.Builder permission) {
+    commit(
+        InternalRaftRequest.newBuilder()
+            .setAuthRoleGrantPermission(
+                AuthRoleGrantPermissionRequest.newBuilder().setName("r").setPerm(permission))
+            .build());
+  }
+
+  void grantRole(String user, String role) {
+    commit(
+        InternalRaftRequest.newBuilder()
+            .setAuthUserGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role))
+            .build());
+  }
+
+  /// As somebody who was recognised now.
+  AuthInfo now(String user) {
+    return new AuthInfo(user, machine.state.auth().current().revision());
+  }
+
+  Pipeline pipeline() {
+    return pipeline(new TokenAuthenticator(context, credentials.tokens()));
+  }
+
+  Pipeline pipeline(Authenticator authenticator) {
+    return new Pipeline(context, new StatusReporter(context), credentials, authenticator);
+  }
+}

@@ -1,0 +1,91 @@
+package dev.etcdj.server.api.service;
+
+import com.google.protobuf.MessageLite;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.cluster.admission.ConnectionCalls;
+import dev.etcdj.server.statemachine.wire.WireMessage;
+
+/// One connection to a pipeline, without a socket. Its loop is the thread that calls.
+final class TestClient implements CallOrigin {
+  private final Pipeline pipeline;
+  private final ConnectionCalls calls = new ConnectionCalls();
+  Caller caller = Caller.ANONYMOUS;
+  boolean requiresLeader;
+  byte[] apiVersion;
+  boolean disconnected;
+
+  TestClient(Pipeline pipeline) {
+    this.pipeline = pipeline;
+  }
+
+  /// One unary call. Its response counts as unread until it is closed.
+  static final class Exchange implements UnaryTransport {
+    private CallLifecycle call;
+
+    /// Null until it is sent.
+    byte[] response;
+
+    /// Empty unless an error was sent.
+    String error = "";
+
+    @Override
+    public void sendResponse(WireMessage message) {
+      response = message.toByteArray();
+    }
+
+    @Override
+    public void sendError(EtcdException why) {
+      error = why.text();
+      close();
+    }
+
+    void close() {
+      call.close();
+    }
+  }
+
+  <Q extends MessageLite> Exchange call(UnaryOperation<Q> operation, Q request) {
+    Exchange exchange = new Exchange();
+    UnaryLifecycle<Q> call = new UnaryLifecycle<>(pipeline, operation, this, exchange);
+    exchange.call = call;
+    if (call.admit()) {
+      call.onRequest(request, request.toByteArray());
+    }
+    return exchange;
+  }
+
+  @Override
+  public Caller caller() {
+    return caller;
+  }
+
+  @Override
+  public boolean requiresLeader() {
+    return requiresLeader;
+  }
+
+  @Override
+  public byte[] clientApiVersion() {
+    return apiVersion;
+  }
+
+  @Override
+  public Object connection() {
+    return this;
+  }
+
+  @Override
+  public ConnectionCalls connectionCalls() {
+    return calls;
+  }
+
+  @Override
+  public void disconnect() {
+    disconnected = true;
+  }
+
+  @Override
+  public CallExecutor loop() {
+    return RecordingCall.HERE;
+  }
+}

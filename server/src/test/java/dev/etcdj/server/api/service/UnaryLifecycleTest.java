@@ -1,0 +1,197 @@
+package dev.etcdj.server.api.service;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.mvcc.txn.RangeQuery;
+import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.proto.etcdserverpb.RangeResponse;
+import dev.etcdj.proto.etcdserverpb.RequestOp;
+import dev.etcdj.proto.etcdserverpb.TxnRequest;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.proto.v3lockpb.LockRequest;
+import dev.etcdj.server.cluster.admission.RefusalReason;
+import dev.etcdj.server.cluster.admission.ResponseMemory;
+import dev.etcdj.server.statemachine.apply.Machine;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/// Guarantee: a refusal means that nothing happened. A write that was applied ends with its
+/// response, however late, or with an error that leaves the outcome unknown.
+///
+/// Method: the real pipeline, admission and store, with 800,000 bytes for responses and clients
+/// that read only when the test says so.
+class UnaryLifecycleTest {
+  private static final String TOO_MANY = RpcError.REQUEST_TOO_MANY_REQUESTS.text();
+  private static final int VALUE_BYTES = 300_000;
+
+  private final ServiceFixture member = new ServiceFixture();
+  private final Pipeline pipeline = member.pipeline();
+  private final KvOperations.Txn txn = new KvOperations.Txn(member.context);
+  private final KvOperations.Range range = new KvOperations.Range(member.context);
+  private final ResponseMemory memory = member.admission.responses();
+
+  private static ByteString key(String key) {
+    return ByteString.copyFromUtf8(key);
+  }
+
+  private static PutRequest put(String key, int bytes) {
+    return PutRequest.newBuilder()
+        .setKey(key(key))
+        .setValue(ByteString.copyFrom(new byte[bytes]))
+        .build();
+  }
+
+  private static RangeRequest get(String key) {
+    return RangeRequest.newBuilder().setKey(key(key)).setSerializable(true).build();
+  }
+
+  private void store(String key, int bytes) {
+    member.commit(InternalRaftRequest.newBuilder().setPut(put(key, bytes)).build());
+  }
+
+  private boolean exists(String key) {
+    return member.machine.kv.range(RangeQuery.of(key(key), ByteString.EMPTY)).count() == 1;
+  }
+
+  /// Puts `written` and reads `read`, on a connection of its own.
+  private TestClient.Exchange putAndGet(String written, int bytes, String read) {
+    TxnRequest request =
+        TxnRequest.newBuilder()
+            .addSuccess(RequestOp.newBuilder().setRequestPut(put(written, bytes)))
+            .addSuccess(RequestOp.newBuilder().setRequestRange(get(read)))
+            .build();
+    TestClient.Exchange call = new TestClient(pipeline).call(txn, request);
+    member.machine.run();
+    return call;
+  }
+
+  /// Two responses that nobody reads, so that a third has no room.
+  private List<TestClient.Exchange> fillTheMemory() {
+    store("large", VALUE_BYTES);
+    return List.of(putAndGet("a", 1, "large"), putAndGet("b", 1, "large"));
+  }
+
+  @Test
+  void aWriteWaitsForTheMemoryOfItsResponseBeforeItIsProposed() {
+    List<TestClient.Exchange> unread = fillTheMemory();
+    TestClient.Exchange third = putAndGet("c", 1, "large");
+    assertFalse(exists("c"));
+    assertEquals("", third.error);
+    assertNotNull(putAndGet("d", 1, "a").response, "a small response never waits");
+
+    unread.getFirst().close();
+    member.machine.run();
+    assertTrue(exists("c"));
+    assertTrue(third.response.length > VALUE_BYTES);
+    unread.getLast().close();
+    third.close();
+    assertEquals(0, memory.usedBytes());
+  }
+
+  @Test
+  void aLargeValueAmongSmallOnesIsForeseenInARange() {
+    var _ = fillTheMemory();
+    for (int i = 0; i < 1_000; i++) {
+      store("small" + i, 1);
+    }
+    DeleteRangeRequest delete =
+        DeleteRangeRequest.newBuilder()
+            .setKey(key("l"))
+            .setRangeEnd(key("m"))
+            .setPrevKv(true)
+            .build();
+    new TestClient(pipeline).call(new KvOperations.DeleteRange(member.context), delete);
+    member.machine.run();
+    assertTrue(exists("large"));
+    assertEquals(1, memory.waiting());
+  }
+
+  @Test
+  void aWriteThatWaitsTooLongIsRefusedAndNotApplied() {
+    var _ = fillTheMemory();
+    TestClient.Exchange third = putAndGet("c", 1, "large");
+    member.machine.advance(8 * Machine.SECOND);
+    member.machine.run();
+    assertEquals(TOO_MANY, third.error);
+    assertFalse(exists("c"));
+    assertEquals(1, member.admission.refusedTotal(RefusalReason.RESPONSE_MEMORY));
+  }
+
+  /// These transactions read what they write themselves, which no estimate foresees.
+  @Test
+  void anUnexpectedResponseWaitsAndAtTheLimitItsOutcomeIsUnknown() {
+    List<TestClient.Exchange> unread = fillTheMemory();
+    List<TestClient.Exchange> late = new ArrayList<>();
+    for (String key : List.of("x", "y", "z")) {
+      late.add(putAndGet(key, VALUE_BYTES, key));
+      assertTrue(exists(key));
+      assertNull(late.getLast().response);
+    }
+    assertEquals(
+        List.of("", "", RpcError.TIMEOUT.text()), late.stream().map(call -> call.error).toList());
+
+    unread.forEach(TestClient.Exchange::close);
+    assertNotNull(late.get(0).response);
+    assertNotNull(late.get(1).response);
+  }
+
+  @Test
+  void aReadWithoutRoomHoldsNothingAndIsServedLater() throws Exception {
+    List<TestClient.Exchange> unread = fillTheMemory();
+    long used = memory.usedBytes();
+    TestClient.Exchange read = new TestClient(pipeline).call(range, get("large"));
+    assertNull(read.response);
+    assertEquals(used, memory.usedBytes());
+
+    unread.getFirst().close();
+    assertEquals(VALUE_BYTES, RangeResponse.parseFrom(read.response).getKvs(0).getValue().size());
+  }
+
+  @Test
+  void aClientThatDoesNotReadDelaysOnlyItself() {
+    store("large", VALUE_BYTES);
+    TestClient stalled = new TestClient(pipeline);
+    for (int i = 0; i < 10; i++) {
+      assertEquals(i == 0, stalled.call(range, get("large")).response != null);
+    }
+    assertNotNull(putAndGet("c", 1, "large").response);
+  }
+
+  @Test
+  void aWriteIsDelayedWhileWatchersAreBehind() {
+    member.watchBacklogNanos = Machine.SECOND;
+    TestClient.Exchange write = putAndGet("a", 1, "a");
+    assertFalse(exists("a"));
+    assertNotNull(new TestClient(pipeline).call(range, get("a")).response);
+
+    member.watchBacklogNanos = 0;
+    member.machine.advance(Machine.SECOND / 100);
+    member.machine.run();
+    assertTrue(exists("a"));
+    assertNotNull(write.response);
+  }
+
+  /// A lock without a lease writes twice: it grants a lease and then puts its key.
+  @Test
+  void aComposedCallIsNotRefusedAfterItsFirstWrite() {
+    @SuppressWarnings("unchecked")
+    var lock = (UnaryOperation<LockRequest>) pipeline.operations().named("v3lockpb.Lock/Lock");
+    LockRequest request = LockRequest.newBuilder().setName(key("lock")).build();
+    // The lease is granted, and then raft has no room for the transaction.
+    TestClient.Exchange call = new TestClient(pipeline).call(lock, request);
+    member.raft.accept = false;
+    member.machine.run();
+    assertEquals(RpcError.TIMEOUT.text(), call.error);
+
+    assertEquals(TOO_MANY, new TestClient(pipeline).call(lock, request).error);
+  }
+}

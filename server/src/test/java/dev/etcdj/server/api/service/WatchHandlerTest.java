@@ -1,0 +1,206 @@
+package dev.etcdj.server.api.service;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.mvcc.KvStore;
+import dev.etcdj.mvcc.WriteTxn;
+import dev.etcdj.mvcc.backend.BackendOptions;
+import dev.etcdj.mvcc.backend.MemoryBackend;
+import dev.etcdj.mvcc.txn.TxnOp;
+import dev.etcdj.mvcc.watch.WatchHub;
+import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
+import dev.etcdj.proto.etcdserverpb.WatchRequest;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.statemachine.wire.WireMessage;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/// Guarantee: a watch stream with a backlog sends many events per flush, clients that do not read
+/// hold bounded memory, and only waiting for the server counts as backlog. Method: real handlers
+/// and a real hub over a transport and an event loop that the test drives step by step.
+final class WatchHandlerTest {
+  private static final ByteString KEY = ByteString.copyFromUtf8("pod");
+  private static final int VALUE_BYTES = 1_000;
+  private static final long SECOND = 1_000_000_000L;
+
+  private final ServiceFixture fixture = new ServiceFixture();
+  private final Pipeline pipeline = fixture.pipeline();
+  private long nowNanos;
+  private final WatchHub hub =
+      new WatchHub(
+          new WatchHub.Options(1 << 20, 1_000, 2 << 20, 600 * SECOND, 1_000),
+          () -> nowNanos,
+          _ -> 0,
+          () -> {});
+  private final KvStore store =
+      KvStore.open(
+          new MemoryBackend(BackendOptions.of(() -> 0, () -> {})),
+          fixture.machine.state.leases(),
+          hub,
+          new KvStore.Options(1_000, 0, () -> 0, () -> {}));
+  private final WatchOperations.Watch operation =
+      new WatchOperations.Watch(withHub(fixture.context));
+  private final long budgetBytes = hub.options().ringBytes() / 2;
+  private final Queue<Runnable> tasks = new ArrayDeque<>();
+  private final Queue<Runnable> afterPoll = new ArrayDeque<>();
+
+  private final class Client implements StreamTransport, CallOrigin, CallExecutor {
+    final StreamLifecycle<WatchRequest> call =
+        new StreamLifecycle<>(pipeline, operation, this, this);
+    int limitBytes;
+    long queuedBytes;
+
+    Client() {
+      call.start();
+      var create = WatchCreateRequest.newBuilder().setKey(KEY);
+      call.onRequest(WatchRequest.newBuilder().setCreateRequest(create).build());
+      queuedBytes = 0;
+    }
+
+    /// Takes all that is queued, and lets the stream take its next turn.
+    void read() {
+      queuedBytes = 0;
+      call.onReady();
+      runTasks();
+    }
+
+    @Override
+    public boolean isReady() {
+      return queuedBytes < limitBytes;
+    }
+
+    @Override
+    public void limitQueuedBytes(int bytes) {
+      limitBytes = bytes;
+    }
+
+    @Override
+    public void send(WireMessage message) {
+      queuedBytes += message.serializedSize();
+    }
+
+    @Override
+    public void request(int count) {}
+
+    @Override
+    public void sendStatus(@Nullable EtcdException error) {}
+
+    @Override
+    public Caller caller() {
+      return Caller.ANONYMOUS;
+    }
+
+    @Override
+    public boolean requiresLeader() {
+      return false;
+    }
+
+    @Override
+    public byte @Nullable [] clientApiVersion() {
+      return null;
+    }
+
+    @Override
+    public Object connection() {
+      return this;
+    }
+
+    @Override
+    public CallExecutor loop() {
+      return this;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      task.run();
+    }
+
+    @Override
+    public void enqueue(Runnable task) {
+      tasks.add(task);
+    }
+
+    @Override
+    public void enqueueBackground(Runnable task) {
+      tasks.add(task);
+    }
+
+    @Override
+    public void enqueueAfterPoll(Runnable task) {
+      afterPoll.add(task);
+    }
+  }
+
+  private ServiceContext withHub(ServiceContext base) {
+    hub.attach(store);
+    return new ServiceContext(
+        base.limits(),
+        base.state(),
+        base.consensus(),
+        base.leases(),
+        hub,
+        base.timers(),
+        base.headers(),
+        base.bigReads(),
+        base.admission(),
+        base.snapshots(),
+        base.watchTimes());
+  }
+
+  private void runTasks() {
+    while (!tasks.isEmpty()) {
+      tasks.remove().run();
+    }
+  }
+
+  private void writeBacklog() {
+    ByteString value = ByteString.copyFrom(new byte[VALUE_BYTES]);
+    for (int i = 0; i < 100; i++) {
+      WriteTxn write = store.beginWrite();
+      var _ = write.put(new TxnOp.Put(KEY, value, 0, false, false, false));
+      write.commit();
+    }
+    runTasks();
+  }
+
+  @Test
+  void clientsThatDoNotReadShareOneBudgetAndReturnItWhenTheyLeave() {
+    List<Client> clients = new ArrayList<>();
+    for (int i = 0; i < 500; i++) {
+      clients.add(new Client());
+    }
+    writeBacklog();
+
+    Client last = clients.getLast();
+    long ownBytes = last.limitBytes + 2 * VALUE_BYTES;
+    long queued = clients.stream().mapToLong(client -> client.queuedBytes).sum();
+    assertTrue(clients.getFirst().queuedBytes > ownBytes, "the first uses the budget");
+    assertTrue(queued <= budgetBytes + clients.size() * ownBytes, queued + " bytes");
+
+    last.read();
+    assertTrue(last.queuedBytes >= last.limitBytes, "a reader goes on without the budget");
+    assertTrue(last.queuedBytes <= ownBytes);
+
+    clients.subList(0, 499).forEach(client -> client.call.complete());
+    last.read();
+    assertTrue(last.queuedBytes > ownBytes, "the budget is back");
+  }
+
+  @Test
+  void aFullQueueCountsAsBacklogUntilTheLoopHasPolledItsSockets() {
+    var _ = new Client();
+    writeBacklog();
+    nowNanos += SECOND;
+    assertEquals(SECOND, hub.backlogNanos());
+
+    afterPoll.forEach(Runnable::run);
+    nowNanos += SECOND;
+    assertEquals(0, hub.backlogNanos());
+  }
+}

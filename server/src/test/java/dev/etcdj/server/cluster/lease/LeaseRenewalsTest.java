@@ -1,0 +1,424 @@
+package dev.etcdj.server.cluster.lease;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseCheckpoint;
+import dev.etcdj.proto.etcdserverpb.LeaseCheckpointRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse;
+import dev.etcdj.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.etcdj.proto.leasepb.LeaseInternalRequest;
+import dev.etcdj.proto.leasepb.LeaseInternalResponse;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.raft.ReadState;
+import dev.etcdj.raft.confchange.ConfChange;
+import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.raft.log.EntryType;
+import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.statemachine.apply.Machine;
+import dev.etcdj.server.statemachine.apply.ScriptedRaft;
+import dev.etcdj.server.statemachine.state.LeaseRecord;
+import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/// Guarantees how keepalives and time-to-live queries find a leader. Source: LEASE-40..66,
+/// LEASE-90..92.
+class LeaseRenewalsTest {
+  private static final long MINUTE = 60 * Machine.SECOND;
+
+  private final Machine machine = new Machine().bootstrap();
+  private final List<String> outcomes = new ArrayList<>();
+  private final List<String> posts = new ArrayList<>();
+  private PeerCalls forwarder = (_, _, _, _, answer) -> answer.done(0, new byte[0]);
+  private final LeadershipCheck leadership =
+      new LeadershipCheck(machine.raft, machine.reads, machine.nanos::get, Machine.SECOND / 10);
+  private final LeaseRenewals renewals = renewals(true);
+
+  private LeaseRenewals renewals(boolean fast) {
+    return new LeaseRenewals(
+        new LeaseRenewals.Limits(7 * Machine.SECOND, Machine.SECOND, fast),
+        machine.lessor,
+        new LeaseRenewals.Leader(
+            machine.raft,
+            machine.membership,
+            leadership,
+            (url, path, body, nanos, answer) -> {
+              posts.add(url + path);
+              forwarder.post(url, path, body, nanos, answer);
+            }),
+        machine.appliedWaits,
+        machine.proposer,
+        machine.timers,
+        machine.nanos::get);
+  }
+
+  private void lead() {
+    machine.raft.lead(2);
+    machine.lessor.leadershipChanged(machine.raft.view());
+    var _ = machine.raft.commitEmpty();
+    machine.run();
+  }
+
+  private void follow(long leader) {
+    machine.raft.follow(leader, 3);
+    machine.lessor.leadershipChanged(machine.raft.view());
+  }
+
+  private void grant(long id, long ttl) {
+    var _ =
+        machine.proposer.propose(
+            InternalRaftRequest.LEASE_GRANT_FIELD_NUMBER,
+            LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build(),
+            _ -> {});
+    machine.run();
+  }
+
+  private void keepAlive(long id) {
+    keepAlive(renewals, id);
+  }
+
+  private void keepAlive(LeaseRenewals asked, long id) {
+    asked.keepAlive(
+        id,
+        new LeaseRenewals.KeepAliveCallback() {
+          @Override
+          public void renewed(long ttlSeconds) {
+            outcomes.add("ttl " + ttlSeconds);
+          }
+
+          @Override
+          public void failed(EtcdException why) {
+            outcomes.add(why.text());
+          }
+        });
+  }
+
+  private void addLeaderTwo() {
+    addLeaderTwo("http://one:2380", "http://two:2380");
+  }
+
+  private void addLeaderTwo(String... urls) {
+    String context =
+        "{\"id\":2,\"peerURLs\":[\"%s\"],\"name\":\"n\"}".formatted(String.join("\",\"", urls));
+    machine.raft.commit(
+        EntryType.CONF_CHANGE,
+        new RaftpbConfChangeCodec()
+            .encode(
+                ConfChange.single(
+                    ConfChange.Kind.ADD_NODE,
+                    2,
+                    0,
+                    Bytes.wrap(context.getBytes(StandardCharsets.UTF_8)))));
+    machine.run();
+  }
+
+  @Test
+  void theLeaderAnswersAtOnce() {
+    lead();
+    grant(1, 10);
+    keepAlive(1);
+    keepAlive(9);
+    assertEquals(List.of("ttl 10", "ttl 0"), outcomes);
+  }
+
+  @Test
+  void anUnknownLeaseWaitsForWhatIsCommitted() {
+    lead();
+    long applied = machine.applier.appliedIndex();
+    machine.raft.committed(applied + 1);
+    keepAlive(1);
+    assertEquals(List.of(), outcomes);
+    // LEASE-50
+    machine.advance(Machine.SECOND);
+    assertEquals(
+        List.of("etcdserver: request timed out, waiting for the applied index took too long"),
+        outcomes);
+    machine.raft.committed(applied);
+    keepAlive(1);
+    assertEquals("ttl 0", outcomes.getLast());
+  }
+
+  @Test
+  void aStalledLeaderAsksTheQuorum() {
+    lead();
+    addLeaderTwo();
+    grant(1, 10);
+    machine.raft.lastTickNanos = machine.nanos.get() - Machine.SECOND;
+    keepAlive(1);
+    // LEASE-52
+    assertEquals(List.of(), outcomes);
+    assertEquals(1, machine.raft.readIndexes.size());
+    machine.raft.follow(2, 2);
+    machine.reads.leaderChanged();
+    // The next leader answers.
+    machine.reads.onReadState(
+        new ReadState(machine.applier.appliedIndex(), machine.raft.readIndexes.getLast()));
+    assertEquals(List.of(), outcomes);
+    machine.nanos.addAndGet(Machine.SECOND / 10);
+    var _ = machine.timers.doWork();
+    assertTrue(posts.getFirst().startsWith("http://one:2380"), posts::toString);
+  }
+
+  @Test
+  void aLeaderWhoseQuorumIsSilentRenewsNothing() {
+    lead();
+    addLeaderTwo();
+    grant(1, 10);
+    machine.raft.mayHaveSuccessor = true;
+    keepAlive(1);
+    machine.reads.stop();
+    assertEquals(List.of(), outcomes);
+    machine.nanos.addAndGet(7 * Machine.SECOND);
+    var _ = machine.timers.doWork();
+    assertEquals(List.of("etcdserver: request timed out"), outcomes);
+  }
+
+  @Test
+  void aLeaderThatAppliesNothingRenewsOnceTheQuorumAnswers() {
+    lead();
+    addLeaderTwo();
+    grant(1, 10);
+    machine.raft.mayHaveSuccessor = true;
+    keepAlive(1);
+    machine.reads.onReadState(
+        new ReadState(machine.applier.appliedIndex() + 1, machine.raft.readIndexes.getLast()));
+    assertEquals(List.of("ttl 10"), outcomes);
+  }
+
+  @Test
+  void aCheckpointIsResetFirst() {
+    lead();
+    grant(1, 1_000);
+    var _ =
+        machine.proposer.propose(
+            InternalRaftRequest.LEASE_CHECKPOINT_FIELD_NUMBER,
+            LeaseCheckpointRequest.newBuilder()
+                .addCheckpoints(LeaseCheckpoint.newBuilder().setID(1).setRemainingTTL(300))
+                .build(),
+            _ -> {});
+    machine.run();
+    int before = machine.raft.log.size();
+    keepAlive(1);
+    assertEquals(List.of(), outcomes);
+    machine.run();
+    // LEASE-54
+    assertEquals(List.of("ttl 1000"), outcomes);
+    keepAlive(1);
+    assertEquals(before + 1, machine.raft.log.size());
+  }
+
+  /// LEASE-81, from the schedule into the log.
+  @Test
+  void theLeaderWritesDownWhatIsLeft() {
+    Lessor lessor = new Lessor(machine.leases, machine.nanos::get, Machine.SECOND, 5 * MINUTE);
+    machine.leases.listen(lessor);
+    new LeaseCheckpointer(lessor, leadership, machine.proposer).start(machine.timers);
+    machine.raft.lead(2);
+    lessor.leadershipChanged(machine.raft.view());
+    for (int id = 1; id <= 1_500; id++) {
+      grant(id, 3_000);
+    }
+    assertTrue(lessor.termBegan(2));
+    int before = machine.raft.log.size();
+    machine.advance(5 * MINUTE - Machine.SECOND);
+    assertEquals(before, machine.raft.log.size());
+    machine.advance(2 * Machine.SECOND);
+    machine.run();
+    // No more than 1000 to an entry.
+    assertEquals(before + 2, machine.raft.log.size());
+    // So many are spread over two seconds (LEASE-76).
+    assertEquals(
+        Set.of(2_700L, 2_701L, 2_702L),
+        machine.leases.all().stream()
+            .map(LeaseRecord::remainingTtlSeconds)
+            .collect(Collectors.toSet()));
+  }
+
+  /// LEASE-50
+  @Test
+  void withoutTheFastWayEachRenewalWaitsForWhatIsCommitted() {
+    LeaseRenewals slow = renewals(false);
+    lead();
+    grant(1, 10);
+    long applied = machine.applier.appliedIndex();
+    machine.raft.committed(applied + 1);
+    keepAlive(renewals, 1);
+    assertEquals(List.of("ttl 10"), outcomes);
+    keepAlive(slow, 1);
+    assertEquals(List.of("ttl 10"), outcomes);
+    machine.advance(Machine.SECOND);
+    assertEquals(
+        "etcdserver: request timed out, waiting for the applied index took too long",
+        outcomes.getLast());
+    machine.raft.committed(applied);
+    keepAlive(slow, 1);
+    assertEquals("ttl 10", outcomes.getLast());
+  }
+
+  @Test
+  void aFollowerTriesEachUrlInRounds() {
+    addLeaderTwo();
+    follow(2);
+    keepAlive(1);
+    assertEquals(List.of("http://one:2380/leases", "http://two:2380/leases"), posts);
+    forwarder =
+        (url, _, _, _, answer) -> {
+          if (url.contains("two")) {
+            answer.done(
+                200, LeaseKeepAliveResponse.newBuilder().setID(1).setTTL(30).build().toByteArray());
+          } else {
+            answer.done(500, new byte[0]);
+          }
+        };
+    assertEquals(List.of(), outcomes);
+    // LEASE-55: after a pause.
+    machine.advance(Machine.SECOND / 20);
+    assertEquals(List.of("ttl 30"), outcomes);
+    assertEquals(4, posts.size());
+    // LEASE-92
+    forwarder = (_, _, _, _, answer) -> answer.done(404, new byte[0]);
+    keepAlive(1);
+    assertEquals("ttl 0", outcomes.getLast());
+    forwarder = (_, _, _, _, answer) -> answer.done(0, new byte[0]);
+    keepAlive(1);
+    for (int i = 0; i < 150; i++) {
+      machine.advance(Machine.SECOND / 20);
+    }
+    // LEASE-43
+    assertEquals("etcdserver: request timed out", outcomes.getLast());
+    follow(0);
+    keepAlive(1);
+    for (int i = 0; i < 8; i++) {
+      machine.advance(Machine.SECOND);
+    }
+    assertEquals("etcdserver: no leader", outcomes.getLast());
+  }
+
+  /// The two ends of a forward, joined without a network.
+  @Test
+  void theLeaderServesForwards() throws Exception {
+    lead();
+    grant(7, 60);
+    byte[] keepAlive = LeaseKeepAliveRequest.newBuilder().setID(7).build().toByteArray();
+    renewals.serveKeepAlive(keepAlive, this::record);
+    assertEquals("200", outcomes.getLast());
+    assertEquals(60, LeaseKeepAliveResponse.parseFrom(lastBody).getTTL());
+    renewals.serveKeepAlive(
+        LeaseKeepAliveRequest.newBuilder().setID(8).build().toByteArray(), this::record);
+    assertEquals("404", outcomes.getLast());
+    renewals.serveKeepAlive(new byte[] {-1}, this::record);
+    assertEquals("400", outcomes.getLast());
+    byte[] query =
+        LeaseInternalRequest.newBuilder()
+            .setLeaseTimeToLiveRequest(LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true))
+            .build()
+            .toByteArray();
+    renewals.serveInternal(query, this::record);
+    assertEquals("200", outcomes.getLast());
+    assertEquals(
+        60, LeaseInternalResponse.parseFrom(lastBody).getLeaseTimeToLiveResponse().getGrantedTTL());
+    // A follower of etcd's ends by a panic without it.
+    assertTrue(LeaseInternalResponse.parseFrom(lastBody).getLeaseTimeToLiveResponse().hasHeader());
+    machine.raft.committed(machine.applier.appliedIndex() + 1);
+    renewals.serveInternal(query, this::record);
+    machine.advance(Machine.SECOND);
+    // LEASE-91
+    assertEquals("408", outcomes.getLast());
+    machine.raft.committed(machine.applier.appliedIndex());
+    follow(2);
+    renewals.serveInternal(query, this::record);
+    assertEquals("500", outcomes.getLast());
+    renewals.serveKeepAlive(keepAlive, this::record);
+    assertEquals("400", outcomes.getLast());
+  }
+
+  @Test
+  void whatABatchHasNotRenewedIsAskedForAlone() {
+    addLeaderTwo("http://one:2380");
+    follow(2);
+    forwarder =
+        (_, path, body, _, answer) -> {
+          if (path.equals(LeaseRoutes.BATCH)) {
+            answer.done(200, RenewalBatches.answer(body, id -> id == 1 ? 30 : 0));
+          } else {
+            answer.done(404, new byte[0]);
+          }
+        };
+    keepAlive(1);
+    keepAlive(2);
+    assertEquals(List.of("ttl 30", "ttl 0"), outcomes);
+    String batch = "http://one:2380" + LeaseRoutes.BATCH;
+    assertEquals(List.of(batch, batch, "http://one:2380/leases"), posts);
+  }
+
+  /// LEASE-53: the overdue lease is not renewed, and the others do not wait for its revoke.
+  @Test
+  void theLeaderRenewsOfABatchWhatNeedsNoWait() {
+    lead();
+    grant(1, 60);
+    grant(2, 2);
+    machine.advance(5 * Machine.SECOND);
+    machine.raft.lastTickNanos = machine.nanos.get();
+    byte[] ids = ByteBuffer.allocate(24).putLong(2).putLong(1).putLong(9).array();
+    renewals.serveBatch(ids, this::record);
+    assertArrayEquals(ByteBuffer.allocate(24).putLong(8, 60).array(), lastBody);
+    assertEquals(60, machine.lessor.timeToLive(1, false).remainingSeconds());
+    assertEquals(1, renewals.renewedTotal());
+    renewals.serveBatch(new byte[7], this::record);
+    follow(2);
+    renewals.serveBatch(ids, this::record);
+    assertEquals(List.of("200", "400", "400"), outcomes);
+  }
+
+  private byte[] lastBody = new byte[0];
+
+  private void record(int status, byte[] body) {
+    outcomes.add("" + status);
+    lastBody = body;
+  }
+
+  @Test
+  void expiryRevokesThroughTheLog() {
+    LeaseExpirer expirer =
+        new LeaseExpirer(
+            machine.lessor,
+            leadership,
+            machine.proposer,
+            () -> machine.state.auth().current().member(),
+            7 * Machine.SECOND);
+    expirer.start(machine.timers);
+    lead();
+    for (int id = 1; id <= 2_000; id++) {
+      grant(id, 2);
+    }
+    machine.advance(2 * Machine.SECOND);
+    for (int i = 0; i < 3; i++) {
+      machine.run();
+    }
+    // All in one look: what is done makes room for the next.
+    assertEquals(0, machine.leases.count());
+    assertEquals(ScriptedRaft.SELF, machine.raft.view().leader());
+  }
+
+  /// LEASE-52: its loop ticks again, but another leader may have let the lease expire meanwhile.
+  @Test
+  void aLeaderThatWasPausedAsksTheQuorum() {
+    lead();
+    addLeaderTwo();
+    grant(1, 10);
+    machine.raft.mayHaveSuccessor = true;
+    keepAlive(1);
+    assertEquals(List.of(), outcomes);
+    assertEquals(1, machine.raft.readIndexes.size());
+  }
+}

@@ -1,0 +1,391 @@
+package dev.etcdj.server.cluster.lease;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.mvcc.backend.Backend;
+import dev.etcdj.mvcc.backend.BackendOptions;
+import dev.etcdj.mvcc.backend.MemoryBackend;
+import dev.etcdj.mvcc.backend.ReadView;
+import dev.etcdj.mvcc.backend.WriteBatch;
+import dev.etcdj.proto.leasepb.Lease;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.raft.Role;
+import dev.etcdj.server.cluster.lease.Lessor.Renewed;
+import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.statemachine.state.LeaseStore;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// Guarantees what a lease lives through, under a manual clock. Source: docs/rules/lease.md. Replay
+/// the random part with `-Dseed=`.
+class LessorTest {
+  private static final long SECOND = 1_000_000_000L;
+
+  private final AtomicLong nanos = new AtomicLong(-50 * SECOND);
+  private final Backend backend = new MemoryBackend(BackendOptions.of(() -> 0, () -> {}));
+  private final LeaseStore leases = new LeaseStore(2);
+  private final Lessor lessor = over(leases);
+
+  private Lessor over(LeaseStore store) {
+    Lessor made = new Lessor(store, nanos::get, SECOND, 300 * SECOND);
+    store.listen(made);
+    return made;
+  }
+
+  private void inUnit(Consumer<WriteBatch> change) {
+    WriteBatch unit = backend.begin();
+    change.accept(unit);
+    unit.publish();
+  }
+
+  private static RaftView view(boolean leader, long term) {
+    return new RaftView(1, leader ? 1 : 2, leader ? Role.LEADER : Role.FOLLOWER, term, 0, 0);
+  }
+
+  private void lead(long term) {
+    lessor.leadershipChanged(view(true, term));
+    assertTrue(lessor.termBegan(term));
+  }
+
+  private String renew(long id) {
+    List<String> outcome = new ArrayList<>();
+    lessor.renew(id, (renewed, ttl) -> outcome.add(renewed + " " + ttl));
+    return outcome.isEmpty() ? "waits" : outcome.getFirst();
+  }
+
+  private static RpcError refused(Runnable call) {
+    EtcdException thrown = assertThrows(EtcdException.class, call::run);
+    for (RpcError error : RpcError.values()) {
+      if (error.text().equals(thrown.text())) {
+        return error;
+      }
+    }
+    throw new AssertionError(thrown);
+  }
+
+  @Test
+  void grantRules() {
+    // LEASE-13, LIM-60
+    assertEquals(2, LeaseStore.minTtlSeconds(1_000));
+    assertEquals(8, LeaseStore.minTtlSeconds(5_000));
+    inUnit(unit -> assertEquals(2, leases.grant(1, -7, unit)));
+    inUnit(unit -> assertEquals(9_000_000_000L, leases.grant(-3, 9_000_000_000L, unit)));
+    // LEASE-12, LEASE-14
+    inUnit(
+        unit -> {
+          assertEquals(
+              RpcError.LEASE_TTL_TOO_LARGE, refused(() -> leases.grant(2, 9_000_000_001L, unit)));
+          assertEquals(RpcError.LEASE_EXIST, refused(() -> leases.grant(1, 5, unit)));
+        });
+    assertTrue(leases.exists(1) && leases.exists(-3) && !leases.exists(2));
+  }
+
+  @Test
+  void onlyALeaderExpires() {
+    inUnit(unit -> leases.grant(1, 10, unit));
+    nanos.addAndGet(100 * SECOND);
+    assertFalse(lessor.hasOverdue());
+    assertEquals(List.of(), lessor.takeOverdue(10, SECOND));
+    assertEquals("NOT_PRIMARY 0", renew(1));
+    // LEASE-75: full TTL and an election timeout from the promotion on.
+    lead(3);
+    nanos.addAndGet(11 * SECOND - 1);
+    assertEquals(List.of(), lessor.takeOverdue(10, SECOND));
+    nanos.incrementAndGet();
+    assertEquals(List.of(1L), lessor.takeOverdue(10, 7 * SECOND));
+    // LEASE-37: offered again later, and not before.
+    assertEquals(List.of(), lessor.takeOverdue(10, 7 * SECOND));
+    nanos.addAndGet(7 * SECOND);
+    assertEquals(List.of(1L), lessor.takeOverdue(10, 7 * SECOND));
+    // LEASE-77
+    lessor.leadershipChanged(view(false, 4));
+    nanos.addAndGet(100 * SECOND);
+    assertEquals(List.of(), lessor.takeOverdue(10, SECOND));
+  }
+
+  @Test
+  void keepAliveMovesExpiryButNeverResurrects() {
+    lead(1);
+    inUnit(unit -> leases.grant(1, 10, unit));
+    nanos.addAndGet(9 * SECOND);
+    assertEquals("RENEWED 10", renew(1));
+    nanos.addAndGet(9 * SECOND);
+    assertEquals(List.of(), lessor.takeOverdue(10, SECOND));
+    assertEquals(1, lessor.timeToLive(1, false).remainingSeconds());
+    nanos.addAndGet(SECOND);
+    // LEASE-53, LEASE-62: overdue, alive until revoked.
+    assertTrue(leases.exists(1));
+    assertEquals(0, lessor.timeToLive(1, false).remainingSeconds());
+    List<Renewed> outcomes = new ArrayList<>();
+    lessor.renew(1, (renewed, _) -> outcomes.add(renewed));
+    assertEquals(List.of(), outcomes);
+    inUnit(unit -> leases.remove(1, unit));
+    assertEquals(List.of(Renewed.NOT_FOUND), outcomes);
+    assertEquals("NOT_FOUND 0", renew(1));
+    // Demotion sends a waiting renewal to the next leader.
+    inUnit(unit -> leases.grant(2, 2, unit));
+    nanos.addAndGet(3 * SECOND);
+    lessor.renew(2, (renewed, _) -> outcomes.add(renewed));
+    lessor.leadershipChanged(view(false, 2));
+    assertEquals(List.of(Renewed.NOT_FOUND, Renewed.NOT_PRIMARY), outcomes);
+  }
+
+  @Test
+  void aLatePromotionOfALostTermIsIgnored() {
+    lessor.leadershipChanged(view(true, 5));
+    lessor.leadershipChanged(view(false, 5));
+    assertFalse(lessor.termBegan(5));
+    assertFalse(lessor.isPrimary());
+    // Won again before apply got to the first term's entry.
+    lessor.leadershipChanged(view(true, 7));
+    assertFalse(lessor.termBegan(5));
+    assertFalse(lessor.isPrimary());
+    assertTrue(lessor.termBegan(7));
+    assertTrue(lessor.isPrimary());
+    // Straight from one term to the next.
+    lessor.leadershipChanged(view(true, 8));
+    assertFalse(lessor.isPrimary());
+  }
+
+  @Test
+  void checkpointsCountAtThePromotionOnly() {
+    lead(1);
+    inUnit(unit -> leases.grant(1, 1_000, unit));
+    inUnit(unit -> leases.checkpoint(1, 300, unit));
+    inUnit(unit -> leases.checkpoint(99, 300, unit));
+    assertEquals(1_000, lessor.timeToLive(1, false).remainingSeconds());
+    // LEASE-54
+    assertEquals("CHECKPOINTED 0", renew(1));
+    lead(2);
+    assertEquals(301, lessor.timeToLive(1, false).remainingSeconds());
+    inUnit(unit -> leases.checkpoint(1, 0, unit));
+    assertEquals("RENEWED 1000", renew(1));
+  }
+
+  private String takeCheckpoints(int max) {
+    List<Lease> taken = lessor.takeCheckpoints(max);
+    inUnit(
+        unit ->
+            taken.forEach(
+                lease -> leases.checkpoint(lease.getID(), lease.getRemainingTTL(), unit)));
+    lessor.checkpointed(taken);
+    return taken.stream()
+        .map(lease -> lease.getID() + ":" + lease.getRemainingTTL())
+        .collect(Collectors.joining(" "));
+  }
+
+  /// LEASE-76, LEASE-81. Anything that is quadratic in their number would take minutes here.
+  @Test
+  @Timeout(60)
+  void aHundredThousandLeasesLiveTheirLives() {
+    int count = 100_000;
+    lead(1);
+    for (long id = 1; id <= count; id++) {
+      long granted = id;
+      inUnit(unit -> leases.grant(granted, 1_000, unit));
+      backend.doWork();
+    }
+    nanos.addAndGet(200 * SECOND);
+    for (long id = 1; id <= count; id++) {
+      assertEquals("RENEWED 1000", renew(id));
+    }
+    nanos.addAndGet(400 * SECOND);
+    while (lessor.hasCheckpointsDue()) {
+      takeCheckpoints(1_000);
+      backend.doWork();
+    }
+    lead(2);
+    nanos.addAndGet(600 * SECOND);
+    assertEquals(List.of(), lessor.takeOverdue(count, SECOND));
+    // Spread out, but far short of their whole time.
+    nanos.addAndGet(200 * SECOND);
+    assertEquals(count, Set.copyOf(lessor.takeOverdue(count, SECOND)).size());
+  }
+
+  /// LEASE-81
+  @Test
+  void whatIsLeftOfLongLeasesIsWrittenDown() {
+    lead(1);
+    inUnit(unit -> leases.grant(1, 1_000, unit));
+    inUnit(unit -> leases.grant(2, 300, unit));
+    inUnit(unit -> leases.grant(3, 2_000, unit));
+    inUnit(unit -> leases.grant(4, 2_000, unit));
+    inUnit(unit -> leases.remove(4, unit));
+    nanos.addAndGet(300 * SECOND - 1);
+    assertFalse(lessor.hasCheckpointsDue());
+    assertEquals("", takeCheckpoints(10));
+    assertEquals("RENEWED 2000", renew(3));
+    nanos.addAndGet(2);
+    assertTrue(lessor.hasCheckpointsDue());
+    // Rounded up; nothing of what was just renewed.
+    assertEquals("1:700", takeCheckpoints(10));
+    assertEquals("", takeCheckpoints(10));
+    nanos.addAndGet(300 * SECOND);
+    assertEquals("3:1700", takeCheckpoints(1));
+    assertEquals("1:400", takeCheckpoints(1));
+    nanos.addAndGet(300 * SECOND);
+    assertEquals("3:1400 1:100", takeCheckpoints(10));
+    // With less than five minutes left it has seen its last one, and is overdue then.
+    nanos.addAndGet(300 * SECOND);
+    assertEquals("3:1100", takeCheckpoints(10));
+    lead(2);
+    assertEquals(1_101, lessor.timeToLive(3, false).remainingSeconds());
+  }
+
+  @Test
+  void aRenewalIsNotCutShortByACheckpointUnderWay() {
+    lead(1);
+    inUnit(unit -> leases.grant(1, 1_000, unit));
+    nanos.addAndGet(400 * SECOND);
+    List<Lease> taken = lessor.takeCheckpoints(10);
+    List<Renewed> outcomes = new ArrayList<>();
+    lessor.renew(1, (outcome, _) -> outcomes.add(outcome));
+    assertEquals(List.of(), outcomes);
+    inUnit(unit -> leases.checkpoint(1, 600, unit));
+    lessor.checkpointed(taken);
+    assertEquals(List.of(Renewed.CHECKPOINTED), outcomes);
+    // One that never got into the log.
+    inUnit(unit -> leases.checkpoint(1, 0, unit));
+    nanos.addAndGet(300 * SECOND);
+    taken = lessor.takeCheckpoints(10);
+    lessor.renew(1, (outcome, _) -> outcomes.add(outcome));
+    lessor.checkpointed(taken);
+    assertEquals(List.of(Renewed.CHECKPOINTED, Renewed.RENEWED), outcomes);
+    // The end of this leadership lets go of who waits.
+    nanos.addAndGet(400 * SECOND);
+    taken = lessor.takeCheckpoints(10);
+    assertEquals(1, taken.size());
+    lessor.renew(1, (outcome, _) -> outcomes.add(outcome));
+    lessor.leadershipChanged(view(false, 2));
+    lessor.checkpointed(taken);
+    assertEquals(List.of(Renewed.CHECKPOINTED, Renewed.RENEWED, Renewed.NOT_PRIMARY), outcomes);
+    assertFalse(lessor.hasCheckpointsDue());
+  }
+
+  @Test
+  void manyLeasesAreSpreadAtPromotion() {
+    inUnit(
+        unit -> {
+          for (int id = 1; id <= 3_000; id++) {
+            leases.grant(id, 10, unit);
+          }
+        });
+    lead(1);
+    // LEASE-76
+    nanos.addAndGet(11 * SECOND);
+    assertTrue(lessor.takeOverdue(5_000, 100 * SECOND).size() <= 1);
+    nanos.addAndGet(SECOND);
+    int first = lessor.takeOverdue(5_000, 100 * SECOND).size();
+    assertTrue(first >= 740 && first <= 760, "fell due in a second: " + first);
+  }
+
+  @Test
+  void recordsSurviveAndKeysAreAttachedAgain() {
+    inUnit(unit -> leases.grant(1, 10, unit));
+    inUnit(unit -> leases.grant(-2, 1, unit));
+    inUnit(unit -> leases.checkpoint(1, 4, unit));
+    leases.attach(ByteString.copyFromUtf8("a"), 1);
+    LeaseStore restarted = new LeaseStore(3);
+    Lessor itsLessor = over(restarted);
+    try (ReadView view = backend.read()) {
+      restarted.load(view);
+    }
+    assertTrue(restarted.exists(1) && restarted.exists(-2));
+    assertEquals(List.of(), restarted.keys(1));
+    restarted.attach(ByteString.copyFromUtf8("a"), 1);
+    // LEASE-24: a lease that no longer exists is ignored.
+    restarted.attach(ByteString.copyFromUtf8("b"), 77);
+    assertEquals(0, restarted.leaseOf(ByteString.copyFromUtf8("b")));
+    itsLessor.leadershipChanged(view(true, 1));
+    assertTrue(itsLessor.termBegan(1));
+    // LEASE-13: raised at load; LEASE-75: the checkpoint counts.
+    assertEquals(4, itsLessor.timeToLive(-2, false).remainingSeconds());
+    assertEquals(5, itsLessor.timeToLive(1, false).remainingSeconds());
+    assertEquals(List.of(-2L, 1L), itsLessor.ids());
+  }
+
+  @Test
+  void keysMoveBetweenLeases() {
+    inUnit(unit -> leases.grant(1, 10, unit));
+    inUnit(unit -> leases.grant(2, 10, unit));
+    for (String key : List.of("b", "a", "\u00ff")) {
+      leases.attach(ByteString.copyFromUtf8(key), 1);
+    }
+    // LEASE-32: byte order.
+    assertEquals(
+        List.of("a", "b", "\u00ff"),
+        leases.keys(1).stream().map(ByteString::toStringUtf8).toList());
+    leases.attach(ByteString.copyFromUtf8("a"), 2);
+    leases.attach(ByteString.copyFromUtf8("b"), 0);
+    assertEquals(1, leases.keys(1).size());
+    assertEquals(2, leases.leaseOf(ByteString.copyFromUtf8("a")));
+    assertEquals(0, leases.leaseOf(ByteString.copyFromUtf8("b")));
+    assertNull(leases.detachKeys(3));
+  }
+
+  /// Against a list: whatever is granted, renewed, revoked in any order, a lease is offered exactly
+  /// when its time is over, and never one that is gone.
+  @Test
+  void randomLives() {
+    long seed = Long.getLong("seed", 20_261);
+    Random random = new Random(seed);
+    Map<Long, Long> expiry = new HashMap<>();
+    lead(1);
+    for (int step = 0; step < 20_000; step++) {
+      long id = 1 + random.nextInt(300);
+      switch (random.nextInt(5)) {
+        case 0 -> {
+          if (!expiry.containsKey(id)) {
+            long ttl = 2 + random.nextInt(50);
+            inUnit(unit -> leases.grant(id, ttl, unit));
+            expiry.put(id, nanos.get() + ttl * SECOND);
+          }
+        }
+        case 1 -> {
+          boolean alive = expiry.containsKey(id) && expiry.get(id) > nanos.get();
+          String outcome = alive ? renew(id) : "";
+          if (alive) {
+            assertTrue(outcome.startsWith("RENEWED"), "seed " + seed + ": " + outcome);
+            expiry.put(id, nanos.get() + Long.parseLong(outcome.substring(8)) * SECOND);
+          }
+        }
+        case 2 -> {
+          if (random.nextInt(4) == 0) {
+            inUnit(unit -> leases.remove(id, unit));
+            expiry.remove(id);
+          }
+        }
+        case 3 -> nanos.addAndGet(random.nextInt(3) * SECOND / 2);
+        default -> {
+          List<Long> due =
+              expiry.entrySet().stream()
+                  .filter(lease -> lease.getValue() <= nanos.get())
+                  .map(Map.Entry::getKey)
+                  .sorted()
+                  .toList();
+          List<Long> offered = lessor.takeOverdue(1_000, SECOND).stream().sorted().toList();
+          assertEquals(due, offered, "seed " + seed + " step " + step);
+          for (long revoked : offered) {
+            inUnit(unit -> leases.remove(revoked, unit));
+            expiry.remove(revoked);
+          }
+        }
+      }
+    }
+  }
+}

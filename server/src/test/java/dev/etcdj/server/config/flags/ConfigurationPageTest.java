@@ -1,0 +1,90 @@
+package dev.etcdj.server.config.flags;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.etcdj.server.config.Feature;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+/// Guarantee: `docs/configuration.md` lists every flag as the server knows it. `-Drewrite=true`
+/// writes the page again: `mvn test -pl server -am -Dtest=ConfigurationPageTest -Drewrite=true
+/// -Dsurefire.failIfNoSpecifiedTests=false`
+class ConfigurationPageTest {
+  private static final Path PAGE = Path.of("../docs/configuration.md");
+
+  private static final String HEAD =
+      """
+      # Configuration
+
+      <!-- Written by ConfigurationPageTest from the table of flags in server/flags. -->
+
+      The flags are etcd's. Write them with one dash or two, as `--name value` or `--name=value`. If
+      a flag is given twice, the last value applies. Each flag is also read from the environment:
+      `--data-dir` is `ETCD_DATA_DIR`. Setting both a flag and its variable is an error.
+
+      With `--config-file FILE` (or `ETCD_CONFIG_FILE`), all settings come from that YAML or JSON
+      file, and other flags and variables are ignored. The file is UTF-8, or UTF-16 with a byte order
+      mark, and has at most 1 MiB. The last column gives the key in the file; `a.b` is key `b` inside
+      object `a`. URLs are one comma-separated string, lists are YAML lists, and durations are
+      numbers of nanoseconds. Unknown keys are ignored.
+
+      A flag marked *no effect* is accepted, so that etcd's command lines work unchanged, and the
+      member logs a warning. A flag marked *refused* stops the start when it is set. The
+      `experimental-` names of etcd 3.4 to 3.6 are accepted as aliases.
+
+      `etcd-j --help` prints the same list.
+      """;
+
+  @Test
+  void thePageIsUpToDate() throws IOException {
+    String page = page();
+    if (Boolean.getBoolean("rewrite")) {
+      Files.writeString(PAGE, page);
+    }
+    assertEquals(page, Files.readString(PAGE), "see this test's first lines for how to rewrite it");
+  }
+
+  private static String page() {
+    StringBuilder page = new StringBuilder(HEAD);
+    for (Flags.Section section : Flags.SECTIONS) {
+      page.append("\n## ").append(section.title());
+      page.append("\n\n| flag | takes | default | meaning | key |\n|---|---|---|---|---|\n");
+      for (Setting<?> flag : section.flags()) {
+        page.append(
+            "| `--%s` | %s | %s | %s | %s |\n"
+                .formatted(
+                    flag.name(),
+                    flag.type().name().replace("|", ", "),
+                    code(flag.byDefault()),
+                    flag.meaning().replace("<", "&lt;") + effect(flag.effect()),
+                    flag.key().equals(flag.name()) ? "same" : code(flag.key())));
+      }
+    }
+    page.append("\n## Features\n\n`--feature-gates` enables and disables these.\n\n");
+    page.append("| feature | stage | default | |\n|---|---|---|---|\n");
+    for (Feature feature : Feature.values()) {
+      page.append(
+          "| `%s` | %s | %s | %s |\n"
+              .formatted(
+                  feature.label(),
+                  feature.stage(),
+                  feature.byDefault(),
+                  feature.reason().isEmpty() ? "" : "*no effect*: " + feature.reason()));
+    }
+    return page.toString();
+  }
+
+  private static String code(String text) {
+    return text.isEmpty() ? "" : "`" + text + "`";
+  }
+
+  private static String effect(Setting.Effect effect) {
+    return switch (effect.kind()) {
+      case FULL -> "";
+      case NONE -> " *No effect*: " + effect.reason() + ".";
+      case REFUSED -> " *Refused*: " + effect.reason() + ".";
+    };
+  }
+}

@@ -1,0 +1,79 @@
+package dev.etcdj.server.config.flags;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import dev.etcdj.server.config.ConfigException;
+import dev.etcdj.server.config.ServerConfig;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/// Deprecated and removed flags are accepted with the warnings of etcd 3.7.1.
+class OldFlagsTest {
+  private static final String MAX_SNAPSHOTS =
+      "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.";
+
+  private final Logger logger = (Logger) LoggerFactory.getLogger(ConfigLoader.class);
+  private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
+
+  @BeforeEach
+  void listen() {
+    lines.start();
+    logger.addAppender(lines);
+    logger.setLevel(Level.WARN);
+    logger.setAdditive(false);
+  }
+
+  @AfterEach
+  void stopListening() {
+    logger.detachAppender(lines);
+    logger.setLevel(null);
+    logger.setAdditive(true);
+  }
+
+  @Test
+  void aDeprecatedFlagWarnsAlsoWithItsDefault() throws Exception {
+    var _ = load(Map.of("ETCD_V2_DEPRECATION", "write-only"), "--max-snapshots=5");
+    assertEquals(
+        List.of(
+            MAX_SNAPSHOTS,
+            "--v2-deprecation is deprecated and scheduled for removal in v3.8. The default value is"
+                + " enforced, ignoring user input."),
+        warnings());
+  }
+
+  @Test
+  void aDeprecatedKeyWarns(@TempDir Path folder) throws Exception {
+    Path file = Files.writeString(folder.resolve("etcd.yml"), "max-snapshots: 5\n");
+    var _ = load(Map.of(), "--config-file=" + file);
+    assertEquals(List.of(MAX_SNAPSHOTS), warnings());
+  }
+
+  @Test
+  void aRemovedFlagDoesNotSwallowTheNextFlag() throws Exception {
+    assertEquals("m1", load(Map.of(), "--force", "--name=m1", "-v").identity().name());
+    assertEquals("m1", load(Map.of(), "--snapshot", "true", "--name=m1").identity().name());
+    assertTrue(warnings().contains("flag is no longer supported - ignoring"));
+  }
+
+  private List<String> warnings() {
+    return lines.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+  }
+
+  private static ServerConfig load(Map<String, String> environment, String... arguments)
+      throws ConfigException {
+    var request = new ConfigLoader(environment, "").load(arguments);
+    return ((ConfigLoader.Request.Run) request).config();
+  }
+}

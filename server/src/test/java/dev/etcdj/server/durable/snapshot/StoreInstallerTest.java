@@ -1,0 +1,138 @@
+package dev.etcdj.server.durable.snapshot;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.etcdj.mvcc.backend.Bucket;
+import dev.etcdj.mvcc.backend.MemoryBackend;
+import dev.etcdj.mvcc.backend.ReadView;
+import dev.etcdj.mvcc.schema.Meta;
+import dev.etcdj.mvcc.watch.WatchHub;
+import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.raft.log.ConfState;
+import dev.etcdj.raft.log.Snapshot;
+import dev.etcdj.server.statemachine.agent.AgentRunner;
+import dev.etcdj.server.statemachine.apply.ApplyLoop;
+import dev.etcdj.server.statemachine.apply.ApplyTask;
+import dev.etcdj.server.statemachine.apply.Machine;
+import dev.etcdj.server.statemachine.apply.ScriptedRaft;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+
+/// Guarantee: a member that is to end does not wait for a leader's snapshot to be put in force, and
+/// takes it over at the next start.
+///
+/// Method: the apply loop on its thread, with a snapshot that has no end.
+class StoreInstallerTest {
+  private static final long INDEX = 100;
+
+  private final MemoryBackend backend = new MemoryBackend(Machine.options());
+  private final Machine machine =
+      new Machine(backend, new ScriptedRaft(), (_, _) -> {}, -1, () -> {}, () -> {}).bootstrap();
+  private final CountDownLatch begun = new CountDownLatch(10_000);
+
+  /// Keys without a value, `count` of them.
+  private final class Keys implements SnapshotStore {
+    private final long count;
+    private boolean removed;
+
+    Keys(long count) {
+      this.count = count;
+    }
+
+    @Override
+    public boolean has(long index) {
+      return !removed;
+    }
+
+    @Override
+    public Contents open(long index, Runnable step) {
+      return new Contents() {
+        @Override
+        public Rows rows(Bucket bucket) {
+          return new Counted(bucket == Bucket.LEASE ? count : 0);
+        }
+
+        @Override
+        public void close() {}
+      };
+    }
+
+    @Override
+    public void removeUpTo(long index) {
+      removed = true;
+    }
+  }
+
+  private final class Counted implements SnapshotStore.Rows {
+    private final long count;
+    private long at;
+
+    Counted(long count) {
+      this.count = count;
+    }
+
+    @Override
+    public boolean next() {
+      begun.countDown();
+      return at++ < count;
+    }
+
+    @Override
+    public byte[] key() {
+      return ByteBuffer.allocate(Long.BYTES).putLong(at % 50_000).array();
+    }
+
+    @Override
+    public byte[] value() {
+      return new byte[0];
+    }
+  }
+
+  @Test
+  void aMemberEndsWhileItInstalls() {
+    SnapshotInstall install =
+        new SnapshotInstall(backend, new Keys(Long.MAX_VALUE), backend::doWork);
+    WatchHub watches =
+        new WatchHub(
+            new WatchHub.Options(1 << 20, 100, 1 << 20, 0, 100), () -> 0, _ -> 0, () -> {});
+    watches.attach(machine.kv);
+    ApplyLoop loop =
+        new ApplyLoop(
+            machine.applier,
+            new StoreInstaller(install, machine.state, watches),
+            () -> true,
+            4,
+            () -> {});
+    AtomicReference<Throwable> failure = new AtomicReference<>();
+    AgentRunner thread = new AgentRunner(loop, failure::set);
+    Snapshot snapshot = new Snapshot(INDEX, 3, ConfState.EMPTY, Bytes.EMPTY);
+    assertTrue(loop.offer(new ApplyTask.Install(snapshot, () -> {})));
+    assertTimeoutPreemptively(
+        Duration.ofSeconds(30),
+        () -> {
+          thread.start();
+          begun.await();
+          install.cutOff();
+          thread.close();
+        });
+    assertNull(failure.get());
+
+    MemoryBackend restarted = backend.crash(Machine.options(), null);
+    assertEquals(0, consistentIndex(restarted), "what is there is no whole store");
+    Keys whole = new Keys(20_000);
+    assertTrue(new SnapshotInstall(restarted, whole, restarted::doWork).finish(INDEX, 3));
+    assertEquals(INDEX, consistentIndex(restarted));
+  }
+
+  private static long consistentIndex(MemoryBackend store) {
+    try (ReadView view = store.read()) {
+      return Meta.consistentIndex(view);
+    }
+  }
+}

@@ -1,0 +1,177 @@
+package dev.etcdj.server.transport.port;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.common.util.concurrent.ListenableFuture;
+import com.google.protobuf.ByteString;
+import dev.etcdj.proto.etcdserverpb.KVGrpc;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.proto.etcdserverpb.PutResponse;
+import dev.etcdj.server.cluster.admission.RequestMemory;
+import dev.etcdj.server.config.GrpcConfig;
+import dev.etcdj.server.transport.http.ConnectionCounts;
+import dev.etcdj.server.transport.http.ConnectionLimit;
+import dev.etcdj.server.transport.http.EventLoops;
+import dev.etcdj.server.transport.http.ListenPoint;
+import dev.etcdj.server.transport.http.Router;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// Guarantee: however many clients send large requests at once, the bytes under way stay in bounds,
+/// small requests are served meanwhile, and every large one arrives.
+@Timeout(60)
+class RequestFlowTest {
+  private static final int LIMIT = 2 << 20;
+
+  private final EventLoops loops = new EventLoops("test-flow", 2);
+  private final RequestMemory memory = new RequestMemory(LIMIT);
+  private final Kv kv = new Kv();
+  private final List<ManagedChannel> channels = new ArrayList<>();
+  private ClientPort port;
+
+  @BeforeEach
+  void open() throws IOException {
+    port =
+        ClientPort.open(
+            loops,
+            ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))),
+            null,
+            new ClientPort.Served(List.of(kv.bindService()), new Router(), List.of(), memory, true),
+            new ClientPort.Limits(
+                new ConnectionLimit("client", 100, ConnectionCounts.NONE),
+                1 << 20,
+                GrpcConfig.DEFAULT));
+    int number = ((InetSocketAddress) port.addresses().getFirst()).getPort();
+    for (int i = 0; i < 4; i++) {
+      channels.add(NettyChannelBuilder.forAddress("127.0.0.1", number).usePlaintext().build());
+    }
+  }
+
+  @AfterEach
+  void close() {
+    channels.forEach(ManagedChannel::shutdownNow);
+    port.close();
+    loops.close();
+  }
+
+  private ListenableFuture<PutResponse> put(int channel, int bytes) {
+    return KVGrpc.newFutureStub(channels.get(channel % channels.size()))
+        .put(PutRequest.newBuilder().setValue(ByteString.copyFrom(new byte[bytes])).build());
+  }
+
+  private void awaitNothingHeld() throws InterruptedException {
+    while (memory.bytes() > 0) {
+      Thread.sleep(5);
+    }
+  }
+
+  @Test
+  void largeRequestsTakeTurns() throws Exception {
+    List<ListenableFuture<PutResponse>> answers = new ArrayList<>();
+    for (int i = 0; i < 60; i++) {
+      answers.add(put(i, 300_000));
+    }
+    put(0, 10).get();
+    for (ListenableFuture<PutResponse> answer : answers) {
+      assertNotNull(answer.get());
+    }
+    assertEquals(61, kv.served.get());
+    assertTrue(kv.mostGranted.get() <= LIMIT, () -> kv.mostGranted + " bytes let in");
+    awaitNothingHeld();
+  }
+
+  @Test
+  void whatComesUnaskedIsBoundedToo() throws Exception {
+    kv.holding = true;
+    List<ListenableFuture<PutResponse>> answers = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      answers.add(put(i, 100_000));
+    }
+    int refused = 0;
+    while (refused == 0) {
+      refused = (int) answers.stream().filter(answer -> answer.isDone()).count();
+      Thread.sleep(5);
+    }
+    // Those that came in the same turn as the refused ones go, too.
+    while (memory.bytes() > 3 * LIMIT) {
+      Thread.sleep(5);
+    }
+    kv.holding = false;
+    put(0, 10).get();
+    kv.answerAll();
+    refused = 0;
+    for (ListenableFuture<PutResponse> answer : answers) {
+      try {
+        answer.get(20, TimeUnit.SECONDS);
+      } catch (ExecutionException failure) {
+        assertEquals(
+            Status.Code.RESOURCE_EXHAUSTED, Status.fromThrowable(failure.getCause()).getCode());
+        refused++;
+      }
+    }
+    assertTrue(refused > 0);
+    awaitNothingHeld();
+    put(1, 60_000).get();
+  }
+
+  /// Clients that are gone leave nothing behind.
+  @Test
+  void connectionsThatEndGiveBackWhatTheyHeld() throws Exception {
+    kv.holding = true;
+    for (int i = 0; i < 8; i++) {
+      var _ = put(i, 300_000);
+    }
+    while (memory.bytes() < LIMIT) {
+      Thread.sleep(5);
+    }
+    channels.forEach(ManagedChannel::shutdownNow);
+    awaitNothingHeld();
+  }
+
+  private final class Kv extends KVGrpc.KVImplBase {
+    final AtomicLong served = new AtomicLong();
+    final AtomicLong mostGranted = new AtomicLong();
+    final Queue<StreamObserver<PutResponse>> held = new ConcurrentLinkedQueue<>();
+    volatile boolean holding;
+
+    @Override
+    public void put(PutRequest request, StreamObserver<PutResponse> answer) {
+      served.incrementAndGet();
+      mostGranted.accumulateAndGet(memory.admittedBytes(), Math::max);
+      if (holding) {
+        held.add(answer);
+      } else {
+        answer(answer);
+      }
+    }
+
+    void answerAll() {
+      for (var next = held.poll(); next != null; next = held.poll()) {
+        answer(next);
+      }
+    }
+
+    private static void answer(StreamObserver<PutResponse> answer) {
+      answer.onNext(PutResponse.getDefaultInstance());
+      answer.onCompleted();
+    }
+  }
+}
