@@ -1,6 +1,6 @@
 /// The members of the cluster as values: who they are, their ids, their JSON, and how to ask for
 /// them. What the log changes of them is in
-/// [dev.etcdj.server.statemachine.state.ClusterMembership].
+/// `ClusterMembership`.
 @NullMarked
 package dev.etcdj.server.membership;
 

@@ -4,10 +4,12 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.util.List;
 
 /// The dependency direction between modules, and the seams: clock, randomness and files enter
 /// through constructors and are touched only where this list says so. Loosening a rule takes an
@@ -18,9 +20,24 @@ class ArchitectureTest {
     "java..", "javax..", "jdk..", "org.jspecify..", "com.google.errorprone.annotations.."
   };
 
-  /// Where real time, randomness, files and threads come in.
+  /// The top-level packages of the server, lowest first (ADR 25).
+  static final List<String> ROOMS =
+      List.of(
+          "config",
+          "membership",
+          "statemachine",
+          "durable",
+          "transport",
+          "cluster",
+          "api",
+          "member",
+          "embed",
+          "main");
+
+  /// Where real time, randomness, files and threads come in. A room is named without `..`, so that
+  /// the packages inside it get no permission from it.
   private static final String[] EDGES = {
-    "dev.etcdj.server.member..",
+    "dev.etcdj.server.member",
     "dev.etcdj.server.main..",
     "dev.etcdj.server.member.logging..",
     "dev.etcdj.server.statemachine.agent..",
@@ -33,7 +50,7 @@ class ArchitectureTest {
     "dev.etcdj.wal.io..",
     "dev.etcdj.mvcc.backend..",
     "dev.etcdj.mvcc.bbolt..",
-    "dev.etcdj.server.durable..",
+    "dev.etcdj.server.durable",
     "dev.etcdj.server.transport.keys..",
     "dev.etcdj.server.durable.offline..",
     "dev.etcdj.server.durable.snapshot..",
@@ -96,6 +113,33 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("dev.etcdj.client..", "dev.etcdj.etcdctl..");
+
+  @ArchTest
+  static final ArchRule EVERY_SERVER_CLASS_IS_IN_A_ROOM =
+      classes()
+          .that()
+          .resideInAPackage("dev.etcdj.server..")
+          .and()
+          .resideOutsideOfPackage("dev.etcdj.server.utl..")
+          .should()
+          .resideInAnyPackage(packagesOf(ROOMS));
+
+  @ArchTest
+  static void a_room_uses_only_lower_rooms(JavaClasses product) {
+    for (int room = 0; room < ROOMS.size() - 1; room++) {
+      noClasses()
+          .that()
+          .resideInAnyPackage(packagesOf(ROOMS.subList(room, room + 1)))
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(packagesOf(ROOMS.subList(room + 1, ROOMS.size())))
+          .check(product);
+    }
+  }
+
+  private static String[] packagesOf(List<String> rooms) {
+    return rooms.stream().map(room -> "dev.etcdj.server." + room + "..").toArray(String[]::new);
+  }
 
   /// What is served does not depend on how it is asked for, so that another way in needs an
   /// adapter and nothing else.

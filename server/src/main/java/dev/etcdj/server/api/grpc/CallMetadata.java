@@ -1,8 +1,9 @@
 package dev.etcdj.server.api.grpc;
 
 import dev.etcdj.server.api.service.Caller;
+import dev.etcdj.server.cluster.admission.ConnectionCalls;
+import dev.etcdj.server.transport.call.ConnectionAttributes;
 import dev.etcdj.server.transport.grpcnetty.RawMetadata;
-import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -12,11 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /// What clients say of themselves in the metadata of a call. Values stay bytes: most calls have
 /// none, and a client may send what is no text.
-public final class CallMetadata {
-  /// Of connections whose client has shown a certificate that stands for a user: its common name.
-  public static final Attributes.Key<String> CERTIFICATE_NAME =
-      Attributes.Key.create("certificate-name");
-
+final class CallMetadata {
   private static final Metadata.Key<byte[]> HAS_LEADER = RawMetadata.key("hasleader");
   private static final Metadata.Key<byte[]> API_VERSION = RawMetadata.key("client-api-version");
   private static final Metadata.Key<byte[]> TOKEN = RawMetadata.key("token");
@@ -44,6 +41,11 @@ public final class CallMetadata {
     return values == null ? null : values.iterator().next();
   }
 
+  /// Returns the counter of the open calls on the connection of `call`.
+  static ConnectionCalls connectionCalls(ServerCall<?, ?> call) {
+    return ConnectionAttributes.attachment(call, ConnectionCalls.class, ConnectionCalls::new);
+  }
+
   /// Who made `call`.
   static Caller caller(ServerCall<?, ?> call, Metadata metadata) {
     byte[] token = first(metadata, TOKEN);
@@ -52,7 +54,7 @@ public final class CallMetadata {
     }
     return new Caller(
         token == null ? null : new String(token, StandardCharsets.UTF_8),
-        call.getAttributes().get(CERTIFICATE_NAME),
+        call.getAttributes().get(ConnectionAttributes.CERTIFICATE_NAME),
         call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
   }
 }

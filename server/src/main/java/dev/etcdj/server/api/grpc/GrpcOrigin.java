@@ -6,6 +6,7 @@ import dev.etcdj.server.api.service.CallOrigin;
 import dev.etcdj.server.api.service.Caller;
 import dev.etcdj.server.cluster.admission.ConnectionCalls;
 import dev.etcdj.server.statemachine.wire.WireMessage;
+import dev.etcdj.server.transport.call.ConnectionAttributes;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +46,7 @@ abstract class GrpcOrigin<Q extends MessageLite> extends ServerCall.Listener<Inc
 
   @Override
   public final ConnectionCalls connectionCalls() {
-    return ConnectionAttributes.calls(call);
+    return CallMetadata.connectionCalls(call);
   }
 
   @Override

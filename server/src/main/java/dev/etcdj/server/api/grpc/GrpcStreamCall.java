@@ -8,6 +8,7 @@ import dev.etcdj.server.api.service.StreamLifecycle;
 import dev.etcdj.server.api.service.StreamOperation;
 import dev.etcdj.server.api.service.StreamTransport;
 import dev.etcdj.server.statemachine.wire.WireMessage;
+import dev.etcdj.server.transport.call.Statuses;
 import dev.etcdj.server.transport.grpcnetty.MessageBuffers;
 import dev.etcdj.server.transport.grpcnetty.PackedMessages;
 import io.grpc.Metadata;

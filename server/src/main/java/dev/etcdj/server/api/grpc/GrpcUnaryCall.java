@@ -9,6 +9,7 @@ import dev.etcdj.server.api.service.UnaryLifecycle;
 import dev.etcdj.server.api.service.UnaryOperation;
 import dev.etcdj.server.api.service.UnaryTransport;
 import dev.etcdj.server.statemachine.wire.WireMessage;
+import dev.etcdj.server.transport.call.Statuses;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;

@@ -6,6 +6,7 @@ import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.cluster.admission.Admission;
 import dev.etcdj.server.cluster.admission.Permit;
 import dev.etcdj.server.cluster.admission.RequestClass;
+import dev.etcdj.server.transport.call.Statuses;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -35,7 +36,7 @@ final class LibraryCalls implements ServerInterceptor {
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     Permit permit;
     try {
-      permit = admission.acquire(RequestClass.CONTROL, ConnectionAttributes.calls(call));
+      permit = admission.acquire(RequestClass.CONTROL, CallMetadata.connectionCalls(call));
     } catch (EtcdException refusal) {
       call.close(Statuses.of(admission.record(refusal)), new Metadata());
       return new ServerCall.Listener<>() {};

@@ -1,6 +1,9 @@
 package dev.etcdj.server.cluster.admission;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.server.transport.call.RequestBudget;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -11,36 +14,16 @@ import org.jspecify.annotations.Nullable;
 /// it, so that no two requests wait for each other's rest; connections take turns.
 ///
 /// Thread-safe.
-public final class RequestMemory {
-  /// Requests up to this length are not counted: the number of calls bounds them.
-  public static final int LIGHT_BYTES = 4 << 10;
-
-  /// What a sender may send of each request unasked.
-  public static final int WINDOW_BYTES = 64 << 10;
-
-  /// The part of a request that its sender may send once there is room.
-  public static final class Rest {
-    private final Object connection;
-    private final long bytes;
-    private final Runnable admitted;
-
-    // Guarded by the memory.
-    private boolean held;
-
-    /// @param admitted runs, on any thread, when the request had to wait and may go on
-    public Rest(Object connection, long bytes, Runnable admitted) {
-      this.connection = connection;
-      this.bytes = bytes;
-      this.admitted = admitted;
-    }
-  }
-
+public final class RequestMemory implements RequestBudget {
   private final long limit;
   private final AtomicLong begun = new AtomicLong();
   private final AtomicLong resets = new AtomicLong();
 
   @GuardedBy("this")
   private final Turns<Rest> waiting = new Turns<>();
+
+  @GuardedBy("this")
+  private final Set<Rest> holders = new HashSet<>();
 
   @GuardedBy("this")
   private long held;
@@ -54,11 +37,13 @@ public final class RequestMemory {
   ///
   /// @return whether there was room: the sender must be stopped when there was not even twice the
   ///     limit
+  @Override
   public boolean begin(long bytes) {
     return begun.addAndGet(bytes) <= 2 * limit;
   }
 
   /// What [#begin] counted is gone.
+  @Override
   public void end(long bytes) {
     begun.addAndGet(-bytes);
   }
@@ -76,27 +61,28 @@ public final class RequestMemory {
   /// Lets the rest of a request in.
   ///
   /// @return false when it has to wait; then it is told
+  @Override
   public synchronized boolean admit(Rest rest) {
     if (waiting.size() == 0 && fits(rest)) {
       hold(rest);
       return true;
     }
-    waiting.add(rest.connection, rest);
+    waiting.add(rest.connection(), rest);
     return false;
   }
 
   /// The request is done, or given up while it waited.
+  @Override
   public void release(Rest rest) {
     synchronized (this) {
-      if (rest.held) {
-        rest.held = false;
-        held -= rest.bytes;
+      if (holders.remove(rest)) {
+        held -= rest.bytes();
       } else {
-        waiting.remove(rest.connection, rest);
+        waiting.remove(rest.connection(), rest);
       }
     }
     for (Rest next = next(); next != null; next = next()) {
-      next.admitted.run();
+      next.resume();
     }
   }
 
@@ -113,16 +99,17 @@ public final class RequestMemory {
   /// One always fits, however large.
   @GuardedBy("this")
   private boolean fits(Rest rest) {
-    return held == 0 || held + rest.bytes <= limit;
+    return held == 0 || held + rest.bytes() <= limit;
   }
 
   @GuardedBy("this")
   private void hold(Rest rest) {
-    rest.held = true;
-    held += rest.bytes;
+    holders.add(rest);
+    held += rest.bytes();
   }
 
   /// Counts a stream that the port has reset because its request could not be read.
+  @Override
   public void countReset() {
     resets.incrementAndGet();
   }
@@ -132,6 +119,7 @@ public final class RequestMemory {
   }
 
   /// Whether somebody waits for memory that another holds.
+  @Override
   public boolean isWanted() {
     if (isFull()) {
       return true;

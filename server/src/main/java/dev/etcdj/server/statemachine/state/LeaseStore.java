@@ -20,7 +20,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// The leases of the cluster and the keys on them. It knows nothing of time: when a lease expires
-/// is decided by the leader alone ([dev.etcdj.server.cluster.lease.Lessor]), which then proposes to
+/// is decided by the leader alone (`Lessor`), which then proposes to
 /// revoke it.
 ///
 /// Thread-safe: changed by the apply loop, read by any thread. Its lock is a leaf: nothing is

@@ -2,7 +2,7 @@ package dev.etcdj.server.transport.port;
 
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.grpc.Statuses;
+import dev.etcdj.server.transport.call.Statuses;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
 import dev.etcdj.server.transport.grpcnetty.RawMetadata;
 import io.grpc.Status;

@@ -1,7 +1,7 @@
 package dev.etcdj.server.transport.port;
 
-import dev.etcdj.server.cluster.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
+import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.direct.DirectMethods;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
 import dev.etcdj.server.transport.grpcnetty.MessageBuffers;
@@ -85,7 +85,7 @@ public final class ClientPort implements AutoCloseable {
       List<ServerServiceDefinition> services,
       @Nullable Router router,
       List<ServerStreamTracer.Factory> tracers,
-      RequestMemory memory,
+      RequestBudget memory,
       boolean fastPath) {}
 
   /// Begins to serve at all addresses.
@@ -143,7 +143,7 @@ public final class ClientPort implements AutoCloseable {
             .channelFactory(limits.connections.listeners(loops.listenerType(point.address())))
             .withChildOption(ChannelOption.ALLOCATOR, MessageBuffers.INSTANCE)
             .directExecutor()
-            .flowControlWindow(RequestMemory.WINDOW_BYTES)
+            .flowControlWindow(RequestBudget.WINDOW_BYTES)
             // Counts from accept to the HTTP/2 preface, which an HTTP/1 connection never sends;
             // the negotiator has its own.
             .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)

@@ -1,6 +1,6 @@
 package dev.etcdj.server.transport.port;
 
-import dev.etcdj.server.cluster.admission.RequestMemory;
+import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.direct.DirectCalls;
 import dev.etcdj.server.transport.direct.DirectMethods;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
@@ -23,12 +23,12 @@ import java.util.stream.Collectors;
 /// Sets up the connections of a port that speak gRPC, and keeps the set of those that are open.
 final class GrpcConnections {
   private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
-  private final RequestMemory requests;
+  private final RequestBudget requests;
   private final DirectMethods direct;
   private final Set<CharSequence> unaryPaths;
 
   GrpcConnections(
-      List<ServerServiceDefinition> services, RequestMemory requests, DirectMethods direct) {
+      List<ServerServiceDefinition> services, RequestBudget requests, DirectMethods direct) {
     this.requests = requests;
     this.direct = direct;
     this.unaryPaths =

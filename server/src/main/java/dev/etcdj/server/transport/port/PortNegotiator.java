@@ -1,7 +1,6 @@
 package dev.etcdj.server.transport.port;
 
-import dev.etcdj.server.api.grpc.CallMetadata;
-import dev.etcdj.server.api.grpc.ConnectionAttributes;
+import dev.etcdj.server.transport.call.ConnectionAttributes;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
@@ -198,7 +197,9 @@ final class PortNegotiator {
               .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, ctx.channel().remoteAddress())
               .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, ctx.channel().localAddress());
       String name = tls == null ? null : tls.identity(ctx.pipeline());
-      return name == null ? all.build() : all.set(CallMetadata.CERTIFICATE_NAME, name).build();
+      return name == null
+          ? all.build()
+          : all.set(ConnectionAttributes.CERTIFICATE_NAME, name).build();
     }
 
     private void refuse(ChannelHandlerContext ctx, ByteBuf in) {

@@ -1,7 +1,7 @@
 package dev.etcdj.server.transport.port;
 
 import dev.etcdj.proto.check.OwnedBy;
-import dev.etcdj.server.cluster.admission.RequestMemory;
+import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
 /// Has the requests of one connection accounted for before they are read. gRPC gathers a message
 /// in memory until it is whole, and gives the sender a new window for each part that it has
 /// gathered. So each stream begins with a small window, and the window for the rest of a longer
-/// message is held back until [RequestMemory] has room for it. The sender's other calls go on.
+/// message is held back until [RequestBudget] has room for it. The sender's other calls go on.
 ///
 /// A message belongs to its stream until the call has ended, because the bytes live on in the
 /// proposal. On streams that stay open it is forgotten when it is whole.
 @OwnedBy("event-loop")
 final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlowController {
-  private static final int WINDOW_BYTES = RequestMemory.WINDOW_BYTES;
+  private static final int WINDOW_BYTES = RequestBudget.WINDOW_BYTES;
 
   /// Of the connection: the windows of the streams are what bounds it.
   private static final int CONNECTION_WINDOW_BYTES = 8 << 20;
@@ -41,7 +41,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
   private final Http2ConnectionHandler grpc;
   private final Http2Connection connection;
   private final Http2LocalFlowController windows;
-  private final RequestMemory memory;
+  private final RequestBudget memory;
   private final Http2Connection.PropertyKey bodyKey;
   private @Nullable ChannelHandlerContext context;
   private boolean widened;
@@ -51,7 +51,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
 
   private boolean sweeping;
 
-  private RequestFlow(GrpcCodec codec, RequestMemory memory) {
+  private RequestFlow(GrpcCodec codec, RequestBudget memory) {
     this.codec = codec;
     this.grpc = codec.handler();
     this.connection = grpc.connection();
@@ -61,7 +61,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
   }
 
   /// Before the first frame of a connection.
-  static void install(GrpcCodec codec, RequestMemory memory) {
+  static void install(GrpcCodec codec, RequestBudget memory) {
     RequestFlow flow = new RequestFlow(codec, memory);
     flow.connection.local().flowController(flow);
     flow.connection.addListener(flow);
@@ -98,7 +98,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     int bytes = data.readableBytes();
     return bytes == 0
         || (bytes >= PREFIX_BYTES
-            && bytes <= PREFIX_BYTES + RequestMemory.LIGHT_BYTES
+            && bytes <= PREFIX_BYTES + RequestBudget.LIGHT_BYTES
             && data.getInt(data.readerIndex() + 1) == bytes - PREFIX_BYTES);
   }
 
@@ -161,7 +161,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     private long missingBytes;
 
     private long begunBytes;
-    private RequestMemory.@Nullable Rest rest;
+    private RequestBudget.@Nullable Rest rest;
     private boolean waits;
     private int withheldBytes;
     private boolean ended;
@@ -195,7 +195,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     private void begin(long bytes) throws Http2Exception {
       forget();
       missingBytes = bytes;
-      if (bytes <= RequestMemory.LIGHT_BYTES) {
+      if (bytes <= RequestBudget.LIGHT_BYTES) {
         return;
       }
       begunBytes = Math.min(bytes, WINDOW_BYTES);
@@ -209,7 +209,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
         return;
       }
       if (bytes > WINDOW_BYTES) {
-        rest = new RequestMemory.Rest(RequestFlow.this, bytes - WINDOW_BYTES, this::admitted);
+        rest = new RequestBudget.Rest(RequestFlow.this, bytes - WINDOW_BYTES, this::admitted);
         waits = !memory.admit(rest);
         if (!waits) {
           open();
@@ -261,7 +261,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
         memory.end(begunBytes);
         begunBytes = 0;
       }
-      RequestMemory.Rest held = rest;
+      RequestBudget.Rest held = rest;
       if (held != null) {
         rest = null;
         memory.release(held);

@@ -8,11 +8,11 @@ import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
 import dev.etcdj.proto.mvccpb.KeyValue;
-import dev.etcdj.server.api.grpc.CallMetadata;
 import dev.etcdj.server.cluster.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;
+import dev.etcdj.server.transport.call.ConnectionAttributes;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
@@ -143,7 +143,7 @@ class TlsPortTest {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-      String name = call.getAttributes().get(CallMetadata.CERTIFICATE_NAME);
+      String name = call.getAttributes().get(ConnectionAttributes.CERTIFICATE_NAME);
       return Contexts.interceptCall(
           Context.current().withValue(NAME, name == null ? "nobody" : name), call, headers, next);
     }

@@ -1,9 +1,9 @@
-package dev.etcdj.server.api.grpc;
+package dev.etcdj.server.transport.call;
 
 import dev.etcdj.proto.status.EtcdException;
 import io.grpc.Status;
 
-/// From our errors to gRPC's.
+/// Converts an [EtcdException] to the gRPC status with the same code and text.
 public final class Statuses {
   private Statuses() {}
 

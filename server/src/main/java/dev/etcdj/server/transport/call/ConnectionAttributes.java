@@ -1,0 +1,57 @@
+package dev.etcdj.server.transport.call;
+
+import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.server.transport.grpcnetty.MessageBuffers;
+import io.grpc.Attributes;
+import io.grpc.ServerCall;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// The gRPC attributes that the client port sets on a connection and that its calls read.
+public final class ConnectionAttributes {
+  /// The common name of the client's certificate, if the certificate identifies a user.
+  public static final Attributes.Key<String> CERTIFICATE_NAME =
+      Attributes.Key.create("certificate-name");
+
+  private static final Attributes.Key<Attachment> ATTACHMENT = Attributes.Key.create("attachment");
+  private static final Attributes.Key<Runnable> DISCONNECT = Attributes.Key.create("disconnect");
+
+  @OwnedBy("event-loop")
+  private static final class Attachment {
+    private @Nullable Object value;
+  }
+
+  private ConnectionAttributes() {}
+
+  /// Returns the attributes of a new connection that allocates from [MessageBuffers].
+  ///
+  /// @param disconnect closes the connection; any thread may run it
+  public static Attributes.Builder of(Runnable disconnect) {
+    return MessageBuffers.ATTRIBUTES.toBuilder()
+        .set(ATTACHMENT, new Attachment())
+        .set(DISCONNECT, disconnect);
+  }
+
+  /// Closes the connection of `call`.
+  public static void disconnect(ServerCall<?, ?> call) {
+    Runnable disconnect = call.getAttributes().get(DISCONNECT);
+    if (disconnect != null) {
+      disconnect.run();
+    }
+  }
+
+  /// Returns the one object that the services keep for the connection of `call`, and creates it on
+  /// first use. A call that did not arrive on a client port gets a new object each time.
+  ///
+  /// Thread: the connection's event loop.
+  public static <T> T attachment(ServerCall<?, ?> call, Class<T> type, Supplier<T> create) {
+    Attachment attachment = call.getAttributes().get(ATTACHMENT);
+    if (attachment == null) {
+      return create.get();
+    }
+    if (attachment.value == null) {
+      attachment.value = create.get();
+    }
+    return type.cast(attachment.value);
+  }
+}
