@@ -25,7 +25,6 @@ import dev.etcdj.server.cluster.peer.PeerClient;
 import dev.etcdj.server.cluster.peer.PeerIdentity;
 import dev.etcdj.server.cluster.peer.PeerServer;
 import dev.etcdj.server.cluster.peer.PeerTimeouts;
-import dev.etcdj.server.cluster.raftnode.HandoverRehearsal;
 import dev.etcdj.server.cluster.raftnode.RaftTraceLog;
 import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.cluster.version.VersionMonitor;
@@ -49,7 +48,6 @@ import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.membership.MemberRemovedException;
 import dev.etcdj.server.statemachine.agent.AgentThreads;
 import dev.etcdj.server.statemachine.state.ClusterMembership;
-import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.server.statemachine.wire.ResponseHeaders;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
@@ -402,9 +400,6 @@ public final class RunningMember implements AutoCloseable {
                 clients.listen();
                 services.setServing(true);
                 ready.complete(null);
-                if (replica.membership().members().size() > 1) {
-                  var _ = HandoverRehearsal.play(new RaftpbConfChangeCodec());
-                }
               } catch (IOException e) {
                 fail(e);
               }
