@@ -42,6 +42,7 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <gson.version>2.14.0</gson.version>
     <bcrypt.version>0.10.2</bcrypt.version>
+    <jctools.version>4.0.7</jctools.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <micrometer.version>1.17.2</micrometer.version>
     <picocli.version>4.7.7</picocli.version>
@@ -204,6 +205,11 @@
         <groupId>at.favre.lib</groupId>
         <artifactId>bcrypt</artifactId>
         <version>${bcrypt.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jctools</groupId>
+        <artifactId>jctools-core</artifactId>
+        <version>${jctools.version}</version>
       </dependency>
       <dependency>
         <groupId>org.lmdbjava</groupId>

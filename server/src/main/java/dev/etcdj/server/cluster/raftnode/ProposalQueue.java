@@ -2,7 +2,8 @@ package dev.etcdj.server.cluster.raftnode;
 
 import dev.etcdj.raft.log.MemoryLog;
 import dev.etcdj.server.cluster.memory.ByteCount;
-import dev.etcdj.server.statemachine.agent.MpscArrayQueue;
+import java.util.Queue;
+import org.jctools.queues.atomic.MpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /// Proposals that wait for the raft loop, this member's and forwarded ones, bounded in number and
@@ -11,12 +12,13 @@ final class ProposalQueue {
   /// The queue's length alone bounds the proposals up to this size, so that they cost no counting.
   private static final int LIGHT_BYTES = 4 << 10;
 
-  private final MpscArrayQueue<Input.FromClient> queue;
+  private final Queue<Input.FromClient> queue;
   private final ByteCount heavyBytes;
 
+  /// @param count rounded up to a power of two
   /// @param bytes of those that are not light; one is always taken
   ProposalQueue(int count, long bytes) {
-    this.queue = new MpscArrayQueue<>(count);
+    this.queue = new MpscAtomicArrayQueue<>(count);
     this.heavyBytes = new ByteCount(bytes);
   }
 

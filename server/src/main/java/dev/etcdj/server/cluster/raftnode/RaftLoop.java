@@ -11,7 +11,6 @@ import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.statemachine.agent.Agent;
 import dev.etcdj.server.statemachine.agent.AgentGuard;
-import dev.etcdj.server.statemachine.agent.MpscArrayQueue;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -21,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
+import org.jctools.queues.atomic.MpscAtomicArrayQueue;
 
 /// Drives the consensus state machine: ticks it, feeds it what came in, and hands on what is
 /// ready. See the package for what it owns.
@@ -44,7 +44,10 @@ public final class RaftLoop implements Agent, RaftHandle {
   private final LongAdder lateHeartbeats = new LongAdder();
 
   /// From peers and for reads. A full one drops: peers and readers ask again.
-  private final MpscArrayQueue<Input> inbox;
+  ///
+  /// JCTools' atomic queues need no `sun.misc.Unsafe`. Use `poll`, never `relaxedPoll`: that may
+  /// miss an element whose producer has already woken the loop.
+  private final Queue<Input> inbox;
 
   /// From clients. Not looked at while no leader is known, while leadership is handed over, or
   /// while the log writer is behind.
@@ -86,7 +89,8 @@ public final class RaftLoop implements Agent, RaftHandle {
 
   /// What may wait for the loop.
   ///
-  /// @param count most client proposals, and most other inputs
+  /// @param count most client proposals, and most other inputs; the queues round it up to a power
+  ///     of two
   /// @param proposalBytes most bytes of client proposals; one is always taken
   public record Capacity(int count, long proposalBytes) {}
 
@@ -114,7 +118,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     this.invoke = invoke;
     this.schedule = new TickSchedule(ticks);
     this.doubt = new LeaderDoubt(ticks);
-    this.inbox = new MpscArrayQueue<>(capacity.count());
+    this.inbox = new MpscAtomicArrayQueue<>(capacity.count());
     this.proposals = new ProposalQueue(capacity.count(), capacity.proposalBytes());
     this.proposalCapacity = capacity.count();
     var status = node.status();
