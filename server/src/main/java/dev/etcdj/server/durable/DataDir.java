@@ -52,6 +52,24 @@ public record DataDir(Path root, Path wal) {
     return snap().resolve("db");
   }
 
+  /// The directory in which a restore builds `member`, before it renames it into place.
+  public Path restoring() {
+    return root.resolve("restoring");
+  }
+
+  /// Refuses a data directory in which a restore was interrupted. A member would find no data there
+  /// and start a new, empty cluster.
+  ///
+  /// @throws StartException saying what to remove
+  public void requireRestoreFinished() throws StartException {
+    if (Files.exists(restoring()) && !Files.exists(root.resolve("member"))) {
+      boolean walElsewhere = !wal.startsWith(root) && Files.exists(wal);
+      throw new StartException(
+          "data directory \"%s\" holds a restore that was cut off: remove it%s and restore again"
+              .formatted(root, walElsewhere ? " and \"" + wal + "\"" : ""));
+    }
+  }
+
   /// @throws StartException when something else than a folder lies there
   public void requireFolder() throws StartException {
     if (Files.exists(root) && !Files.isDirectory(root)) {

@@ -8,9 +8,8 @@ import dev.etcdj.server.config.ProcessText;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.flags.ConfigLoader;
 import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.RefetchRequest;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.durable.offline.OfflineException;
-import dev.etcdj.server.durable.offline.RefetchRequest;
 import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.server.member.logging.ExitLog;
 import dev.etcdj.server.member.logging.JavaUtilLogging;
@@ -133,7 +132,7 @@ public final class Main {
     try {
       var _ = RefetchRequest.write(dir.root(), dir.wal());
       return true;
-    } catch (OfflineException | StorageException e) {
+    } catch (StartException | StorageException e) {
       LOG.atError()
           .addMarker(Markers.FATAL)
           .addKeyValue("error", e.getMessage())

@@ -19,7 +19,7 @@ import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.mvccpb.KeyValue;
 import dev.etcdj.server.cluster.corruption.EffectCheck;
-import dev.etcdj.server.durable.offline.RefetchRequest;
+import dev.etcdj.server.durable.RefetchRequest;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;

@@ -14,13 +14,11 @@ import dev.etcdj.proto.etcdserverpb.HashKVRequest;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.server.durable.RefetchRequest;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.utl.Etcdutl;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -91,14 +89,9 @@ class RefetchTest {
     }
   }
 
-  private String refetch() {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    PrintStream print = new PrintStream(out, true, UTF_8);
-    int exit =
-        new Etcdutl(print, print)
-            .run(List.of("refetch", "--data-dir", cluster.dataDir(DAMAGED).toString()));
-    assertEquals(0, exit, out.toString(UTF_8));
-    return out.toString(UTF_8);
+  /// Returns whether the WAL recorded the member's vote.
+  private boolean refetch() throws StartException {
+    return RefetchRequest.write(cluster.dataDir(DAMAGED), null);
   }
 
   private Path member() {
@@ -146,7 +139,7 @@ class RefetchTest {
   @Test
   void aDamagedStoreIsReplaced() throws Exception {
     Files.write(member().resolve("snap/db"), new byte[100_000]);
-    assertTrue(refetch().contains("A majority of the voters must be running"));
+    assertTrue(refetch());
     expectEverything();
   }
 
@@ -159,14 +152,14 @@ class RefetchTest {
     byte[] bytes = Files.readAllBytes(segment);
     bytes[400] ^= 4;
     Files.write(segment, bytes);
-    assertTrue(refetch().contains("all other voters must be running"));
+    assertFalse(refetch());
     expectEverything();
   }
 
   @Test
   void aMemberThatHasLostEverythingComesBack() throws Exception {
     delete(cluster.dataDir(DAMAGED));
-    assertTrue(refetch().contains("all other voters must be running"));
+    assertFalse(refetch());
     assertEquals(
         "rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(member())));
     expectEverything();

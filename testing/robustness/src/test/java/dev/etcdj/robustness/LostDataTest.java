@@ -13,7 +13,7 @@ import dev.etcdj.proto.etcdserverpb.MemberAddRequest;
 import dev.etcdj.proto.etcdserverpb.MemberListRequest;
 import dev.etcdj.proto.etcdserverpb.MemberRemoveRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
-import dev.etcdj.server.durable.offline.RefetchRequest;
+import dev.etcdj.server.durable.RefetchRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

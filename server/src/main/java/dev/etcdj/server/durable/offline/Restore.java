@@ -32,9 +32,6 @@ public final class Restore {
   private static final Logger LOG = LoggerFactory.getLogger(Restore.class);
   private static final long TERM = 1;
 
-  /// Where the data are until they are whole.
-  private static final String BUILDING = "restoring";
-
   private final ServerConfig config;
   private final Path backup;
   private final long bump;
@@ -74,7 +71,7 @@ public final class Restore {
     log("restoring snapshot", target);
     BackupFile.require(backup, "open");
     boolean made = !Files.exists(target.root());
-    Path building = target.root().resolve(BUILDING);
+    Path building = target.restoring();
     try {
       build(cluster, target, building, checkDigest);
     } catch (IOException e) {
@@ -93,12 +90,7 @@ public final class Restore {
   ///
   /// @throws StartException saying what to remove
   public static void requireFinished(DataDir dir) throws StartException {
-    if (Files.exists(dir.root().resolve(BUILDING)) && !Files.exists(dir.root().resolve("member"))) {
-      boolean logElsewhere = !dir.wal().startsWith(dir.root()) && Files.exists(dir.wal());
-      throw new StartException(
-          "data directory \"%s\" holds a restore that was cut off: remove it%s and restore again"
-              .formatted(dir.root(), logElsewhere ? " and \"" + dir.wal() + "\"" : ""));
-    }
+    dir.requireRestoreFinished();
   }
 
   private void requireFree(DataDir target) throws OfflineException {

@@ -1,4 +1,4 @@
-package dev.etcdj.server.durable.offline;
+package dev.etcdj.server.durable;
 
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.BackendOptions;
@@ -6,10 +6,6 @@ import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.HardState;
-import dev.etcdj.server.durable.DataDir;
-import dev.etcdj.server.durable.RefetchMark;
-import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.durable.StoreMap;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.statemachine.state.ClusterMembership;
 import dev.etcdj.wal.Wal;
@@ -32,9 +28,9 @@ public final class RefetchRequest {
   /// @param walDir folder of the log; null for the one in `dataDir`
   /// @return whether the log told the member's term and vote. If not, all other voters have to run
   ///     when this one starts
-  /// @throws OfflineException when the directory cannot be written
+  /// @throws StartException when the directory cannot be written
   /// @throws StorageException when a member runs on it
-  public static boolean write(Path dataDir, @Nullable Path walDir) throws OfflineException {
+  public static boolean write(Path dataDir, @Nullable Path walDir) throws StartException {
     DataDir inside = new DataDir(dataDir);
     DataDir dir = walDir == null ? inside : new DataDir(dataDir, walDir);
     try {
@@ -45,10 +41,8 @@ public final class RefetchRequest {
       RefetchMark mark = ofLog(dir, urls);
       mark.write(dataDir);
       return mark.promised().term() > 0;
-    } catch (StartException e) {
-      throw new OfflineException(String.valueOf(e.getMessage()), e);
     } catch (IOException e) {
-      throw new OfflineException("cannot write " + dataDir + ": " + e, e);
+      throw new StartException("cannot write " + dataDir + ": " + e, e);
     }
   }
 
