@@ -1,5 +1,7 @@
 package dev.etcdj.client;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.etcdj.client.transport.CallObserver;
 import dev.etcdj.client.transport.Limits;
 import dev.etcdj.client.transport.MessageLimits;
@@ -12,28 +14,29 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Where the cluster is and how to talk to it. `to` gives the defaults, `with…` changes one.
+/// The settings of a client. Create them with [#builder()]; [Builder] describes each setting and
+/// its default.
 ///
 /// ```java
 /// ClientConfig config =
-///     ClientConfig.to("https://etcd.example.com:2379").withUser("billing", password);
+///     ClientConfig.builder()
+///         .endpoints("https://etcd.example.com:2379")
+///         .user("billing", password)
+///         .build();
 /// ```
 ///
-/// @param endpoints `host:port`, `http://host:port` or `https://host:port`; at least one. A host
-///     stands for all its addresses, `_service._tcp.domain` for the targets of its SRV records.
-///     Embedded members without sockets have `local://name`, which mixes with no other form
-/// @param connectTimeout for one connection attempt; a call waits on as long as its deadline allows
-/// @param callTimeout for each unary call with all its retries; null: no limit
-/// @param pings what finds dead connections
-/// @param limits message sizes
-/// @param tls for `https` endpoints, and for bare ones when set; null: plain text
-/// @param tokens where the auth token comes from when there is no `user`
-/// @param user who logs in; null: nobody
-/// @param observers hooks for metrics and traces
-/// @param quickStart for a program that ends after a call or two: one connection by a plain socket,
-///     at one member at a time, since loading the other transport takes longer than such a program.
-///     It takes the first address of a host, and neither SRV names nor `local://`
 /// Thread: immutable.
+///
+/// @param endpoints the members' client addresses; at least one
+/// @param connectTimeout the timeout of one connection attempt
+/// @param callTimeout the timeout of a unary call, including its retries; null for no timeout
+/// @param pings the HTTP/2 pings that detect dead connections
+/// @param limits the maximum message sizes
+/// @param tls the TLS files; null if none are configured
+/// @param tokens the source of auth tokens; used only if `user` is null
+/// @param user the credentials to log in with; null if the client does not log in
+/// @param observers the hooks for metrics and traces
+/// @param quickStart see [#withQuickStart]
 public record ClientConfig(
     List<String> endpoints,
     Duration connectTimeout,
@@ -46,7 +49,9 @@ public record ClientConfig(
     List<CallObserver> observers,
     boolean quickStart) {
 
-  /// Checks that there is an endpoint.
+  /// Creates a configuration from all settings. Prefer [#builder()], which has defaults.
+  ///
+  /// @throws IllegalArgumentException if there is no endpoint
   public ClientConfig {
     endpoints = List.copyOf(endpoints);
     observers = List.copyOf(observers);
@@ -55,9 +60,9 @@ public record ClientConfig(
     }
   }
 
-  /// Has no user and no observers.
+  /// Creates a configuration without a user or observers.
   ///
-  /// @deprecated use [#to(List)] and the `with…` methods
+  /// @deprecated use [#builder()]
   @Deprecated
   public ClientConfig(
       List<String> endpoints,
@@ -80,148 +85,208 @@ public record ClientConfig(
         false);
   }
 
-  /// The defaults: plain text, 2 s to connect, 10 s for a call.
+  /// Returns a builder with the default settings. Only the endpoints must be set.
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /// Returns a builder that starts with the settings of this configuration.
+  public Builder toBuilder() {
+    return new Builder(this);
+  }
+
+  /// Returns the default settings with these endpoints.
   public static ClientConfig to(List<String> endpoints) {
-    return new ClientConfig(
-        endpoints,
-        Duration.ofSeconds(2),
-        Duration.ofSeconds(10),
-        Pings.DEFAULT,
-        MessageLimits.DEFAULT,
-        null,
-        TokenSource.none(),
-        null,
-        List.of(),
-        false);
+    return builder().endpoints(endpoints).build();
   }
 
-  /// See [#to(List)].
+  /// Returns the default settings with these endpoints.
   public static ClientConfig to(String... endpoints) {
-    return to(List.of(endpoints));
+    return builder().endpoints(endpoints).build();
   }
 
-  /// Changes the endpoints.
+  /// Returns a copy with other endpoints; see [Builder#endpoints(List)].
   public ClientConfig withEndpoints(List<String> value) {
-    return new ClientConfig(
-        value,
-        connectTimeout,
-        callTimeout,
-        pings,
-        limits,
-        tls,
-        tokens,
-        user,
-        observers,
-        quickStart);
+    return toBuilder().endpoints(value).build();
   }
 
-  /// Changes the time for one connection attempt.
+  /// Returns a copy with another connect timeout; see [Builder#connectTimeout].
   public ClientConfig withConnectTimeout(Duration value) {
-    return new ClientConfig(
-        endpoints, value, callTimeout, pings, limits, tls, tokens, user, observers, quickStart);
+    return toBuilder().connectTimeout(value).build();
   }
 
-  /// Changes the time for a unary call; null lifts it.
+  /// Returns a copy with another call timeout; see [Builder#callTimeout].
   public ClientConfig withCallTimeout(@Nullable Duration value) {
-    return new ClientConfig(
-        endpoints, connectTimeout, value, pings, limits, tls, tokens, user, observers, quickStart);
+    return toBuilder().callTimeout(value).build();
   }
 
-  /// Changes the pings.
+  /// Returns a copy with other ping settings; see [Builder#pings].
   public ClientConfig withPings(Pings value) {
-    return new ClientConfig(
-        endpoints,
-        connectTimeout,
-        callTimeout,
-        value,
-        limits,
-        tls,
-        tokens,
-        user,
-        observers,
-        quickStart);
+    return toBuilder().pings(value).build();
   }
 
-  /// Changes the message sizes.
+  /// Returns a copy with other message size limits; see [Builder#limits].
   public ClientConfig withLimits(MessageLimits value) {
-    return new ClientConfig(
-        endpoints,
-        connectTimeout,
-        callTimeout,
-        pings,
-        value,
-        tls,
-        tokens,
-        user,
-        observers,
-        quickStart);
+    return toBuilder().limits(value).build();
   }
 
-  /// Changes the message sizes.
+  /// Returns a copy with other message size limits.
   ///
-  /// @deprecated use [#withLimits(MessageLimits)]
+  /// @deprecated use [Builder#limits]
   @Deprecated
   public ClientConfig withLimits(Limits value) {
     return withLimits(value.toMessageLimits());
   }
 
-  /// Changes the TLS options.
+  /// Returns a copy with other TLS options; see [Builder#tls].
   public ClientConfig withTls(@Nullable TlsOptions value) {
-    return new ClientConfig(
-        endpoints,
-        connectTimeout,
-        callTimeout,
-        pings,
-        limits,
-        value,
-        tokens,
-        user,
-        observers,
-        quickStart);
+    return toBuilder().tls(value).build();
   }
 
-  /// Changes the source of tokens, which replaces a user.
+  /// Returns a copy with a token source and no user; see [Builder#tokens].
   public ClientConfig withTokens(TokenSource value) {
-    return new ClientConfig(
-        endpoints,
-        connectTimeout,
-        callTimeout,
-        pings,
-        limits,
-        tls,
-        value,
-        null,
-        observers,
-        quickStart);
+    return toBuilder().tokens(value).build();
   }
 
-  /// Logs in before the first call, and again whenever a member rejects the token. It also works
-  /// while the cluster has authentication turned off.
+  /// Returns a copy with a user and no token source; see [Builder#user].
   public ClientConfig withUser(String name, String password) {
-    return new ClientConfig(
-        endpoints,
-        connectTimeout,
-        callTimeout,
-        pings,
-        limits,
-        tls,
-        TokenSource.none(),
-        new UserPassword(name, password),
-        observers,
-        quickStart);
+    return toBuilder().user(name, password).build();
   }
 
-  /// Adds a hook for metrics or traces.
+  /// Returns a copy with one more observer; see [Builder#addObserver].
   public ClientConfig withObserver(CallObserver value) {
-    List<CallObserver> all = new ArrayList<>(observers);
-    all.add(value);
-    return new ClientConfig(
-        endpoints, connectTimeout, callTimeout, pings, limits, tls, tokens, user, all, quickStart);
+    return toBuilder().addObserver(value).build();
   }
 
-  /// Chooses the transport.
+  /// Returns a copy that uses a transport which loads faster, for a program that exits after a few
+  /// calls. That transport connects to one member at a time and uses the first address of a host.
+  /// It supports neither SRV names nor `local://` endpoints.
   public ClientConfig withQuickStart(boolean value) {
-    return new ClientConfig(
-        endpoints, connectTimeout, callTimeout, pings, limits, tls, tokens, user, observers, value);
+    Builder builder = toBuilder();
+    builder.quickStart = value;
+    return builder.build();
+  }
+
+  /// Builds a [ClientConfig]. Changing a builder does not affect the configurations it has built.
+  ///
+  /// Thread: not safe.
+  public static final class Builder {
+    private List<String> endpoints = List.of();
+    private Duration connectTimeout = Duration.ofSeconds(2);
+    private @Nullable Duration callTimeout = Duration.ofSeconds(10);
+    private Pings pings = Pings.DEFAULT;
+    private MessageLimits limits = MessageLimits.DEFAULT;
+    private @Nullable TlsOptions tls;
+    private TokenSource tokens = TokenSource.none();
+    private @Nullable UserPassword user;
+    private final List<CallObserver> observers = new ArrayList<>();
+    private boolean quickStart;
+
+    private Builder() {}
+
+    private Builder(ClientConfig config) {
+      endpoints = config.endpoints;
+      connectTimeout = config.connectTimeout;
+      callTimeout = config.callTimeout;
+      pings = config.pings;
+      limits = config.limits;
+      tls = config.tls;
+      tokens = config.tokens;
+      user = config.user;
+      observers.addAll(config.observers);
+      quickStart = config.quickStart;
+    }
+
+    /// Sets the members' client addresses. [Client#open(ClientConfig)] rejects malformed ones.
+    ///
+    /// - `host:port`, `http://host:port` or `https://host:port`: every address of the host
+    /// - `https://_service._tcp.domain`: the targets of these SRV records
+    /// - `unix://file` or `unixs://file`: a Unix domain socket, without or with TLS
+    /// - `local://name`: an embedded member without sockets; cannot be mixed with the other forms
+    public Builder endpoints(List<String> value) {
+      endpoints = List.copyOf(requireNonNull(value, "endpoints"));
+      return this;
+    }
+
+    /// Sets the members' client addresses; see [#endpoints(List)].
+    public Builder endpoints(String... value) {
+      return endpoints(List.of(value));
+    }
+
+    /// Sets the timeout of one connection attempt; the default is 2 seconds. After a failed attempt
+    /// the client tries again, and a call waits for a connection until its own timeout expires.
+    public Builder connectTimeout(Duration value) {
+      connectTimeout = requireNonNull(value, "connectTimeout");
+      return this;
+    }
+
+    /// Sets the timeout of a unary call, including its login and retries; the default is 10
+    /// seconds. It does not apply to watches, lease keepalives or snapshots.
+    ///
+    /// @param value null for no timeout
+    public Builder callTimeout(@Nullable Duration value) {
+      callTimeout = value;
+      return this;
+    }
+
+    /// Sets the HTTP/2 pings that detect dead connections; the default is [Pings#DEFAULT].
+    public Builder pings(Pings value) {
+      pings = requireNonNull(value, "pings");
+      return this;
+    }
+
+    /// Sets the maximum message sizes; the default is [MessageLimits#DEFAULT].
+    public Builder limits(MessageLimits value) {
+      limits = requireNonNull(value, "limits");
+      return this;
+    }
+
+    /// Sets the CA and the client certificate, for `https` endpoints and for endpoints without a
+    /// scheme. `http` endpoints use plain text, unless another endpoint is `https`.
+    ///
+    /// @param value null, the default, uses [TlsOptions#SYSTEM] for `https` endpoints and plain
+    ///     text for endpoints without a scheme
+    public Builder tls(@Nullable TlsOptions value) {
+      tls = value;
+      return this;
+    }
+
+    /// Makes the client log in before its first call, and again whenever a member rejects the
+    /// token. This also works while authentication is disabled. It replaces [#tokens].
+    public Builder user(String name, String password) {
+      user = new UserPassword(requireNonNull(name, "name"), requireNonNull(password, "password"));
+      tokens = TokenSource.none();
+      return this;
+    }
+
+    /// Makes the client send auth tokens that your program supplies. It replaces [#user].
+    public Builder tokens(TokenSource value) {
+      tokens = requireNonNull(value, "tokens");
+      user = null;
+      return this;
+    }
+
+    /// Adds a hook for metrics or traces.
+    public Builder addObserver(CallObserver value) {
+      observers.add(requireNonNull(value, "observer"));
+      return this;
+    }
+
+    /// Returns the configuration.
+    ///
+    /// @throws IllegalArgumentException if there is no endpoint
+    public ClientConfig build() {
+      return new ClientConfig(
+          endpoints,
+          connectTimeout,
+          callTimeout,
+          pings,
+          limits,
+          tls,
+          tokens,
+          user,
+          observers,
+          quickStart);
+    }
   }
 }

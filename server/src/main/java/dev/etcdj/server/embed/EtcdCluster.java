@@ -14,7 +14,7 @@ import java.util.concurrent.locks.LockSupport;
 ///
 /// ```java
 /// try (EtcdCluster cluster = EtcdServer.builder().startCluster(3)) {
-///   Client client = Client.open(ClientConfig.to(cluster.endpoints()));
+///   Client client = Client.open(ClientConfig.builder().endpoints(cluster.endpoints()).build());
 ///   cluster.stop(cluster.leader());
 ///   …
 /// }

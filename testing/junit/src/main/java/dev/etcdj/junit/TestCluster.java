@@ -18,7 +18,8 @@ record TestCluster(EtcdCluster members, MovableClock clock, Client client)
     try {
       EtcdCluster members = EtcdServer.builder().clock(clock).startCluster(size);
       // It connects when it is used.
-      return new TestCluster(members, clock, Client.open(ClientConfig.to(members.endpoints())));
+      ClientConfig config = ClientConfig.builder().endpoints(members.endpoints()).build();
+      return new TestCluster(members, clock, Client.open(config));
     } catch (StartException e) {
       throw new ParameterResolutionException("@EmbeddedEtcd: " + e.getMessage(), e);
     }

@@ -114,10 +114,12 @@ class ClientGuideTest {
       String endpoint = server.endpoint();
       String password = "secret";
       ClientConfig config =
-          ClientConfig.to(endpoint)
-              .withTls(new TlsOptions(caFile, certFile, keyFile, false))
-              .withUser("root", password)
-              .withCallTimeout(Duration.ofSeconds(30));
+          ClientConfig.builder()
+              .endpoints(endpoint)
+              .tls(new TlsOptions(caFile, certFile, keyFile, false))
+              .user("root", password)
+              .callTimeout(Duration.ofSeconds(30))
+              .build();
       try (Client client = Client.open(config)) {
         client.blocking().auth().addUser("root", password);
         client.blocking().auth().grantRole("root", "root");
@@ -135,9 +137,11 @@ class ClientGuideTest {
     var registry = new SimpleMeterRegistry();
     OpenTelemetry openTelemetry = OpenTelemetry.noop();
     ClientConfig config =
-        ClientConfig.to(endpoint)
-            .withObserver(new MicrometerObserver(registry))
-            .withObserver(new OpenTelemetryObserver(openTelemetry));
+        ClientConfig.builder()
+            .endpoints(endpoint)
+            .addObserver(new MicrometerObserver(registry))
+            .addObserver(new OpenTelemetryObserver(openTelemetry))
+            .build();
     try (Client client = Client.open(config)) {
       client.blocking().lease().keepAliveOnce(client.blocking().lease().grant(60).id());
     }

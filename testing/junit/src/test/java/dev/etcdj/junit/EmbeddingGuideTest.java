@@ -34,7 +34,8 @@ class EmbeddingGuideTest {
   @Test
   void withoutSockets() throws Exception {
     try (EtcdCluster cluster = EtcdServer.builder().withoutSockets().startCluster(3);
-        Client client = Client.open(ClientConfig.to(cluster.endpoints()))) {
+        Client client =
+            Client.open(ClientConfig.builder().endpoints(cluster.endpoints()).build())) {
       client.kv().put(copyFromUtf8("greeting"), copyFromUtf8("hello")).join();
     }
   }
