@@ -43,9 +43,9 @@ class CommandsTest {
       <!-- Written by CommandsTest from the program's help. -->
 
       `bin/etcdctl-j` has the commands, flags, output formats and exit codes of etcdctl 3.7, and
-      `top` besides. The global flags, which `options` lists, are also read from the environment:
-      `--endpoints` is `ETCDCTL_ENDPOINTS`. [divergence.md](divergence.md#the-command-line) lists
-      the differences.
+      adds the command `top`. `etcdctl-j options` lists the global flags. You can also set them in
+      the environment, for example `ETCDCTL_ENDPOINTS` for `--endpoints`.
+      [divergence.md](divergence.md#the-command-line) lists the differences.
       """;
 
   @Test
