@@ -25,6 +25,7 @@
     <module>server</module>
     <module>client</module>
     <module>etcdctl-j</module>
+    <module>etcdutl-j</module>
     <module>testing</module>
   </modules>
 
@@ -184,6 +185,11 @@
       <dependency>
         <groupId>dev.etcdj</groupId>
         <artifactId>etcdctl-j</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.etcdj</groupId>
+        <artifactId>etcdutl-j</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

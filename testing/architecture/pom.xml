@@ -44,6 +44,11 @@
     </dependency>
     <dependency>
       <groupId>dev.etcdj</groupId>
+      <artifactId>etcdutl-j</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.etcdj</groupId>
       <artifactId>etcd-j-junit</artifactId>
       <scope>test</scope>
     </dependency>

@@ -36,7 +36,6 @@ import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.RefetchMark;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.durable.offline.Restore;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import dev.etcdj.server.member.metrics.Metrics;
@@ -263,7 +262,7 @@ public final class RunningMember implements AutoCloseable {
       StorageOpener opener, BackendOptions backendOptions, long logBytes, Dialer dialer)
       throws StartException {
     try {
-      Restore.requireFinished(DataDir.of(config.storage()));
+      DataDir.of(config.storage()).requireRestoreFinished();
       return opener.open(
           config, backendOptions, logBytes, new RemoteCluster(new PeerClient(dialer)));
     } catch (StartException | RuntimeException e) {

@@ -32,7 +32,17 @@ class ArchitecturePictureTest {
   private static final Path PAGES = Path.of("../../docs/architecture");
 
   private static final List<String> MODULES =
-      List.of("proto", "raft", "wal", "mvcc", "server", "client", "etcdctl", "junit", "containers");
+      List.of(
+          "proto",
+          "raft",
+          "wal",
+          "mvcc",
+          "server",
+          "client",
+          "etcdctl",
+          "etcdutl",
+          "junit",
+          "containers");
 
   private static final List<String> WITH_PACKAGES =
       List.of("raft", "wal", "mvcc", "server", "client", "etcdctl");
@@ -71,7 +81,7 @@ class ArchitecturePictureTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"raft", "wal", "mvcc", "server", "client", "etcdctl"})
+  @ValueSource(strings = {"raft", "wal", "mvcc", "server", "client", "etcdctl", "etcdutl"})
   void packagesHaveNoCycle(String module) {
     assertEquals(List.of(), PackageGraph.ofPackages(CLASSES, module).cycles());
   }
@@ -94,7 +104,7 @@ class ArchitecturePictureTest {
   @ParameterizedTest
   @FieldSource("MODULES")
   void eachModuleHasAPageWithItsDiagram(String module) throws IOException {
-    String folder = module.equals("etcdctl") ? "etcdctl-j" : module;
+    String folder = module.startsWith("etcd") ? module + "-j" : module;
     PackageGraph packages = PackageGraph.ofPackages(CLASSES, module);
     assertShows(
         folder + ".md",

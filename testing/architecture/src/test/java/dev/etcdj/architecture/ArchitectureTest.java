@@ -52,7 +52,6 @@ class ArchitectureTest {
     "dev.etcdj.mvcc.bbolt..",
     "dev.etcdj.server.durable",
     "dev.etcdj.server.transport.keys..",
-    "dev.etcdj.server.durable.offline..",
     "dev.etcdj.server.durable.snapshot..",
     "dev.etcdj.server.main..",
     // The operator's files: settings and log lines.
@@ -63,7 +62,8 @@ class ArchitectureTest {
     "dev.etcdj.server.transport.tls..",
     "dev.etcdj.proto.x509..",
     "dev.etcdj.client..",
-    "dev.etcdj.etcdctl.."
+    "dev.etcdj.etcdctl..",
+    "dev.etcdj.etcdutl.offline.."
   };
 
   @ArchTest
@@ -112,7 +112,7 @@ class ArchitectureTest {
           .resideInAPackage("dev.etcdj.server..")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage("dev.etcdj.client..", "dev.etcdj.etcdctl..");
+          .resideInAnyPackage("dev.etcdj.client..", "dev.etcdj.etcdctl..", "dev.etcdj.etcdutl..");
 
   @ArchTest
   static final ArchRule EVERY_SERVER_CLASS_IS_IN_A_ROOM =

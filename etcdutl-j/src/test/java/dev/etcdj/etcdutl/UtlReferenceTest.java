@@ -1,0 +1,54 @@
+package dev.etcdj.etcdutl;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/// Guarantee: `docs/etcdutl-j.md` shows what each command prints for `--help`.
+/// `-Drewrite=true` writes the page again.
+class UtlReferenceTest {
+  private static final Path PAGE = Path.of("../docs/etcdutl-j.md");
+
+  private static final String HEAD =
+      """
+      # The offline tool
+
+      <!-- Written by UtlReferenceTest from the program's help. -->
+
+      `bin/etcdutl-j` works on backups and on the data directories of stopped members. It has the
+      commands, flags, exit codes and help texts of etcdutl 3.7, and `refetch` besides.
+      [divergence.md](divergence.md#the-command-line) lists the differences.
+      """;
+
+  @Test
+  void thePageIsUpToDate() throws IOException {
+    String page =
+        Stream.concat(UtlCommands.ALL.stream(), UtlCommands.OWN.stream())
+            .map(UtlCommand::name)
+            .filter(command -> !command.equals("help"))
+            .map(UtlReferenceTest::section)
+            .collect(Collectors.joining("", HEAD, ""));
+    if (Boolean.getBoolean("rewrite")) {
+      Files.writeString(PAGE, page);
+    }
+    assertEquals(page, Files.readString(PAGE), "-Drewrite=true updates " + PAGE);
+  }
+
+  private static String section(String command) {
+    ByteArrayOutputStream help = new ByteArrayOutputStream();
+    PrintStream out = new PrintStream(help, true, UTF_8);
+    List<String> arguments = List.of((command + " --help").strip().split(" "));
+    assertEquals(0, new Etcdutl(out, out).run(arguments), command);
+    return "\n## %s\n\n```text\n%s\n```\n"
+        .formatted(("etcdutl-j " + command).strip(), help.toString(UTF_8).strip());
+  }
+}
