@@ -66,7 +66,7 @@ public final class Client implements AutoCloseable {
     return new Client(transport, calls, new KeepAlives(calls));
   }
 
-  /// Opens a client with the defaults of [ClientConfig#to].
+  /// Opens a client with the default settings; see [ClientConfig.Builder].
   ///
   /// @throws IllegalArgumentException for a malformed endpoint
   public static Client open(String... endpoints) {

@@ -45,7 +45,8 @@ import java.util.function.Function;
 /// Authentication, users and roles. Users have roles, and roles have permissions on key ranges.
 ///
 /// ```java
-/// auth.addUser("billing", password).thenCompose(_ -> auth.grantRole("billing", "reader"));
+/// auth.addUser("billing", password)
+///     .thenCompose(added -> auth.grantRole("billing", "reader"));
 /// ```
 ///
 /// Thread: safe.
@@ -62,7 +63,7 @@ public final class Auth {
     return new Auth(calls.with(settings));
   }
 
-  /// Logs in once. With `ClientConfig.withUser` the client logs in automatically instead.
+  /// Logs in once. With `ClientConfig.Builder.user` the client logs in automatically instead.
   ///
   /// @return the user's token, which a [dev.etcdj.client.transport.TokenSource] can supply to
   ///     requests. It expires after some minutes without use, and when the user's password changes

@@ -3,5 +3,5 @@ package dev.etcdj.client.auth;
 import dev.etcdj.client.transport.ResponseHeader;
 import java.util.List;
 
-/// All roles, by name.
+/// The names of all roles.
 public record RoleListResponse(ResponseHeader header, List<String> roles) {}

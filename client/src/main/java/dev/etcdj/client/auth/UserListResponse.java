@@ -3,5 +3,5 @@ package dev.etcdj.client.auth;
 import dev.etcdj.client.transport.ResponseHeader;
 import java.util.List;
 
-/// All users, by name.
+/// The names of all users.
 public record UserListResponse(ResponseHeader header, List<String> users) {}

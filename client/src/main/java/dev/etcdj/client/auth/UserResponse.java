@@ -3,5 +3,5 @@ package dev.etcdj.client.auth;
 import dev.etcdj.client.transport.ResponseHeader;
 import java.util.List;
 
-/// A user.
+/// The roles of a user.
 public record UserResponse(ResponseHeader header, List<String> roles) {}

@@ -1,4 +1,4 @@
-/// Logging in, users, roles and permissions: [Auth].
+/// Authentication, users, roles and permissions: [Auth].
 @NullMarked
 package dev.etcdj.client.auth;
 

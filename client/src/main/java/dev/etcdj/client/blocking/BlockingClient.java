@@ -34,7 +34,7 @@ public final class BlockingClient {
   private final Maintenance maintenance;
   private final Auth auth;
 
-  /// See `Client.blocking`.
+  /// Creates the blocking API. Applications use `Client.blocking`.
   public BlockingClient(
       Kv kv, Watch watch, Lease lease, Cluster cluster, Maintenance maintenance, Auth auth) {
     this.kv = kv;
@@ -80,17 +80,17 @@ public final class BlockingClient {
     return Futures.await(LeaseSession.open(kv, watch, lease, ttlSeconds));
   }
 
-  /// The lock called `name`, in the namespace of `session`.
+  /// Returns the lock `name`, in the namespace of `session`.
   public BlockingMutex mutex(LeaseSession session, String name) {
     return new BlockingMutex(new Mutex(session, name));
   }
 
-  /// The election called `name`, in the namespace of `session`.
+  /// Returns the election `name`, in the namespace of `session`.
   public BlockingElection election(LeaseSession session, String name) {
     return new BlockingElection(new Election(session, name));
   }
 
-  /// Follows the election called `name`, to be read with [LeaderWatch#take].
+  /// Watches the leader of the election `name`; read it with [LeaderWatch#take].
   public LeaderWatch leaders(String name) {
     return new LeaderWatch(kv, watch, name);
   }

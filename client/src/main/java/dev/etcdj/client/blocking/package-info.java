@@ -1,5 +1,5 @@
-/// The APIs with methods that wait: start with [BlockingClient]. Each method calls the one that
-/// returns a future and waits on the caller's thread, so both forms follow the same rules.
+/// The blocking APIs: start with [BlockingClient]. Each method calls its asynchronous counterpart
+/// and waits on the caller's thread, so retries and errors are the same in both forms.
 @NullMarked
 package dev.etcdj.client.blocking;
 

@@ -4,9 +4,9 @@ import java.util.List;
 
 /// A member of the cluster.
 ///
-/// @param id unsigned
-/// @param name empty until it has started
-/// @param clientUrls empty until it has started
+/// @param id an unsigned 64-bit number
+/// @param name empty until the member has started
+/// @param clientUrls empty until the member has started
 /// Source: etcdserverpb.Member.
 public record ClusterMember(
     long id, String name, List<String> peerUrls, List<String> clientUrls, boolean isLearner) {
@@ -19,7 +19,7 @@ public record ClusterMember(
         wire.getIsLearner());
   }
 
-  /// Whether it has ever started.
+  /// Returns whether the member has ever started.
   public boolean started() {
     return !name.isEmpty();
   }

@@ -3,5 +3,5 @@ package dev.etcdj.client.cluster;
 import dev.etcdj.client.transport.ResponseHeader;
 import java.util.List;
 
-/// The members, by id.
+/// The members, sorted by ID.
 public record MemberListResponse(ResponseHeader header, List<ClusterMember> members) {}

@@ -6,8 +6,8 @@ import dev.etcdj.client.transport.ResponseHeader;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// An election that one session at a time wins; its value tells the others who leads. [LeaderWatch]
-/// reads it.
+/// A leader election among sessions. At most one session is the leader, and it publishes a value,
+/// such as its address. [LeaderWatch] reports that value to other processes.
 ///
 /// ```java
 /// new Election(session, "scheduler").campaign(ownAddress).thenAcceptAsync(this::lead);
@@ -17,38 +17,38 @@ import java.util.concurrent.CompletableFuture;
 public final class Election {
   private final ContestEntry entry;
 
-  /// The election called `name`.
+  /// Creates a handle for the election `name`. It sends no request.
   public Election(LeaseSession session, String name) {
     this(session, ByteString.copyFromUtf8(name));
   }
 
-  /// The election called `name`, which may be any bytes.
+  /// Creates a handle for the election `name`, which can be any bytes.
   public Election(LeaseSession session, ByteString name) {
     this.entry = new ContestEntry(session, name, "election");
   }
 
-  /// Waits until it leads.
+  /// Makes this session a candidate. The future completes when the session becomes the leader.
   ///
-  /// @param value what others read while it does
-  /// @return exceptionally with `election: session is expired` when the session ended meanwhile,
+  /// @param value the value to publish as the leader
+  /// @return a future that fails with `election: session is expired` if the session expires first,
   ///     and with CANCELED after [#resign]
   public CompletableFuture<Ownership> campaign(ByteString value) {
     return entry.enter(value);
   }
 
-  /// Announces another value without another election.
+  /// Publishes a new value without starting a new election.
   ///
-  /// @return exceptionally with `election: not leader` when it is no candidate any more
+  /// @return a future that fails with `election: not leader` if this session is not a candidate
   public CompletableFuture<ResponseHeader> proclaim(ByteString value) {
     return entry.proclaim(value);
   }
 
-  /// The leader's key and value; empty when there is no candidate.
+  /// Returns the leader's key and value, or empty if there is no candidate.
   public CompletableFuture<Optional<KeyValue>> leader() {
     return entry.winner();
   }
 
-  /// Lets the next candidate lead, or gives up the candidacy.
+  /// Withdraws this session from the election. If it is the leader, the next candidate takes over.
   public CompletableFuture<ResponseHeader> resign() {
     return entry.leave();
   }

@@ -20,8 +20,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Follows who leads (CONC-45, CONC-48). The newest value is always told in the end; some in
-/// between may be left out when leaders change.
+/// Watches the leader of an [Election] (CONC-45, CONC-48). It always delivers the latest value
+/// eventually, but can skip intermediate values when the leader changes.
 ///
 /// ```java
 /// try (LeaderWatch leaders = new LeaderWatch(client.kv(), client.watch(), "scheduler")) {
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// }
 /// ```
 ///
-/// Thread: one caller at a time, who asks again only when the answer is there.
+/// Thread: one caller at a time. Call [#next] again only after its future has completed.
 public final class LeaderWatch implements AutoCloseable {
   private final Kv kv;
   private final Watch watch;
@@ -49,21 +49,22 @@ public final class LeaderWatch implements AutoCloseable {
 
   private volatile boolean closed;
 
-  /// Follows the election called `name`.
+  /// Creates a watch of the election `name`. It sends no request until [#next] or [#take].
   public LeaderWatch(Kv kv, Watch watch, String name) {
     this(kv, watch, ByteString.copyFromUtf8(name));
   }
 
-  /// Follows the election called `name`, which may be any bytes.
+  /// Creates a watch of the election `name`, which can be any bytes.
   public LeaderWatch(Kv kv, Watch watch, ByteString name) {
     this.kv = kv;
     this.watch = watch;
     this.contest = ContestEntry.contest(name);
   }
 
-  /// The next value of a leader, with its key.
+  /// Returns the leader's key and value: first the current one, then each change. While there is no
+  /// leader, the future stays pending.
   ///
-  /// @return exceptionally with `EtcdException` when it cannot go on
+  /// @return a future that fails with `EtcdException` if a request fails or this watch is closed
   public CompletableFuture<GetResponse> next() {
     GetResponse known = pending.poll();
     if (known != null) {

@@ -30,7 +30,7 @@ public final class LeaseSession implements AutoCloseable {
     this.keepAlive = keepAlive;
   }
 
-  /// See `Client.session`.
+  /// Opens a session. Applications use `Client.session`.
   public static CompletableFuture<LeaseSession> open(
       Kv kv, Watch watch, Lease lease, long ttlSeconds) {
     return Futures.acquire(

@@ -43,7 +43,7 @@ public final class StmTransaction {
     this.kv = kv;
   }
 
-  /// The value of `key`; empty when it does not exist.
+  /// Returns the value of `key`, or empty if the key does not exist.
   public Optional<ByteString> get(ByteString key) throws InterruptedException {
     Optional<ByteString> known = values.get(key);
     if (known != null) {
@@ -62,18 +62,18 @@ public final class StmTransaction {
     return value;
   }
 
-  /// Sets a key at the commit.
+  /// Sets a key when the transaction commits.
   public void put(ByteString key, ByteString value) {
     put(key, value, 0);
   }
 
-  /// Sets a key at the commit, attached to `lease`; 0: to none.
+  /// Sets a key when the transaction commits, and attaches it to `lease` unless that is 0.
   public void put(ByteString key, ByteString value, long lease) {
     values.put(key, Optional.of(value));
     writes.put(key, PutRequest.of(key, value).withLease(lease));
   }
 
-  /// Deletes a key at the commit.
+  /// Deletes a key when the transaction commits.
   public void delete(ByteString key) {
     values.put(key, Optional.empty());
     writes.put(key, DeleteRequest.of(KeyRange.single(key)));

@@ -1,5 +1,5 @@
-/// Locks and elections among processes: [Mutex], [Election], and [LeaderWatch] to follow the
-/// winner. [Stm] changes several keys together without a lock.
+/// Locks and elections among processes: [Mutex], [Election], and [LeaderWatch] to watch the
+/// leader. [Stm] changes several keys together without a lock.
 ///
 /// Each contender has a key under the lock's name, attached to the lease of a [LeaseSession]. The
 /// oldest key wins, and each contender waits for its predecessor. etcd's own clients use the same

@@ -46,13 +46,13 @@ public record GetRequest(
     VALUE
   }
 
-  /// Order of the pairs; NONE by KEY is the store's own, ascending by key.
+  /// The order of the pairs. NONE with KEY is the default order, ascending by key.
   public record Sort(SortOrder order, SortTarget target) {
-    /// The store's own order.
+    /// The default order, ascending by key.
     public static final Sort NATURAL = new Sort(SortOrder.NONE, SortTarget.KEY);
   }
 
-  /// Inclusive bounds; 0: none.
+  /// Inclusive bounds on the modification and creation revisions; 0 means no bound.
   public record RevisionBounds(long minMod, long maxMod, long minCreate, long maxCreate) {
     /// Matches every revision.
     public static final RevisionBounds NONE = new RevisionBounds(0, 0, 0, 0);

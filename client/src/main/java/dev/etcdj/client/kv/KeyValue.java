@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 ///
 /// @param createRevision revision of the put that created it; 0 in a deletion's event
 /// @param modRevision revision of the last change
-/// @param version puts since it was created; 0 in a deletion's event
+/// @param version the number of puts since the key was created; 0 in a deletion's event
 /// @param lease the ID of the attached lease; 0: none
 /// Source: mvccpb.KeyValue.
 public record KeyValue(

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 /// applied. If it may have been applied, it fails with `UnknownOutcomeException`.
 ///
 /// ```java
-/// client.kv().put(key, value).thenCompose(_ -> client.kv().get(key)).thenAccept(this::show);
+/// client.kv().put(key, value).thenCompose(put -> client.kv().get(key)).thenAccept(this::show);
 /// ```
 ///
 /// Thread: safe.

@@ -1,5 +1,5 @@
-/// Keys and values: [Kv] and its requests and answers as records. `KvCodec` is the only place that
-/// knows their wire form.
+/// Keys and values: [Kv] and its requests and responses, which are records. `KvCodec` converts them
+/// to and from protobuf messages.
 @NullMarked
 package dev.etcdj.client.kv;
 

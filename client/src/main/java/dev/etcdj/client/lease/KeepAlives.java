@@ -18,12 +18,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Renews all leases of a client over one stream, each after a third of its time.
+/// Renews all leases of a client over one stream, each after a third of its TTL.
 ///
-/// A broken stream is opened again, on whatever member is up, and every lease is renewed at once.
-/// So is one that leaves a renewal unanswered for a sixth of the lease's time: its member may stand
-/// still or have lost the others, while another would answer. A lease whose renewals fail for
-/// its whole time is given up as lost.
+/// If the stream breaks, the client reopens it on any available member and renews every lease
+/// immediately. It does the same if a renewal gets no response for a sixth of the TTL, because the
+/// member may be stalled or partitioned. A lease is reported as lost when no renewal succeeds for
+/// a whole TTL.
+///
 /// Thread: all state belongs to one event loop; callers and streams hand over to it.
 public final class KeepAlives {
   private static final long REOPEN_MILLIS = 250;
@@ -40,7 +41,7 @@ public final class KeepAlives {
   private @Nullable Stream stream;
   private boolean loggingIn;
 
-  /// Over `calls`; opens nothing before the first lease.
+  /// Creates the renewer. It opens its stream when the first lease is added.
   public KeepAlives(Calls calls) {
     this.calls = calls;
     this.loop = calls.transport().scheduler();

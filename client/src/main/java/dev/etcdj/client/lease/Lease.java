@@ -40,7 +40,7 @@ public final class Lease {
 
   /// Grants a lease.
   ///
-  /// @param id 0: the server picks one
+  /// @param id the lease ID, or 0 to let the server choose it
   public CompletableFuture<LeaseGrantResponse> grant(long ttlSeconds, long id) {
     return calls.unary(
         LeaseGrpc.getLeaseGrantMethod(),
@@ -105,7 +105,7 @@ public final class Lease {
 
   /// Renews a lease once.
   ///
-  /// @return exceptionally with `requested lease not found` when it is gone
+  /// @return a future that fails with `requested lease not found` if the lease does not exist
   public CompletableFuture<LeaseKeepAliveResponse> keepAliveOnce(long id) {
     return calls.loggedIn(() -> KeepAliveOnce.start(calls, id));
   }

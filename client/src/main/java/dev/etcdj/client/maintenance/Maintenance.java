@@ -38,7 +38,7 @@ public final class Maintenance {
     return new Maintenance(calls.with(settings));
   }
 
-  /// State of the member at `endpoint`.
+  /// Returns the status of the member at `endpoint`.
   public CompletableFuture<StatusResponse> status(String endpoint) {
     return ask(
         endpoint,
@@ -50,7 +50,8 @@ public final class Maintenance {
                 StatusResponse::of));
   }
 
-  /// Hash of the history that the member at `endpoint` has, up to `revision`; 0: all of it.
+  /// Returns a hash of the key history on the member at `endpoint`, up to `revision`. Pass 0 for
+  /// the current revision.
   public CompletableFuture<HashKvResponse> hashKv(String endpoint, long revision) {
     return ask(
         endpoint,
@@ -97,7 +98,7 @@ public final class Maintenance {
     return new SnapshotReader(calls);
   }
 
-  /// The alarms raised in the cluster.
+  /// Lists the cluster's active alarms.
   public CompletableFuture<AlarmResponse> alarms() {
     return alarm(AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.GET), Retry.READ);
   }

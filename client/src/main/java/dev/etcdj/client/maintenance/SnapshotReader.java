@@ -49,7 +49,7 @@ public final class SnapshotReader implements AutoCloseable {
   ///
   /// @param bytes the next bytes of the snapshot
   /// @param serverVersion the version of the sending member; empty: not reported
-  /// @param remainingBytes still to come, without the digest at the end
+  /// @param remainingBytes the bytes after this chunk, not counting the final checksum
   public record Part(ByteString bytes, String serverVersion, long remainingBytes) {}
 
   SnapshotReader(Calls calls) {
@@ -72,8 +72,8 @@ public final class SnapshotReader implements AutoCloseable {
   /// Returns the next chunk, or empty after the last one. Call it again only after the future has
   /// completed.
   ///
-  /// @return exceptionally with `EtcdException` if the stream broke; the data read so far is then
-  ///     incomplete
+  /// @return a future that fails with `EtcdException` if the stream broke; the data read so far is
+  ///     then incomplete
   public CompletableFuture<Optional<Part>> next() {
     CompletableFuture<Optional<Part>> next = new CompletableFuture<>();
     Status known;

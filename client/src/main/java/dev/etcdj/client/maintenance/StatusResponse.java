@@ -5,10 +5,10 @@ import java.util.List;
 
 /// The status of a member. Sizes are bytes; `leader`, indexes and terms are unsigned.
 ///
-/// @param storageVersion of the data's layout; empty: unknown
-/// @param leader id of the leader it sees; 0: none
+/// @param storageVersion the version of the storage schema; empty if unknown
+/// @param leader the ID of the leader, or 0 if the member knows of none
 /// @param errors the member's problems, such as alarms
-/// @param size of the backend
+/// @param size the size and quota of the store
 /// Source: etcdserverpb.StatusResponse.
 public record StatusResponse(
     ResponseHeader header,

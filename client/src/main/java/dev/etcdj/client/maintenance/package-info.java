@@ -1,4 +1,4 @@
-/// State of single members, and alarms: [Maintenance].
+/// Member status, alarms, defragmentation and backups: [Maintenance].
 @NullMarked
 package dev.etcdj.client.maintenance;
 

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// `method` and `code`.
 ///
 /// ```java
-/// Client client = Client.open(config.withObserver(new MicrometerObserver(registry)));
+/// builder.addObserver(new MicrometerObserver(registry));
 /// ```
 ///
 /// Thread: safe.

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// are not recorded.
 ///
 /// ```java
-/// Client client = Client.open(config.withObserver(new OpenTelemetryObserver(openTelemetry)));
+/// builder.addObserver(new OpenTelemetryObserver(openTelemetry));
 /// ```
 ///
 /// Thread: safe.

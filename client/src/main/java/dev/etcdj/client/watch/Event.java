@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /// One change of one key.
 ///
-/// @param kv the new pair; of a deletion only key and modRevision
+/// @param kv the new pair; for a deletion, only `key` and `modRevision` are set
 /// @param prevKv the previous pair, if it was requested, exists and is not compacted
 /// Source: mvccpb.Event.
 public record Event(Type type, KeyValue kv, @Nullable KeyValue prevKv) {

@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
 /// Each watcher has its own stream, so HTTP/2 flow control pauses only this watcher when its reader
 /// is slow. The client buffers at most `bufferedResponses` responses.
 ///
-/// Position: `nextRevision` is the first revision not yet delivered. It follows the last event's
-/// own revision, never the header's, which may run ahead of events still to come (WATCH-46). A new
-/// stream starts there, and what an old stream still delivers is dropped.
+/// After a broken connection, the watch resumes at [#nextRevision] and drops late responses from
+/// the old stream. That revision is based on the last event, not on the response header, whose
+/// revision can be ahead of undelivered events (WATCH-46).
 /// Invariant: nextRevision never decreases.
 ///
 /// ```java
@@ -117,8 +117,8 @@ public final class Watcher implements AutoCloseable {
     }
   }
 
-  /// The first revision not yet delivered; 0 before anything is known. With it as `startRevision`
-  /// another watch continues this one.
+  /// Returns the first revision not yet delivered, or 0 if it is not known yet. To continue this
+  /// watch in a new one, pass it as `startRevision`.
   public synchronized long nextRevision() {
     return nextRevision;
   }

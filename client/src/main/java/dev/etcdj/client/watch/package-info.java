@@ -1,4 +1,4 @@
-/// Watches: [Watch] starts one, [Watcher] is read response by response and resumes by itself.
+/// Watches: [Watch] starts a [Watcher], which delivers responses and reconnects automatically.
 ///
 /// Invariants: events are delivered in order, once each, and those of one revision together; a
 /// watch that has missed events ends with [WatchResponse.Compacted].

@@ -1,7 +1,7 @@
 package dev.etcdj.proto.status;
 
-/// Every error a client can see by name: etcd's exact text and the code it arrives with on the
-/// wire (ERR-1, ERR-3, ERR-20).
+/// The named errors that a client can receive, each with etcd's exact message and its gRPC status
+/// code (ERR-1, ERR-3, ERR-20).
 public enum RpcError {
   EMPTY_KEY(Code.INVALID_ARGUMENT, "etcdserver: key is not provided"),
   KEY_NOT_FOUND(Code.INVALID_ARGUMENT, "etcdserver: key not found"),

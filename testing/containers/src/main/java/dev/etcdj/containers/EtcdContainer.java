@@ -4,8 +4,8 @@ import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.utility.DockerImageName;
 
-/// A cluster of one member in a container, of etcd or of etcd-j. Once it is started it serves
-/// clients at [#endpoint].
+/// A single-member cluster of etcd or etcd-j in a container. After `start()`, it serves clients at
+/// [#endpoint].
 ///
 /// ```java
 /// try (EtcdContainer etcd = EtcdContainer.ofEtcd()) {
@@ -15,8 +15,8 @@ import org.testcontainers.utility.DockerImageName;
 /// }
 /// ```
 ///
-/// The member list has the port inside of the container, so a client that takes its endpoints from
-/// there does not find the member.
+/// The member list reports the container's internal port, so do not let a client sync its endpoints
+/// from that list.
 public final class EtcdContainer extends GenericContainer<EtcdContainer> {
   private static final int CLIENT_PORT = 2379;
   private static final DockerImageName ETCD =
@@ -34,22 +34,22 @@ public final class EtcdContainer extends GenericContainer<EtcdContainer> {
     waitingFor(Wait.forHttp("/health").forPort(CLIENT_PORT));
   }
 
-  /// etcd 3.7.1 from its own image.
+  /// Returns a container that runs the official etcd 3.7.1 image.
   public static EtcdContainer ofEtcd() {
     return ofEtcd(ETCD);
   }
 
-  /// etcd from an image that has the program `etcd`.
+  /// Returns a container that runs the `etcd` executable of `image`.
   public static EtcdContainer ofEtcd(DockerImageName image) {
     return new EtcdContainer(image, "etcd");
   }
 
-  /// etcd-j from an image that `bin/image` has built.
+  /// Returns a container that runs etcd-j from an image built by `bin/image`.
   public static EtcdContainer ofEtcdJ(DockerImageName image) {
     return new EtcdContainer(image, "etcd-j");
   }
 
-  /// Where clients outside of the container find the member, such as `http://localhost:32768`.
+  /// Returns the client URL as seen from the host, such as `http://localhost:32768`.
   public String endpoint() {
     return "http://%s:%d".formatted(getHost(), getMappedPort(CLIENT_PORT));
   }

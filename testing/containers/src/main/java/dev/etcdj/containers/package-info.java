@@ -1,4 +1,4 @@
-/// Members in containers, for tests that want a process of its own or etcd itself:
+/// Testcontainers support, for tests that need a separate process or etcd itself:
 /// [dev.etcdj.containers.EtcdContainer].
 @NullMarked
 package dev.etcdj.containers;
