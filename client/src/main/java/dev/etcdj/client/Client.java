@@ -70,7 +70,7 @@ public final class Client implements AutoCloseable {
   ///
   /// @throws IllegalArgumentException for a malformed endpoint
   public static Client open(String... endpoints) {
-    return open(ClientConfig.to(endpoints));
+    return open(ClientConfig.builder().endpoints(endpoints).build());
   }
 
   /// Returns a view with other settings. It shares this client's connections; closing either closes

@@ -129,7 +129,7 @@ final class ContestEntry {
     KeyRange one = KeyRange.single(found.kvs().getFirst().key());
     Watcher watcher =
         session.watch().start(WatchRequest.of(one).from(found.header().revision() + 1));
-    var _ = left.thenRun(watcher::close);
+    var unused = left.thenRun(watcher::close);
     return deletion(watcher).whenComplete((gone, error) -> watcher.close());
   }
 
@@ -143,15 +143,17 @@ final class ContestEntry {
                       when events.events().stream()
                           .anyMatch(event -> event.type() == Event.Type.DELETE) ->
                       CompletableFuture.completedFuture(response);
-                  case WatchResponse.Events _, WatchResponse.Progress _ -> deletion(watcher);
+                  case WatchResponse.Events ignored -> deletion(watcher);
+                  case WatchResponse.Progress ignored -> deletion(watcher);
                   // The deletion may have been missed: the caller reads the queue again.
-                  case WatchResponse.Compacted _ -> CompletableFuture.completedFuture(response);
+                  case WatchResponse.Compacted ignored ->
+                      CompletableFuture.completedFuture(response);
                   case WatchResponse.Refused refused ->
                       CompletableFuture.failedFuture(
                           new EtcdException(RpcError.Code.UNKNOWN, refused.reason()));
                   case WatchResponse.Failed failed ->
                       CompletableFuture.failedFuture(failed.error());
-                  case WatchResponse.Closed _ ->
+                  case WatchResponse.Closed ignored ->
                       CompletableFuture.failedFuture(RpcError.CONTEXT_CANCELED.exception());
                 });
   }
@@ -184,7 +186,7 @@ final class ContestEntry {
     leaving.getAndSet(new CompletableFuture<>()).complete(null);
     // A deletion that overtook the creation, by way of another member, would leave the key behind.
     return entering
-        .handle((_, _) -> DeleteRequest.of(KeyRange.single(key)))
+        .handle((entered, error) -> DeleteRequest.of(KeyRange.single(key)))
         .thenCompose(session.kv()::delete)
         .thenApply(deleted -> deleted.header());
   }

@@ -160,12 +160,12 @@ public final class LeaderWatch implements AutoCloseable {
   private static List<Event> events(WatchResponse response) {
     return switch (response) {
       case WatchResponse.Events events -> events.events();
-      case WatchResponse.Progress _ -> List.of();
-      case WatchResponse.Compacted _ -> throw RpcError.COMPACTED.exception();
+      case WatchResponse.Progress ignored -> List.of();
+      case WatchResponse.Compacted ignored -> throw RpcError.COMPACTED.exception();
       case WatchResponse.Refused refused ->
           throw new EtcdException(RpcError.Code.UNKNOWN, refused.reason());
       case WatchResponse.Failed failed -> throw failed.error();
-      case WatchResponse.Closed _ -> throw RpcError.CONTEXT_CANCELED.exception();
+      case WatchResponse.Closed ignored -> throw RpcError.CONTEXT_CANCELED.exception();
     };
   }
 

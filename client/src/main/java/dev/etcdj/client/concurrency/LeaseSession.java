@@ -61,7 +61,7 @@ public final class LeaseSession implements AutoCloseable {
   @Override
   public void close() {
     try {
-      Futures.await(end().handle((_, _) -> this));
+      Futures.await(end().handle((result, error) -> this));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

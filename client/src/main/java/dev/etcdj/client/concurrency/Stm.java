@@ -94,9 +94,9 @@ public final class Stm {
                     result.completeExceptionally(e);
                   }
                 });
-    var _ =
+    var unused =
         result.whenComplete(
-            (_, _) -> {
+            (value, error) -> {
               if (result.isCancelled()) {
                 thread.interrupt();
               }

@@ -26,10 +26,10 @@ public record TxnRequest(List<Compare> compares, List<Op> success, List<Op> fail
 
   private static boolean readOnly(Op op) {
     return switch (op) {
-      case GetRequest _ -> true;
+      case GetRequest ignored -> true;
       case TxnRequest txn -> txn.readOnly();
-      case PutRequest _ -> false;
-      case DeleteRequest _ -> false;
+      case PutRequest ignored -> false;
+      case DeleteRequest ignored -> false;
     };
   }
 }

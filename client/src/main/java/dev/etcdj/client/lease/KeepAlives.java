@@ -75,9 +75,9 @@ public final class KeepAlives {
     }
     loggingIn = true;
     CompletableFuture<Void> login = calls.login();
-    var _ =
+    var unused =
         login.whenCompleteAsync(
-            (_, error) -> {
+            (ignored, error) -> {
               loggingIn = false;
               if (error != null) {
                 reopen();
@@ -117,7 +117,7 @@ public final class KeepAlives {
       List.copyOf(leases.values()).forEach(lease -> lease.end(KeepAlive.End.CLOSED));
       return;
     }
-    var _ = loop.schedule(() -> open(), REOPEN_MILLIS, TimeUnit.MILLISECONDS);
+    var unused = loop.schedule(() -> open(), REOPEN_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private void answered(Stream by, LeaseKeepAliveResponse response) {

@@ -159,7 +159,7 @@ public final class Maintenance {
       String endpoint, Function<Calls, CompletableFuture<T>> question) {
     Transport member = calls.transport().to(endpoint);
     CompletableFuture<T> answer = question.apply(member.calls(calls.settings()));
-    var _ = answer.whenComplete((_, _) -> member.close());
+    var unused = answer.whenComplete((result, error) -> member.close());
     return answer;
   }
 }

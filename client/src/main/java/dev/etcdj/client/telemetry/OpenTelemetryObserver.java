@@ -50,7 +50,7 @@ public final class OpenTelemetryObserver implements CallObserver {
     return new Observation() {
       @Override
       public void addHeaders(BiConsumer<String, String> headers) {
-        propagator.inject(context, headers, (_, name, value) -> headers.accept(name, value));
+        propagator.inject(context, headers, (carrier, name, value) -> headers.accept(name, value));
       }
 
       @Override

@@ -30,8 +30,12 @@ public sealed interface WatchResponse {
   /// Whether this response is terminal.
   default boolean last() {
     return switch (this) {
-      case Events _, Progress _ -> false;
-      case Compacted _, Refused _, Failed _, Closed _ -> true;
+      case Events ignored -> false;
+      case Progress ignored -> false;
+      case Compacted ignored -> true;
+      case Refused ignored -> true;
+      case Failed ignored -> true;
+      case Closed ignored -> true;
     };
   }
 }

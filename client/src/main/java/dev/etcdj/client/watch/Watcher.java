@@ -143,9 +143,9 @@ public final class Watcher implements AutoCloseable {
               request.bufferedResponses() - ready.size());
       stream = opened;
     }
-    var _ =
+    var unused =
         login.whenComplete(
-            (_, error) -> {
+            (response, error) -> {
               if (error == null) {
                 opened.start(
                     dev.etcdj.proto.etcdserverpb.WatchRequest.newBuilder()
@@ -243,7 +243,8 @@ public final class Watcher implements AutoCloseable {
       return;
     }
     long spread = pause / 2 + ThreadLocalRandom.current().nextLong(pause / 2 + 1);
-    var _ = calls.transport().scheduler().schedule(this::connect, spread, TimeUnit.MILLISECONDS);
+    var unused =
+        calls.transport().scheduler().schedule(this::connect, spread, TimeUnit.MILLISECONDS);
   }
 
   /// Whether `error` is a reason to try again with a new token.

@@ -53,7 +53,7 @@ public final class ChainVerifier {
 
   /// Reads the CAs now, so that no handshake has to.
   public void preload() {
-    var _ = roots.get();
+    var unused = roots.get();
   }
 
   /// The CAs that a server names when it asks for a certificate; none if it trusts the system's.

@@ -108,7 +108,7 @@ final class Extensions {
         for (Der list = value.next(Der.SEQUENCE); list.hasNext(); ) {
           Der pair = list.next(Der.SEQUENCE);
           policyMappings
-              .computeIfAbsent(pair.next(Der.OID).oid(), _ -> new HashSet<>())
+              .computeIfAbsent(pair.next(Der.OID).oid(), oid -> new HashSet<>())
               .add(pair.next(Der.OID).oid());
         }
       }
