@@ -29,6 +29,7 @@ import org.bouncycastle.openssl.jcajce.JcaPKCS8Generator;
 import org.bouncycastle.operator.ContentSigner;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.IPAddress;
 
 /// Issues certificates for tests.
 public final class TestAuthority {
@@ -63,7 +64,7 @@ public final class TestAuthority {
 
   /// A certificate for the next year.
   ///
-  /// @param addresses alternative names: IP addresses
+  /// @param addresses alternative names: IP addresses or host names
   public Issued issue(String commonName, String... addresses) throws GeneralSecurityException {
     Instant now = Instant.now();
     return issue(commonName, now.minusSeconds(60), now.plus(days(365)), addresses);
@@ -96,7 +97,13 @@ public final class TestAuthority {
             false,
             new GeneralNames(
                 addresses.stream()
-                    .map(address -> new GeneralName(GeneralName.iPAddress, address))
+                    .map(
+                        address ->
+                            new GeneralName(
+                                IPAddress.isValid(address)
+                                    ? GeneralName.iPAddress
+                                    : GeneralName.dNSName,
+                                address))
                     .toArray(GeneralName[]::new)));
       }
       return new Issued(

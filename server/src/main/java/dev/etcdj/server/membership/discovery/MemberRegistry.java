@@ -17,6 +17,7 @@ import dev.etcdj.proto.x509.LenientCertificateProvider;
 import dev.etcdj.proto.x509.Pem;
 import dev.etcdj.proto.x509.SingleKeyManager;
 import dev.etcdj.server.config.RegistryConfig;
+import dev.etcdj.server.config.Urls;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -30,6 +31,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.URI;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -45,6 +47,9 @@ final class MemberRegistry implements AutoCloseable {
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
   private static final long WATCH_SECONDS = 10;
 
+  /// gRPC's port for an endpoint that names none.
+  private static final int DEFAULT_PORT = 443;
+
   private final RegistryConfig config;
   private final List<ManagedChannel> endpoints = new ArrayList<>();
 
@@ -55,10 +60,14 @@ final class MemberRegistry implements AutoCloseable {
 
   /// @throws IOException when the files for TLS cannot be used
   MemberRegistry(RegistryConfig config) throws IOException {
+    this(config, InetAddress::getAllByName);
+  }
+
+  MemberRegistry(RegistryConfig config, RegistryResolver.Lookup lookup) throws IOException {
     this.config = config;
     try {
       for (String endpoint : config.endpoints()) {
-        endpoints.add(channel(endpoint));
+        endpoints.add(channel(endpoint, lookup));
       }
     } catch (IOException | RuntimeException e) {
       close();
@@ -67,10 +76,14 @@ final class MemberRegistry implements AutoCloseable {
     current = endpoints.getLast();
   }
 
-  private ManagedChannel channel(String endpoint) throws IOException {
+  @SuppressWarnings("deprecation") // The alternative registers a resolver for the whole JVM.
+  private ManagedChannel channel(String endpoint, RegistryResolver.Lookup lookup)
+      throws IOException {
     URI url = URI.create(endpoint.contains("://") ? endpoint : "http://" + endpoint);
     NettyChannelBuilder builder =
-        NettyChannelBuilder.forAddress(url.getHost(), url.getPort())
+        NettyChannelBuilder.forTarget("registry")
+            .nameResolverFactory(
+                RegistryResolver.factory(Urls.host(url), Urls.port(url, DEFAULT_PORT), lookup))
             .keepAliveTime(config.keepaliveNanos(), TimeUnit.NANOSECONDS)
             .keepAliveTimeout(config.keepaliveTimeoutNanos(), TimeUnit.NANOSECONDS)
             .withOption(
