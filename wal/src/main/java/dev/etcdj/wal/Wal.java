@@ -184,8 +184,11 @@ public final class Wal implements AutoCloseable {
     write();
     syncTail();
     try {
-      // Whoever made the directory may not have synced its name.
-      syncNames(above(directory.toAbsolutePath()));
+      // Whoever made the directory may not have synced its name. The parent of a mount point is on
+      // a file system that holds none of the WAL, and that may have no directory fsync (squashfs).
+      if (!files.isMountPoint(directory)) {
+        syncNames(above(directory.toAbsolutePath()));
+      }
     } catch (AccessDeniedException unreadable) {
       // Only a directory that may be read can be synced.
     }

@@ -1,10 +1,13 @@
 package dev.etcdj.server.durable;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.etcdserverpb.DefragmentRequest;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
@@ -13,9 +16,15 @@ import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.testkit.SmallDisk;
 import dev.etcdj.wal.Wal;
+import dev.etcdj.wal.WalConfig;
+import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.io.RealFileStore;
+import dev.etcdj.wal.record.WalMetadata;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// points, symbolic links and ramfs. Method: a real member on real file systems.
 class VolumesTest {
   private static final List<URI> ANY_PORT = List.of(URI.create("http://127.0.0.1:0"));
+  private static final Path NO_FSYNC = Path.of("/proc");
 
   @TempDir Path folder;
 
@@ -49,6 +59,49 @@ class VolumesTest {
     try (SmallDisk disk = SmallDisk.mount(folder.resolve("wal"), 16)) {
       assertEquals(2, put(folder.resolve("data"), disk.folder()));
     }
+  }
+
+  /// A root file system such as squashfs has no directory fsync.
+  @Test
+  void theParentOfAMountPointNeedsNoFsync() throws Exception {
+    try (SmallDisk disk = SmallDisk.mount(wal(), 16)) {
+      createWal(refusingToSync(folder), disk.folder());
+      assertTrue(Wal.exists(new RealFileStore(), disk.folder()));
+    }
+  }
+
+  /// etcd 3.7.1 does not start there either.
+  @Test
+  void aParentOnTheSameFileSystemNeedsFsync() throws Exception {
+    assumeTrue(Files.isDirectory(NO_FSYNC), "needs Linux");
+    Files.createDirectory(wal());
+    String refusal =
+        assertThrows(StorageException.class, () -> createWal(refusingToSync(folder), wal()))
+            .getMessage();
+    assertTrue(refusal.contains("failed to fsync directory " + NO_FSYNC), refusal);
+    assertFalse(Wal.exists(new RealFileStore(), wal()));
+  }
+
+  private static void createWal(FileStore files, Path dir) {
+    Wal.create(files, dir, new WalMetadata(1, 2), new WalConfig(1 << 20, false, 0)).close();
+  }
+
+  /// Real files. The sync of `directory` goes to a file system that refuses it.
+  private static FileStore refusingToSync(Path directory) {
+    FileStore real = new RealFileStore();
+    InvocationHandler redirect =
+        (_, method, arguments) -> {
+          boolean refused =
+              method.getName().equals("syncDirectory") && directory.equals(arguments[0]);
+          try {
+            return method.invoke(real, refused ? new Object[] {NO_FSYNC} : arguments);
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        };
+    return (FileStore)
+        Proxy.newProxyInstance(
+            FileStore.class.getClassLoader(), new Class<?>[] {FileStore.class}, redirect);
   }
 
   @Test

@@ -50,6 +50,9 @@ public interface FileStore {
   /// `Long.MAX_VALUE` on a file system without a size, such as ramfs.
   long usableBytes(Path directory) throws IOException;
 
+  /// Whether `directory` is the root of another file system than the one that holds its name.
+  boolean isMountPoint(Path directory) throws IOException;
+
   /// Makes the names in `directory` durable.
   void syncDirectory(Path directory) throws IOException;
 }

@@ -183,6 +183,11 @@ public final class MemoryFileStore implements FileStore {
   }
 
   @Override
+  public boolean isMountPoint(Path directory) {
+    return false;
+  }
+
+  @Override
   public void syncDirectory(Path directory) throws IOException {
     hook().accept(directory);
     synchronized (this) {

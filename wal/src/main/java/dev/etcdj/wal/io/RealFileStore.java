@@ -1,8 +1,10 @@
 package dev.etcdj.wal.io;
 
 import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -79,9 +81,25 @@ public final class RealFileStore implements FileStore {
   }
 
   @Override
+  public boolean isMountPoint(Path directory) throws IOException {
+    Path parent = directory.toAbsolutePath().getParent();
+    return parent == null
+        || !Files.getAttribute(directory, "unix:dev", LinkOption.NOFOLLOW_LINKS)
+            .equals(Files.getAttribute(parent, "unix:dev"));
+  }
+
+  @Override
   public void syncDirectory(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
+      try {
+        channel.force(true);
+      } catch (ClosedChannelException interrupted) {
+        throw interrupted;
+      } catch (IOException e) {
+        // The JDK's message is only the error's text, such as "Invalid argument".
+        throw new IOException(
+            "failed to fsync directory %s: %s".formatted(directory, e.getMessage()), e);
+      }
     }
   }
 }
