@@ -3,10 +3,14 @@ package dev.etcdj.server.main;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import dev.etcdj.server.member.logging.ExitLog;
+import dev.etcdj.server.member.logging.ProcessLog;
 import java.io.IOException;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.Map;
+import org.slf4j.LoggerFactory;
 
 /// SIGTERM and SIGINT. The JVM's own shutdown hooks do not say which signal came, and run while
 /// the process is already ending.
@@ -20,6 +24,7 @@ final class Signals {
   private static final int KILLED = 128;
 
   private static final long SIG_DFL = 0;
+  private static final Duration MAX_LOG_WAIT = Duration.ofSeconds(2);
 
   /// Receives a signal's name in etcd's words and its number.
   @FunctionalInterface
@@ -51,12 +56,35 @@ final class Signals {
     }
   }
 
-  /// Lets SIGTERM, SIGINT and SIGHUP kill the process at once, until [#onTerminate] is called. The
-  /// JVM's own handler would turn the signal into an exit code.
+  /// Lets SIGTERM, SIGINT and SIGHUP kill the process after one log line, until [#onTerminate] is
+  /// called. The JVM's own handler would turn the signal into an exit code.
   static void exitOnSignal() {
-    Handler exit = (_, number) -> exit(exitStatus(ProcessHandle.current().pid(), number));
+    Handler exit =
+        (signal, number) -> {
+          try {
+            logBriefly(signal);
+          } finally {
+            exit(exitStatus(ProcessHandle.current().pid(), number));
+          }
+        };
     handle(WORDS, exit);
     handle(Map.of("HUP", "hangup"), exit);
+  }
+
+  /// A log that blocks, such as a full pipe, must not keep the process alive.
+  private static void logBriefly(String signal) {
+    Runnable log =
+        () -> {
+          ProcessLog.useDefaultsIfUnset();
+          ExitLog.atWarn(LoggerFactory.getLogger(Signals.class))
+              .addKeyValue("signal", signal)
+              .log("received signal; shutting down");
+        };
+    try {
+      var _ = Thread.ofPlatform().name("exit-log").daemon().start(log).join(MAX_LOG_WAIT);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   /// Replaces the handling of SIGTERM and SIGINT.

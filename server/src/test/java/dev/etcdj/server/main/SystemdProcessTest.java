@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -56,6 +57,37 @@ class SystemdProcessTest {
         parent.destroyForcibly().waitFor();
       }
     }
+  }
+
+  /// The member reads its configuration from a FIFO, so it is still starting when the signal comes.
+  @Test
+  @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void aSignalDuringTheStartIsLogged() throws Exception {
+    Path fifo = folder.resolve("config");
+    assertEquals(0, new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor());
+    Path log = folder.resolve("log");
+    Process member =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "@" + Path.of("../bin/lib/jvm-access.options").toAbsolutePath(),
+                "-XX:TieredStopAtLevel=1",
+                "-Djava.io.tmpdir=" + folder,
+                "-cp",
+                System.getProperty("java.class.path"),
+                Main.class.getName(),
+                "--config-file=" + fifo)
+            .redirectError(log.toFile())
+            .start();
+    try (OutputStream config = Files.newOutputStream(fifo)) {
+      config.write('['); // An empty file would start a member on the default ports.
+      member.destroy();
+      assertEquals(128 + SIGTERM, member.waitFor());
+    } finally {
+      member.destroyForcibly();
+    }
+    String printed = Files.readString(log);
+    assertTrue(
+        printed.contains("\"received signal; shutting down\",\"signal\":\"terminated\""), printed);
   }
 
   /// The status as `waitpid` gives it: a signal's number, or 256 times an exit code.

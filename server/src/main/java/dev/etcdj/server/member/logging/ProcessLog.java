@@ -33,8 +33,8 @@ public final class ProcessLog {
 
   private static final String JOURNAL_SOCKET = "/run/systemd/journal/socket";
 
-  /// Whether [#use] has succeeded. Main thread only.
-  private static boolean configured;
+  /// Whether [#use] has succeeded. The main thread writes it, and a signal's thread reads it too.
+  private static volatile boolean configured;
 
   private ProcessLog() {}
 
