@@ -43,7 +43,8 @@ final class SecurityFlags {
               "client-cert-file",
               TEXT,
               "",
-              "Client certificate file for connections of this member to its own client" + " port.",
+              "Checked at start but never presented: etcd uses it for the connection of its HTTP"
+                  + " gateway to the client port, and this gateway needs none.",
               (c, v) -> c.clientCertificateFile(path(v))),
           clients(
               "client-key-file",
