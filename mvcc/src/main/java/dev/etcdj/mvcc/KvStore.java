@@ -133,8 +133,10 @@ public final class KvStore implements AutoCloseable {
 
   /// Keeps the hashes of compactions and passes their times on.
   private final class CompactionListener implements Compactor.Listener {
-    /// What is hashed last is what is finished.
-    private long hashedRevision;
+    @Override
+    public void started(long revision) {
+      options.metrics().compactionStarted(revision);
+    }
 
     @Override
     public void sliced(long nanos, int removed) {
@@ -144,12 +146,11 @@ public final class KvStore implements AutoCloseable {
     @Override
     public void hashed(int hash, long previous, long revision) {
       hashes.compacted(hash, previous, revision);
-      hashedRevision = revision;
     }
 
     @Override
-    public void finished(long nanos) {
-      options.metrics().compacted(hashedRevision, nanos);
+    public void finished(long revision, long nanos) {
+      options.metrics().compacted(revision, nanos);
     }
   }
 

@@ -21,6 +21,9 @@ public interface StoreMetrics {
         public void hashedAll(long nanos) {}
 
         @Override
+        public void compactionStarted(long revision) {}
+
+        @Override
         public void compactionSlice(long nanos, int removedRevisions) {}
 
         @Override
@@ -44,6 +47,9 @@ public interface StoreMetrics {
 
   /// A hash of everything was made.
   void hashedAll(long nanos);
+
+  /// The physical compaction at `revision` begins.
+  void compactionStarted(long revision);
 
   /// A slice of physical compaction was done.
   void compactionSlice(long nanos, int removedRevisions);

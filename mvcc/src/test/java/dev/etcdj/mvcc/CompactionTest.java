@@ -21,6 +21,7 @@ import dev.etcdj.mvcc.txn.TxnOp;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.status.EtcdException;
 import java.lang.reflect.Proxy;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -202,6 +203,37 @@ class CompactionTest {
     assertEquals(
         List.of(50L, 70L),
         fixture.store.compactionHashes().stream().map(HashResult::hashRevision).toList());
+  }
+
+  /// The member logs these revisions. The second compaction leaves no hash.
+  @Test
+  void eachCompactionReportsItsOwnRevision() {
+    overwrite(100);
+    List<String> reported = new ArrayList<>();
+    StoreMetrics metrics =
+        (StoreMetrics)
+            Proxy.newProxyInstance(
+                StoreMetrics.class.getClassLoader(),
+                new Class<?>[] {StoreMetrics.class},
+                (proxy, method, arguments) -> {
+                  if (List.of("compactionStarted", "compacted").contains(method.getName())) {
+                    reported.add(method.getName() + " " + arguments[0]);
+                  }
+                  return null;
+                });
+    fixture.store =
+        KvStore.open(
+            fixture.backend,
+            fixture.leases,
+            (revision, changes) -> {},
+            new KvStore.Options(10, 0, () -> fixture.nanos, () -> {}, metrics, Long.MAX_VALUE));
+    fixture.compact(50);
+    fixture.store.doWork();
+    fixture.compact(60);
+    fixture.finishCompaction();
+    assertEquals(
+        List.of("compactionStarted 50", "compacted 50", "compactionStarted 60", "compacted 60"),
+        reported);
   }
 
   /// A compaction runs to its end between a reader's look at the index and its look at the backend.

@@ -60,6 +60,9 @@ public final class Compactor {
 
   /// Is told how compactions go, on the agent's thread.
   public interface Listener {
+    /// The compaction at `revision` begins.
+    void started(long revision);
+
     /// A slice was done.
     void sliced(long nanos, int removedRevisions);
 
@@ -72,7 +75,7 @@ public final class Compactor {
     /// A compaction is complete.
     ///
     /// @param nanos since its first slice began
-    void finished(long nanos);
+    void finished(long revision, long nanos);
   }
 
   /// @param previous compacted revision before this one
@@ -182,6 +185,7 @@ public final class Compactor {
       runBeganNanos = nanoClock.getAsLong();
       commitWaitEndNanos = runBeganNanos;
       running = run;
+      listener.started(next.revision);
     }
     long began = nanoClock.getAsLong();
     if (began - dueNanos < 0) {
@@ -224,7 +228,7 @@ public final class Compactor {
     }
     finished = job.revision;
     running = null;
-    listener.finished(nanoClock.getAsLong() - runBeganNanos);
+    listener.finished(job.revision, nanoClock.getAsLong() - runBeganNanos);
     job.done.complete(null);
   }
 }

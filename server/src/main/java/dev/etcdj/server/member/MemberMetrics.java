@@ -208,6 +208,11 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
   }
 
   @Override
+  public void compactionStarted(long revision) {
+    LOG.atInfo().addKeyValue("revision", revision).log("compact tree index");
+  }
+
+  @Override
   public void compactionSlice(long nanos, int removedRevisions) {
     metrics.storage().mvccDbCompactionPauseDuration.observe(nanos);
     metrics.storage().mvccDbCompactionKeys.add(removedRevisions);

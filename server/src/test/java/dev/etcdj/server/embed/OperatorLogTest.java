@@ -6,8 +6,26 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import com.google.protobuf.ByteString;
+import dev.etcdj.proto.authpb.Permission;
+import dev.etcdj.proto.authpb.UserAddOptions;
+import dev.etcdj.proto.etcdserverpb.AuthDisableRequest;
+import dev.etcdj.proto.etcdserverpb.AuthEnableRequest;
+import dev.etcdj.proto.etcdserverpb.AuthGrpc;
+import dev.etcdj.proto.etcdserverpb.AuthRoleAddRequest;
+import dev.etcdj.proto.etcdserverpb.AuthRoleDeleteRequest;
+import dev.etcdj.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
+import dev.etcdj.proto.etcdserverpb.AuthRoleRevokePermissionRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserAddRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserChangePasswordRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserDeleteRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserGrantRoleRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserRevokeRoleRequest;
+import dev.etcdj.proto.etcdserverpb.AuthenticateRequest;
 import dev.etcdj.proto.etcdserverpb.ClusterGrpc;
+import dev.etcdj.proto.etcdserverpb.CompactionRequest;
 import dev.etcdj.proto.etcdserverpb.DefragmentRequest;
+import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.MemberAddRequest;
 import dev.etcdj.proto.etcdserverpb.MemberPromoteRequest;
@@ -18,8 +36,10 @@ import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.testkit.FreePorts;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -35,11 +55,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/// Guarantee: replacing a member logs the lines of etcd that scripts wait for. Method: two real
+/// Guarantee: an operator's procedures log the lines of etcd that scripts wait for. Method: real
 /// members. Source: the log of etcd 3.7.1 for the same steps and flags.
 @Timeout(120)
 class OperatorLogTest {
   private final Queue<String> messages = new ConcurrentLinkedQueue<>();
+  private final Queue<String> linesWithFields = new ConcurrentLinkedQueue<>();
   private final List<Logger> loggers =
       Stream.of("dev.etcdj", "raft").map(name -> (Logger) LoggerFactory.getLogger(name)).toList();
   private final AppenderBase<ILoggingEvent> appender =
@@ -47,6 +68,7 @@ class OperatorLogTest {
         @Override
         protected void append(ILoggingEvent event) {
           messages.add(event.getFormattedMessage());
+          linesWithFields.add(event.getFormattedMessage() + " " + event.getKeyValuePairs());
         }
       };
   private @TempDir Path folder;
@@ -129,6 +151,95 @@ class OperatorLogTest {
         channel.shutdownNow();
       }
     }
+  }
+
+  @Test
+  void compactionAndAuthChangesLogEtcdsLines() throws Exception {
+    try (EtcdServer server = EtcdServer.builder().dataDir(folder).start()) {
+      ManagedChannel channel =
+          NettyChannelBuilder.forAddress(server.clientAddresses().getFirst())
+              .usePlaintext()
+              .build();
+      try {
+        var _ = DiskCluster.put(channel, "k");
+        var _ =
+            KVGrpc.newBlockingStub(channel)
+                .compact(CompactionRequest.newBuilder().setRevision(2).setPhysical(true).build());
+        changeAuth(AuthGrpc.newBlockingStub(channel));
+      } finally {
+        channel.shutdownNow();
+      }
+    }
+    List<String> expected =
+        """
+        compact tree index [revision="2"]
+        added a user [user-name="root"]
+        created a role [role-name="r"]
+        granted a role to a user [user-name="root", user-roles="[r]", added-role-name="r"]
+        ignored grant role request to a user [user-name="root", user-roles="[r]", \
+        duplicate-role-name="r"]
+        granted/updated a permission to a user [user-name="r", permission-name="READ", key="a", \
+        range-end="b"]
+        revoked a permission on range [role-name="r", key="a", range-end="b"]
+        revoked a role from a user [user-name="root", old-user-roles="[r]", new-user-roles="[]", \
+        revoked-role-name="r"]
+        deleted a role [role-name="r"]
+        deleted a user [user-name="root", user-roles="[]"]
+        changed a password of a user [user-name="root", user-roles="[root]"]
+        enabled authentication null
+        authentication is already enabled; ignored auth enable request null
+        disabled authentication null
+        """
+            .lines()
+            .toList();
+    assertEquals(expected, linesWithFields.stream().filter(expected::contains).distinct().toList());
+  }
+
+  private static void changeAuth(AuthGrpc.AuthBlockingStub auth) {
+    var add =
+        AuthUserAddRequest.newBuilder()
+            .setName("root")
+            .setOptions(UserAddOptions.newBuilder().setNoPassword(true));
+    var grant = AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("r");
+    ByteString from = ByteString.copyFromUtf8("a");
+    ByteString to = ByteString.copyFromUtf8("b");
+    var _ = auth.userAdd(add.build());
+    var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("r").build());
+    var _ = auth.userGrantRole(grant.build());
+    var _ = auth.userGrantRole(grant.build());
+    var _ =
+        auth.roleGrantPermission(
+            AuthRoleGrantPermissionRequest.newBuilder()
+                .setName("r")
+                .setPerm(Permission.newBuilder().setKey(from).setRangeEnd(to))
+                .build());
+    var _ =
+        auth.roleRevokePermission(
+            AuthRoleRevokePermissionRequest.newBuilder()
+                .setRole("r")
+                .setKey(from)
+                .setRangeEnd(to)
+                .build());
+    var _ =
+        auth.userRevokeRole(
+            AuthUserRevokeRoleRequest.newBuilder().setName("root").setRole("r").build());
+    var _ = auth.roleDelete(AuthRoleDeleteRequest.newBuilder().setRole("r").build());
+    var _ = auth.userDelete(AuthUserDeleteRequest.newBuilder().setName("root").build());
+
+    var _ = auth.userAdd(add.clearOptions().build());
+    var _ = auth.userGrantRole(grant.setRole("root").build());
+    var _ =
+        auth.userChangePassword(
+            AuthUserChangePasswordRequest.newBuilder().setName("root").setPassword("p").build());
+    var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+    var login = AuthenticateRequest.newBuilder().setName("root").setPassword("p").build();
+    Metadata token = new Metadata();
+    token.put(
+        Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
+        auth.authenticate(login).getToken());
+    var root = auth.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(token));
+    var _ = root.authEnable(AuthEnableRequest.getDefaultInstance());
+    var _ = root.authDisable(AuthDisableRequest.getDefaultInstance());
   }
 
   /// The leader refuses until it has heard that the learner has caught up.

@@ -80,6 +80,7 @@ public final class AuthStore implements StatePart {
     AuthChange change = new AuthChange(current, index, kvRevision);
     ApplyResult result = change.execute(command);
     AuthState after = change.after();
+    AuthLog.applied(command, current, after);
     if (after != current) {
       write(current, after, change, batch);
       current = after;
