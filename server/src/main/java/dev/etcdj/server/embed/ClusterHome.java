@@ -121,8 +121,7 @@ final class ClusterHome implements AutoCloseable {
   /// @param whenClosed runs when it has ended
   EtcdServer start(int member, Runnable whenClosed) throws StartException {
     ServerConfig config = configs.get(member);
-    RunningMember started =
-        RunningMember.start(config, new RunningMember.Seams(clock, storages.get(member)));
+    RunningMember started = RunningMember.start(config, clock, storages.get(member));
     clock.follow(started);
     return new EtcdServer(
         config,

@@ -1,6 +1,7 @@
 package dev.etcdj.server.embed;
 
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.member.RunningMember;
 import java.net.InetSocketAddress;
@@ -45,15 +46,22 @@ public final class EtcdServer implements AutoCloseable {
   ///
   /// @throws StartException with one line that says what is wrong; nothing is left running then
   public static EtcdServer start(ServerConfig config) throws StartException {
-    return start(config, RunningMember.Seams.REAL);
+    return new EtcdServer(
+        config,
+        RunningMember.start(config, RunningMember.SYSTEM_CLOCK, MemberStorage::open),
+        () -> {});
   }
 
   /// Starts a member whose clock and storage may be others than the JVM's.
   ///
   /// @throws StartException as the shorter form
+  /// @deprecated It exposes internal types. Use [#builder], which keeps the data in memory unless
+  ///     it gets a folder, with [EtcdServerBuilder#clock] and [EtcdServerBuilder#settings].
+  @Deprecated
   public static EtcdServer start(ServerConfig config, RunningMember.Seams seams)
       throws StartException {
-    return new EtcdServer(config, RunningMember.start(config, seams), () -> {});
+    return new EtcdServer(
+        config, RunningMember.start(config, seams.nanoClock(), seams.storage()), () -> {});
   }
 
   /// Completed once clients are served; exceptionally when the member failed or was closed before.

@@ -14,7 +14,7 @@ public final class MovableClock implements LongSupplier {
   private static final long LOOK_NANOS = 1_000_000;
   private static final int MAX_LOOKS = 10_000;
 
-  private final LongSupplier real = RunningMember.Seams.REAL.nanoClock();
+  private final LongSupplier real = RunningMember.SYSTEM_CLOCK;
   private final AtomicLong passedNanos = new AtomicLong();
   private final Set<RunningMember> members = ConcurrentHashMap.newKeySet();
 

@@ -5,7 +5,7 @@ import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.member.metrics.Metrics;
-import dev.etcdj.server.member.replica.Replica;
+import dev.etcdj.server.member.replica.StateMachine;
 import dev.etcdj.server.statemachine.space.AutoDefragmentation;
 import dev.etcdj.server.statemachine.space.Defragmentation;
 import java.util.function.Consumer;
@@ -18,11 +18,11 @@ final class Defragmentations {
   /// @param serving tells probes whether clients are well served here (MAINT-7)
   static Defragmentation of(
       ServerConfig config,
-      Replica replica,
+      StateMachine machine,
       Metrics metrics,
       Consumer<Boolean> serving,
       LongSupplier nanoClock) {
-    Backend backend = replica.state().backend();
+    Backend backend = machine.state().backend();
     boolean tellProbes = config.features().has(Feature.STOP_GRPC_SERVICE_ON_DEFRAG);
     Defragmentation defragmentation =
         new Defragmentation(
@@ -36,7 +36,7 @@ final class Defragmentations {
               backend::space,
               () ->
                   Thread.ofPlatform().daemon().name("auto-defrag").start(defragmentation::attempt));
-      replica.timers().every(AutoDefragmentation.LOOK_NANOS, auto::look);
+      machine.timers().every(AutoDefragmentation.LOOK_NANOS, auto::look);
     }
     return defragmentation;
   }

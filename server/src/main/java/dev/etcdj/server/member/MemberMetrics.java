@@ -5,16 +5,18 @@ import dev.etcdj.mvcc.StoreEvent;
 import dev.etcdj.mvcc.StoreMetrics;
 import dev.etcdj.mvcc.backend.CommitTimes;
 import dev.etcdj.proto.etcdserverpb.AlarmMember;
+import dev.etcdj.server.api.service.ServiceContext;
 import dev.etcdj.server.cluster.admission.Admission;
 import dev.etcdj.server.cluster.admission.RefusalReason;
 import dev.etcdj.server.cluster.memory.MemoryBudget;
 import dev.etcdj.server.cluster.memory.MemoryShare;
-import dev.etcdj.server.cluster.raftnode.RaftHandle;
+import dev.etcdj.server.cluster.raftnode.RaftLoop;
 import dev.etcdj.server.member.metrics.Histogram;
 import dev.etcdj.server.member.metrics.Metrics;
 import dev.etcdj.server.member.metrics.ServerMetrics;
 import dev.etcdj.server.member.metrics.StorageMetrics;
-import dev.etcdj.server.member.replica.Replica;
+import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.member.replica.TaskCounters;
 import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.statemachine.state.AlarmStore;
 import dev.etcdj.server.statemachine.state.ApplyResult;
@@ -59,15 +61,19 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
     readsRefused = server.requestDuration.with("Range", "false");
   }
 
-  void bind(Replica replica, MemoryBudget memory) {
-    RaftHandle raft = replica.raft();
+  void bind(
+      RaftLoop raft,
+      StateMachine machine,
+      ServiceContext services,
+      TaskCounters tasks,
+      MemoryBudget memory) {
     ServerMetrics server = metrics.server();
     server.hasLeader.bind(() -> raft.view().hasLeader() ? 1 : 0);
     server.isLeader.bind(() -> raft.view().isLeader() ? 1 : 0);
     server.proposalsCommitted.bind(() -> raft.view().committed());
-    server.proposalsApplied.bind(replica.applier()::appliedIndex);
-    server.proposalsPending.bind(replica.proposer()::pending);
-    Admission admission = replica.admission();
+    server.proposalsApplied.bind(machine.applier()::appliedIndex);
+    server.proposalsPending.bind(machine.proposer()::pending);
+    Admission admission = services.admission();
     for (RefusalReason reason : RefusalReason.values()) {
       server.requestsRefused.with(reason.label()).bind(() -> admission.refusedTotal(reason));
     }
@@ -75,23 +81,23 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
     for (MemoryShare share : MemoryShare.values()) {
       server.memoryShareBytes.with(share.label()).bind(() -> memory.bytes(share));
     }
-    server.proposalsFailed.bind(replica.proposer()::failedTotal);
+    server.proposalsFailed.bind(machine.proposer()::failedTotal);
     server.leaderChangesSeen.bind(() -> raft.view().leaderChanges());
-    server.slowReadIndexes.bind(replica.reads()::slowTotal);
-    server.readIndexesFailed.bind(replica.reads()::failedTotal);
-    server.quotaBackendBytes.bind(replica.space()::quotaBytes);
-    server.isLearner.bind(() -> replica.membership().isLearner() ? 1 : 0);
-    server.heartbeatSendFailures.bind(replica.raft()::lateHeartbeats);
-    server.effectsCompared.bind(replica.effects()::comparedTotal);
-    server.effectsDifferent.bind(replica.effects()::differencesTotal);
-    server.leadershipHandOvers.bind(replica::handOvers);
-    server.priorityHandOvers.bind(replica.leaderPriority()::handOvers);
-    server.snapshotApplyInProgress.bind(() -> replica.isInstallingSnapshot() ? 1 : 0);
-    server.leaseRenewed.bind(replica.renewals()::renewedTotal);
-    server.leaseExpired.bind(replica.expirer()::expiredTotal);
-    server.authRevision.bind(() -> replica.state().auth().current().revision());
-    metrics.beforeScrape(() -> showAlarms(replica.state().alarms()));
-    ReplicatedState stores = replica.state();
+    server.slowReadIndexes.bind(machine.reads()::slowTotal);
+    server.readIndexesFailed.bind(machine.reads()::failedTotal);
+    server.quotaBackendBytes.bind(machine.space()::quotaBytes);
+    server.isLearner.bind(() -> machine.membership().isLearner() ? 1 : 0);
+    server.heartbeatSendFailures.bind(raft::lateHeartbeats);
+    server.effectsCompared.bind(tasks.effectsCompared()::getAsLong);
+    server.effectsDifferent.bind(tasks.effectsDifferent()::getAsLong);
+    server.leadershipHandOvers.bind(tasks.diskTransfers()::getAsLong);
+    server.priorityHandOvers.bind(tasks.priorityTransfers()::getAsLong);
+    server.snapshotApplyInProgress.bind(() -> machine.applyLoop().isInstalling() ? 1 : 0);
+    server.leaseRenewed.bind(services.leases()::renewedTotal);
+    server.leaseExpired.bind(tasks.leasesExpired()::getAsLong);
+    server.authRevision.bind(() -> machine.state().auth().current().revision());
+    metrics.beforeScrape(() -> showAlarms(machine.state().alarms()));
+    ReplicatedState stores = machine.state();
     StorageMetrics storage = metrics.storage();
     storage.mvccDbTotalSizeInBytes.bind(() -> stores.backend().sizeBytes());
     storage.mvccDbTotalSizeInUseInBytes.bind(() -> stores.backend().sizeInUseBytes());
@@ -101,11 +107,11 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
     storage.mvccCompactRevision.bind(() -> stores.kv().compactedRevision());
     storage.mvccKeys.bind(() -> stores.kv().keyCount());
     storage.mvccTotalPutSizeInBytes.bind(putBytes::sum);
-    storage.mvccWatchStream.bind(replica.watches()::streamCount);
-    storage.mvccPendingEvents.bind(replica.watches()::pendingEvents);
-    storage.mvccEvents.bind(replica.watches()::sentEvents);
-    storage.mvccWatcher.bind(replica.watches()::watcherCount);
-    storage.mvccSlowWatcher.bind(replica.watches()::unsyncedCount);
+    storage.mvccWatchStream.bind(services.watches()::streamCount);
+    storage.mvccPendingEvents.bind(services.watches()::pendingEvents);
+    storage.mvccEvents.bind(services.watches()::sentEvents);
+    storage.mvccWatcher.bind(services.watches()::watcherCount);
+    storage.mvccSlowWatcher.bind(services.watches()::unsyncedCount);
   }
 
   /// An alarm that has gone stays as 0, as whoever alerts on it expects.

@@ -1,11 +1,13 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.server.api.service.StatusReporter;
 import dev.etcdj.server.cluster.version.Version;
+import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.transport.http.Versions;
 import org.jspecify.annotations.Nullable;
 
-/// What a member tells of versions.
-record MemberVersions(RunningMember member) implements Versions {
+/// The versions that `/version` reports.
+record MemberVersions(Membership membership, StatusReporter status) implements Versions {
   @Override
   public String server() {
     return Version.ETCD;
@@ -13,12 +15,12 @@ record MemberVersions(RunningMember member) implements Versions {
 
   @Override
   public @Nullable String cluster() {
-    return member.replica().membership().clusterVersion();
+    return membership.clusterVersion();
   }
 
   @Override
   public @Nullable String storage() {
-    String version = member.status().storageVersion();
+    String version = status.storageVersion();
     return version.isEmpty() ? null : version;
   }
 }

@@ -3,45 +3,48 @@ package dev.etcdj.server.member;
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.cluster.peer.PeerEvents;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
+import dev.etcdj.server.member.replica.Replica;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
-/// Joins the peer transport with the raft loop and the snapshots.
-record PeerLink(RunningMember member) implements PeerEvents {
+/// Passes the events of the peer transport to the replica and to the snapshot transfers.
+record PeerLink(Supplier<Replica> replica, SnapshotTransfers snapshots, Runnable onRemoved)
+    implements PeerEvents {
   @Override
   public int received(List<Message> messages) {
-    return member.replica().receive(messages);
+    return replica.get().receive(messages);
   }
 
   @Override
   public void unreachable(long id) {
-    member.replica().raft().reportUnreachable(id);
+    replica.get().raft().reportUnreachable(id);
   }
 
   @Override
   public void gone(long id) {
-    member.replica().raft().reportGone(id);
+    replica.get().raft().reportGone(id);
   }
 
   @Override
   public void snapshotSent(long id, boolean failed) {
-    member.replica().raft().reportSnapshot(id, failed);
+    replica.get().raft().reportSnapshot(id, failed);
   }
 
   @Override
   public void receiveSnapshot(long index, InputStream contents) throws IOException {
-    member.receiveSnapshot(index, contents);
+    snapshots.receive(index, contents);
   }
 
   @Override
   public CompletableFuture<SnapshotSource> openSnapshot() {
-    return member.openSnapshot();
+    return snapshots.open();
   }
 
   @Override
   public void removedFromCluster() {
-    member.removed();
+    onRemoved.run();
   }
 }

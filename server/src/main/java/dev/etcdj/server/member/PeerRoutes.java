@@ -1,32 +1,42 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.server.api.promotion.PromotionRoute;
 import dev.etcdj.server.api.service.Pipeline;
-import dev.etcdj.server.cluster.corruption.EffectCheck;
 import dev.etcdj.server.cluster.corruption.PeerHashes;
-import dev.etcdj.server.cluster.corruption.RollbackCheck;
-import dev.etcdj.server.cluster.lease.LeaseRoutes;
+import dev.etcdj.server.cluster.join.StoreRoute;
 import dev.etcdj.server.cluster.peer.PeerServer;
+import dev.etcdj.server.cluster.raftnode.RaftHandle;
 import dev.etcdj.server.cluster.version.DowngradeRoute;
-import dev.etcdj.server.member.replica.ClusterWatchBacklog;
-import dev.etcdj.server.member.replica.LeaderPriority;
-import dev.etcdj.server.member.replica.Replica;
+import dev.etcdj.server.durable.snapshot.SnapshotTaker;
+import dev.etcdj.server.member.replica.StateMachine;
 import java.nio.file.Path;
 
-/// What a member answers to others besides raft's messages.
+/// Adds the routes of the peer port that carry no Raft messages and that the replica does not
+/// serve.
 final class PeerRoutes {
   private PeerRoutes() {}
 
-  /// @param copies folder for what is sent
-  static void serve(PeerServer server, Replica replica, Pipeline pipeline, Path copies) {
-    LeaseRoutes.serve(server, replica.renewals());
-    new PromotionRoute(pipeline, replica.membership()).addTo(server);
-    PeerHashes.serve(server, replica.membership(), replica.state()::kv);
-    server.answer(EffectCheck.PATH, replica.effects()::serve);
-    server.answer(RollbackCheck.PATH, replica.rollbacks()::serve);
-    server.answer(LeaderPriority.PATH, replica.leaderPriority()::serve);
-    server.answer(ClusterWatchBacklog.PATH, replica.watchBacklog()::serve);
-    server.answer(StoreRoute.PATH, new StoreRoute(replica, copies)::serve);
+  /// @param copies holds the copies of the store that other members fetch
+  static void serve(
+      PeerServer server,
+      RaftHandle raft,
+      StateMachine machine,
+      SnapshotTaker snapshots,
+      Pipeline pipeline,
+      Path copies) {
+    new PromotionRoute(pipeline, machine.membership()).addTo(server);
+    PeerHashes.serve(server, machine.membership(), machine.state()::kv);
+    StoreRoute store =
+        new StoreRoute(
+            raft,
+            machine.proposer(),
+            machine.state(),
+            snapshots,
+            machine.ids(),
+            machine.timers(),
+            copies);
+    server.answer(StoreRoute.PATH, store::serve);
     DowngradeRoute.serve(
-        server, replica.membership(), replica.reads(), replica.state().downgrade());
+        server, machine.membership(), machine.reads(), machine.state().downgrade());
   }
 }

@@ -1,12 +1,13 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.server.cluster.peer.HttpPeerTransport;
+import dev.etcdj.server.cluster.raftnode.RaftHandle;
 import dev.etcdj.server.cluster.reconfig.MemberChanges;
 import dev.etcdj.server.cluster.reconfig.PromotionForwarder;
 import dev.etcdj.server.cluster.reconfig.QuorumGuard;
 import dev.etcdj.server.cluster.reconfig.Succession;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.member.replica.Replica;
+import dev.etcdj.server.member.replica.StateMachine;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
 
@@ -16,30 +17,31 @@ final class Reconfiguration {
 
   static MemberChanges of(
       ServerConfig config,
-      Replica replica,
+      RaftHandle raft,
+      StateMachine machine,
       HttpPeerTransport transport,
       MemberMetrics metrics,
       LongSupplier nanoClock) {
     return new MemberChanges(
         new QuorumGuard(
             config.cluster().strictChanges(),
-            replica.membership(),
+            machine.membership(),
             transport::activeSince,
             nanoClock),
         new Succession(
-            replica.raft(),
-            replica.membership(),
-            replica.timers(),
-            replica.applier()::appliedTerm,
+            raft,
+            machine.membership(),
+            machine.timers(),
+            machine.applier()::appliedTerm,
             2 * config.timing().electionNanos(),
             nanoClock),
-        replica.proposer(),
-        replica.committedWait(),
+        machine.proposer(),
+        machine.committedWait(),
         new PromotionForwarder(
             PromotionForwarder.Post.by(transport.client()),
-            replica.raft(),
-            replica.membership(),
-            replica.timers(),
+            raft,
+            machine.membership(),
+            machine.timers(),
             config.timing().requestTimeoutNanos(),
             nanoClock),
         metrics::promoted,

@@ -13,9 +13,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Carries what happens in a replica to the member's metrics, and its end to the member.
+/// Passes the events of a replica to the member's metrics and lifecycle.
 record ReplicaEvents(
-    RunningMember member,
+    MemberLifecycle lifecycle,
+    Runnable onTermBegan,
+    Runnable onRemoved,
     Metrics metrics,
     MemberMetrics memberMetrics,
     TimingConfig timing,
@@ -62,16 +64,16 @@ record ReplicaEvents(
 
   @Override
   public void termBegan() {
-    member.termBegan();
+    onTermBegan.run();
   }
 
   @Override
   public void removed() {
-    member.removed();
+    onRemoved.run();
   }
 
   @Override
   public void failed(Throwable cause) {
-    member.fail(cause);
+    lifecycle.fail(cause);
   }
 }

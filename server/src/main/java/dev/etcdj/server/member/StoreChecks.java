@@ -7,10 +7,11 @@ import dev.etcdj.server.cluster.corruption.InitialCheck;
 import dev.etcdj.server.cluster.corruption.PeerHashes;
 import dev.etcdj.server.cluster.peer.PeerClient;
 import dev.etcdj.server.cluster.propose.Connections;
+import dev.etcdj.server.cluster.raftnode.RaftHandle;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.member.replica.Replica;
+import dev.etcdj.server.member.replica.StateMachine;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -22,30 +23,31 @@ final class StoreChecks {
   /// from then on, as the settings want it. Before anything drives the replica.
   ///
   /// @throws StartException when the store differs from another member's (MAINT-61)
-  static void begin(ServerConfig config, Replica replica, PeerClient client) throws StartException {
+  static void begin(ServerConfig config, RaftHandle raft, StateMachine machine, PeerClient client)
+      throws StartException {
     PeerHashes peers =
-        new PeerHashes(replica.membership(), client, config.timing().requestTimeoutNanos());
-    if (config.corruption().atStart() && replica.applier().appliedIndex() > 0) {
-      String wrong = InitialCheck.run(replica.membership().self(), replica.state().kv(), peers);
+        new PeerHashes(machine.membership(), client, config.timing().requestTimeoutNanos());
+    if (config.corruption().atStart() && machine.applier().appliedIndex() > 0) {
+      String wrong = InitialCheck.run(machine.membership().self(), machine.state().kv(), peers);
       if (wrong != null) {
         throw new StartException(wrong);
       }
     }
     new CorruptionMonitor(
-            replica.raft(),
-            replica.proposer(),
-            replica.reads(),
-            replica.state()::kv,
+            raft,
+            machine.proposer(),
+            machine.reads(),
+            machine.state()::kv,
             peers,
             check -> Thread.ofPlatform().daemon().name("corruption-check").start(check))
-        .start(config.corruption(), replica.timers());
+        .start(config.corruption(), machine.timers());
   }
 
-  /// Once the peer port listens, and before anything drives the replica.
+  /// Refuses to start a member whose data was rolled back.
   ///
+  /// @param lost what the other members have reported
   /// @throws StartException when a running member knows of entries that this one has lost
-  static void requireNoRollback(Replica replica) throws StartException {
-    Optional<LostEntries> lost = replica.rollbacks().ask().join();
+  static void requireNoRollback(Optional<LostEntries> lost) throws StartException {
     if (lost.isPresent()) {
       throw new StartException(lost.get().getMessage() + "; " + MemberLog.REPAIR_MEMBER);
     }
@@ -53,15 +55,19 @@ final class StoreChecks {
 
   /// Has the member act on its own alarm, see [AutoRefetch].
   static void autoRefetch(
-      Replica replica, Connections connections, boolean refetched, Consumer<Throwable> end) {
+      RaftHandle raft,
+      StateMachine machine,
+      Connections connections,
+      boolean refetched,
+      Consumer<Throwable> end) {
     new AutoRefetch(
-            replica.raft(),
-            replica.membership(),
-            replica.state().alarms(),
-            replica.proposer(),
+            raft,
+            machine.membership(),
+            machine.state().alarms(),
+            machine.proposer(),
             connections,
             refetched,
             end)
-        .start(replica.timers());
+        .start(machine.timers());
   }
 }

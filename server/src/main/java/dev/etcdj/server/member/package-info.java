@@ -1,9 +1,19 @@
-/// The assembly of a running member: a replica with threads, ports and metrics.
+/// Builds a running member from the lower rooms: a replica with threads, ports, metrics and logs.
 ///
-/// Read in this order: [dev.etcdj.server.member.RunningMember] (the wiring), then the adapters
-/// between rooms that do not know each other: [PeerLink] (transport and raft), [RemoteCluster]
-/// (peers and bootstrap), [MemberMetrics] (parts and metric names), [ClientListener] (services and
-/// ports). No room but `embed` depends on this one.
+/// Read in this order: [dev.etcdj.server.member.replica.Replica] (a member without threads and
+/// ports), `MemberParts` (builds and connects all parts), [dev.etcdj.server.member.RunningMember]
+/// (the order of start and stop), `MemberLifecycle` (ready, failed, closed). The other classes
+/// connect parts that do not know each other: `PeerLink` the peer transport and Raft,
+/// `ClientListener` the services and the ports, `MemberMetrics` the parts and the metric names.
+/// Protocols belong in the lower rooms.
+///
+/// | thread | does | may block on |
+/// |---|---|---|
+/// | the starting thread | opens the storage, builds the parts, starts agents | disk, peers |
+/// | serve-clients | opens the client ports once the cluster knows the member | the bind |
+/// | the closing thread | transfers leadership, drains calls, closes the parts | timeouts, disk |
+///
+/// Each agent of the replica gets a thread of its own.
 @NullMarked
 package dev.etcdj.server.member;
 

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantees what an embedding program relies on, with the real clock and disk.
+@SuppressWarnings("deprecation") // Seams must keep working.
 class EtcdServerTest {
   private static final URI ANY_PORT = URI.create("http://127.0.0.1:0");
   private static final ByteString KEY = ByteString.copyFromUtf8("k");

@@ -44,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantees of members that are started without settings: they serve when they are started, leave
 /// nothing behind, and follow a clock that a test moves.
+@SuppressWarnings("deprecation") // Seams must keep working.
 class MemoryMemberTest {
   private static final int MEMBERS = 100;
 

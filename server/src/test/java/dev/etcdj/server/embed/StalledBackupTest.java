@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: receivers that stand still do not keep others from their backups for good. Method: a
 /// member on disk whose clock can jump, and as many such receivers as it has places.
+@SuppressWarnings("deprecation") // Seams must keep working.
 class StalledBackupTest {
   private static final int PLACES = 4;
 

@@ -38,6 +38,7 @@ import org.slf4j.LoggerFactory;
 
 /// An [EtcdServer] on loopback ports whose log and store are in memory. Once it serves, its clock
 /// stands still unless the test moves it.
+@SuppressWarnings("deprecation") // Seams must keep working.
 public final class TestMember implements AutoCloseable {
   static {
     ((Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(Level.WARN);

@@ -13,6 +13,7 @@ import dev.etcdj.server.cluster.peer.PeerTimeouts;
 import dev.etcdj.server.cluster.version.VersionMonitor;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;
+import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.embed.TestMember;
 import dev.etcdj.server.member.replica.Replica;
 import dev.etcdj.server.transport.http.EventLoops;
@@ -47,18 +48,21 @@ class DowngradeEndTest {
   void theLastMemberToGoDownEndsIt(@TempDir Path folder) throws Exception {
     HttpServer learner = startLearner();
     EventLoops loops = new EventLoops("older-leader", 1);
-    try (RunningMember member = RunningMember.start(config(folder), RunningMember.Seams.REAL)) {
-      Replica replica = member.replica();
+    try (RunningMember member =
+        RunningMember.start(config(folder), RunningMember.SYSTEM_CLOCK, MemberStorage::open)) {
+      Replica replica = member.parts().replica;
       member.ready().get(20, TimeUnit.SECONDS);
-      TestMember.await(() -> "3.7.0".equals(replica.membership().clusterVersion()));
+      TestMember.await(() -> "3.7.0".equals(replica.machine().membership().clusterVersion()));
       beginDowngrade(member, learner);
 
-      olderMonitor(replica, loops).start(replica.timers(), TimeUnit.MILLISECONDS.toNanos(20));
-      TestMember.await(() -> asked.get() > 10 || replica.state().downgrade().target() == null);
-      assertEquals("3.6.0", replica.state().downgrade().target());
+      olderMonitor(replica, loops)
+          .start(replica.machine().timers(), TimeUnit.MILLISECONDS.toNanos(20));
+      TestMember.await(
+          () -> asked.get() > 10 || replica.machine().state().downgrade().target() == null);
+      assertEquals("3.6.0", replica.machine().state().downgrade().target());
 
       learnersVersion = "3.6.4";
-      TestMember.await(() -> replica.state().downgrade().target() == null);
+      TestMember.await(() -> replica.machine().state().downgrade().target() == null);
     } finally {
       loops.close();
       learner.stop(0);
@@ -123,11 +127,11 @@ class DowngradeEndTest {
     Tls none = new Tls(Tls.Kind.PEER, TlsConfig.NONE, InstantSource.system());
     PeerTimeouts timeouts = PeerTimeouts.of(ServerConfig.builder().build().timing());
     return new VersionMonitor(
-        replica.membership(),
+        replica.machine().membership(),
         replica.raft(),
-        replica.proposer(),
+        replica.machine().proposer(),
         new PeerClient(new Dialer(loops, none, timeouts, null)),
-        replica.state().downgrade(),
+        replica.machine().state().downgrade(),
         "3.6.4");
   }
 }

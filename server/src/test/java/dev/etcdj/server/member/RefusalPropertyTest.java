@@ -20,6 +20,7 @@ import dev.etcdj.server.cluster.memory.MemoryBudget;
 import dev.etcdj.server.cluster.memory.ProcessMemory;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.embed.TestMember;
 import dev.etcdj.testkit.FreePorts;
 import io.grpc.ManagedChannel;
@@ -104,7 +105,7 @@ class RefusalPropertyTest {
             .features(gates -> gates.set(Map.of(Feature.GRPC_FAST_PATH, fast)))
             .build();
     MemoryBudget budget = new MemoryBudget(new ProcessMemory(heapBytes, heapBytes));
-    member = RunningMember.start(config, RunningMember.Seams.REAL, budget);
+    member = RunningMember.start(config, RunningMember.SYSTEM_CLOCK, MemberStorage::open, budget);
     member.ready().join();
     for (int i = 0; i < 6; i++) {
       NettyChannelBuilder channel =
@@ -126,7 +127,7 @@ class RefusalPropertyTest {
       check(transport, random);
       channels.forEach(ManagedChannel::shutdownNow);
       channels.clear();
-      ResponseMemory responses = member.replica().admission().responses();
+      ResponseMemory responses = member.parts().context.admission().responses();
       TestMember.await(() -> responses.usedBytes() == 0 && responses.waiting() == 0);
       member.close();
     }
@@ -178,7 +179,7 @@ class RefusalPropertyTest {
 
   private boolean isApplied(String prefix) {
     RangeQuery below = RangeQuery.of(key(prefix), key(prefix + "z")).withCountOnly(true);
-    return member.replica().state().kv().range(below).count() > 0;
+    return member.parts().replica.machine().state().kv().range(below).count() > 0;
   }
 
   /// @return completes with the error, or with an empty text for success

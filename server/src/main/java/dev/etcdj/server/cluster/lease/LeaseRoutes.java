@@ -1,6 +1,7 @@
 package dev.etcdj.server.cluster.lease;
 
 import dev.etcdj.server.cluster.peer.PeerServer;
+import java.util.function.BiConsumer;
 
 /// Where the leader answers lease calls of other members (LEASE-90..92).
 public final class LeaseRoutes {
@@ -16,9 +17,10 @@ public final class LeaseRoutes {
   private LeaseRoutes() {}
 
   /// Serves what other members forward to this one.
-  public static void serve(PeerServer server, LeaseRenewals renewals) {
-    server.answer(KEEP_ALIVE, renewals::serveKeepAlive);
-    server.answer(BATCH, renewals::serveBatch);
-    server.answer(INTERNAL, renewals::serveInternal);
+  public static void serve(
+      BiConsumer<String, PeerServer.Answering> routes, LeaseRenewals renewals) {
+    routes.accept(KEEP_ALIVE, renewals::serveKeepAlive);
+    routes.accept(BATCH, renewals::serveBatch);
+    routes.accept(INTERNAL, renewals::serveInternal);
   }
 }

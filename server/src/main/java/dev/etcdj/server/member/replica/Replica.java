@@ -7,8 +7,11 @@ import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.raft.RaftConfig;
 import dev.etcdj.raft.RawNode;
 import dev.etcdj.raft.ReadState;
+import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.raft.trace.TraceSink;
+import dev.etcdj.server.api.service.BigReads;
+import dev.etcdj.server.api.service.ServiceContext;
 import dev.etcdj.server.cluster.admission.Admission;
 import dev.etcdj.server.cluster.corruption.CorruptAlarm;
 import dev.etcdj.server.cluster.corruption.EffectCheck;
@@ -17,52 +20,51 @@ import dev.etcdj.server.cluster.lease.LeadershipCheck;
 import dev.etcdj.server.cluster.lease.LeaseCheckpointer;
 import dev.etcdj.server.cluster.lease.LeaseExpirer;
 import dev.etcdj.server.cluster.lease.LeaseRenewals;
-import dev.etcdj.server.cluster.lease.Lessor;
+import dev.etcdj.server.cluster.lease.LeaseRoutes;
 import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.cluster.peer.PeerServer;
 import dev.etcdj.server.cluster.peer.PeerTransport;
-import dev.etcdj.server.cluster.propose.Proposer;
-import dev.etcdj.server.cluster.propose.RequestIds;
-import dev.etcdj.server.cluster.propose.Timers;
 import dev.etcdj.server.cluster.raftnode.LeaderNews;
 import dev.etcdj.server.cluster.raftnode.LogCompactor;
 import dev.etcdj.server.cluster.raftnode.RaftEvents;
 import dev.etcdj.server.cluster.raftnode.RaftLoop;
 import dev.etcdj.server.cluster.raftnode.RaftView;
 import dev.etcdj.server.cluster.raftnode.ReadyPump;
-import dev.etcdj.server.cluster.read.CommittedWait;
-import dev.etcdj.server.cluster.read.LinearizableReads;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.MemberStorage;
-import dev.etcdj.server.durable.snapshot.SnapshotTaker;
 import dev.etcdj.server.durable.snapshot.StoreInstaller;
 import dev.etcdj.server.membership.PeerDirectory;
 import dev.etcdj.server.statemachine.agent.Agent;
 import dev.etcdj.server.statemachine.agent.ChainedAgent;
 import dev.etcdj.server.statemachine.agent.FunctionAgent;
 import dev.etcdj.server.statemachine.agent.Wakeup;
-import dev.etcdj.server.statemachine.apply.Applier;
 import dev.etcdj.server.statemachine.apply.ApplyLoop;
 import dev.etcdj.server.statemachine.apply.ApplyTask;
 import dev.etcdj.server.statemachine.space.StoreSpace;
 import dev.etcdj.server.statemachine.state.ClusterMembership;
 import dev.etcdj.server.statemachine.state.LeaseStore;
-import dev.etcdj.server.statemachine.state.ReplicatedState;
 import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
+import dev.etcdj.server.statemachine.wire.ResponseHeaders;
 import dev.etcdj.wal.WalWriter;
 import dev.etcdj.wal.io.FullDisk;
 import dev.etcdj.wal.segment.SegmentPreparer;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.IntUnaryOperator;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// A member without its ports and threads: opens what storage holds and puts the parts together.
-/// No logic of its own.
+/// A member without ports and threads: Raft, the WAL, the state machine and the periodic tasks.
 ///
-/// Its owner lets something drive the [#agents], then calls [#start]; [#stop] and then, when
-/// nothing drives them any more, [#close] end it.
+/// The owner drives the [#agents] and then calls [#start]. To shut down, it calls [#stop], stops
+/// driving the agents, and calls [#close].
+///
+/// The replica connects its own parts to the outside, in [#addPeerRoutes] and [#serviceContext].
+/// The classes that serve requests receive those parts and never see the replica.
 public final class Replica implements AutoCloseable {
   private static final long SPACE_LOOK_NANOS = 500_000_000L;
 
@@ -87,7 +89,6 @@ public final class Replica implements AutoCloseable {
   private final Admission admission;
   private final DiskWatch diskWatch;
   private final LeaderPriority leaderPriority;
-  private final SnapshotTaker snapshots;
   private final LeaseRenewals renewals;
   private final LeaseExpirer expirer;
   private final EffectCheck effects;
@@ -156,7 +157,7 @@ public final class Replica implements AutoCloseable {
             new StateMachine.Others(raft, directory, seams.peers()::activeSince),
             new StateMachine.Drive(clock, wakeups.apply(), wakeups.timers()),
             listener);
-    watches.attach(state().kv());
+    watches.attach(machine.state().kv());
     this.watchBacklog =
         new ClusterWatchBacklog(watches::backlogNanos, membership(), seams.calls(), clock);
     this.admission =
@@ -164,66 +165,71 @@ public final class Replica implements AutoCloseable {
             limits.admission(),
             config.features().has(Feature.PRIORITY_REQUEST),
             config.timing().requestTimeoutNanos(),
-            proposer(),
+            machine.proposer(),
             watchBacklog::nanos,
-            new Admission.Clock(clock, timers()::after));
+            new Admission.Clock(clock, machine.timers()::after));
     this.diskWatch =
         new DiskWatch(
-            space(), raft, now -> syncs.isSlow(now, raft.syncStallNanos()), electionNanos, clock);
+            machine.space(),
+            raft,
+            now -> syncs.isSlow(now, raft.syncStallNanos()),
+            electionNanos,
+            clock);
     this.leaderPriority =
         new LeaderPriority(
             config.timing().leaderPriority(),
             raft,
             membership(),
             seams.peers()::activeSince,
-            applier()::appliedIndex,
-            () -> diskWatch.isTrusted() && !state().alarms().isActive(self, AlarmType.CORRUPT),
+            machine.applier()::appliedIndex,
+            () ->
+                diskWatch.isTrusted()
+                    && !machine.state().alarms().isActive(self, AlarmType.CORRUPT),
             seams.calls(),
             clock);
-    this.snapshots = new SnapshotTaker(applyLoop(), state());
 
     // What only a leader does, or a member that lives.
-    LeadershipCheck leadership = new LeadershipCheck(raft, reads(), clock, tickNanos);
+    LeadershipCheck leadership = new LeadershipCheck(raft, machine.reads(), clock, tickNanos);
     this.renewals =
         new LeaseRenewals(
             new LeaseRenewals.Limits(
                 config.timing().requestTimeoutNanos(),
                 electionNanos,
                 config.features().has(Feature.FAST_LEASE_KEEP_ALIVE)),
-            lessor(),
+            machine.lessor(),
             new LeaseRenewals.Leader(raft, membership(), leadership, seams.calls()),
             machine.appliedWaits(),
-            proposer(),
-            timers(),
+            machine.proposer(),
+            machine.timers(),
             clock);
     this.expirer =
         new LeaseExpirer(
-            lessor(),
+            machine.lessor(),
             leadership,
-            proposer(),
-            () -> state().auth().current().member(),
+            machine.proposer(),
+            () -> machine.state().auth().current().member(),
             config.timing().requestTimeoutNanos());
     this.effects =
         new EffectCheck(
             applyLoop(),
-            applier().effects(),
+            machine.applier().effects(),
             raft,
             membership(),
-            state().alarms(),
+            machine.state().alarms(),
             seams.calls(),
             clock,
-            new CorruptAlarm(proposer()));
+            new CorruptAlarm(machine.proposer()));
     this.rollbacks =
         new RollbackCheck(
             membership(),
             // Who forces a new cluster accepts that entries are lost.
             config.cluster().forceNew() ? Long.MAX_VALUE : storage.log().memory().lastIndex(),
-            applier()::appliedIndex,
+            machine.applier()::appliedIndex,
             storage.watermarks(),
             wakeups.watermarks(),
             seams.calls(),
             clock);
-    this.checkpointer = new LeaseCheckpointer(lessor(), leadership, proposer());
+    this.checkpointer = new LeaseCheckpointer(machine.lessor(), leadership, machine.proposer());
   }
 
   private WatchHub.Options watchOptions() {
@@ -304,11 +310,6 @@ public final class Replica implements AutoCloseable {
     return applyLoop().offer(task);
   }
 
-  /// How often this member has handed leadership over because of its disk.
-  public long handOvers() {
-    return diskWatch.handOvers();
-  }
-
   /// Everything that has to be driven, in the order in which it is to be started.
   public List<Driven> agents() {
     var preparer = storage.log().wal().preparer();
@@ -322,7 +323,9 @@ public final class Replica implements AutoCloseable {
             wakeups.backend()),
         new Driven(
             new FunctionAgent(
-                "compaction", () -> state().kv().doWork(), () -> state().kv().nanosUntilDue()),
+                "compaction",
+                () -> machine.state().kv().doWork(),
+                () -> machine.state().kv().nanosUntilDue()),
             wakeups.compaction()),
         new Driven(
             new FunctionAgent("watch-sync", watches::doWork, watches::nanosUntilDue),
@@ -340,7 +343,7 @@ public final class Replica implements AutoCloseable {
             new FunctionAgent("watermarks", storage.watermarks()::save, Replica::never),
             wakeups.watermarks()),
         new Driven(applyLoop(), wakeups.apply()),
-        new Driven(timers(), wakeups.timers()),
+        new Driven(machine.timers(), wakeups.timers()),
         new Driven(raft, wakeups.raft()));
   }
 
@@ -355,30 +358,31 @@ public final class Replica implements AutoCloseable {
   public void start(Runnable published) {
     directory.open();
     machine.start();
-    timers().every(Admission.SWEEP_NANOS, admission::sweep);
-    timers().every(Admission.SWEEP_NANOS, watchBacklog::sweep);
-    expirer.start(timers());
-    effects.start(timers());
-    rollbacks.start(timers(), listener::failed);
-    checkpointer.start(timers());
-    timers().every(SPACE_LOOK_NANOS, diskWatch::look);
-    leaderPriority.start(timers());
+    machine.timers().every(Admission.SWEEP_NANOS, admission::sweep);
+    machine.timers().every(Admission.SWEEP_NANOS, watchBacklog::sweep);
+    expirer.start(machine.timers());
+    effects.start(machine.timers());
+    rollbacks.start(machine.timers(), listener::failed);
+    checkpointer.start(machine.timers());
+    machine.timers().every(SPACE_LOOK_NANOS, diskWatch::look);
+    leaderPriority.start(machine.timers());
     if (config.timing().initialElectionTickAdvance()) {
       new FirstElection(
               raft,
               membership(),
               seams.peers(),
-              applier()::appliedIndex,
+              machine.applier()::appliedIndex,
               config.timing().electionTicks())
-          .start(timers(), storage.bootstrap());
+          .start(machine.timers(), storage.bootstrap());
     }
     Runnable known =
         () -> {
           // At once, so that a copy from before this start is found however soon the member ends.
-          var _ = timers().after(0, rollbacks::report);
+          var _ = machine.timers().after(0, rollbacks::report);
           published.run();
         };
-    new Publisher(config, membership().self(), proposer(), timers(), known).publish();
+    new Publisher(config, membership().self(), machine.proposer(), machine.timers(), known)
+        .publish();
   }
 
   /// Hands what other members have sent to raft. Any thread.
@@ -392,105 +396,83 @@ public final class Replica implements AutoCloseable {
     if (forcedIndex == 0) {
       return raft.step(messages);
     }
-    return applier().appliedIndex() < forcedIndex
+    return machine.applier().appliedIndex() < forcedIndex
         ? 0
         : raft.step(
             messages.stream().filter(one -> membership().member(one.from()) != null).toList());
   }
 
-  /// Where snapshots of the applied state come from.
-  public SnapshotTaker snapshots() {
-    return snapshots;
+  /// Passes the path and the handler of each request that replicas post to each other.
+  public void addPeerRoutes(BiConsumer<String, PeerServer.Answering> routes) {
+    LeaseRoutes.serve(routes, renewals);
+    routes.accept(EffectCheck.PATH, effects::serve);
+    routes.accept(RollbackCheck.PATH, rollbacks::serve);
+    routes.accept(LeaderPriority.PATH, leaderPriority::serve);
+    routes.accept(ClusterWatchBacklog.PATH, watchBacklog::serve);
   }
+
+  /// Combines this replica's parts with `outside` into the context of the client services.
+  public ServiceContext serviceContext(ServiceParts outside) {
+    ClusterMembership membership = machine.membership();
+    return new ServiceContext(
+        outside.limits(),
+        new ServiceContext.State(
+            machine.state(),
+            membership,
+            machine.applier(),
+            machine.space(),
+            outside.defragmentation()),
+        new ServiceContext.Consensus(
+            raft, machine.proposer(), machine.reads(), machine.ids(), outside.changes()),
+        renewals,
+        watches,
+        machine.timers(),
+        new ResponseHeaders(
+            membership.clusterId(), membership.self(), machine.applier()::headerTerm),
+        new BigReads(outside.bigReadLimits(), admission.largeReads(), outside.bigReadThreads()),
+        admission,
+        outside.snapshots(),
+        outside.watchTimes());
+  }
+
+  /// Asks the running members whether this one has lost entries that it had acknowledged.
+  public CompletableFuture<Optional<LostEntries>> findLostEntries() {
+    return rollbacks.ask();
+  }
+
+  /// Returns the totals of the periodic tasks, for metrics.
+  public TaskCounters counters() {
+    return new TaskCounters(
+        effects::comparedTotal,
+        effects::differencesTotal,
+        diskWatch::handOvers,
+        leaderPriority::handOvers,
+        expirer::expiredTotal);
+  }
+
+  /// The consensus half of the replica.
+  public RaftLoop raft() {
+    return raft;
+  }
+
+  /// The half that applies the log and accepts proposals and reads.
+  public StateMachine machine() {
+    return machine;
+  }
+
+  /// Reacts to a backend that has become full or has free space again. Any thread.
+  public void spaceChanged() {
+    diskWatch.look();
+  }
+
+  // The next two are for parts that are built before the state machine and call it later.
 
   private ApplyLoop applyLoop() {
     return machine.applyLoop();
   }
 
-  public ReplicatedState state() {
-    return machine.state();
-  }
-
-  public WatchHub watches() {
-    return watches;
-  }
-
-  public ClusterMembership membership() {
+  private ClusterMembership membership() {
     return machine.membership();
-  }
-
-  public RaftLoop raft() {
-    return raft;
-  }
-
-  public Applier applier() {
-    return machine.applier();
-  }
-
-  public ClusterWatchBacklog watchBacklog() {
-    return watchBacklog;
-  }
-
-  public Admission admission() {
-    return admission;
-  }
-
-  public Proposer proposer() {
-    return machine.proposer();
-  }
-
-  public LinearizableReads reads() {
-    return machine.reads();
-  }
-
-  public CommittedWait committedWait() {
-    return machine.committedWait();
-  }
-
-  public Lessor lessor() {
-    return machine.lessor();
-  }
-
-  public LeaseExpirer expirer() {
-    return expirer;
-  }
-
-  /// Whether a leader's snapshot is being put in force.
-  public boolean isInstallingSnapshot() {
-    return applyLoop().isInstalling();
-  }
-
-  public LeaseRenewals renewals() {
-    return renewals;
-  }
-
-  public EffectCheck effects() {
-    return effects;
-  }
-
-  public RollbackCheck rollbacks() {
-    return rollbacks;
-  }
-
-  public LeaderPriority leaderPriority() {
-    return leaderPriority;
-  }
-
-  public RequestIds ids() {
-    return machine.ids();
-  }
-
-  public StoreSpace space() {
-    return machine.space();
-  }
-
-  /// The store's backend has become full, or has room again. Any thread.
-  public void spaceChanged() {
-    diskWatch.look();
-  }
-
-  public Timers timers() {
-    return machine.timers();
   }
 
   /// Refuses clients from now on, and those that wait, and ends long work. Any thread.
@@ -505,7 +487,7 @@ public final class Replica implements AutoCloseable {
     watches.close();
     var _ = storage.watermarks().save();
     walWriter.close();
-    state().kv().close();
+    machine.state().kv().close();
     storage.backend().close();
   }
 

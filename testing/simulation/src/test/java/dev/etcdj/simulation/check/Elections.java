@@ -88,7 +88,7 @@ final class Elections {
     Broken.unless(
         now.committed() >= was.committed(), "commit never goes back", () -> was + " → " + now);
     committed = Math.max(committed, now.committed());
-    for (var other : member.replica().membership().members()) {
+    for (var other : member.machine().membership().members()) {
       if (!other.learner()) {
         voters.add(other.id());
       }
@@ -98,7 +98,7 @@ final class Elections {
     }
     Integer known = leaders.putIfAbsent(now.term(), member.number());
     if (known == null) {
-      var itself = member.replica().membership().member(member.id());
+      var itself = member.machine().membership().member(member.id());
       Broken.unless(
           itself == null || voters.contains(member.id()),
           "a learner never leads",
@@ -130,12 +130,12 @@ final class Elections {
   /// Counts the votes again. Only a member that has applied all it knows to be committed has the
   /// same voters in its store as in raft.
   private void requireElected(Member member, RaftView now) {
-    if (member.replica().applier().appliedIndex() < now.committed()) {
+    if (member.machine().applier().appliedIndex() < now.committed()) {
       return;
     }
     Set<Long> given = granted.getOrDefault(new Candidacy(now.term(), member.id()), Set.of());
     List<Long> ids =
-        member.replica().membership().members().stream()
+        member.machine().membership().members().stream()
             .filter(one -> !one.learner())
             .map(one -> one.id())
             .toList();

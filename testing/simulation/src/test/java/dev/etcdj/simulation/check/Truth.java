@@ -66,8 +66,8 @@ public final class Truth {
   // ---- what is looked at ------------------------------------------------------------------------
 
   void started(Member member) {
-    KvStore kv = member.replica().state().kv();
-    long index = member.replica().applier().appliedIndex();
+    KvStore kv = member.machine().state().kv();
+    long index = member.machine().applier().appliedIndex();
     applied[member.number()] = index;
     revision[member.number()] = kv.revision();
     long own = kv.revision();
@@ -82,7 +82,7 @@ public final class Truth {
   }
 
   void committed(Member member, long newRevision, List<StoreEvent> events) {
-    long index = member.replica().applier().appliedIndex() + 1;
+    long index = member.machine().applier().appliedIndex() + 1;
     long expected = revision[member.number()] + 1;
     Supplier<String> what =
         () -> "member " + member.number() + ", entry " + index + ", revision " + newRevision;
@@ -122,7 +122,7 @@ public final class Truth {
   }
 
   void applied(Member member) {
-    long index = member.replica().applier().appliedIndex();
+    long index = member.machine().applier().appliedIndex();
     long known = applied[member.number()];
     if (index == known) {
       return;
@@ -133,9 +133,9 @@ public final class Truth {
         "applied ≤ committed",
         () -> "member " + member.number() + " applied " + index);
     Broken.unless(
-        !member.replica().state().alarms().corrupt(),
+        !member.machine().state().alarms().corrupt(),
         SAME_EFFECTS,
-        () -> "alarms " + member.replica().state().alarms().all());
+        () -> "alarms " + member.machine().state().alarms().all());
     MemoryLog entries = member.storage().log().memory();
     if (known + 1 < entries.firstIndex()) {
       world.stats().installs++;
@@ -151,7 +151,7 @@ public final class Truth {
       observe(member, one.getFirst());
     }
     applied[member.number()] = index;
-    revision[member.number()] = member.replica().state().kv().revision();
+    revision[member.number()] = member.machine().state().kv().revision();
     // While more is committed, a change may be in the records and still wait for raft.
     if (index == member.replica().raft().view().committed()) {
       compareMembers(member, index);
@@ -162,7 +162,7 @@ public final class Truth {
   }
 
   private void compareMembers(Member member, long index) {
-    ConfState own = ClusterMembership.confState(member.replica().membership().members());
+    ConfState own = ClusterMembership.confState(member.machine().membership().members());
     ConfState first = configurations.computeIfAbsent(index, _ -> own);
     Broken.unless(
         own.equals(first),
@@ -209,7 +209,7 @@ public final class Truth {
 
   /// Compares everything a member holds with what others held at this index.
   public void compare(Member member, long index) {
-    KvStore kv = member.replica().state().kv();
+    KvStore kv = member.machine().state().kv();
     long digest = kv.hash(0).hash() * 31L + kv.revision() * 7 + kv.compactedRevision();
     long[] rows = {0};
     try (ReadView view = member.storage().backend().read()) {

@@ -1,13 +1,8 @@
 package dev.etcdj.simulation.network;
 
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.server.cluster.corruption.EffectCheck;
-import dev.etcdj.server.cluster.corruption.RollbackCheck;
-import dev.etcdj.server.cluster.lease.LeaseRoutes;
 import dev.etcdj.server.cluster.peer.PeerCalls;
 import dev.etcdj.server.cluster.peer.PeerTransport;
-import dev.etcdj.server.member.replica.ClusterWatchBacklog;
-import dev.etcdj.server.member.replica.LeaderPriority;
 import dev.etcdj.simulation.disk.MemorySnapshotStore;
 import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.World;
@@ -164,7 +159,7 @@ public final class Network {
         .after(
             arrival - world.time().now(),
             () -> {
-              if (to.isUp() && to.replica().membership().isRemoved(from.id())) {
+              if (to.isUp() && to.machine().membership().isRemoved(from.id())) {
                 tell(from, from.life(), from::removed);
               } else if (to.isUp() && !cut[from.number()][to.number()]) {
                 world.trace().note("gets", to.number(), from.number(), kind(message), message);
@@ -216,8 +211,7 @@ public final class Network {
   private void sendSnapshot(Member from, Member to, Message.InstallSnapshot message) {
     int life = from.life();
     var _ =
-        from.replica()
-            .snapshots()
+        from.snapshotTaker()
             .take()
             .thenAccept(
                 snapshot -> {
@@ -281,20 +275,8 @@ public final class Network {
               () -> {
                 if (!to.isUp()) {
                   once.done(0, new byte[0]);
-                } else if (path.equals(LeaseRoutes.KEEP_ALIVE)) {
-                  to.replica().renewals().serveKeepAlive(body, back);
-                } else if (path.equals(LeaseRoutes.BATCH)) {
-                  to.replica().renewals().serveBatch(body, back);
-                } else if (path.equals(EffectCheck.PATH)) {
-                  to.replica().effects().serve(body, back);
-                } else if (path.equals(RollbackCheck.PATH)) {
-                  to.replica().rollbacks().serve(body, back);
-                } else if (path.equals(ClusterWatchBacklog.PATH)) {
-                  to.replica().watchBacklog().serve(body, back);
-                } else if (path.equals(LeaderPriority.PATH)) {
-                  to.replica().leaderPriority().serve(body, back);
                 } else {
-                  to.replica().renewals().serveInternal(body, back);
+                  to.peerRoute(path).serve(body, back);
                 }
               });
     };

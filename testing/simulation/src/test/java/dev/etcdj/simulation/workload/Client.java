@@ -51,7 +51,7 @@ abstract class Client {
         refusal,
         (at, answer) -> {
           var _ =
-              at.replica()
+              at.machine()
                   .proposer()
                   .propose(field, request, result -> answer.accept(reading.apply(result)));
         },

@@ -209,7 +209,7 @@ final class KvClient extends Client {
         (member, answer) -> {
           var _ =
               member
-                  .replica()
+                  .machine()
                   .proposer()
                   .propose(
                       decoded ? command : null,
@@ -308,7 +308,7 @@ final class KvClient extends Client {
             answer.accept(read(member, query, keys));
           } else {
             member
-                .replica()
+                .machine()
                 .reads()
                 .await(
                     new ReadCallback() {
@@ -358,7 +358,7 @@ final class KvClient extends Client {
   private Reply read(Member member, RangeQuery query, int[] keys) {
     RangeResult result;
     try {
-      result = member.replica().state().kv().range(query);
+      result = member.machine().state().kv().range(query);
     } catch (EtcdException refused) {
       return Reply.REFUSED;
     }

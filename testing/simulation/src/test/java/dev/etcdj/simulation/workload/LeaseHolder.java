@@ -41,7 +41,7 @@ final class LeaseHolder extends Client {
     for (long lease = 1; lease <= granted; lease++) {
       long each = leaseId(lease);
       if (world.members().stream()
-          .anyMatch(member -> member.isUp() && member.replica().state().leases().exists(each))) {
+          .anyMatch(member -> member.isUp() && member.machine().state().leases().exists(each))) {
         return false;
       }
     }
@@ -108,8 +108,8 @@ final class LeaseHolder extends Client {
         FAILED,
         (member, answer) ->
             member
-                .replica()
-                .renewals()
+                .services()
+                .leases()
                 .keepAlive(
                     lease,
                     new LeaseRenewals.KeepAliveCallback() {

@@ -190,8 +190,8 @@ final class DataLoss {
         .allMatch(
             other ->
                 other.isUp()
-                    && other.replica().applier().appliedIndex() >= copy.metadata().index()
-                    && other.replica().applier().appliedTerm() == term(other));
+                    && other.machine().applier().appliedIndex() >= copy.metadata().index()
+                    && other.machine().applier().appliedTerm() == term(other));
   }
 
   private static long term(Member member) {
@@ -202,7 +202,7 @@ final class DataLoss {
     Stage asked = stage;
     var _ =
         source
-            .replica()
+            .machine()
             .proposer()
             .propose(
                 InternalRaftRequest.ALARM_FIELD_NUMBER,
@@ -217,8 +217,7 @@ final class DataLoss {
   private void takeCopy(Member source, Stage asked) {
     var _ =
         source
-            .replica()
-            .snapshots()
+            .snapshotTaker()
             .take()
             .thenAccept(
                 taken -> {

@@ -9,28 +9,34 @@ import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.trace.TraceSink;
 import dev.etcdj.server.api.login.Credentials;
+import dev.etcdj.server.api.service.BigReads;
 import dev.etcdj.server.api.service.Pipeline;
 import dev.etcdj.server.api.service.ServiceContext;
 import dev.etcdj.server.api.service.StatusReporter;
 import dev.etcdj.server.api.service.WatchTimes;
+import dev.etcdj.server.cluster.peer.PeerServer;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.snapshot.SnapshotInstall;
+import dev.etcdj.server.durable.snapshot.SnapshotTaker;
 import dev.etcdj.server.member.replica.Replica;
 import dev.etcdj.server.member.replica.ReplicaListener;
+import dev.etcdj.server.member.replica.ServiceParts;
+import dev.etcdj.server.member.replica.StateMachine;
 import dev.etcdj.server.member.replica.Wakeups;
 import dev.etcdj.server.statemachine.apply.ApplyListener;
 import dev.etcdj.server.statemachine.state.LeaseListener;
-import dev.etcdj.server.statemachine.wire.ResponseHeaders;
 import dev.etcdj.simulation.check.Broken;
 import dev.etcdj.simulation.disk.Disk;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
 import dev.etcdj.wal.WalWriter;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 
@@ -54,7 +60,9 @@ public final class Member {
   private final Pace applyPace;
 
   private Disk disk;
+  private final Map<String, PeerServer.Answering> peerRoutes = new HashMap<>();
   private Replica replica;
+  private ServiceContext services;
   private Pipeline pipeline;
   private IdleStreams streams;
   private long wallOriginMillis = 1_700_000_000_000L;
@@ -136,6 +144,7 @@ public final class Member {
                 world.network().transport(this),
                 world.network().calls(this)),
             new ListenerOfLife(life));
+    replica.addPeerRoutes(peerRoutes::put);
     world.checks().started(this);
     drivers.clear();
     for (Replica.Driven driven : replica.agents()) {
@@ -151,7 +160,7 @@ public final class Member {
         () -> {
           serving = thisLife == life;
           world.trace().note("serves", number, life, 0);
-          if (serving && hasStreams && !replica.membership().isLearner()) {
+          if (serving && hasStreams && !replica.machine().membership().isLearner()) {
             streams = new IdleStreams(this);
           }
         });
@@ -160,22 +169,25 @@ public final class Member {
 
   /// Serves puts and streams, and leaves out what only other requests need.
   private Pipeline newPipeline() {
-    ServiceContext context =
-        new ServiceContext(
-            new ServiceContext.Limits("", 0, 1 << 20, 0, Configs.ELECTION_MILLIS * 1_000_000L),
-            new ServiceContext.State(
-                replica.state(), replica.membership(), replica.applier(), replica.space(), null),
-            new ServiceContext.Consensus(
-                replica.raft(), replica.proposer(), replica.reads(), replica.ids(), null),
-            replica.renewals(),
-            replica.watches(),
-            replica.timers(),
-            new ResponseHeaders(1, replica.membership().self(), replica.applier()::headerTerm),
-            null,
-            replica.admission(),
-            null,
-            WatchTimes.NONE);
-    return new Pipeline(context, new StatusReporter(context), new Credentials(null, null), null);
+    services =
+        replica.serviceContext(
+            new ServiceParts(
+                new ServiceContext.Limits("", 0, 1 << 20, 0, Configs.ELECTION_MILLIS * 1_000_000L),
+                null,
+                null,
+                new BigReads.Limits(10_000, 1 << 20),
+                Runnable::run,
+                null,
+                WatchTimes.NONE));
+    return new Pipeline(services, new StatusReporter(services), new Credentials(null, null), null);
+  }
+
+  public ServiceContext services() {
+    return services;
+  }
+
+  public SnapshotTaker snapshotTaker() {
+    return new SnapshotTaker(machine().applyLoop(), machine().state());
   }
 
   public Pipeline pipeline() {
@@ -413,7 +425,8 @@ public final class Member {
     if (!ofDisk) {
       throw new Broken("the product's own invariants", cause);
     }
-    boolean replacing = disk.isStoreFull() && isUp() && replica.isInstallingSnapshot();
+    boolean replacing =
+        disk.isStoreFull() && isUp() && replica.machine().applyLoop().isInstalling();
     if (!mayFail && !replacing) {
       throw new Broken("only a failing disk stops a member", cause);
     }
@@ -464,6 +477,14 @@ public final class Member {
   /// This member's reading of a time of the world's.
   public long localNanos(long worldNanos) {
     return clock.getAsLong() - (world.time().now() - worldNanos);
+  }
+
+  public PeerServer.Answering peerRoute(String path) {
+    return peerRoutes.get(path);
+  }
+
+  public StateMachine machine() {
+    return replica.machine();
   }
 
   public Replica replica() {

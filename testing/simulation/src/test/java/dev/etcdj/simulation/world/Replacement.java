@@ -70,7 +70,7 @@ final class Replacement {
 
   private void ask(Member asked, Consumer<Member> request) {
     try {
-      if (asked.isServing() && !asked.isPaused() && !asked.replica().membership().isLearner()) {
+      if (asked.isServing() && !asked.isPaused() && !asked.machine().membership().isLearner()) {
         request.accept(asked);
       }
     } catch (EtcdException notNow) {
@@ -79,7 +79,7 @@ final class Replacement {
   }
 
   private void add(Member asked) {
-    var membership = asked.replica().membership();
+    var membership = asked.machine().membership();
     List<String> urls = List.of(Configs.peerUrl(newcomer));
     var known =
         membership.members().stream().filter(one -> one.peerUrls().equals(urls)).findFirst();
@@ -111,7 +111,7 @@ final class Replacement {
   }
 
   private void remove(Member asked) {
-    if (asked.replica().membership().member(victim.id()) != null) {
+    if (asked.machine().membership().member(victim.id()) != null) {
       world.checks().quorumCheckPutOff(victim);
       changes(asked).remove(victim.id(), _ -> {});
     }
@@ -128,18 +128,26 @@ final class Replacement {
     PromotionForwarder.Post nobody = (_, _, _, _, _) -> {};
     return new MemberChanges(
         new QuorumGuard(
-            strict, replica.membership(), world.network().transport(at)::activeSince, at.clock()),
+            strict,
+            replica.machine().membership(),
+            world.network().transport(at)::activeSince,
+            at.clock()),
         new Succession(
             replica.raft(),
-            replica.membership(),
-            replica.timers(),
-            replica.applier()::appliedTerm,
+            replica.machine().membership(),
+            replica.machine().timers(),
+            replica.machine().applier()::appliedTerm,
             2_000 * MILLI,
             at.clock()),
-        replica.proposer(),
-        replica.committedWait(),
+        replica.machine().proposer(),
+        replica.machine().committedWait(),
         new PromotionForwarder(
-            nobody, replica.raft(), replica.membership(), replica.timers(), 0, at.clock()),
+            nobody,
+            replica.raft(),
+            replica.machine().membership(),
+            replica.machine().timers(),
+            0,
+            at.clock()),
         _ -> {},
         () -> Instant.ofEpochMilli(1_700_000_000_000L + world.time().now() / MILLI));
   }

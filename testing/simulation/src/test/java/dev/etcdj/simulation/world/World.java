@@ -180,8 +180,8 @@ public final class World {
     for (Member member : members) {
       if (member.isServing()
           && !member.isPaused()
-          && !member.replica().space().isFull()
-          && member.replica().state().alarms().isActive(member.id(), AlarmType.NOSPACE)) {
+          && !member.machine().space().isFull()
+          && member.machine().state().alarms().isActive(member.id(), AlarmType.NOSPACE)) {
         AlarmRequest request =
             AlarmRequest.newBuilder()
                 .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
@@ -190,7 +190,7 @@ public final class World {
                 .build();
         var _ =
             member
-                .replica()
+                .machine()
                 .proposer()
                 .propose(InternalRaftRequest.ALARM_FIELD_NUMBER, request, _ -> {});
       }
@@ -218,7 +218,7 @@ public final class World {
   }
 
   private long applied(Member member) {
-    return member.isUp() ? member.replica().applier().appliedIndex() : -1;
+    return member.isUp() ? member.machine().applier().appliedIndex() : -1;
   }
 
   private boolean agree() {

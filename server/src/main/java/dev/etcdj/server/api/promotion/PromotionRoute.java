@@ -1,4 +1,4 @@
-package dev.etcdj.server.member;
+package dev.etcdj.server.api.promotion;
 
 import dev.etcdj.proto.etcdserverpb.MemberPromoteRequest;
 import dev.etcdj.proto.status.EtcdException;
@@ -22,10 +22,10 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Promotions that other members forward to this one, the leader (CLUS-100). Each goes through the
-/// pipeline like a client's own, with the token that came along.
-record PromotionRoute(Pipeline pipeline, Membership membership) {
-  void addTo(PeerServer server) {
+/// Handles the promotions that other members forward to the leader (CLUS-100). Each goes through
+/// the pipeline like a client's call, with the token of the original request.
+public record PromotionRoute(Pipeline pipeline, Membership membership) {
+  public void addTo(PeerServer server) {
     server.addHandler("POST", PromotionForwarder.PATH, this::promote);
   }
 
@@ -76,7 +76,7 @@ record PromotionRoute(Pipeline pipeline, Membership membership) {
     }
   }
 
-  /// Whoever forwards asks again for as long as the answer is 500.
+  /// The forwarding member retries while the status is 500.
   private static HttpReply refusal(String why) {
     if (why.equals(RpcError.MEMBER_NOT_FOUND.text())) {
       return HttpReply.error(404, PromotionForwarder.NOT_FOUND);

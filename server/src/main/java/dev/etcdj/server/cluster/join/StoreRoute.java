@@ -1,4 +1,4 @@
-package dev.etcdj.server.member;
+package dev.etcdj.server.cluster.join;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.proto.check.StorageException;
@@ -6,10 +6,15 @@ import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.cluster.propose.Proposer;
+import dev.etcdj.server.cluster.propose.RequestIds;
+import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.cluster.raftnode.RaftHandle;
+import dev.etcdj.server.durable.snapshot.SnapshotTaker;
 import dev.etcdj.server.durable.snapshot.StoreSnapshot;
-import dev.etcdj.server.member.replica.Replica;
 import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.statemachine.state.ApplyResult;
+import dev.etcdj.server.statemachine.state.ReplicatedState;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -18,8 +23,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 
-/// Gives a copy of this member's store to another member that begins anew (`Refetch`), and tells it
-/// the term. Numbers of 8 bytes, big-endian:
+/// Serves a copy of this member's store, and its current term, to a member that replaces its data
+/// (`Refetch`). Each field is a big-endian number of 8 bytes:
 ///
 /// ```
 /// request: 0, cluster or 0                → term
@@ -27,46 +32,64 @@ import java.util.SequencedMap;
 ///          2, cluster, copy, offset       → contents from there on, 1 MiB at most
 /// ```
 ///
-/// A copy is kept until a minute or two after a part of it was last read. A new one takes the place
-/// of those that were read to their end, and among [#MAX_COPIES] of the least recently read.
-final class StoreRoute {
-  static final String PATH = "/members/store";
+/// A copy is deleted one to two minutes after its last read. A new copy replaces those that were
+/// read completely and, at [#MAX_COPIES], the least recently read one.
+public final class StoreRoute {
+  public static final String PATH = "/members/store";
   static final int TERM = 0;
   static final int OPEN = 1;
   static final int READ = 2;
   static final int PART_BYTES = 1 << 20;
   private static final long KEEP_NANOS = 60_000_000_000L;
 
-  /// As many members of seven can begin anew at once. Each copy is a file as large as the store.
+  /// At most three of seven members can be without data. Each copy is a file as large as the store.
   private static final int MAX_COPIES = 3;
 
-  private final Replica replica;
+  private final RaftHandle raft;
+  private final Proposer proposer;
+  private final ReplicatedState state;
+  private final SnapshotTaker snapshots;
+  private final RequestIds ids;
+  private final Timers timers;
   private final Path folder;
 
-  /// By id; first the one that was not read for the longest time.
+  /// The copies by ID, least recently read first.
   @GuardedBy("this")
-  private final SequencedMap<Long, Kept> copies = new LinkedHashMap<>();
+  private final SequencedMap<Long, StoredCopy> copies = new LinkedHashMap<>();
 
   /// A copy that a member may be reading.
-  private static final class Kept {
+  private static final class StoredCopy {
     private final StoreSnapshot file;
-    private boolean readLately;
-    private boolean readToItsEnd;
+    private boolean recentlyRead;
+    private boolean fullyRead;
 
-    Kept(StoreSnapshot file) {
+    StoredCopy(StoreSnapshot file) {
       this.file = file;
     }
   }
 
-  /// @param folder for the copy
-  StoreRoute(Replica replica, Path folder) {
-    this.replica = replica;
+  /// @param folder holds the copies
+  public StoreRoute(
+      RaftHandle raft,
+      Proposer proposer,
+      ReplicatedState state,
+      SnapshotTaker snapshots,
+      RequestIds ids,
+      Timers timers,
+      Path folder) {
+    this.raft = raft;
+    this.proposer = proposer;
+    this.state = state;
+    this.snapshots = snapshots;
+    this.ids = ids;
+    this.timers = timers;
     this.folder = folder;
   }
 
-  void serve(byte[] body, PeerCalls.Answer answer) {
+  /// Handles one request. Never blocks.
+  public void serve(byte[] body, PeerCalls.Answer answer) {
     ByteBuffer request = ByteBuffer.wrap(body);
-    Membership membership = replica.membership();
+    Membership membership = state.membership();
     if (request.remaining() < 2 * Long.BYTES) {
       refuse(answer, "error unmarshalling request");
       return;
@@ -76,7 +99,7 @@ final class StoreRoute {
     if (cluster != 0 && cluster != membership.clusterId()) {
       refuse(answer, "cluster ID mismatch");
     } else if (kind == TERM) {
-      answer.done(200, numbers(replica.raft().view().term()));
+      answer.done(200, numbers(raft.view().term()));
     } else if (kind == OPEN) {
       open(answer);
     } else if (request.remaining() == 2 * Long.BYTES) {
@@ -92,38 +115,35 @@ final class StoreRoute {
     answer.done(409, why.getBytes(StandardCharsets.UTF_8));
   }
 
-  /// A request that changes nothing goes through the log first: when it is applied here, so is all
-  /// that the leader had before, an alarm for this member included.
+  /// Proposes a request without effect first. Once it is applied, this member has applied all
+  /// earlier entries, including any CORRUPT alarm for itself.
   private void open(PeerCalls.Answer answer) {
     var _ =
-        replica
-            .proposer()
-            .propose(
-                InternalRaftRequest.ALARM_FIELD_NUMBER,
-                AlarmRequest.getDefaultInstance(),
-                result -> {
-                  if (result instanceof ApplyResult.Refused(var why)) {
-                    refuse(answer, why.text());
-                  } else if (isCorrupt()) {
-                    refuse(answer, "it is corrupt itself");
-                  } else {
-                    copy(answer);
-                  }
-                });
+        proposer.propose(
+            InternalRaftRequest.ALARM_FIELD_NUMBER,
+            AlarmRequest.getDefaultInstance(),
+            result -> {
+              if (result instanceof ApplyResult.Refused(var why)) {
+                refuse(answer, why.text());
+              } else if (isCorrupt()) {
+                refuse(answer, "it is corrupt itself");
+              } else {
+                copy(answer);
+              }
+            });
   }
 
   private boolean isCorrupt() {
-    return replica.state().alarms().isActive(replica.membership().self(), AlarmType.CORRUPT);
+    return state.alarms().isActive(state.membership().self(), AlarmType.CORRUPT);
   }
 
   private void copy(PeerCalls.Answer answer) {
     var _ =
-        replica
-            .snapshots()
+        snapshots
             .take()
             .thenApplyAsync(
                 taken -> {
-                  makeRoom();
+                  evict();
                   return StoreSnapshot.write(folder, taken.metadata(), taken.view());
                 },
                 task -> Thread.ofVirtual().name("store-for-peer").start(task))
@@ -138,53 +158,53 @@ final class StoreRoute {
                       numbers(
                           keep(written),
                           written.bytes(),
-                          replica.membership().clusterId(),
+                          state.membership().clusterId(),
                           written.metadata().index(),
                           written.metadata().term()));
                 });
   }
 
-  private synchronized void makeRoom() {
+  private synchronized void evict() {
     List.copyOf(copies.entrySet()).stream()
-        .filter(copy -> copy.getValue().readToItsEnd)
-        .forEach(copy -> forget(copy.getKey()));
+        .filter(copy -> copy.getValue().fullyRead)
+        .forEach(copy -> delete(copy.getKey()));
     if (copies.size() == MAX_COPIES) {
-      forget(copies.firstEntry().getKey());
+      delete(copies.firstEntry().getKey());
     }
   }
 
   private synchronized long keep(StoreSnapshot written) {
-    // Another may have been written meanwhile.
-    makeRoom();
-    long id = replica.ids().next();
-    copies.put(id, new Kept(written));
-    forgetUnlessRead(id);
+    // Another request may have added a copy in the meantime.
+    evict();
+    long id = ids.next();
+    copies.put(id, new StoredCopy(written));
+    scheduleExpiry(id);
     return id;
   }
 
-  private void forgetUnlessRead(long id) {
-    var _ = replica.timers().after(KEEP_NANOS, () -> look(id));
+  private void scheduleExpiry(long id) {
+    var _ = timers.after(KEEP_NANOS, () -> expireIfIdle(id));
   }
 
-  private synchronized void look(long id) {
-    Kept copy = copies.get(id);
-    if (copy != null && copy.readLately) {
-      copy.readLately = false;
-      forgetUnlessRead(id);
+  private synchronized void expireIfIdle(long id) {
+    StoredCopy copy = copies.get(id);
+    if (copy != null && copy.recentlyRead) {
+      copy.recentlyRead = false;
+      scheduleExpiry(id);
     } else {
-      forget(id);
+      delete(id);
     }
   }
 
-  private synchronized void forget(long id) {
-    Kept copy = copies.remove(id);
+  private synchronized void delete(long id) {
+    StoredCopy copy = copies.remove(id);
     if (copy != null) {
       copy.file.close();
     }
   }
 
   private synchronized void read(long id, long offset, PeerCalls.Answer answer) {
-    Kept copy = copies.get(id);
+    StoredCopy copy = copies.get(id);
     if (copy == null) {
       refuse(answer, "the copy is gone");
       return;
@@ -192,8 +212,8 @@ final class StoreRoute {
     try {
       byte[] part = copy.file.read(offset, PART_BYTES);
       copies.putLast(id, copy);
-      copy.readLately = true;
-      copy.readToItsEnd = offset + part.length >= copy.file.bytes();
+      copy.recentlyRead = true;
+      copy.fullyRead = offset + part.length >= copy.file.bytes();
       answer.done(200, part);
     } catch (IOException | StorageException e) {
       refuse(answer, e.toString());

@@ -1,4 +1,4 @@
-package dev.etcdj.server.member;
+package dev.etcdj.server.cluster.join;
 
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.ConfState;
@@ -16,21 +16,21 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionException;
 
-/// Asks other members what [StoreRoute] answers.
+/// The client of [StoreRoute]. Its methods block.
 record StoreRequests(PeerClient client) implements RunningCluster {
   private static final long ANSWER_NANOS = 10_000_000_000L;
 
-  /// A large store takes a while to be written.
+  /// The other member writes the whole copy before it responds.
   private static final long COPY_NANOS = 3_600_000_000_000L;
 
   private static final int MAX_ANSWER_BYTES = 2 * StoreRoute.PART_BYTES;
   private static final int MAX_TRIES = 5;
 
-  /// A member does not give what it is asked for; the message says why.
-  private static final class NotGiven extends Exception {
+  /// A member refused a request or did not respond. The message names the cause.
+  private static final class RequestFailed extends Exception {
     private static final long serialVersionUID = 1L;
 
-    NotGiven(String why) {
+    RequestFailed(String why) {
       super(why);
     }
   }
@@ -42,7 +42,7 @@ record StoreRequests(PeerClient client) implements RunningCluster {
     for (String url : peerUrls) {
       try {
         return copyFrom(url, clusterId, out);
-      } catch (NotGiven refused) {
+      } catch (RequestFailed refused) {
         refusals.append("; ").append(url).append(": ").append(refused.getMessage());
       }
     }
@@ -52,7 +52,7 @@ record StoreRequests(PeerClient client) implements RunningCluster {
   }
 
   private Copy copyFrom(String url, long clusterId, OutputStream out)
-      throws NotGiven, IOException, StartException {
+      throws RequestFailed, IOException, StartException {
     ByteBuffer copy = ask(url, COPY_NANOS, StoreRoute.OPEN, clusterId);
     long id = copy.getLong();
     long bytes = copy.getLong();
@@ -74,7 +74,7 @@ record StoreRequests(PeerClient client) implements RunningCluster {
     for (int tries = 1; ; tries++) {
       try {
         return ask(url, ANSWER_NANOS, StoreRoute.READ, cluster, id, at).array();
-      } catch (NotGiven refused) {
+      } catch (RequestFailed refused) {
         if (tries == MAX_TRIES) {
           throw new StartException(
               "%s began to send its store and stopped: %s".formatted(url, refused.getMessage()),
@@ -89,14 +89,14 @@ record StoreRequests(PeerClient client) implements RunningCluster {
     for (String url : member.peerUrls()) {
       try {
         return OptionalLong.of(ask(url, ANSWER_NANOS, StoreRoute.TERM, clusterId).getLong());
-      } catch (NotGiven refused) {
+      } catch (RequestFailed refused) {
         // The next URL may work.
       }
     }
     return OptionalLong.empty();
   }
 
-  private ByteBuffer ask(String url, long timeoutNanos, long... request) throws NotGiven {
+  private ByteBuffer ask(String url, long timeoutNanos, long... request) throws RequestFailed {
     ByteBuffer body = ByteBuffer.allocate(Long.BYTES * request.length);
     body.asLongBuffer().put(request);
     PeerClient.Response response;
@@ -113,11 +113,11 @@ record StoreRequests(PeerClient client) implements RunningCluster {
                   MAX_ANSWER_BYTES)
               .join();
     } catch (CompletionException failure) {
-      throw new NotGiven(String.valueOf(failure.getCause()));
+      throw new RequestFailed(String.valueOf(failure.getCause()));
     }
     if (response.status() != 200) {
       String why = new String(response.body(), StandardCharsets.UTF_8).strip();
-      throw new NotGiven(response.status() == 404 ? "it is no member of etcd-j" : why);
+      throw new RequestFailed(response.status() == 404 ? "it is no member of etcd-j" : why);
     }
     return ByteBuffer.wrap(response.body());
   }

@@ -1,4 +1,4 @@
-package dev.etcdj.server.member;
+package dev.etcdj.server.cluster.join;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// What a running cluster says of itself to a member that has no data yet. Blocks; used before any
-/// thread of the member runs.
-record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
+/// Queries a running cluster for a member that has no data yet. Its methods block, and run before
+/// the member's threads start.
+public record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
   private static final Logger LOG = LoggerFactory.getLogger(RemoteCluster.class);
   private static final long JOIN_NANOS = 10_000_000_000L;
   private static final long PROBE_NANOS = 1_000_000_000L;
@@ -49,13 +49,12 @@ record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
 
   private record Answer(long clusterId, List<Member> members) {}
 
-  /// What a member says of itself and of the cluster; null where it names no version.
+  /// A member's own version and its cluster version. A version that it omits is null.
   private record PeerVersions(
       long id, @Nullable ReleaseNumber server, @Nullable ReleaseNumber cluster) {}
 
-  /// Ids of the listed members as the cluster knows them (CLUS-14). One that has run before must
-  /// not join without its data either: until a leader reaches it, it could vote against its
-  /// promises.
+  /// Fetches the IDs that the cluster has for the listed members (CLUS-14). A member that has run
+  /// before must not join without its data, because it could vote twice in a term.
   @Override
   public InitialCluster join(ServerConfig config) throws StartException {
     InitialCluster listed = InitialCluster.of(config);
@@ -109,8 +108,8 @@ record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
     return new StoreRequests(client);
   }
 
-  /// A member that the others already know as started must not begin anew: its data is gone, and
-  /// with it promises it made (CLUS-12). No answer means that the others begin too.
+  /// Refuses to bootstrap a member that the others know as started, because it has lost its votes
+  /// and entries (CLUS-12). If no member responds, the whole cluster is new.
   @Override
   public void requireNew(InitialCluster cluster) throws StartException {
     Answer answer = firstAnswer(others(cluster), PROBE_NANOS, false);
@@ -127,7 +126,7 @@ record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
     }
   }
 
-  /// A member tells the others its client URLs when it first starts.
+  /// A member publishes its client URLs when it first starts.
   private static void requireNeverStarted(Member member) throws StartException {
     if (!member.clientUrls().isEmpty()) {
       throw new StartException(
@@ -136,7 +135,7 @@ record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
     }
   }
 
-  /// Says what both sides have, because the one that is wrong is an operator's flag.
+  /// Lists the URLs of both sides, so that the operator can correct the flag.
   private static StartException mismatch(String what, List<Member> remotes, List<Member> listed) {
     return new StartException(
         "error validating peerURLs: %s: the cluster has %s, --initial-cluster has %s"
@@ -150,7 +149,7 @@ record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
         .collect(Collectors.joining(","));
   }
 
-  /// CLUS-15: a member that is older than the cluster would not know what to do with its log.
+  /// CLUS-15: a member that is older than the cluster cannot apply the cluster's log.
   private void requireCompatible(List<Member> members, long self) throws StartException {
     Retries retries = new Retries(RETRY_LIMIT, RETRY_PAUSE);
     List<PeerVersions> peers = versions(members, self, JOIN_NANOS);

@@ -1,0 +1,306 @@
+package dev.etcdj.server.member;
+
+import dev.etcdj.mvcc.backend.BackendOptions;
+import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.server.api.grpc.GrpcServices;
+import dev.etcdj.server.api.login.Credentials;
+import dev.etcdj.server.api.login.TokenOptions;
+import dev.etcdj.server.api.service.BigReads;
+import dev.etcdj.server.api.service.Pipeline;
+import dev.etcdj.server.api.service.ServiceContext;
+import dev.etcdj.server.api.service.StatusReporter;
+import dev.etcdj.server.api.service.TokenAuthenticator;
+import dev.etcdj.server.cluster.join.RemoteCluster;
+import dev.etcdj.server.cluster.memory.MemoryBudget;
+import dev.etcdj.server.cluster.memory.MemoryShare;
+import dev.etcdj.server.cluster.peer.Dialer;
+import dev.etcdj.server.cluster.peer.HttpPeerTransport;
+import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.cluster.peer.PeerClient;
+import dev.etcdj.server.cluster.peer.PeerIdentity;
+import dev.etcdj.server.cluster.peer.PeerServer;
+import dev.etcdj.server.cluster.peer.PeerTimeouts;
+import dev.etcdj.server.cluster.raftnode.RaftLoop;
+import dev.etcdj.server.cluster.raftnode.RaftTraceLog;
+import dev.etcdj.server.cluster.version.Version;
+import dev.etcdj.server.cluster.version.VersionMonitor;
+import dev.etcdj.server.config.Feature;
+import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.config.Urls;
+import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.MemberLog;
+import dev.etcdj.server.durable.MemberStorage;
+import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.durable.snapshot.SnapshotFiles;
+import dev.etcdj.server.durable.snapshot.SnapshotTaker;
+import dev.etcdj.server.member.RunningMember.StorageOpener;
+import dev.etcdj.server.member.metrics.Metrics;
+import dev.etcdj.server.member.replica.Limits;
+import dev.etcdj.server.member.replica.Replica;
+import dev.etcdj.server.member.replica.ServiceParts;
+import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.member.replica.Wakeups;
+import dev.etcdj.server.member.tracing.RequestTracing;
+import dev.etcdj.server.membership.Membership;
+import dev.etcdj.server.statemachine.agent.AgentThreads;
+import dev.etcdj.server.transport.http.ConnectionLimit;
+import dev.etcdj.server.transport.http.EventLoops;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Random;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Builds the parts of a member in dependency order and connects them. It opens the storage, but
+/// no port listens and no agent runs until [RunningMember] starts them.
+///
+/// Where two parts call each other, the first gets a [Deferred] reference to the second. No part
+/// gets a reference to this object.
+final class MemberParts {
+  final Wakeups wakeups = new Wakeups();
+  final SlowWork slowWork = new SlowWork();
+  final Certificates certificates;
+  final EventLoops peerLoops;
+  final Metrics metrics;
+  // Null if tracing is off, so that its classes are not loaded.
+  final @Nullable RequestTracing tracing;
+  final HttpPeerTransport transport;
+  final Replica replica;
+  final VersionMonitor versionMonitor;
+  final ServiceContext context;
+  final GrpcServices services;
+  final PeerServer peerServer;
+  final ClientListener clients;
+  final AgentThreads threads;
+
+  /// @throws StartException if the certificates or the stored data cannot be used
+  MemberParts(
+      ServerConfig config,
+      TokenOptions tokens,
+      MemoryBudget memory,
+      LongSupplier nanoClock,
+      StorageOpener opener,
+      MemberLifecycle lifecycle)
+      throws StartException {
+    Deferred<Replica> laterReplica = new Deferred<>();
+    Deferred<SnapshotTaker> laterTaker = new Deferred<>();
+    Deferred<VersionMonitor> laterVersions = new Deferred<>();
+    Deferred<GrpcServices> laterServices = new Deferred<>();
+    Runnable onRemoved = () -> lifecycle.failAsRemoved(laterReplica.get().machine().timers());
+
+    // Storage. A member without data asks its peers first.
+    this.certificates = Certificates.load(config, InstantSource.system());
+    this.peerLoops = new EventLoops("peer", 1, config.peers().isLocal());
+    Path snapshotFolder = DataDir.of(config.storage()).snap();
+    SnapshotFiles snapshotFiles = new SnapshotFiles(snapshotFolder);
+    Dialer dialer = dialer(config, peerLoops, certificates);
+    BackendEvents backendEvents = new BackendEvents();
+    BackendOptions backendOptions =
+        BackendOptions.of(nanoClock, wakeups.backend())
+            .withCadence(config.storage().backendBatchLimit(), config.storage().backendBatchNanos())
+            .withBatchBytes(memory.bytes(MemoryShare.MEMTABLE))
+            .withListener(backendEvents);
+    MemberStorage storage;
+    try {
+      DataDir.of(config.storage()).requireRestoreFinished();
+      storage =
+          opener.open(
+              config,
+              backendOptions,
+              memory.bytes(MemoryShare.RAFT_LOG),
+              new RemoteCluster(new PeerClient(dialer)));
+    } catch (StartException | RuntimeException e) {
+      peerLoops.close();
+      throw e;
+    }
+    long self = storage.log().metadata().nodeId();
+    long clusterId = storage.log().metadata().clusterId();
+
+    // Metrics and tracing.
+    this.metrics =
+        metrics(
+            config, self, () -> clusterMinor(laterReplica.get().machine().membership()), nanoClock);
+    this.tracing =
+        config.tracing().enabled() ? new RequestTracing(config.tracing(), nanoClock) : null;
+    MemberMetrics memberMetrics = new MemberMetrics(metrics, InstantSource.system());
+    backendEvents.onCommit(memberMetrics::committed);
+
+    // The peer transport and the replica.
+    SnapshotTransfers snapshots =
+        new SnapshotTransfers(snapshotFolder, snapshotFiles, laterTaker, memberMetrics, nanoClock);
+    this.transport =
+        new HttpPeerTransport(
+            new PeerIdentity(
+                self, clusterId, Version.ETCD, Urls.texts(config.identity().peerUrls())),
+            new PeerLink(laterReplica, snapshots, onRemoved),
+            metrics.network(),
+            dialer,
+            nanoClock,
+            InstantSource.system());
+    ReplicaEvents events =
+        new ReplicaEvents(
+            lifecycle,
+            () -> laterVersions.get().termBegan(),
+            onRemoved,
+            metrics,
+            memberMetrics,
+            config.timing(),
+            tracing,
+            nanoClock);
+    try {
+      // This reads all stored data, so it can find damage that opening the files did not.
+      this.replica =
+          new Replica(
+              config,
+              Limits.within(memory),
+              storage,
+              wakeups,
+              replicaSeams(transport, nanoClock),
+              events);
+    } catch (StorageException damaged) {
+      storage.log().wal().close();
+      storage.backend().close();
+      transport.close();
+      peerLoops.close();
+      throw new StartException(damaged.getMessage() + MemberLog.remedy(damaged), damaged);
+    }
+    laterReplica.set(replica);
+    backendEvents.onFailure(lifecycle::fail);
+    backendEvents.onSpaceChange(replica::spaceChanged);
+    RaftLoop raft = replica.raft();
+    StateMachine machine = replica.machine();
+    SnapshotTaker taker = new SnapshotTaker(machine.applyLoop(), machine.state());
+    laterTaker.set(taker);
+    this.versionMonitor =
+        new VersionMonitor(
+            machine.membership(),
+            raft,
+            machine.proposer(),
+            transport.client(),
+            machine.state().downgrade(),
+            Version.ETCD);
+    laterVersions.set(versionMonitor);
+
+    // The client services.
+    Credentials credentials = credentials(config, tokens, machine, slowWork, nanoClock);
+    Consumer<Boolean> setServing =
+        serving -> laterServices.get().setServing(serving && !lifecycle.isClosed());
+    this.context =
+        replica.serviceContext(
+            new ServiceParts(
+                serviceLimits(config),
+                Defragmentations.of(config, machine, metrics, setServing, nanoClock),
+                Reconfiguration.of(config, raft, machine, transport, memberMetrics, nanoClock),
+                new BigReads.Limits(10_000, memory.maxResponseBytes()),
+                slowWork.bigReads(),
+                snapshots::open,
+                new WatchClock(metrics.storage(), nanoClock)));
+    StatusReporter status = new StatusReporter(context);
+    Pipeline pipeline =
+        new Pipeline(
+            context, status, credentials, new TokenAuthenticator(context, credentials.tokens()));
+    this.services = new GrpcServices(pipeline, metrics.grpc()::sentAlong);
+    laterServices.set(services);
+
+    // The ports and the threads.
+    DescriptorShares shares = DescriptorShares.ofProcess();
+    MemberVersions versions = new MemberVersions(machine.membership(), status);
+    this.peerServer =
+        new PeerServer(
+            peerLoops,
+            new ConnectionLimit("peer", shares.peers(), metrics.connections("peer")),
+            transport,
+            machine.membership(),
+            versions);
+    replica.addPeerRoutes(peerServer::answer);
+    PeerRoutes.serve(peerServer, raft, machine, taker, pipeline, snapshotFolder);
+    memberMetrics.bind(raft, machine, context, replica.counters(), memory);
+    certificates.bind(metrics);
+    this.clients =
+        new ClientListener(
+            config,
+            certificates.clients(),
+            pipeline,
+            services,
+            status,
+            versions,
+            metrics,
+            tracing == null ? List.of(metrics.grpc()) : List.of(metrics.grpc(), tracing),
+            new ConnectionLimit("client", shares.clients(), metrics.connections("client")),
+            peerLoops);
+    clients.whenLost(lifecycle::fail);
+    peerLoops.whenLost(lifecycle::fail);
+    this.threads = new AgentThreads(lifecycle::fail);
+  }
+
+  private static Dialer dialer(ServerConfig config, EventLoops loops, Certificates certificates) {
+    return new Dialer(
+        loops,
+        certificates.peers(),
+        PeerTimeouts.of(config.timing()),
+        config.features().has(Feature.SET_MEMBER_LOCAL_ADDR)
+            ? config.identity().outwardAddress()
+            : null);
+  }
+
+  private static Metrics metrics(
+      ServerConfig config, long self, Supplier<String> clusterVersion, LongSupplier nanoClock) {
+    return new Metrics(
+        new Metrics.About(
+            self,
+            Version.ETCD,
+            Version.OWN,
+            clusterVersion,
+            config.features().states(),
+            config.http().extensiveMetrics()),
+        nanoClock);
+  }
+
+  /// Returns the major and minor cluster version, or an empty string until it is decided.
+  private static String clusterMinor(Membership membership) {
+    String version = membership.clusterVersion();
+    return version == null ? "" : version.substring(0, version.lastIndexOf('.'));
+  }
+
+  private static Replica.Seams replicaSeams(HttpPeerTransport transport, LongSupplier nanoClock) {
+    Random random = new Random(new SecureRandom().nextLong());
+    return new Replica.Seams(
+        nanoClock,
+        System.currentTimeMillis(),
+        random::nextInt,
+        new RaftTraceLog(),
+        transport,
+        PeerCalls.by(transport.client()));
+  }
+
+  private static Credentials credentials(
+      ServerConfig config,
+      TokenOptions tokens,
+      StateMachine machine,
+      SlowWork slowWork,
+      LongSupplier nanoClock) {
+    return Credentials.of(
+        tokens,
+        config.auth().bcryptCost(),
+        machine.state().auth(),
+        machine.timers(),
+        new Credentials.Seams(
+            nanoClock,
+            InstantSource.system(),
+            new SecureRandom()::nextBytes,
+            slowWork.passwords()));
+  }
+
+  private static ServiceContext.Limits serviceLimits(ServerConfig config) {
+    return new ServiceContext.Limits(
+        Version.ETCD,
+        config.limits().maxTxnOps(),
+        config.limits().maxRequestBytes(),
+        config.limits().quotaBackendBytes(),
+        config.timing().electionNanos());
+  }
+}

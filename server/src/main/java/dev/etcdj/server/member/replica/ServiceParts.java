@@ -1,0 +1,24 @@
+package dev.etcdj.server.member.replica;
+
+import dev.etcdj.server.api.service.BigReads;
+import dev.etcdj.server.api.service.ServiceContext;
+import dev.etcdj.server.api.service.WatchTimes;
+import dev.etcdj.server.cluster.reconfig.MemberChanges;
+import dev.etcdj.server.durable.snapshot.SnapshotSource;
+import dev.etcdj.server.statemachine.space.Defragmentation;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/// The parts of the client services that need threads, ports or metrics, and that the owner of a
+/// [Replica] therefore supplies.
+///
+/// @param snapshots opens a snapshot of the applied state for a backup
+public record ServiceParts(
+    ServiceContext.Limits limits,
+    Defragmentation defragmentation,
+    MemberChanges changes,
+    BigReads.Limits bigReadLimits,
+    Executor bigReadThreads,
+    Supplier<CompletableFuture<SnapshotSource>> snapshots,
+    WatchTimes watchTimes) {}
