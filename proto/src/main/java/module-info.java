@@ -22,5 +22,6 @@ module dev.etcdj.proto {
   exports dev.etcdj.proto.v3electionpb;
   exports dev.etcdj.proto.v3lockpb;
   exports dev.etcdj.proto.walpb;
-  exports dev.etcdj.proto.x509;
+  exports dev.etcdj.proto.x509 to
+      dev.etcdj.client;
 }
