@@ -185,8 +185,14 @@ public final class Lessor implements LeaseListener {
     return first != null && first.dueNanos - nanoClock.getAsLong() <= 0;
   }
 
-  /// Whether a lease has expired that is not revoked yet. Looks at all of them. Any thread.
-  public synchronized boolean hasExpired() {
+  /// Whether an expired lease or its keys may still exist. Looks at all leases. Any thread.
+  public boolean hasExpired() {
+    // A revoke removes the deadline before it commits the deletion of the keys, so check in that
+    // order.
+    return hasExpiredDeadline() || leases.isDeletingKeys();
+  }
+
+  private synchronized boolean hasExpiredDeadline() {
     long now = nanoClock.getAsLong();
     return deadlines.values().stream().anyMatch(deadline -> deadline.expiryNanos - now <= 0);
   }

@@ -204,6 +204,7 @@ public final class Executor {
     state.leases().remove(id, txn.batch());
     stamp(txn.batch(), index, term);
     txn.commit();
+    state.leases().keysDeleted();
     return new ApplyResult.Revoked(revision);
   }
 

@@ -38,6 +38,10 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
   @OwnedBy("apply-loop")
   private final Map<ByteString, LeaseRecord> leaseByKey = new HashMap<>();
 
+  /// Whether a revoke has detached keys and not yet committed their deletion.
+  @GuardedBy("this")
+  private boolean deletingKeys;
+
   /// Set while the member is put together, before the apply loop runs.
   private LeaseListener listener = LeaseListener.NONE;
 
@@ -152,7 +156,18 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     List<ByteString> keys = new ArrayList<>(lease.keys.values());
     lease.keys.clear();
     keys.forEach(leaseByKey::remove);
+    deletingKeys = !keys.isEmpty();
     return keys;
+  }
+
+  /// Records that the deletion of the keys from [#detachKeys] is committed. Apply loop only.
+  public synchronized void keysDeleted() {
+    deletingKeys = false;
+  }
+
+  /// Whether reads may still see the keys of a lease that is being revoked. Any thread.
+  public synchronized boolean isDeletingKeys() {
+    return deletingKeys;
   }
 
   /// Removes the record of a lease, in the batch that deletes its keys (LEASE-33), and forgets it.

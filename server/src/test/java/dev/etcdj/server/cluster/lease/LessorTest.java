@@ -119,6 +119,20 @@ class LessorTest {
   }
 
   @Test
+  void anExpiredLeaseCountsUntilItsKeysAreDeleted() {
+    lead(1);
+    inUnit(unit -> leases.grant(1, 10, unit));
+    leases.attach(ByteString.copyFromUtf8("a"), 1);
+    nanos.addAndGet(10 * SECOND);
+    assertTrue(lessor.hasExpired());
+    leases.detachKeys(1);
+    inUnit(unit -> leases.remove(1, unit));
+    assertTrue(lessor.hasExpired());
+    leases.keysDeleted();
+    assertFalse(lessor.hasExpired());
+  }
+
+  @Test
   void keepAliveMovesExpiryButNeverResurrects() {
     lead(1);
     inUnit(unit -> leases.grant(1, 10, unit));
