@@ -36,13 +36,6 @@
       <artifactId>jline-terminal-ffm</artifactId>
       <scope>runtime</scope>
     </dependency>
-    <!-- The client's other transport, which no command uses: a class that is missing is looked for in
-         every jar, so each costs time at the start. -->
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-netty</artifactId>
-      <scope>test</scope>
-    </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>

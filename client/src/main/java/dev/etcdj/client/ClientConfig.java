@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// @param tokens the source of auth tokens; used only if `user` is null
 /// @param user the credentials to log in with; null if the client does not log in
 /// @param observers the hooks for metrics and traces
-/// @param quickStart see [#withQuickStart]
+/// @param quickStart has no effect
 public record ClientConfig(
     List<String> endpoints,
     Duration connectTimeout,
@@ -158,9 +158,10 @@ public record ClientConfig(
     return toBuilder().addObserver(value).build();
   }
 
-  /// Returns a copy that uses a transport which loads faster, for a program that exits after a few
-  /// calls. That transport connects to one member at a time and uses the first address of a host.
-  /// It supports neither SRV names nor `local://` endpoints.
+  /// Returns a copy with this value of `quickStart`.
+  ///
+  /// @deprecated The setting has no effect: all clients use the same transport.
+  @Deprecated
   public ClientConfig withQuickStart(boolean value) {
     Builder builder = toBuilder();
     builder.quickStart = value;

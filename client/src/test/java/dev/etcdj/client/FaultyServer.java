@@ -1,12 +1,17 @@
 package dev.etcdj.client;
 
+import dev.etcdj.client.eventloop.SharedEventLoops;
 import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /// A gRPC server on a loopback socket whose services misbehave as a test wants.
@@ -34,6 +39,23 @@ public final class FaultyServer implements AutoCloseable {
     }
     try {
       return new FaultyServer(builder.build().start());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /// Serves on a Unix domain socket.
+  public static FaultyServer start(Path file, BindableService service) {
+    try {
+      return new FaultyServer(
+          NettyServerBuilder.forAddress(UnixDomainSocketAddress.of(file))
+              .channelType(NioServerDomainSocketChannel.class)
+              .bossEventLoopGroup(SharedEventLoops.shared())
+              .workerEventLoopGroup(SharedEventLoops.shared())
+              .withChildOption(ChannelOption.SO_KEEPALIVE, null)
+              .addService(service)
+              .build()
+              .start());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

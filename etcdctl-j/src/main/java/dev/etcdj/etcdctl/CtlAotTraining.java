@@ -111,8 +111,9 @@ final class CtlAotTraining {
     private static final int END_STREAM = 1;
     private static final int END_HEADERS = 4;
 
-    /// `:status: 200`, and `grpc-status: 0`.
-    private static final byte[] OK = {(byte) 0x88};
+    /// `:status: 200` with gRPC's content type, and `grpc-status: 0`.
+    private static final byte[] OK =
+        "\210\0\014content-type\020application/grpc".getBytes(StandardCharsets.ISO_8859_1);
 
     private static final byte[] ENDED =
         "\0\013grpc-status\0010".getBytes(StandardCharsets.US_ASCII);

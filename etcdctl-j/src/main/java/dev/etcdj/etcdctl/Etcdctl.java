@@ -1,5 +1,6 @@
 package dev.etcdj.etcdctl;
 
+import dev.etcdj.client.eventloop.SharedEventLoops;
 import dev.etcdj.etcdctl.command.CtlCommand;
 import dev.etcdj.etcdctl.command.Session;
 import dev.etcdj.etcdctl.console.Console;
@@ -39,6 +40,7 @@ public final class Etcdctl {
             environment);
     Runtime.getRuntime().addShutdownHook(new Interruption(console, Thread.currentThread()));
     int exit = run(arguments, console);
+    SharedEventLoops.stopBeforeExit();
     // Nothing is left to tidy that the end of the process does not.
     Runtime.getRuntime().halt(exit);
   }

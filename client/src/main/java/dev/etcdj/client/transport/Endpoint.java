@@ -114,7 +114,7 @@ public record Endpoint(String text, String host, int port, Tls tls) {
 
   /// Whether `host` is the name of SRV records.
   boolean isSrv() {
-    return host.startsWith("_") && host.contains("._tcp.");
+    return socketFile().isEmpty() && host.startsWith("_") && host.contains("._tcp.");
   }
 
   /// Resolves the name. Blocks when `host` is a name.

@@ -13,12 +13,17 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.net.UnixDomainSocketAddress;
 import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -26,10 +31,11 @@ import javax.naming.NamingException;
 import org.jspecify.annotations.Nullable;
 
 /// Hands gRPC's balancer the list of endpoints that a target of the form
-/// `etcd-endpoints:///host:port,host:port` spells out: every address of a host, and every target of
-/// SRV records. Names are looked up again when a connection is lost and every 30 seconds, so that
-/// members may move and new ones are found. While a lookup fails, its last result stays in use.
-/// Thread: gRPC's synchronization context; one lookup at a time runs on its offload executor.
+/// `etcd-endpoints:///endpoint,endpoint` spells out: every address of a host, every target of
+/// SRV records, and socket files. Names are looked up again when a connection is lost and every 30
+/// seconds, so that members may move and new ones are found. While a lookup fails, its last result
+/// stays in use. Thread: gRPC's synchronization context; one lookup at a time runs on its offload
+/// executor.
 final class EndpointResolver extends NameResolver {
   private static final String SCHEME = "etcd-endpoints";
   private static final long MIN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -55,11 +61,11 @@ final class EndpointResolver extends NameResolver {
   /// The target that stands for `endpoints`.
   static String target(List<Endpoint> endpoints) {
     Provider.register();
-    List<String> authorities = new ArrayList<>();
+    List<String> encoded = new ArrayList<>();
     for (Endpoint endpoint : endpoints) {
-      authorities.add(endpoint.authority().replace("[", "%5B").replace("]", "%5D"));
+      encoded.add(URLEncoder.encode(endpoint.text(), StandardCharsets.UTF_8));
     }
-    return SCHEME + ":///" + String.join(",", authorities);
+    return SCHEME + ":///" + String.join(",", encoded);
   }
 
   @Override
@@ -99,7 +105,9 @@ final class EndpointResolver extends NameResolver {
   private void resolve() {
     boolean literal = true;
     for (Endpoint endpoint : endpoints) {
-      literal &= NetUtil.createByteArrayFromIpAddressString(endpoint.host()) != null;
+      literal &=
+          endpoint.socketFile().isPresent()
+              || NetUtil.createByteArrayFromIpAddressString(endpoint.host()) != null;
     }
     Executor offload = args.getOffloadExecutor();
     if (literal || offload == null) {
@@ -130,7 +138,7 @@ final class EndpointResolver extends NameResolver {
     if (to != null) {
       resolvedNanos = System.nanoTime();
       schedule(found.hasValue() ? MAX_INTERVAL_NANOS : MIN_INTERVAL_NANOS);
-      var _ = to.onResult2(ResolutionResult.newBuilder().setAddressesOrError(found).build());
+      var unused = to.onResult2(ResolutionResult.newBuilder().setAddressesOrError(found).build());
     }
   }
 
@@ -157,6 +165,10 @@ final class EndpointResolver extends NameResolver {
         Attributes.newBuilder()
             .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, endpoint.authority())
             .build();
+    Optional<String> file = endpoint.socketFile();
+    if (file.isPresent()) {
+      return List.of(new EquivalentAddressGroup(UnixDomainSocketAddress.of(file.get()), authority));
+    }
     List<EquivalentAddressGroup> groups = new ArrayList<>();
     for (InetAddress address : InetAddress.getAllByName(endpoint.host())) {
       groups.add(
@@ -182,8 +194,8 @@ final class EndpointResolver extends NameResolver {
     @Override
     public NameResolver newNameResolver(URI target, NameResolver.Args args) {
       List<Endpoint> endpoints = new ArrayList<>();
-      for (String authority : target.getPath().substring(1).split(",", -1)) {
-        endpoints.add(Endpoint.parse(authority));
+      for (String encoded : target.getRawPath().substring(1).split(",", -1)) {
+        endpoints.add(Endpoint.parse(URLDecoder.decode(encoded, StandardCharsets.UTF_8)));
       }
       return new EndpointResolver(endpoints, args);
     }

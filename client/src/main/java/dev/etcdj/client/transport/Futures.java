@@ -1,5 +1,6 @@
 package dev.etcdj.client.transport;
 
+import dev.etcdj.client.eventloop.SharedEventLoops;
 import dev.etcdj.proto.status.EtcdException;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,5 +1,6 @@
 package dev.etcdj.client.transport;
 
+import dev.etcdj.client.eventloop.SharedEventLoops;
 import io.grpc.Channel;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
@@ -7,9 +8,11 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.local.LocalAddress;
 import io.netty.channel.local.LocalChannel;
+import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -19,48 +22,71 @@ import org.jspecify.annotations.Nullable;
 ///
 /// gRPC lets its pauses between connection attempts grow to two minutes, too long for a member that
 /// restarts in a second: while no endpoint is connected the pause is cut to [#RECONNECT_MILLIS].
-final class GrpcCarrier implements CallCarrier {
+final class GrpcCarrier {
   private static final long RECONNECT_MILLIS = 250;
 
-  private final ManagedChannel channel;
+  /// One for each type of socket that the endpoints have.
+  private final List<ManagedChannel> channels;
 
-  private GrpcCarrier(ManagedChannel channel) {
-    this.channel = channel;
-    keepConnecting();
+  private final Channel channel;
+
+  private GrpcCarrier(List<ManagedChannel> channels) {
+    this.channels = channels;
+    this.channel = channels.size() == 1 ? channels.getFirst() : new MixedChannel(channels);
+    channels.forEach(GrpcCarrier::keepConnecting);
   }
 
   /// @param tls null: plain text
   /// @throws UncheckedIOException when a TLS file cannot be read
   static GrpcCarrier open(
       List<Endpoint> endpoints, Transport.Options options, @Nullable TlsOptions tls) {
-    NettyChannelBuilder builder = builder(EndpointResolver.target(endpoints), tls);
-    builder
-        .eventLoopGroup(SharedEventLoops.shared())
-        .channelType(NioSocketChannel.class)
-        .withOption(
-            ChannelOption.CONNECT_TIMEOUT_MILLIS,
-            Math.toIntExact(options.connectTimeout().toMillis()));
-    return open(builder, options);
+    List<Endpoint> hosts = endpoints.stream().filter(e -> e.socketFile().isEmpty()).toList();
+    List<Endpoint> files = endpoints.stream().filter(e -> e.socketFile().isPresent()).toList();
+    List<NettyChannelBuilder> builders = new ArrayList<>();
+    if (!hosts.isEmpty()) {
+      builders.add(
+          builder(EndpointResolver.target(hosts), tls).channelType(NioSocketChannel.class));
+    }
+    if (!files.isEmpty()) {
+      builders.add(
+          builder(EndpointResolver.target(files), tls)
+              // Without an address type, gRPC does not compare it with those of the resolver.
+              .channelType(NioDomainSocketChannel.class, null)
+              // gRPC sets this TCP option, and Netty would log a warning for each connection.
+              .withOption(ChannelOption.SO_KEEPALIVE, null));
+    }
+    int connectMillis = Math.clamp(options.connectTimeout().toMillis(), 0, Integer.MAX_VALUE);
+    for (NettyChannelBuilder builder : builders) {
+      builder
+          .eventLoopGroup(SharedEventLoops.shared())
+          .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, connectMillis);
+    }
+    return new GrpcCarrier(builders.stream().map(builder -> build(builder, options)).toList());
   }
 
   /// To members in this JVM, without sockets.
   static GrpcCarrier local(List<String> endpoints, Transport.Options options) {
-    return open(
+    NettyChannelBuilder builder =
         builder(LocalResolverProvider.target(endpoints), null)
             .eventLoopGroup(SharedEventLoops.local())
-            .channelType(LocalChannel.class, LocalAddress.class),
-        options);
+            .channelType(LocalChannel.class, LocalAddress.class);
+    return new GrpcCarrier(List.of(build(builder, options)));
   }
 
-  private static GrpcCarrier open(NettyChannelBuilder builder, Transport.Options options) {
-    builder
+  private static ManagedChannel build(NettyChannelBuilder builder, Transport.Options options) {
+    Pings pings = options.pings();
+    if (pings.interval().isPositive()) {
+      builder.keepAliveTime(pings.interval().toNanos(), TimeUnit.NANOSECONDS);
+    }
+    if (pings.timeout().isPositive()) {
+      builder.keepAliveTimeout(pings.timeout().toNanos(), TimeUnit.NANOSECONDS);
+    }
+    return builder
         .directExecutor()
-        .keepAliveTime(options.pings().interval().toMillis(), TimeUnit.MILLISECONDS)
-        .keepAliveTimeout(options.pings().timeout().toMillis(), TimeUnit.MILLISECONDS)
         .maxInboundMessageSize(options.limits().responseBytes())
         .disableServiceConfigLookUp()
-        .defaultLoadBalancingPolicy("round_robin");
-    return new GrpcCarrier(builder.build());
+        .defaultLoadBalancingPolicy("round_robin")
+        .build();
   }
 
   private static NettyChannelBuilder builder(String target, @Nullable TlsOptions tls) {
@@ -74,50 +100,47 @@ final class GrpcCarrier implements CallCarrier {
     }
   }
 
-  @Override
-  public Channel channel() {
+  /// Where calls are made. They wait for a connection.
+  Channel channel() {
     return channel;
   }
 
-  @Override
-  public ScheduledExecutorService scheduler() {
+  /// A single thread: for timers, and for state that must have one owner.
+  ScheduledExecutorService scheduler() {
     return SharedEventLoops.shared().next();
   }
 
   /// Lets the next attempt start now, without the pause that failures have earned.
-  @Override
-  public void refused() {
-    channel.resetConnectBackoff();
+  void refused() {
+    channels.forEach(ManagedChannel::resetConnectBackoff);
   }
 
-  private void keepConnecting() {
+  private static void keepConnecting(ManagedChannel channel) {
     ConnectivityState state = channel.getState(false);
     if (state == ConnectivityState.SHUTDOWN) {
       return;
     }
     if (state == ConnectivityState.TRANSIENT_FAILURE) {
-      var _ =
+      var unused =
           SharedEventLoops.shared()
               .schedule(
                   () -> {
                     channel.resetConnectBackoff();
-                    keepConnecting();
+                    keepConnecting(channel);
                   },
                   RECONNECT_MILLIS,
                   TimeUnit.MILLISECONDS);
     } else {
-      channel.notifyWhenStateChanged(state, this::keepConnecting);
+      channel.notifyWhenStateChanged(state, () -> keepConnecting(channel));
     }
   }
 
-  @Override
-  public boolean isClosed() {
-    return channel.isShutdown();
+  boolean isClosed() {
+    return channels.getFirst().isShutdown();
   }
 
   /// Calls in flight end with CANCELED or UNAVAILABLE. Does not wait.
-  @Override
-  public void close() {
-    channel.shutdownNow();
+  void close() {
+    channels.forEach(ManagedChannel::shutdownNow);
   }
 }

@@ -37,10 +37,17 @@ public record TlsOptions(
 
   /// @throws IOException when a file cannot be read
   ChannelCredentials credentials() throws IOException {
-    return Netty.credentials(keys(), trusted());
+    // gRPC would prefer BoringSSL, which refuses some certificates before our verifier is asked.
+    SslContextBuilder context =
+        GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
+    KeyManager keys = keys();
+    if (keys != null) {
+      context.keyManager(keys);
+    }
+    return NettySslContextChannelCredentials.create(context.trustManager(trusted()).build());
   }
 
-  /// Sockets for the JDK's own transport.
+  /// Makes JDK sockets with these settings, for connections outside gRPC.
   ///
   /// @throws IOException when a file cannot be read
   public SSLSocketFactory sockets() throws IOException {
@@ -71,19 +78,5 @@ public record TlsOptions(
             : ChainVerifier.trusting(Pem.certificates(caFile.toPath()), InstantSource.system());
     verifier.preload();
     return new ChainTrustManager(verifier);
-  }
-
-  /// A class of its own, so that a program which uses only sockets loads nothing of Netty.
-  private static final class Netty {
-    static ChannelCredentials credentials(@Nullable KeyManager keys, TrustManager trusted)
-        throws IOException {
-      // gRPC would prefer BoringSSL, which refuses some certificates before `trusted` is asked.
-      SslContextBuilder context =
-          GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
-      if (keys != null) {
-        context.keyManager(keys);
-      }
-      return NettySslContextChannelCredentials.create(context.trustManager(trusted).build());
-    }
   }
 }

@@ -24,7 +24,7 @@ public final class Transport implements AutoCloseable {
   ///
   /// @param connectTimeout for one attempt
   /// @param tls null: plain text unless an endpoint asks for TLS
-  /// @param quickStart see `ClientConfig`
+  /// @param quickStart has no effect
   public record Options(
       Duration connectTimeout,
       Pings pings,
@@ -35,11 +35,11 @@ public final class Transport implements AutoCloseable {
       boolean quickStart) {}
 
   private final Options options;
-  private final CallCarrier carrier;
+  private final GrpcCarrier carrier;
   private final Channel intercepted;
   private final @Nullable PasswordLogin login;
 
-  private Transport(Options options, CallCarrier carrier, @Nullable PasswordLogin login) {
+  private Transport(Options options, GrpcCarrier carrier, @Nullable PasswordLogin login) {
     this.login = login;
     this.options = options;
     this.carrier = carrier;
@@ -56,18 +56,13 @@ public final class Transport implements AutoCloseable {
     return new Transport(options, carrier(endpoints, options), null);
   }
 
-  private static CallCarrier carrier(List<String> endpoints, Options options) {
-    if (!options.quickStart
-        && endpoints.stream()
-            .allMatch(endpoint -> endpoint.startsWith(LocalResolverProvider.PREFIX))) {
+  private static GrpcCarrier carrier(List<String> endpoints, Options options) {
+    if (endpoints.stream()
+        .allMatch(endpoint -> endpoint.startsWith(LocalResolverProvider.PREFIX))) {
       return GrpcCarrier.local(endpoints, options);
     }
     List<Endpoint> parsed = endpoints.stream().map(Endpoint::parse).toList();
-    TlsOptions tls = tls(parsed, options.tls);
-    // A gRPC channel has one type of socket for all its endpoints.
-    return options.quickStart || parsed.stream().anyMatch(e -> e.socketFile().isPresent())
-        ? SocketCarrier.open(parsed, options, tls)
-        : GrpcCarrier.open(parsed, options, tls);
+    return GrpcCarrier.open(parsed, options, tls(parsed, options.tls));
   }
 
   private static @Nullable TlsOptions tls(List<Endpoint> endpoints, @Nullable TlsOptions given) {

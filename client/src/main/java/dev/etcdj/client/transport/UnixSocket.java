@@ -17,8 +17,8 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.InvalidPathException;
 import java.util.concurrent.TimeUnit;
 
-/// A connection to a Unix domain socket as a `Socket`, which `SSLSocket` and the HTTP/2 connection
-/// need. The JDK offers only a channel for it.
+/// A connection to a Unix domain socket as a `Socket`, which [Endpoint#connect] returns and
+/// `SSLSocket` needs. The JDK offers only a channel for it.
 ///
 /// The channel is non-blocking: a blocking one has no read timeout, and an interrupt of one caller
 /// would close it for all.
@@ -54,8 +54,8 @@ final class UnixSocket extends Socket {
       return new UnixSocket(channel, readable, writable);
     } catch (IOException | InvalidPathException e) {
       try (channel;
-          Selector _ = readable;
-          Selector _ = writable) {
+          Selector unusedReadable = readable;
+          Selector unusedWritable = writable) {
         throw e instanceof IOException failure ? failure : new SocketException(e.getMessage());
       }
     }
@@ -117,7 +117,7 @@ final class UnixSocket extends Socket {
     // A selector does not wait while its thread is interrupted.
     boolean interrupted = Thread.interrupted();
     try {
-      selector.select(_ -> {}, millis);
+      selector.select(key -> {}, millis);
     } catch (ClosedSelectorException | CancelledKeyException e) {
       throw new SocketException("Socket closed");
     } finally {

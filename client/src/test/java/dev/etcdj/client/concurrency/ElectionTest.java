@@ -21,20 +21,12 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: whoever campaigns again, because the answer to the first attempt was lost, announces
 /// what he says now (CONC-25).
 /// Method: a server that has the key already, with the value of the first attempt.
 @Timeout(30)
-@ParameterizedClass(name = "quickStart {0}")
-@ValueSource(booleans = {false, true})
 class ElectionTest {
-  /// Over which transport.
-  @Parameter boolean quickStart;
-
   private static final ByteString OLD = ByteString.copyFromUtf8("first attempt");
   private static final ByteString NEW = ByteString.copyFromUtf8("second attempt");
 
@@ -73,8 +65,7 @@ class ElectionTest {
   void campaigningAgainAnnouncesTheNewValue() throws Exception {
     Keys keys = new Keys();
     try (FaultyServer server = FaultyServer.start(0, new Leases(), keys);
-        Client client =
-            Client.open(ClientConfig.to(server.endpoint()).withQuickStart(quickStart))) {
+        Client client = Client.open(ClientConfig.to(server.endpoint()))) {
       LeaseSession session = client.session(60).get(20, TimeUnit.SECONDS);
       Ownership own = new Election(session, "e").campaign(NEW).get(20, TimeUnit.SECONDS);
       assertEquals(5, own.createRevision());

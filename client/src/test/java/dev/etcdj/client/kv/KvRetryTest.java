@@ -32,20 +32,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: a read is repeated until a member answers or its time is over; a change that may have
 /// reached a member is sent once; one that can not have is sent as soon as there is a connection.
 /// Method: servers on real sockets that refuse, vanish or come late.
 @Timeout(30)
-@ParameterizedClass(name = "quickStart {0}")
-@ValueSource(booleans = {false, true})
 class KvRetryTest {
-  /// Over which transport.
-  @Parameter boolean quickStart;
-
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
   /// Refuses the first requests.
@@ -88,8 +80,7 @@ class KvRetryTest {
   void readIsRepeatedAfterUnavailable() throws Exception {
     Refusing member = new Refusing(3, NO_LEADER);
     try (FaultyServer server = FaultyServer.start(0, member);
-        Client client =
-            Client.open(ClientConfig.to(server.endpoint()).withQuickStart(quickStart))) {
+        Client client = Client.open(ClientConfig.to(server.endpoint()))) {
       assertEquals(7, client.kv().get(KEY).get().count());
       assertEquals(4, member.requests.get());
     }
@@ -101,9 +92,7 @@ class KvRetryTest {
     Refusing good = new Refusing(0, NO_LEADER);
     try (FaultyServer one = FaultyServer.start(0, bad);
         FaultyServer two = FaultyServer.start(0, good);
-        Client client =
-            Client.open(
-                ClientConfig.to(one.endpoint(), two.endpoint()).withQuickStart(quickStart))) {
+        Client client = Client.open(ClientConfig.to(one.endpoint(), two.endpoint()))) {
       for (int i = 0; i < 10; i++) {
         assertEquals(7, client.kv().get(KEY).get().count());
       }
@@ -116,8 +105,7 @@ class KvRetryTest {
     Refusing member =
         new Refusing(1, Status.OUT_OF_RANGE.withDescription(RpcError.COMPACTED.text()));
     try (FaultyServer server = FaultyServer.start(0, member);
-        Client client =
-            Client.open(ClientConfig.to(server.endpoint()).withQuickStart(quickStart))) {
+        Client client = Client.open(ClientConfig.to(server.endpoint()))) {
       EtcdException error = failure(client.kv().get(KEY));
       assertEquals(RpcError.Code.OUT_OF_RANGE, error.code());
       assertEquals(RpcError.COMPACTED.text(), error.text());
@@ -129,8 +117,7 @@ class KvRetryTest {
   void changeThatWasSentIsNotRepeated() {
     Refusing member = new Refusing(1, NO_LEADER);
     try (FaultyServer server = FaultyServer.start(0, member);
-        Client client =
-            Client.open(ClientConfig.to(server.endpoint()).withQuickStart(quickStart))) {
+        Client client = Client.open(ClientConfig.to(server.endpoint()))) {
       EtcdException error = failure(client.kv().put(KEY, KEY));
       assertEquals(RpcError.Code.UNAVAILABLE, error.code());
       assertEquals(RpcError.NO_LEADER.text(), error.text());
@@ -160,8 +147,7 @@ class KvRetryTest {
               new Refusing(
                   1, Status.fromCodeValue(error.code().number()).withDescription(error.text()));
           try (FaultyServer server = FaultyServer.start(0, member);
-              Client client =
-                  Client.open(ClientConfig.to(server.endpoint()).withQuickStart(quickStart))) {
+              Client client = Client.open(ClientConfig.to(server.endpoint()))) {
             EtcdException thrown =
                 assertThrows(EtcdException.class, () -> client.blocking().kv().put(KEY, KEY));
             assertEquals(expected, thrown instanceof UnknownOutcomeException, error.name());
@@ -170,9 +156,7 @@ class KvRetryTest {
           }
         });
     ClientConfig nobody =
-        ClientConfig.to("127.0.0.1:" + freePort())
-            .withQuickStart(quickStart)
-            .withCallTimeout(Duration.ofMillis(50));
+        ClientConfig.to("127.0.0.1:" + freePort()).withCallTimeout(Duration.ofMillis(50));
     for (ClientConfig config : List.of(nobody, nobody.withUser("u", "p"))) {
       try (Client client = Client.open(config)) {
         assertEquals(
@@ -186,8 +170,7 @@ class KvRetryTest {
   @Test
   void changeWaitsForAMemberToComeUp() throws Exception {
     int port = freePort();
-    try (Client client =
-        Client.open(ClientConfig.to("127.0.0.1:" + port).withQuickStart(quickStart))) {
+    try (Client client = Client.open(ClientConfig.to("127.0.0.1:" + port))) {
       CompletableFuture<PutResponse> put = client.kv().put(KEY, KEY);
       assertFalse(put.isDone());
       Refusing member = new Refusing(0, NO_LEADER);
@@ -204,8 +187,7 @@ class KvRetryTest {
     Refusing first = new Refusing(0, NO_LEADER);
     Refusing second = new Refusing(0, NO_LEADER);
     FaultyServer server = FaultyServer.start(0, first);
-    try (Client client =
-        Client.open(ClientConfig.to(server.endpoint()).withQuickStart(quickStart))) {
+    try (Client client = Client.open(ClientConfig.to(server.endpoint()))) {
       client.kv().get(KEY).get();
       server.close();
       CompletableFuture<GetResponse> get = client.kv().get(KEY);
@@ -219,9 +201,7 @@ class KvRetryTest {
   @Test
   void unreachableEndsWithTheDeadline() throws Exception {
     ClientConfig config =
-        ClientConfig.to("127.0.0.1:" + freePort())
-            .withQuickStart(quickStart)
-            .withCallTimeout(Duration.ofMillis(300));
+        ClientConfig.to("127.0.0.1:" + freePort()).withCallTimeout(Duration.ofMillis(300));
     try (Client client = Client.open(config)) {
       EtcdException error = failure(client.kv().get(KEY));
       assertEquals(RpcError.Code.DEADLINE_EXCEEDED, error.code());
@@ -235,9 +215,7 @@ class KvRetryTest {
     try (FaultyServer server = FaultyServer.start(0, member);
         Client client =
             Client.open(
-                ClientConfig.to(server.endpoint())
-                    .withQuickStart(quickStart)
-                    .withLimits(new MessageLimits(8, 1 << 20)))) {
+                ClientConfig.to(server.endpoint()).withLimits(new MessageLimits(8, 1 << 20)))) {
       EtcdException error = failure(client.kv().put(KEY, ByteString.copyFromUtf8("a long value")));
       assertEquals(RpcError.Code.RESOURCE_EXHAUSTED, error.code());
       assertEquals("trying to send message larger than max (17 vs. 8)", error.text());

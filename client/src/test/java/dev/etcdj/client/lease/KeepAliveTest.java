@@ -18,19 +18,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: a kept lease is renewed before its time is over, over broken streams, until the
 /// server says it is gone, its time passes without an answer, or it is closed.
 @Timeout(30)
-@ParameterizedClass(name = "quickStart {0}")
-@ValueSource(booleans = {false, true})
 class KeepAliveTest {
-  /// Over which transport.
-  @Parameter boolean quickStart;
-
   /// Answers the n-th renewal as told.
   private static final class Renewing extends LeaseGrpc.LeaseImplBase {
     final BlockingQueue<Long> renewed = new LinkedBlockingQueue<>();
@@ -99,8 +91,7 @@ class KeepAliveTest {
             });
     BlockingQueue<Long> told = new LinkedBlockingQueue<>();
     try (FaultyServer running = FaultyServer.start(0, server);
-        Client client =
-            Client.open(ClientConfig.to(running.endpoint()).withQuickStart(quickStart));
+        Client client = Client.open(ClientConfig.to(running.endpoint()));
         KeepAlive kept = client.lease().keepAlive(7, response -> told.add(response.ttlSeconds()))) {
       assertEquals(KeepAlive.End.GONE, kept.ended().get(20, TimeUnit.SECONDS));
       assertEquals(2, told.size());
@@ -118,8 +109,7 @@ class KeepAliveTest {
               }
             });
     try (FaultyServer running = FaultyServer.start(0, server);
-        Client client =
-            Client.open(ClientConfig.to(running.endpoint()).withQuickStart(quickStart));
+        Client client = Client.open(ClientConfig.to(running.endpoint()));
         KeepAlive kept = client.lease().keepAlive(7, response -> {})) {
       assertEquals(KeepAlive.End.LOST, kept.ended().get(20, TimeUnit.SECONDS));
     }
@@ -137,8 +127,7 @@ class KeepAliveTest {
             });
     BlockingQueue<Long> told = new LinkedBlockingQueue<>();
     try (FaultyServer running = FaultyServer.start(0, server);
-        Client client =
-            Client.open(ClientConfig.to(running.endpoint()).withQuickStart(quickStart));
+        Client client = Client.open(ClientConfig.to(running.endpoint()));
         KeepAlive kept = client.lease().keepAlive(7, response -> told.add(response.ttlSeconds()))) {
       assertEquals(60, told.poll(20, TimeUnit.SECONDS));
       assertFalse(kept.ended().isDone());
@@ -154,8 +143,7 @@ class KeepAliveTest {
                 CompletableFuture.delayedExecutor(1_200, TimeUnit.MILLISECONDS)
                     .execute(() -> to.onNext(ttl(1))));
     try (FaultyServer running = FaultyServer.start(0, server);
-        Client client =
-            Client.open(ClientConfig.to(running.endpoint()).withQuickStart(quickStart));
+        Client client = Client.open(ClientConfig.to(running.endpoint()));
         KeepAlive kept = client.lease().grantAndKeepAlive(15, response -> {}).get()) {
       assertEquals(KeepAlive.End.LOST, kept.ended().get(20, TimeUnit.SECONDS));
       assertEquals(1, server.renewed.size());
@@ -166,8 +154,7 @@ class KeepAliveTest {
   void aNewLeaseIsLostAfterItsOwnTime() throws Exception {
     Renewing server = new Renewing((count, to) -> {});
     try (FaultyServer running = FaultyServer.start(0, server);
-        Client client =
-            Client.open(ClientConfig.to(running.endpoint()).withQuickStart(quickStart));
+        Client client = Client.open(ClientConfig.to(running.endpoint()));
         KeepAlive kept = client.lease().grantAndKeepAlive(1, response -> {}).get()) {
       assertEquals(KeepAlive.End.LOST, kept.ended().get(5, TimeUnit.SECONDS));
     }
@@ -177,7 +164,7 @@ class KeepAliveTest {
   void endsWithItsHandleAndWithTheClient() throws Exception {
     Renewing server = new Renewing((count, to) -> to.onNext(ttl(60)));
     try (FaultyServer running = FaultyServer.start(0, server)) {
-      Client client = Client.open(ClientConfig.to(running.endpoint()).withQuickStart(quickStart));
+      Client client = Client.open(ClientConfig.to(running.endpoint()));
       KeepAlive closed = client.lease().keepAlive(7, response -> {});
       KeepAlive left = client.lease().keepAlive(7, response -> {});
       server.renewed.take();

@@ -27,20 +27,12 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: a watch tells every revision once and in order over any number of streams, ends with
 /// a last word when it cannot go on, and holds no more than it was allowed (WATCH-6, 33, 46, 90).
 /// Method: servers on real sockets that play one script per stream.
 @Timeout(30)
-@ParameterizedClass(name = "quickStart {0}")
-@ValueSource(booleans = {false, true})
 class WatcherTest {
-  /// Over which transport.
-  @Parameter boolean quickStart;
-
   private static final KeyRange RANGE = KeyRange.all();
 
   /// What the server does with the n-th stream once its create request has come.
@@ -121,8 +113,7 @@ class WatcherTest {
                 Status.UNAVAILABLE.withDescription(RpcError.NO_LEADER.text()).asRuntimeException());
     Scripted server = new Scripted(refusal, refusal, refusal, refusal, refusal);
     try (FaultyServer running = FaultyServer.start(0, server);
-        Client client =
-            Client.open(ClientConfig.to(running.endpoint()).withQuickStart(quickStart));
+        Client client = Client.open(ClientConfig.to(running.endpoint()));
         Watcher watcher =
             client.watch().with(new CallSettings(null, true)).start(WatchRequest.of(RANGE))) {
       WatchResponse.Failed end = assertInstanceOf(WatchResponse.Failed.class, next(watcher));
@@ -154,8 +145,7 @@ class WatcherTest {
               out.onNext(events(9, 7, 8, 9));
             });
     try (FaultyServer running = FaultyServer.start(0, server);
-        Client client =
-            Client.open(ClientConfig.to(running.endpoint()).withQuickStart(quickStart));
+        Client client = Client.open(ClientConfig.to(running.endpoint()));
         Watcher watcher = client.watch().start(WatchRequest.of(RANGE).from(5))) {
       assertEquals(List.of(5L, 6L), revisions(next(watcher)));
       assertEquals(List.of(7L, 8L, 9L), revisions(next(watcher)));
@@ -178,8 +168,7 @@ class WatcherTest {
               out.onNext(events(50, 42));
             });
     try (FaultyServer running = FaultyServer.start(0, server);
-        Client client =
-            Client.open(ClientConfig.to(running.endpoint()).withQuickStart(quickStart));
+        Client client = Client.open(ClientConfig.to(running.endpoint()));
         Watcher watcher = client.watch().start(WatchRequest.of(RANGE))) {
       assertEquals(List.of(42L), revisions(next(watcher)));
       assertEquals(0, server.creates.take().getStartRevision());
@@ -202,8 +191,7 @@ class WatcherTest {
               out.onNext(events(4, 4));
             });
     FaultyServer running = FaultyServer.start(0, first);
-    try (Client client =
-            Client.open(ClientConfig.to(running.endpoint()).withQuickStart(quickStart));
+    try (Client client = Client.open(ClientConfig.to(running.endpoint()));
         Watcher watcher = client.watch().start(WatchRequest.of(RANGE).from(3))) {
       assertEquals(List.of(3L), revisions(next(watcher)));
       running.close();
@@ -225,8 +213,7 @@ class WatcherTest {
               out.onError(Status.UNAVAILABLE.asRuntimeException());
             });
     try (FaultyServer running = FaultyServer.start(0, server);
-        Client client =
-            Client.open(ClientConfig.to(running.endpoint()).withQuickStart(quickStart));
+        Client client = Client.open(ClientConfig.to(running.endpoint()));
         Watcher watcher = client.watch().start(WatchRequest.of(RANGE))) {
       assertInstanceOf(WatchResponse.Progress.class, next(watcher));
       server.creates.take();
@@ -243,8 +230,7 @@ class WatcherTest {
               out.onNext(response(0).setCanceled(true).setCompactRevision(8).build());
             });
     try (FaultyServer running = FaultyServer.start(0, server);
-        Client client =
-            Client.open(ClientConfig.to(running.endpoint()).withQuickStart(quickStart));
+        Client client = Client.open(ClientConfig.to(running.endpoint()));
         Watcher watcher = client.watch().start(WatchRequest.of(RANGE).from(2))) {
       for (int i = 0; i < 2; i++) {
         WatchResponse last = next(watcher);
@@ -268,8 +254,7 @@ class WatcherTest {
                         .build()),
             (create, out) -> out.onError(Status.PERMISSION_DENIED.asRuntimeException()));
     try (FaultyServer running = FaultyServer.start(0, server);
-        Client client =
-            Client.open(ClientConfig.to(running.endpoint()).withQuickStart(quickStart))) {
+        Client client = Client.open(ClientConfig.to(running.endpoint()))) {
       Watcher refused = client.watch().start(WatchRequest.of(RANGE));
       assertEquals("no", assertInstanceOf(WatchResponse.Refused.class, next(refused)).reason());
       Watcher failed = client.watch().start(WatchRequest.of(RANGE));
@@ -281,7 +266,7 @@ class WatcherTest {
   void closingTheClientEndsTheWatch() throws Exception {
     Scripted server = new Scripted((create, out) -> out.onNext(created(1)));
     try (FaultyServer running = FaultyServer.start(0, server)) {
-      Client client = Client.open(ClientConfig.to(running.endpoint()).withQuickStart(quickStart));
+      Client client = Client.open(ClientConfig.to(running.endpoint()));
       Watcher watcher = client.watch().start(WatchRequest.of(RANGE));
       server.creates.take();
       client.close();
@@ -301,8 +286,7 @@ class WatcherTest {
               out.onNext(events(5, 5));
             });
     try (FaultyServer running = FaultyServer.start(0, server);
-        Client client =
-            Client.open(ClientConfig.to(running.endpoint()).withQuickStart(quickStart));
+        Client client = Client.open(ClientConfig.to(running.endpoint()));
         Watcher watcher = client.watch().start(WatchRequest.of(RANGE).withBufferedResponses(1))) {
       assertEquals(List.of(5L, 5L, 5L), revisions(next(watcher)));
     }
@@ -333,8 +317,7 @@ class WatcherTest {
                       });
             });
     try (FaultyServer running = FaultyServer.start(0, server);
-        Client client =
-            Client.open(ClientConfig.to(running.endpoint()).withQuickStart(quickStart));
+        Client client = Client.open(ClientConfig.to(running.endpoint()));
         Watcher watcher =
             client.watch().start(WatchRequest.of(RANGE).from(1).withBufferedResponses(4))) {
       assertTrue(stalledAt.get(20, TimeUnit.SECONDS) < total / 2, "the server was never held back");

@@ -165,8 +165,7 @@ public final class Session implements AutoCloseable {
                     ? MessageLimits.DEFAULT.responseBytes()
                     : Math.toIntExact(responseBytes)))
         .withTls(tls())
-        .withTokens(() -> token)
-        .withQuickStart(true);
+        .withTokens(() -> token);
   }
 
   /// How to talk TLS; null: plain text, unless an endpoint asks for TLS.

@@ -1,6 +1,7 @@
-package dev.etcdj.client.transport.http2;
+package dev.etcdj.client.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,7 +12,6 @@ import dev.etcdj.client.ClientConfig;
 import dev.etcdj.client.FaultyServer;
 import dev.etcdj.client.kv.GetResponse;
 import dev.etcdj.client.maintenance.SnapshotReader;
-import dev.etcdj.client.transport.MessageLimits;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
@@ -23,22 +23,17 @@ import dev.etcdj.proto.etcdserverpb.SnapshotResponse;
 import dev.etcdj.proto.mvccpb.KeyValue;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import io.grpc.MethodDescriptor;
-import io.grpc.ServerServiceDefinition;
-import io.grpc.Status;
-import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -46,21 +41,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
-/// Guarantee: calls over one plain connection carry messages of any size both ways, hold a server
-/// back while nobody reads, end as their status says, at their deadline whatever listens there, and
-/// when the caller is tired of them. Method: gRPC's own server on a real socket, and things that
-/// are none. The client's tests run over this transport too.
+/// Guarantee: calls reach a server over TCP and Unix domain sockets, also in one list. They obey
+/// the message limits, apply backpressure, and end at their deadline whatever listens at an
+/// endpoint. Method: gRPC's own server on real sockets, and sockets that do not speak gRPC.
 @Timeout(60)
-class Http2ChannelTest {
+class TransportTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
   private static final ByteString LARGE = ByteString.copyFrom(new byte[9_000_000]);
 
+  @TempDir Path folder;
+
   private static Client client(String... endpoints) {
     return Client.open(
-        ClientConfig.to(endpoints)
-            .withQuickStart(true)
-            .withLimits(new MessageLimits(20_000_000, 20_000_000)));
+        ClientConfig.to(endpoints).withLimits(new MessageLimits(20_000_000, 20_000_000)));
   }
 
   /// Gives back under `k` what was put last.
@@ -76,10 +71,6 @@ class Http2ChannelTest {
 
     @Override
     public void range(RangeRequest request, StreamObserver<RangeResponse> to) {
-      if (!request.getKey().equals(KEY)) {
-        to.onError(Status.NOT_FOUND.withDescription("kein Schlüssel, 100 %").asRuntimeException());
-        return;
-      }
       to.onNext(RangeResponse.newBuilder().addKvs(KeyValue.newBuilder().setValue(value)).build());
       to.onCompleted();
     }
@@ -99,27 +90,65 @@ class Http2ChannelTest {
   }
 
   @Test
-  void carriesManyCallsAtATime() throws Exception {
-    try (FaultyServer server = server(new Memory());
-        Client client = client(server.endpoint())) {
+  void socketFileMayHaveAnyName() throws Exception {
+    Path file = folder.resolve("_a._tcp.b,c d+%");
+    try (FaultyServer server = FaultyServer.start(file, new Memory());
+        Client client = client("unix://" + file)) {
       client.kv().put(KEY, KEY).get();
-      List<CompletableFuture<GetResponse>> calls = new ArrayList<>();
-      for (int i = 0; i < 2_000; i++) {
-        calls.add(client.kv().get(KEY));
-      }
-      for (CompletableFuture<GetResponse> call : calls) {
-        assertEquals(KEY, call.get().kvs().getFirst().value());
+      assertEquals(KEY, client.kv().get(KEY).get().kvs().getFirst().value());
+    }
+  }
+
+  @Test
+  void mixedListUsesWhicheverEndpointIsUp() throws Exception {
+    Path file = folder.resolve("socket");
+    Memory overTcp = new Memory();
+    Memory overFile = new Memory();
+    try (FaultyServer tcp = server(overTcp);
+        Client client = client("unix://" + file, tcp.endpoint())) {
+      client.kv().put(KEY, KEY).get();
+      assertEquals(KEY, overTcp.value);
+      tcp.close();
+
+      CompletableFuture<GetResponse> waiting = client.kv().get(KEY);
+      overFile.value = ByteString.copyFromUtf8("from the file");
+      try (FaultyServer unix = FaultyServer.start(file, overFile)) {
+        assertEquals(overFile.value, waiting.get().kvs().getFirst().value());
       }
     }
   }
 
   @Test
-  void tellsTheServersOwnWords() {
+  void callThatWaitsForAMixedListEndsAtItsDeadlineOrWithTheClient() throws Exception {
+    try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      ClientConfig config =
+          ClientConfig.to(
+              "unix://" + folder.resolve("missing"), "127.0.0.1:" + silent.getLocalPort());
+      try (Client client = Client.open(config.withCallTimeout(Duration.ofMillis(100)))) {
+        EtcdException error = failure(client.kv().put(KEY, KEY));
+        assertEquals(RpcError.CONTEXT_DEADLINE_EXCEEDED.text(), error.text());
+        assertFalse(error instanceof UnknownOutcomeException, "the write was never sent");
+      }
+      CompletableFuture<GetResponse> waiting;
+      try (Client client = Client.open(config.withCallTimeout(null))) {
+        waiting = client.kv().get(KEY);
+      }
+      assertEquals(RpcError.Code.UNAVAILABLE, failure(waiting).code());
+    }
+  }
+
+  @Test
+  @SuppressWarnings("deprecation")
+  void quickStartAndZeroDurationsAreAccepted() throws Exception {
     try (FaultyServer server = server(new Memory());
-        Client client = client(server.endpoint())) {
-      EtcdException error = failure(client.kv().get(ByteString.copyFromUtf8("x")));
-      assertEquals(RpcError.Code.NOT_FOUND, error.code());
-      assertEquals("kein Schlüssel, 100 %", error.text());
+        Client client =
+            Client.open(
+                ClientConfig.to(server.endpoint())
+                    .withQuickStart(true)
+                    .withConnectTimeout(Duration.ZERO)
+                    .withPings(new Pings(Duration.ZERO, Duration.ZERO)))) {
+      client.kv().put(KEY, KEY).get();
+      assertEquals(KEY, client.kv().get(KEY).get().kvs().getFirst().value());
     }
   }
 
@@ -129,7 +158,6 @@ class Http2ChannelTest {
         Client small =
             Client.open(
                 ClientConfig.to(server.endpoint())
-                    .withQuickStart(true)
                     .withLimits(new MessageLimits(20_000_000, 1_000)))) {
       small.kv().put(KEY, LARGE).get();
       EtcdException error = failure(small.kv().get(KEY));
@@ -154,8 +182,8 @@ class Http2ChannelTest {
       call.setOnReadyHandler(
           () -> {
             while (call.isReady()) {
-              call.onNext(piece);
               sent.incrementAndGet();
+              call.onNext(piece);
             }
           });
     }
@@ -205,50 +233,6 @@ class Http2ChannelTest {
     }
   }
 
-  @Test
-  void endsACallWhoseAnswerIsNoMessage() {
-    // What is a key there has to be a header here.
-    MethodDescriptor<RangeRequest, PutRequest> range =
-        KVGrpc.getRangeMethod().toBuilder(
-                ProtoUtils.marshaller(RangeRequest.getDefaultInstance()),
-                ProtoUtils.marshaller(PutRequest.getDefaultInstance()))
-            .build();
-    PutRequest noHeader =
-        PutRequest.newBuilder().setKey(ByteString.copyFrom(new byte[] {(byte) 0xff})).build();
-    ServerServiceDefinition garbage =
-        ServerServiceDefinition.builder(KVGrpc.SERVICE_NAME)
-            .addMethod(
-                range,
-                ServerCalls.<RangeRequest, PutRequest>asyncUnaryCall(
-                    (_, to) -> {
-                      to.onNext(noHeader);
-                      to.onCompleted();
-                    }))
-            .build();
-    try (FaultyServer server = server(() -> garbage);
-        Client client = client(server.endpoint())) {
-      assertEquals(RpcError.Code.INTERNAL, failure(client.kv().get(KEY)).code());
-      assertEquals(RpcError.Code.INTERNAL, failure(client.kv().get(KEY)).code());
-    }
-  }
-
-  @Test
-  void leavesNoThread() throws Exception {
-    try (FaultyServer server = server(new Memory())) {
-      for (int i = 0; i < 20; i++) {
-        try (Client client = client(server.endpoint())) {
-          client.kv().put(KEY, KEY).get();
-        }
-      }
-    }
-    Set<String> own = Set.of("etcd-client", "etcd-client-timer", "etcd-client-leaving");
-    while (Thread.getAllStackTraces().keySet().stream()
-        .map(Thread::getName)
-        .anyMatch(own::contains)) {
-      Thread.sleep(50);
-    }
-  }
-
   /// Something accepts, and says `greeting` or nothing.
   private static void assertEndsInTime(String greeting) throws Exception {
     try (ServerSocket listening = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
@@ -272,7 +256,6 @@ class Http2ChannelTest {
                   });
       ClientConfig config =
           ClientConfig.to("127.0.0.1:" + listening.getLocalPort())
-              .withQuickStart(true)
               .withCallTimeout(Duration.ofMillis(300));
       try (Client client = Client.open(config)) {
         assertEquals(
