@@ -311,7 +311,7 @@ class RestoreTest {
   /// Scripts wait for these lines of etcdutl 3.7.1.
   @Test
   void restoreAndDefragmentationLogWhatEtcdutlLogs() throws Exception {
-    Logger logger = (Logger) LoggerFactory.getLogger("dev.etcdj.server");
+    Logger logger = (Logger) LoggerFactory.getLogger("dev.etcdj");
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     lines.start();
     Level level = logger.getLevel();
