@@ -1,336 +1,287 @@
 package dev.etcdj.etcdutl;
 
-import static dev.etcdj.etcdutl.UtlFlag.Kind.DURATION;
-import static dev.etcdj.etcdutl.UtlFlag.Kind.INT;
-import static dev.etcdj.etcdutl.UtlFlag.Kind.STRING;
-import static dev.etcdj.etcdutl.UtlFlag.Kind.SWITCH;
-import static dev.etcdj.etcdutl.UtlFlag.Kind.UINT;
-
 import dev.etcdj.etcdutl.offline.BackupStatus;
 import dev.etcdj.etcdutl.offline.HistoryHash;
 import dev.etcdj.etcdutl.offline.OfflineDefragmentation;
 import dev.etcdj.etcdutl.offline.OfflineException;
-import dev.etcdj.etcdutl.offline.Restore;
 import dev.etcdj.etcdutl.offline.StoreLock;
 import dev.etcdj.etcdutl.offline.StoreSchema;
 import dev.etcdj.server.cluster.version.Version;
-import dev.etcdj.server.config.ConfigException;
-import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.config.Urls;
 import dev.etcdj.server.durable.RefetchRequest;
 import dev.etcdj.server.durable.StartException;
-import java.io.Console;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/// Every command, with its flags, and what it does.
+/// The commands with their flags, except for [UtlRestore]. A command takes any number of arguments
+/// and checks that number itself, because etcdutl's message and exit status differ by command.
 final class UtlCommands {
-  /// Flags that every command has.
-  static final List<UtlFlag> GLOBAL =
-      List.of(
-          UtlFlag.of(
-              "timeout",
-              DURATION,
-              "10s",
-              "time to wait to obtain a file lock on db file, 0 to block indefinitely"),
-          new UtlFlag(
-              "write-out",
-              'w',
-              STRING,
-              "simple",
-              false,
-              "set the output format (fields, json, protobuf, simple, table)"));
+  /// The value of a path flag that is empty or not given.
+  static final Path NO_PATH = Path.of("");
 
-  private static final List<UtlFlag> RESTORE =
-      List.of(
-          UtlFlag.of(
-              "bump-revision", UINT, "0", "How much to increase the latest revision after restore"),
-          UtlFlag.of("data-dir", STRING, "", "Path to the output data directory"),
-          UtlFlag.of(
-              "initial-advertise-peer-urls",
-              STRING,
-              "http://localhost:2380",
-              "List of this member's peer URLs to advertise to the rest of the cluster"),
-          UtlFlag.of(
-              "initial-cluster",
-              STRING,
-              "default=http://localhost:2380",
-              "Initial cluster configuration for restore bootstrap"),
-          UtlFlag.of(
-              "initial-cluster-token",
-              STRING,
-              "etcd-cluster",
-              "Initial cluster token for the etcd cluster during restore bootstrap"),
-          UtlFlag.of(
-              "initial-memory-map-size",
-              UINT,
-              "10737418240",
-              "Initial memory map size of the database in bytes. It uses the default value if not"
-                  + " defined or defined to 0"),
-          UtlFlag.of(
-              "mark-compacted",
-              SWITCH,
-              "false",
-              "Mark the latest revision after restore as the point of scheduled compaction"
-                  + " (required if --bump-revision > 0, disallowed otherwise)"),
-          UtlFlag.of("name", STRING, "default", "Human-readable name for this member"),
-          UtlFlag.of(
-              "skip-hash-check",
-              SWITCH,
-              "false",
-              "Ignore snapshot integrity hash value (required if copied from data directory)"),
-          UtlFlag.of(
-              "wal-dir", STRING, "", "Path to the WAL directory (use --data-dir if none given)"));
-
-  /// The program itself, then its commands in the order of help texts.
-  static final List<UtlCommand> ALL =
-      List.of(
-          UtlCommand.group("", ""),
-          new UtlCommand(
-              "completion",
-              "[bash|zsh|fish|powershell]",
-              "Generate completion script",
-              List.of(),
-              UtlCommands::complete),
-          new UtlCommand(
-              "defrag",
-              "",
-              "Defragments the storage of the etcd",
-              List.of(
-                  UtlFlag.required(
-                      "data-dir", "Required. Defragments a data directory not in use by etcd.")),
-              (arguments, _) -> defragment(Path.of(arguments.text("data-dir")))),
-          new UtlCommand(
-              "hashkv",
-              "<filename>",
-              "Prints the KV history hash of a given file",
-              List.of(
-                  UtlFlag.of(
-                      "rev", INT, "0", "maximum revision to hash (default: latest revision)")),
-              UtlCommands::hash),
-          UtlCommand.group("help", "Help about any command"),
-          new UtlCommand(
-              "migrate",
-              "",
-              "Migrates schema of etcd data dir files to make them compatible with different etcd"
-                  + " version",
-              List.of(
-                  UtlFlag.required("data-dir", "Path to the etcd data dir"),
-                  UtlFlag.of(
-                      "force",
-                      SWITCH,
-                      "false",
-                      "Ignore migration failure and forcefully override storage version. Not"
-                          + " recommended."),
-                  UtlFlag.required(
-                      "target-version",
-                      "Target etcd version to migrate contents of data dir. Minimal value 3.5."
-                          + " Format \"X.Y\" for example 3.6.")),
-              (arguments, _) -> migrate(arguments)),
-          UtlCommand.group("snapshot", "Manages etcd node snapshots"),
-          new UtlCommand(
-              "snapshot restore",
-              "<filename> --data-dir {output dir} [options]",
-              "Restores an etcd member snapshot to an etcd directory",
-              RESTORE,
-              (arguments, _) -> restore(arguments)),
-          new UtlCommand(
-              "snapshot status",
-              "<filename>",
-              "Gets backend snapshot status of a given file",
-              List.of(),
-              UtlCommands::status),
-          new UtlCommand(
-              "version",
-              "",
-              "Prints the version of etcdutl",
-              List.of(),
-              (_, out) -> {
-                out.line("etcdutl version: " + Version.ETCD);
-                out.line("API version: " + Version.ETCD.replaceFirst("\\.[0-9]+$", ""));
-              }));
-
-  /// Commands that etcdutl does not have.
-  static final List<UtlCommand> OWN =
-      List.of(
-          new UtlCommand(
-              "refetch",
-              "--data-dir {dir}",
-              "Makes a damaged member fetch all data from its cluster at its next start",
-              List.of(
-                  UtlFlag.required(
-                      "data-dir",
-                      "Path to the data directory of the member, which must be stopped"),
-                  UtlFlag.of(
-                      "wal-dir",
-                      STRING,
-                      "",
-                      "Path to the WAL directory (use --data-dir if none given)")),
-              UtlCommands::refetch));
+  static final String WAL_DIR = "Path to the WAL directory (use --data-dir if none given)";
 
   private UtlCommands() {}
 
-  private static void refetch(UtlArguments arguments, UtlPrinter out) throws Exception {
-    String walDir = arguments.text("wal-dir");
-    boolean knowsVote =
-        RefetchRequest.write(
-            Path.of(arguments.text("data-dir")), walDir.isEmpty() ? null : Path.of(walDir));
-    out.line(
-        "The member will fetch all data from its cluster at its next start. "
-            + (knowsVote
-                ? "A majority of the voters must be running then."
-                : "Its WAL does not record its vote, so all other voters must be running then."));
-  }
+  @Command(
+      name = "completion",
+      customSynopsis = "[bash|zsh|fish|powershell]",
+      description = "Generate completion script")
+  static final class Completion implements UtlCommand {
+    @Parameters(completionCandidates = Shells.class)
+    List<String> shells = new ArrayList<>();
 
-  private static Path onlyFile(String command, UtlArguments arguments) throws UtlFailure {
-    if (arguments.words().size() != 1) {
-      throw new UtlFailure(UtlFailure.BAD_ARGUMENTS, command + " requires exactly one argument");
-    }
-    return Path.of(arguments.words().getFirst());
-  }
-
-  private static String onlyWord(UtlArguments arguments) throws UtlFailure {
-    int words = arguments.words().size();
-    if (words != 1) {
-      throw UtlFailure.misread("accepts 1 arg(s), received " + words);
-    }
-    return arguments.words().getFirst();
-  }
-
-  private static void status(UtlArguments arguments, UtlPrinter out) throws Exception {
-    Path file = onlyFile("snapshot status", arguments);
-    try (StoreLock _ = lock(file, arguments)) {
-      out.print(BackupStatus.of(file));
+    @Override
+    public void run(UtlRoot root) throws UtlFailure {
+      root.out.print(UtlCompletion.script(UtlCommandLine.of(root), only(shells)));
     }
   }
 
-  private static void hash(UtlArguments arguments, UtlPrinter out) throws Exception {
-    Path file = Path.of(onlyWord(arguments));
-    try (StoreLock _ = lock(file, arguments)) {
-      out.print(HistoryHash.of(file, arguments.number("rev")));
+  static final class Shells implements Iterable<String> {
+    @Override
+    public Iterator<String> iterator() {
+      return List.of("bash", "zsh", "fish", "powershell").iterator();
     }
   }
 
-  private static StoreLock lock(Path file, UtlArguments arguments) throws OfflineException {
-    return StoreLock.take(file, arguments.nanos("timeout"));
+  @Command(
+      name = "defrag",
+      customSynopsis = "[flags]",
+      description = "Defragments the storage of the etcd")
+  static final class Defrag implements UtlCommand {
+    @Option(
+        names = "--data-dir",
+        required = true,
+        paramLabel = "string",
+        description = "Required. Defragments a data directory not in use by etcd.")
+    Path dataDir = NO_PATH;
+
+    @Override
+    public void run(UtlRoot root) throws UtlFailure {
+      try {
+        OfflineDefragmentation.run(dataDir);
+      } catch (OfflineException | RuntimeException e) {
+        throw new UtlFailure(
+            UtlFailure.ERROR,
+            "Failed to defragment etcd data[%s] (%s)".formatted(dataDir, e.getMessage()));
+      }
+    }
   }
 
-  private static void complete(UtlArguments arguments, UtlPrinter out) throws UtlFailure {
-    out.line(new UtlCompletion(ALL, GLOBAL).script(onlyWord(arguments)).stripTrailing());
+  @Command(
+      name = "hashkv",
+      customSynopsis = "<filename> [flags]",
+      description = "Prints the KV history hash of a given file")
+  static final class HashKv implements UtlCommand {
+    @Parameters List<Path> files = new ArrayList<>();
+
+    @Option(
+        names = "--rev",
+        paramLabel = "int",
+        converter = UtlValues.Signed.class,
+        description = "maximum revision to hash (default: latest revision)")
+    long revision;
+
+    @Override
+    public void run(UtlRoot root) throws UtlFailure, OfflineException {
+      Path file = only(files);
+      UtlPrinter printer = root.printer();
+      try (StoreLock _ = root.lock(file)) {
+        printer.print(HistoryHash.of(file, revision));
+      }
+    }
   }
 
-  private static void defragment(Path dataDir) throws UtlFailure {
-    try {
-      OfflineDefragmentation.run(dataDir);
-    } catch (OfflineException | RuntimeException e) {
+  @Command(
+      name = "help",
+      helpCommand = true,
+      customSynopsis = "[command] [flags]",
+      description = "Help about any command")
+  static final class Help implements UtlCommand {
+    @Parameters(completionCandidates = Topics.class)
+    List<String> words = new ArrayList<>();
+
+    @Override
+    public void run(UtlRoot root) {
+      CommandLine topic =
+          UtlCommandLine.takeCommand(UtlCommandLine.of(root), new ArrayList<>(words));
+      if (topic.getParent() == null && !words.isEmpty()) {
+        root.err.print(
+            words.stream().collect(Collectors.joining("` `", "Unknown help topic [`", "`]\n")));
+        root.err.print(UtlUsage.of(topic));
+      } else {
+        root.out.print(UtlUsage.of(topic));
+      }
+    }
+  }
+
+  static final class Topics implements Iterable<String> {
+    @Override
+    public Iterator<String> iterator() {
+      return Stream.of(UtlRoot.class.getAnnotation(Command.class).subcommands())
+          .filter(command -> command != Help.class)
+          .map(command -> command.getAnnotation(Command.class).name())
+          .iterator();
+    }
+  }
+
+  @Command(
+      name = "migrate",
+      customSynopsis = "[flags]",
+      description =
+          "Migrates schema of etcd data dir files to make them compatible with different etcd"
+              + " version")
+  static final class Migrate implements UtlCommand {
+    @Option(
+        names = "--data-dir",
+        required = true,
+        paramLabel = "string",
+        description = "Path to the etcd data dir")
+    Path dataDir = NO_PATH;
+
+    /// It has no effect, because no migration is ever run.
+    @Option(
+        names = "--force",
+        description =
+            "Ignore migration failure and forcefully override storage version. Not recommended.")
+    boolean force;
+
+    @Option(
+        names = "--target-version",
+        required = true,
+        paramLabel = "string",
+        description =
+            "Target etcd version to migrate contents of data dir. Minimal value 3.5."
+                + " Format \"X.Y\" for example 3.6.")
+    String target = "";
+
+    @Override
+    public void run(UtlRoot root) throws UtlFailure, OfflineException {
+      if (!target.matches("[^.]*\\.[^.]*")) {
+        throw new UtlFailure(
+            UtlFailure.BAD_ARGUMENTS,
+            "wrong target version format, expected \"X.Y\", got \"%s\"".formatted(target));
+      }
+      int dot = target.indexOf('.');
+      int major = versionPart(target.substring(0, dot));
+      int minor = versionPart(target.substring(dot + 1));
+      if (major < 3 || (major == 3 && minor < 5)) {
+        throw new UtlFailure(
+            UtlFailure.BAD_ARGUMENTS,
+            "target version \"%s\" not supported. Minimal \"3.5\"".formatted(target));
+      }
+      if (StoreSchema.isOwn(dataDir) && Version.ETCD.startsWith(target + ".")) {
+        LoggerFactory.getLogger(UtlCommands.class)
+            .atInfo()
+            .addKeyValue("storage-version", target)
+            .log("storage version up-to-date");
+        return;
+      }
       throw new UtlFailure(
           UtlFailure.ERROR,
-          "Failed to defragment etcd data[%s] (%s)".formatted(dataDir, e.getMessage()));
+          "a data directory of etcd-j has one schema for all versions and needs no migration;"
+              + " to go on with etcd, take a backup (etcdctl snapshot save) and restore it with"
+              + " etcdutl, and to come from etcd, restore its %s/member/snap/db here (etcdutl-j"
+                  .formatted(dataDir)
+              + " snapshot restore --skip-hash-check)");
+    }
+
+    private static int versionPart(String text) throws UtlFailure {
+      if (!text.matches("[0-9]{1,9}")) {
+        throw new UtlFailure(
+            UtlFailure.BAD_ARGUMENTS,
+            "failed to parse target version: strconv.ParseInt: parsing \"%s\": invalid syntax"
+                .formatted(text));
+      }
+      return Integer.parseInt(text);
     }
   }
 
-  private static void migrate(UtlArguments arguments) throws UtlFailure, OfflineException {
-    String target = arguments.text("target-version");
-    if (!target.matches("[^.]*\\.[^.]*")) {
-      throw new UtlFailure(
-          UtlFailure.BAD_ARGUMENTS,
-          "wrong target version format, expected \"X.Y\", got \"%s\"".formatted(target));
-    }
-    int dot = target.indexOf('.');
-    int major = versionPart(target.substring(0, dot));
-    int minor = versionPart(target.substring(dot + 1));
-    if (major < 3 || (major == 3 && minor < 5)) {
-      throw new UtlFailure(
-          UtlFailure.BAD_ARGUMENTS,
-          "target version \"%s\" not supported. Minimal \"3.5\"".formatted(target));
-    }
-    if (StoreSchema.isOwn(Path.of(arguments.text("data-dir")))
-        && Version.ETCD.startsWith(target + ".")) {
-      LoggerFactory.getLogger(UtlCommands.class)
-          .atInfo()
-          .addKeyValue("storage-version", target)
-          .log("storage version up-to-date");
-      return;
-    }
-    throw new UtlFailure(
-        UtlFailure.ERROR,
-        "a data directory of etcd-j has one schema for all versions and needs no migration;"
-            + " to go on with etcd, take a backup (etcdctl snapshot save) and restore it with"
-            + " etcdutl, and to come from etcd, restore its %s/member/snap/db here (etcdutl-j"
-                .formatted(arguments.text("data-dir"))
-            + " snapshot restore --skip-hash-check)");
-  }
+  @Command(
+      name = "snapshot",
+      description = "Manages etcd node snapshots",
+      subcommands = {UtlRestore.class, Status.class})
+  static final class Snapshot {}
 
-  private static int versionPart(String text) throws UtlFailure {
-    if (!text.matches("[0-9]{1,9}")) {
-      throw new UtlFailure(
-          UtlFailure.BAD_ARGUMENTS,
-          "failed to parse target version: strconv.ParseInt: parsing \"%s\": invalid syntax"
-              .formatted(text));
-    }
-    return Integer.parseInt(text);
-  }
+  @Command(
+      name = "status",
+      customSynopsis = "<filename> [flags]",
+      description = "Gets backend snapshot status of a given file")
+  static final class Status implements UtlCommand {
+    @Parameters List<Path> files = new ArrayList<>();
 
-  private static void restore(UtlArguments arguments) throws Exception {
-    Path backup = onlyFile("snapshot restore", arguments);
-    long bump = arguments.number("bump-revision");
-    if (bump > 0 != arguments.is("mark-compacted")) {
-      throw new UtlFailure(
-          UtlFailure.BAD_ARGUMENTS, "--mark-compacted required if --revision-bump > 0");
-    }
-    ServerConfig member = member(arguments);
-    try (StoreLock _ = lock(backup, arguments)) {
-      new Restore(member, backup, bump)
-          .onProgress(progress())
-          .run(!arguments.is("skip-hash-check"));
-    } catch (StartException e) {
-      throw refused(e);
+    @Override
+    public void run(UtlRoot root) throws UtlFailure, OfflineException {
+      Path file = onlyFile("snapshot status", files);
+      UtlPrinter printer = root.printer();
+      try (StoreLock _ = root.lock(file)) {
+        printer.print(BackupStatus.of(file));
+      }
     }
   }
 
-  /// On a terminal only. The next line of the log is written over it.
-  private static Restore.Progress progress() {
-    Console terminal = System.console();
-    if (terminal == null || !terminal.isTerminal()) {
-      return (_, _) -> {};
-    }
-    return (bytes, total) ->
-        terminal.printf("restored %d of about %d MiB\r", bytes >> 20, total >> 20);
-  }
-
-  private static ServerConfig member(UtlArguments arguments) throws UtlFailure {
-    String name = arguments.text("name");
-    String dataDir = arguments.text("data-dir");
-    String walDir = arguments.text("wal-dir");
-    try {
-      return ServerConfig.builder()
-          .identity(
-              identity ->
-                  identity
-                      .name(name)
-                      .advertisePeerUrls(
-                          Urls.parseList(arguments.text("initial-advertise-peer-urls"))))
-          .cluster(
-              cluster ->
-                  cluster
-                      .initialMembers(arguments.text("initial-cluster"))
-                      .token(arguments.text("initial-cluster-token")))
-          .storage(
-              storage ->
-                  storage
-                      .dataDir(Path.of(dataDir.isEmpty() ? name + ".etcd" : dataDir))
-                      .walDir(walDir.isEmpty() ? null : Path.of(walDir)))
-          .build();
-    } catch (ConfigException | IllegalArgumentException e) {
-      throw refused(e);
+  @Command(
+      name = "version",
+      customSynopsis = "[flags]",
+      description = "Prints the version of etcdutl")
+  static final class PrintVersion implements UtlCommand {
+    @Override
+    public void run(UtlRoot root) {
+      root.out.print("etcdutl version: " + Version.ETCD + "\n");
+      root.out.print("API version: " + Version.ETCD.replaceFirst("\\.[0-9]+$", "") + "\n");
     }
   }
 
-  /// A member says first what it was about to do.
-  private static UtlFailure refused(Exception why) {
-    return new UtlFailure(
-        UtlFailure.ERROR,
-        String.valueOf(why.getMessage()).replaceFirst("^error setting up initial cluster: ", ""));
+  @Command(
+      name = "refetch",
+      customSynopsis = "--data-dir {dir} [flags]",
+      description = "Makes a damaged member fetch all data from its cluster at its next start")
+  static final class Refetch implements UtlCommand {
+    @Option(
+        names = "--data-dir",
+        required = true,
+        paramLabel = "string",
+        description = "Path to the data directory of the member, which must be stopped")
+    Path dataDir = NO_PATH;
+
+    @Option(names = "--wal-dir", paramLabel = "string", description = WAL_DIR)
+    Path walDir = NO_PATH;
+
+    @Override
+    public void run(UtlRoot root) throws StartException {
+      boolean knowsVote = RefetchRequest.write(dataDir, orNull(walDir));
+      root.out.print(
+          "The member will fetch all data from its cluster at its next start. "
+              + (knowsVote
+                  ? "A majority of the voters must be running then.\n"
+                  : "Its WAL does not record its vote, so all other voters must be running then.\n"));
+    }
+  }
+
+  static @Nullable Path orNull(Path flag) {
+    return flag.equals(NO_PATH) ? null : flag;
+  }
+
+  static Path onlyFile(String command, List<Path> files) throws UtlFailure {
+    if (files.size() != 1) {
+      throw new UtlFailure(UtlFailure.BAD_ARGUMENTS, command + " requires exactly one argument");
+    }
+    return files.getFirst();
+  }
+
+  private static <T> T only(List<T> arguments) throws UtlFailure {
+    if (arguments.size() != 1) {
+      throw UtlFailure.misread("accepts 1 arg(s), received " + arguments.size());
+    }
+    return arguments.getFirst();
   }
 }

@@ -28,8 +28,7 @@ final class UtlPrinter {
     }
   }
 
-  /// A line of plain text, whatever the form.
-  void line(String text) {
+  private void line(String text) {
     out.print(text + "\n");
   }
 

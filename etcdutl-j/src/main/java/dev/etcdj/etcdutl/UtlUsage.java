@@ -1,91 +1,78 @@
 package dev.etcdj.etcdutl;
 
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 
-/// How a command is called, laid out as etcdutl does it.
+/// Prints picocli's model of a command in etcdutl's layout, which picocli's own help cannot
+/// produce.
 final class UtlUsage {
-  private static final int NAME_COLUMNS = 11;
-
   private UtlUsage() {}
 
-  /// @param all every command, from which those of a group are taken
-  /// @param additional the commands that etcdutl does not have; the root's usage lists them apart
-  static String of(
-      UtlCommand command, List<UtlCommand> all, List<UtlCommand> additional, List<UtlFlag> global) {
-    String called = ("etcdutl " + command.name()).strip();
-    List<UtlCommand> children =
-        all.stream()
-            .filter(child -> !child.name().isEmpty() && child.parent().equals(command.name()))
+  static String of(CommandLine command) {
+    CommandSpec spec = command.getCommandSpec();
+    String name = spec.qualifiedName();
+    boolean group = !spec.subcommands().isEmpty();
+    String synopsis = group ? "[command]" : spec.usageMessage().customSynopsis()[0];
+    // etcdutl has no refetch.
+    Predicate<CommandLine> additional = child -> child.getCommand() instanceof UtlCommands.Refetch;
+    Predicate<OptionSpec> global = option -> option.inherited() && !option.usageHelp();
+    return "Usage:\n  %s %s\n".formatted(name, synopsis)
+        + section("Available Commands", commands(spec, additional.negate()))
+        + section("Additional Commands", commands(spec, additional))
+        + section("Flags", flags(spec, global.negate()))
+        + section("Global Flags", flags(spec, global))
+        + (group
+            ? "\nUse \"" + name + " [command] --help\" for more information about a command.\n"
+            : "");
+  }
+
+  static String description(CommandLine command) {
+    return command.getCommandSpec().usageMessage().description()[0];
+  }
+
+  static String description(OptionSpec option) {
+    return option.usageHelp() ? "help for " + option.command().name() : option.description()[0];
+  }
+
+  private static String section(String title, String lines) {
+    return lines.isEmpty() ? "" : "\n" + title + ":\n" + lines;
+  }
+
+  private static String commands(CommandSpec group, Predicate<CommandLine> shown) {
+    return group.subcommands().values().stream()
+        .filter(shown)
+        .map(child -> "  %-11s %s\n".formatted(child.getCommandName(), description(child)))
+        .collect(Collectors.joining());
+  }
+
+  private static String flags(CommandSpec command, Predicate<OptionSpec> shown) {
+    List<OptionSpec> options =
+        command.options().stream()
+            .filter(shown)
+            .sorted(Comparator.comparing(OptionSpec::longestName))
             .toList();
-    List<String> lines = new ArrayList<>();
-    lines.add("Usage:");
-    lines.add("  " + (children.isEmpty() ? line(called, command) : called + " [command]"));
-    if (!children.isEmpty()) {
-      list("Available Commands:", children, lines);
-    }
-    if (command.name().isEmpty()) {
-      list("Additional Commands:", additional, lines);
-    }
-    lines.add("");
-    lines.add("Flags:");
-    List<UtlFlag> own = new ArrayList<>(command.flags());
-    own.add(UtlFlag.help(command.name().isEmpty() ? "etcdutl" : command.word()));
-    if (command.name().isEmpty()) {
-      own.addAll(global);
-      lines.addAll(lines(own));
-    } else {
-      lines.addAll(lines(own));
-      lines.add("");
-      lines.add("Global Flags:");
-      lines.addAll(lines(global));
-    }
-    if (!children.isEmpty()) {
-      lines.add("");
-      lines.add("Use \"" + called + " [command] --help\" for more information about a command.");
-    }
-    return String.join("\n", lines) + "\n";
+    int width = options.stream().mapToInt(option -> names(option).length()).max().orElse(0);
+    String line = "  %-" + width + "s   %s%s\n";
+    return options.stream()
+        .map(option -> line.formatted(names(option), description(option), defaultValue(option)))
+        .collect(Collectors.joining());
   }
 
-  private static void list(String title, List<UtlCommand> commands, List<String> lines) {
-    lines.add("");
-    lines.add(title);
-    for (UtlCommand command : commands) {
-      lines.add("  " + pad(command.word(), NAME_COLUMNS) + " " + command.help());
-    }
+  private static String names(OptionSpec option) {
+    return (option.names().length == 1 ? "    " : "")
+        + String.join(", ", option.names())
+        + (option.typeInfo().isBoolean() ? "" : " " + option.paramLabel());
   }
 
-  private static String line(String called, UtlCommand command) {
-    String synopsis = command.synopsis().isEmpty() ? "" : " " + command.synopsis();
-    // A list of words to choose from says it all.
-    return called + synopsis + (command.synopsis().startsWith("[") ? "" : " [flags]");
-  }
-
-  private static List<String> lines(List<UtlFlag> flags) {
-    List<UtlFlag> sorted = new ArrayList<>(flags);
-    sorted.sort(Comparator.comparing(UtlFlag::name));
-    int width = sorted.stream().mapToInt(flag -> head(flag).length()).max().orElse(0);
-    return sorted.stream()
-        .map(flag -> pad(head(flag), width) + "   " + flag.help() + fallback(flag))
-        .toList();
-  }
-
-  private static String head(UtlFlag flag) {
-    String letter = flag.letter() == 0 ? "      " : "  -" + flag.letter() + ", ";
-    String word = flag.kind().word();
-    return letter + "--" + flag.name() + (word.isEmpty() ? "" : " " + word);
-  }
-
-  private static String fallback(UtlFlag flag) {
-    if (flag.fallback().isEmpty() || flag.fallback().matches("0|false")) {
-      return "";
-    }
-    String quote = flag.kind() == UtlFlag.Kind.STRING ? "\"" : "";
-    return " (default " + quote + flag.fallback() + quote + ")";
-  }
-
-  private static String pad(String text, int width) {
-    return text + " ".repeat(Math.max(0, width - text.length()));
+  private static String defaultValue(OptionSpec option) {
+    String quote = option.type() == String.class ? "\"" : "";
+    return option.defaultValue() == null
+        ? ""
+        : " (default " + quote + option.defaultValue() + quote + ")";
   }
 }

@@ -1,9 +1,9 @@
 /// The command line of `etcdutl-j`: etcdutl's commands, flags, texts and exit codes over what
 /// [dev.etcdj.etcdutl.offline] does.
 ///
-/// Read in this order: [Etcdutl] (a command line in, an exit code out), [UtlCommand] and [UtlFlag]
-/// (what can be asked), [UtlArguments] (how it is read), [UtlCommands] (what each does),
-/// [UtlUsage] and [UtlPrinter] (what is printed).
+/// Read in this order: [Etcdutl] (a command line in, an exit status out), [UtlRoot], [UtlCommands]
+/// and [UtlRestore] (the commands, as picocli classes), [UtlCommandLine] (etcdutl's grammar and
+/// error messages), [UtlUsage] and [UtlPrinter] (the output).
 @NullMarked
 package dev.etcdj.etcdutl;
 

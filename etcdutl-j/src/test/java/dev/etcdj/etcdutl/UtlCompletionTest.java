@@ -28,7 +28,7 @@ class UtlCompletionTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "etcdutl def | defrag",
+        "etcdutl ref | refetch",
         "etcdutl-j snapshot re | restore",
         "'etcdutl snapshot ' | restore status",
         "etcdutl snapshot restore --skip | --skip-hash-check",
@@ -44,9 +44,11 @@ class UtlCompletionTest {
     // The words as bash splits them; the last one may be empty.
     String words = typed.endsWith(" ") ? typed + "''" : typed;
     String question =
-        "source ./script; COMP_WORDS=(%s); COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _etcdutl_j;"
-                .formatted(words)
-            + "complete -p ${COMP_WORDS[0]} >/dev/null && printf '%s\\n' \"${COMPREPLY[@]}\"";
+        """
+        source ./script; COMP_LINE='%s'; COMP_WORDS=(%s); COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
+        complete -p ${COMP_WORDS[0]} >/dev/null && _complete_etcdutl; printf '%%s\\n' "${COMPREPLY[@]}"
+        """
+            .formatted(typed, words);
     assertEquals(completed, answer("bash", "bash", "-c", question));
   }
 

@@ -66,6 +66,14 @@ class UtlGoldenTest {
     assertTrue(help.contains("> Additional Commands:\n>   refetch "), help);
   }
 
+  /// etcdutl's usage lacks `--help` in this one place, so the session cannot have the call.
+  @Test
+  void anUnknownHelpTopicIsNamed() {
+    String answer = run(List.of("help", "foo"));
+    assertTrue(answer.startsWith("! Unknown help topic [`foo`]\n! Usage:"), answer);
+    assertTrue(answer.endsWith("= 0"), answer);
+  }
+
   @Test
   void aPathThatTheJvmCouldNotDecodeIsRefused() throws IOException {
     String backup = prepare().getFirst().toString();

@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: `docs/etcdutl-j.md` shows what each command prints for `--help`.
@@ -32,8 +31,8 @@ class UtlReferenceTest {
   @Test
   void thePageIsUpToDate() throws IOException {
     String page =
-        Stream.concat(UtlCommands.ALL.stream(), UtlCommands.OWN.stream())
-            .map(UtlCommand::name)
+        UtlCommandLine.all(UtlCommandLine.of(new UtlRoot(System.out, System.err)))
+            .map(command -> command.getCommandSpec().qualifiedName().replaceFirst("^etcdutl ?", ""))
             .filter(command -> !command.equals("help"))
             .map(UtlReferenceTest::section)
             .collect(Collectors.joining("", HEAD, ""));
