@@ -2,11 +2,11 @@ package dev.etcdj.etcdutl;
 
 import dev.etcdj.etcdutl.offline.BackupStatus;
 import dev.etcdj.etcdutl.offline.HistoryHash;
+import dev.etcdj.server.config.ByteSizes;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.SequencedMap;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
@@ -14,8 +14,6 @@ import java.util.stream.IntStream;
 
 /// Prints what was found out, in one of etcdutl's forms.
 final class UtlPrinter {
-  private static final String[] UNITS = {"B", "kB", "MB", "GB", "TB", "PB", "EB"};
-
   private final PrintStream out;
   private final String form;
 
@@ -51,7 +49,7 @@ final class UtlPrinter {
       values.put("HASH", Integer.toHexString(status.hash()));
       values.put("REVISION", status.revision());
       values.put("TOTAL KEYS", status.keys());
-      values.put("TOTAL SIZE", bytes(status.bytes()));
+      values.put("TOTAL SIZE", ByteSizes.format(status.bytes()));
       values.put("VERSION", status.version());
     }
     print(values);
@@ -118,18 +116,5 @@ final class UtlPrinter {
     return IntStream.range(0, columns)
         .mapToObj(cell)
         .collect(Collectors.joining(" │ ", "│ ", " │"));
-  }
-
-  /// In decimal units, with one decimal below ten.
-  private static String bytes(long size) {
-    double value = size;
-    int unit = 0;
-    while (value >= 1000) {
-      value /= 1000;
-      unit++;
-    }
-    double tenths = Math.floor(value * 10 + 0.5) / 10;
-    String form = unit > 0 && tenths < 10 ? "%.1f %s" : "%.0f %s";
-    return String.format(Locale.ROOT, form, tenths, UNITS[unit]);
   }
 }

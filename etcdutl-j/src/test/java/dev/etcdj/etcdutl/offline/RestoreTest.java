@@ -40,7 +40,9 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
@@ -338,5 +340,15 @@ class RestoreTest {
             .filter(line -> line.getThreadName().equals(Thread.currentThread().getName()))
             .map(ILoggingEvent::getMessage)
             .toList());
+    for (ILoggingEvent line : lines.list) {
+      if (line.getMessage().contains("defragmenting")) {
+        Map<String, Object> fields = new HashMap<>();
+        line.getKeyValuePairs().forEach(field -> fields.put(field.key, field.value));
+        for (String size : List.of("current-db-size", "current-db-size-in-use")) {
+          long kilobytes = Math.round((Long) fields.get(size + "-bytes") / 1000.0);
+          assertEquals(kilobytes + " kB", fields.get(size), line.getMessage());
+        }
+      }
+    }
   }
 }

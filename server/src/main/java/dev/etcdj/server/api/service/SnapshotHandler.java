@@ -8,6 +8,7 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.cluster.admission.MaintenanceTask;
 import dev.etcdj.server.cluster.read.ReadCallback;
+import dev.etcdj.server.config.ByteSizes;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import dev.etcdj.server.statemachine.wire.WireMessage;
 import java.io.IOException;
@@ -134,11 +135,13 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
       Chunks chunks = new Chunks(source.bytes());
       LOG.atInfo()
           .addKeyValue("total-bytes", source.bytes())
+          .addKeyValue("size", ByteSizes.format(source.bytes()))
           .log("sending database snapshot to client");
       source.writeTo(chunks);
       chunks.finish();
       LOG.atInfo()
           .addKeyValue("total-bytes", source.bytes())
+          .addKeyValue("size", ByteSizes.format(source.bytes()))
           .log("successfully sent database snapshot to client");
       call.loop().execute(call::complete);
     } catch (IOException | RuntimeException failure) {

@@ -1,6 +1,7 @@
 package dev.etcdj.server.cluster.peer;
 
 import dev.etcdj.raft.message.Message;
+import dev.etcdj.server.config.ByteSizes;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -99,6 +100,7 @@ final class SnapshotSender {
         .addKeyValue("snapshot-index", source.metadata().index())
         .addKeyValue("remote-peer-id", Long.toHexString(peer.id()))
         .addKeyValue("bytes", source.bytes())
+        .addKeyValue("size", ByteSizes.format(source.bytes()))
         .log("sending database snapshot");
     ByteBuf envelope = Unpooled.buffer(1024);
     MessageEncoder.writePrefixed(
@@ -137,6 +139,7 @@ final class SnapshotSender {
           .addKeyValue("snapshot-index", source.metadata().index())
           .addKeyValue("remote-peer-id", Long.toHexString(peer.id()))
           .addKeyValue("bytes", source.bytes())
+          .addKeyValue("size", ByteSizes.format(source.bytes()))
           .addKeyValue("status", status)
           .log(status == 204 ? "sent database snapshot" : "database snapshot was refused");
       return status == 204;

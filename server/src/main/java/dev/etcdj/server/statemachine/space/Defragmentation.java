@@ -2,6 +2,7 @@ package dev.etcdj.server.statemachine.space;
 
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.server.config.ByteSizes;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
@@ -77,7 +78,9 @@ public final class Defragmentation {
     LOG.atInfo()
         .addKeyValue("path", store)
         .addKeyValue("current-db-size-bytes", before)
+        .addKeyValue("current-db-size", ByteSizes.format(before))
         .addKeyValue("current-db-size-in-use-bytes", backend.sizeInUseBytes())
+        .addKeyValue("current-db-size-in-use", ByteSizes.format(backend.sizeInUseBytes()))
         .log("defragmenting");
     backend.defragment();
     long nanos = nanoClock.getAsLong() - began;
@@ -86,8 +89,10 @@ public final class Defragmentation {
         .addKeyValue("path", store)
         .addKeyValue("current-db-size-bytes-diff", backend.sizeBytes() - before)
         .addKeyValue("current-db-size-bytes", backend.sizeBytes())
+        .addKeyValue("current-db-size", ByteSizes.format(backend.sizeBytes()))
         .addKeyValue("current-db-size-in-use-bytes-diff", backend.sizeInUseBytes() - inUseBefore)
         .addKeyValue("current-db-size-in-use-bytes", backend.sizeInUseBytes())
+        .addKeyValue("current-db-size-in-use", ByteSizes.format(backend.sizeInUseBytes()))
         .addKeyValue("took", nanos / 1_000_000 + "ms")
         .log("finished defragmenting directory");
   }
@@ -105,8 +110,11 @@ public final class Defragmentation {
     }
     LOG.atInfo()
         .addKeyValue("current-db-size-bytes", backend.sizeBytes())
+        .addKeyValue("current-db-size", ByteSizes.format(backend.sizeBytes()))
         .addKeyValue("current-db-size-in-use-bytes", backend.sizeInUseBytes())
+        .addKeyValue("current-db-size-in-use", ByteSizes.format(backend.sizeInUseBytes()))
         .addKeyValue("bootstrap-defrag-threshold-bytes", thresholdBytes)
+        .addKeyValue("bootstrap-defrag-threshold", ByteSizes.format(thresholdBytes))
         .log("Skipping defragmentation");
   }
 }
