@@ -241,10 +241,10 @@ func (h *history) caughtUp(steady *history) (index int, ok bool) {
 // The second shows a watch that falls behind even while an overloaded server makes writers wait.
 type lags struct{ sinceDue, sinceResponse []time.Duration }
 
-// add takes the events from the index on whose writes were due after the warm-up.
+// add takes the events from the index on that arrived after the warm-up.
 func (l *lags) add(c committed, h *history, from int, warmup time.Duration) {
 	for _, e := range h.events[from:] {
-		if i, known := c.find(e.revision); known && c[i].due >= warmup {
+		if i, known := c.find(e.revision); known && e.arrived >= warmup {
 			l.sinceDue = append(l.sinceDue, e.arrived-max(c[i].due, h.opened))
 			l.sinceResponse = append(l.sinceResponse, max(0, e.arrived-max(c[i].answered, h.opened)))
 		}

@@ -218,7 +218,8 @@ func (r *run) write(ctx context.Context, q request, value []byte) {
 	} else if err == nil {
 		r.eventsCreated++
 	}
-	if q.due < r.Warmup {
+	// By its end, not by when it was due: a server that is far behind would have no figures.
+	if q.due+latency < r.Warmup {
 		r.result.WarmupWrites.note(err)
 		return
 	}
