@@ -12,6 +12,7 @@ type Bench struct {
 	Warmup    time.Duration
 	Seconds   time.Duration
 	Failovers int    // how often the leader fails in each way
+	StoreMB   int    // the size of the store that is saved or defragmented
 	Profile   string // file name without suffix; empty for none
 	filled    map[string]bool
 }

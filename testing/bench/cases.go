@@ -109,11 +109,11 @@ var cases = []Case{
 		"list median beside it by alone": {Max: 1.2}}},
 	{Name: "late", About: "100 watchers start 200,000 revisions behind", Run: lateWatchers, Fresh: true, Wanted: map[string]Bound{
 		"until all have caught up": {0.2, true}, "put p99 during by idle": {Max: 3}}},
-	{Name: "snapshot", About: "backup of 2 GB", Run: bigSnapshot, Fresh: true, Wanted: map[string]Bound{
+	{Name: "snapshot", About: "backup", Run: bigSnapshot, Fresh: true, Wanted: map[string]Bound{
 		"put p99 during by idle": {Max: 1.5}, "restored in": {1, true}}},
 	{Name: "compact", About: "500,000 revisions are compacted", Run: compactAll, Headline: "compacted in", Fresh: true, Wanted: map[string]Bound{
 		"put p99 during by idle": {Max: 1.5}, "put longest during": {Max: 20}, "RSS growth at peak": {Max: 128}}},
-	{Name: "defrag", About: "2 GB are defragmented", Run: defragment, Headline: "defragmented in", Fresh: true, Wanted: map[string]Bound{
+	{Name: "defrag", About: "defragmentation", Run: defragment, Headline: "defragmented in", Fresh: true, Wanted: map[string]Bound{
 		"put longest during": {Max: 50}}},
 	{Name: "expiry", About: "50,000 leases expire", Run: expireAll, Headline: "last one gone after its time", Fresh: true, Wanted: map[string]Bound{
 		"last one gone after its time": {Max: 1}, "server CPU": {0.25, true}, "put p99 during by idle": {Max: 2}}},
@@ -124,7 +124,7 @@ var cases = []Case{
 		"RSS growth at peak": {Max: 50}, "CPU after the puts by without watchers": {Max: 1.2}}},
 	{Name: "failover", About: "the leader of three fails, in four ways", Run: failover, Fresh: true, Wanted: failoverBounds(),
 		Headline: anyPut + "SIGKILL, median"},
-	{Name: "idle", About: "a start, and a minute without clients", Run: idle, Fresh: true, Wanted: map[string]Bound{
+	{Name: "idle", About: "a member without clients", Run: idle, Fresh: true, Wanted: map[string]Bound{
 		"ready after": {1.2, true}, "CPU until ready, per member": {Max: 1}, "idle CPU, per member": {Max: 0.6}}},
 	{Name: "million", About: "1 million keys (40 B key, 256 B value)", Run: million, Fresh: true, Wanted: map[string]Bound{
 		"RSS after the load, per member": {0.7, true}, "RSS after the restart": {0.7, true}, "restart after SIGKILL until healthy": {0.4, true}}},

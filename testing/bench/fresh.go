@@ -100,18 +100,18 @@ func freshFanOut(b *Bench) (Sample, error) {
 	})
 }
 
-// idle: what a start takes, and what servers without clients take a minute later.
+// idle: what a start takes, and what servers without clients take after the warm-up time.
 func idle(b *Bench) (Sample, error) {
 	start, err := b.Cluster.Usage()
 	if err != nil {
 		return Sample{}, err
 	}
-	time.Sleep(time.Minute)
+	time.Sleep(b.Warmup)
 	meter, err := b.StartMeter()
 	if err != nil {
 		return Sample{}, err
 	}
-	time.Sleep(30 * time.Second)
+	time.Sleep(b.Seconds)
 	s, err := meter.Stop()
 	members := float64(len(b.Cluster.Members))
 	s.Extras = []Extra{

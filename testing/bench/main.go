@@ -28,6 +28,7 @@ type options struct {
 	setup
 	cases     []Case
 	failovers int
+	storeMB   int
 	markdown  string
 }
 
@@ -82,6 +83,7 @@ func parse() (o options, err error) {
 	o.setup = setup{rounds: 3, warmup: 10 * time.Second, seconds: 10 * time.Second}
 	finish := o.register(flag.CommandLine)
 	flag.IntVar(&o.failovers, "failovers", 30, "how often the leader fails in each way, in the case failover")
+	flag.IntVar(&o.storeMB, "store-mb", 2000, "megabytes of values in the cases defrag and snapshot")
 	flag.StringVar(&o.markdown, "markdown", "", "`file` to write all figures to as Markdown")
 	flag.Parse()
 
@@ -95,6 +97,9 @@ func parse() (o options, err error) {
 			return o, err
 		}
 		o.cases = append(o.cases, c)
+	}
+	if o.failovers < 1 || o.storeMB < 1 {
+		return o, errors.New("--failovers and --store-mb must be positive")
 	}
 	err = finish()
 	return o, err
@@ -183,7 +188,7 @@ func runSide(o options, side Side, members, round int, rows []*Row) (err error) 
 			if b, err = o.newBench(side, members); err != nil {
 				return err
 			}
-			b.Failovers = o.failovers
+			b.Failovers, b.StoreMB = o.failovers, o.storeMB
 			shared = b
 		}
 		if o.profile != "" {

@@ -13,17 +13,13 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
-const (
-	snapshotKeys  = 200_000
-	snapshotValue = 10_000
-	// diskRest follows gigabytes: a virtual disk stalls long after it has acknowledged them.
-	diskRest = 40 * time.Second
-)
+// diskRestPerMB is waited after the filling: a virtual disk stalls long after it has acknowledged writes.
+const diskRestPerMB = 20 * time.Millisecond
 
-// bigSnapshot: somebody saves a store of two gigabytes, and restores it afterwards with the side's own
+// bigSnapshot: somebody saves a large store, and restores it afterwards with the side's own
 // tool.
 func bigSnapshot(b *Bench) (Sample, error) {
-	if err := b.Fill("saved", snapshotKeys, snapshotValue); err != nil {
+	if err := b.fillStore("saved"); err != nil {
 		return Sample{}, err
 	}
 	// Before the warm-up, in which the faster side would add more to restore.
@@ -36,7 +32,7 @@ func bigSnapshot(b *Bench) (Sample, error) {
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return Sample{}, err
 	}
-	time.Sleep(diskRest)
+	time.Sleep(time.Duration(b.StoreMB) * diskRestPerMB)
 	if err := cache(filepath.Join(b.leader().DataDir, "member", "snap", "db")); err != nil {
 		return Sample{}, err
 	}

@@ -11,12 +11,10 @@ import (
 
 const (
 	oldRevisions = 500_000
-	// fragments take two gigabytes.
-	fragments     = 200_000
-	fragmentBytes = 10_000
-	leases        = 50_000
-	bigLeaseKeys  = 30_000
-	leaseTTL      = 30
+	largeValue   = 10_000
+	leases       = 50_000
+	bigLeaseKeys = 30_000
+	leaseTTL     = 30
 	// upkeepFor is how long the puts beside a piece of upkeep are watched at least.
 	upkeepFor = 10 * time.Second
 	// expiryLimit is how long after their end leases may linger before the case fails.
@@ -43,9 +41,9 @@ func compactAll(b *Bench) (Sample, error) {
 	})
 }
 
-// defragment makes a file of two gigabytes smaller.
+// defragment rewrites the file of a large store.
 func defragment(b *Bench) (Sample, error) {
-	if err := b.Fill("fragment", fragments, fragmentBytes); err != nil {
+	if err := b.fillStore("fragment"); err != nil {
 		return Sample{}, err
 	}
 	return b.upkeep("defragmented in", func(ctx context.Context) error {
@@ -57,6 +55,11 @@ func defragment(b *Bench) (Sample, error) {
 		_, err = pb.NewMaintenanceClient(conn).Defragment(ctx, &pb.DefragmentRequest{})
 		return err
 	})
+}
+
+// fillStore puts values of 10 KB until they take StoreMB.
+func (b *Bench) fillStore(folder string) error {
+	return b.Fill(folder, b.StoreMB*1_000_000/largeValue, largeValue)
 }
 
 // upkeep does the work beside the background's puts.
