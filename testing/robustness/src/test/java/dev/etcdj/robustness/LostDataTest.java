@@ -65,9 +65,9 @@ class LostDataTest {
       ends(member, OLDER_COPY);
 
       delete(data);
-      ends(member, "has already been bootstrapped, but its data directory is empty");
+      ends(member, "has already been bootstrapped, but has no WAL");
       member.flags("--initial-cluster-state", "existing");
-      ends(member, "has already been bootstrapped, but its data directory is empty");
+      ends(member, "has already been bootstrapped, but has no WAL");
 
       assertEquals(41, cluster.revision(0));
       // Members count as healthy once they have been connected for five seconds.

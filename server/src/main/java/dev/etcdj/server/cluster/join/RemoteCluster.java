@@ -130,7 +130,7 @@ public record RemoteCluster(PeerClient client) implements MemberStorage.Joining 
   private static void requireNeverStarted(Member member) throws StartException {
     if (!member.clientUrls().isEmpty()) {
       throw new StartException(
-          "member %s has already been bootstrapped, but its data directory is empty: %s"
+          "member %s has already been bootstrapped, but has no WAL: check --data-dir and --wal-dir. If they are right, %s"
               .formatted(MemberIds.hex(member.id()), MemberLog.REPAIR_MEMBER));
     }
   }
