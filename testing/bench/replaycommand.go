@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,7 +23,7 @@ type replayOptions struct {
 	nodes                    []int
 	pods, events, apiServers int
 	tls, fat                 bool
-	capacityRuns             int
+	capacityRuns, nice       int
 	memberFlags              []string
 	config                   replay.Config // without size and endpoints
 }
@@ -37,6 +39,7 @@ func parseReplay(command string, args []string) (*replayOptions, error) {
 	flags.BoolVar(&o.tls, "tls", false, "mutual TLS for clients and between members")
 	flags.BoolVar(&o.fat, "fat", false, "pods and nodes of 50 KB instead of 10 KB")
 	flags.IntVar(&o.capacityRuns, "capacity", 0, "search for the largest size that is carried, from --nodes, in at most this many `runs` per side")
+	flags.IntVar(&o.nice, "nice", 10, "how far the members' CPU priority is below the generator's, from 0 to 19")
 	flags.BoolVar(&o.config.Restart, "restart", true, "one API server starts again during the run, and lists everything")
 	flags.Int64Var(&o.config.PageSize, "page-size", 10_000, "keys per page of a list")
 	compactions := flags.Int("compactions", 3, "compactions during the measured seconds, at equal intervals")
@@ -62,6 +65,8 @@ func parseReplay(command string, args []string) (*replayOptions, error) {
 	switch {
 	case o.pods < 0 || o.events < -1 || o.capacityRuns < 0 || *compactions < 0 || c.Behind < 0 || c.Drain <= 0 || c.PageSize < 1:
 		return nil, errors.New("--pods, --events, --capacity, --compactions and --behind must not be negative; --drain and --page-size must be positive")
+	case o.nice < 0 || o.nice > 19:
+		return nil, errors.New("--nice must be from 0 to 19")
 	case o.apiServers < 0 || o.apiServers == 1:
 		return nil, errors.New("--api-servers must be at least 2: one keeps watching while another starts")
 	case c.Behind >= c.Warmup+c.Duration:
@@ -141,6 +146,9 @@ func (o *replayOptions) play(side Side, members, nodes int) (p played, err error
 	config := o.config
 	config.Size = o.size(nodes)
 	side.Secure, side.Flags, side.Quota = o.tls, o.memberFlags, 64<<30
+	// The generator stands for API servers that have CPUs of their own. The kernel shares CPU time by
+	// thread, so at equal priority busy members would keep it from reading its watches.
+	side.Command = slices.Concat([]string{"nice", "-n", strconv.Itoa(o.nice)}, side.Command)
 	if o.tls {
 		dir := o.dataDir() + "-pki"
 		defer os.RemoveAll(dir)
@@ -232,7 +240,7 @@ func (o *replayOptions) searchCapacity() error {
 
 // deliveryFlags make a run of under a minute that a slow machine passes too. Later flags override them.
 const deliveryFlags = "--only us --members 3 --tls --nodes 500 --pods 3000 --events 2000 --page-size 1000 " +
-	"--warmup 5 --seconds 30 --compactions 2 --behind 5 --drain 60"
+	"--warmup 5 --seconds 30 --compactions 2 --behind 5 --drain 60 --nice 0"
 
 // deliveryCommand checks that every event arrives. It does not judge speed.
 func deliveryCommand(args []string) error {
