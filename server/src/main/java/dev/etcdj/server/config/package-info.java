@@ -1,7 +1,9 @@
-/// Settings of a member: what they are, their defaults and their checks.
+/// Defines the settings of a member, with their defaults and checks.
 ///
-/// [dev.etcdj.server.config.ServerConfig] has the groups and their builder. How an operator gives
-/// them is the business of `dev.etcdj.server.config.flags`.
+/// Start with [ServerConfig], which holds one record for each group of settings, and its builder.
+/// The package `flags` fills it from the command line, the environment or a file.
+///
+/// Settings are immutable, so any thread may read them. This is the lowest room: it uses no other.
 @NullMarked
 package dev.etcdj.server.config;
 

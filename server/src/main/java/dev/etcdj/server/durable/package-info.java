@@ -1,9 +1,12 @@
-/// What a member finds and leaves on disk: the data directory, the log and the store it starts
-/// from, snapshot files.
+/// Opens and recovers a member's data directory: the WAL, the store and the snapshot files.
 ///
-/// Read in this order: [DataDir], [InitialCluster] (who the members of a new cluster are),
-/// [MemberLog] (the log as raft continues it), then `Refetch` (a member that begins anew).
-/// [Watermarks] are what it remembers of the others.
+/// Read in this order: [DataDir] (the layout), [MemberStorage] (opens or creates the data),
+/// [InitialCluster] (the members of a new cluster), [MemberLog] (recovers the Raft log from the
+/// WAL), `Refetch` (replaces a member's data with a copy from another member), [Watermarks] (the
+/// applied indexes of the other members). The package `snapshot` takes and installs snapshots.
+///
+/// Opening runs on the starting thread and blocks on the disk. The `watermarks` thread saves its
+/// file while the member runs. The room reaches other members only through interfaces.
 @NullMarked
 package dev.etcdj.server.durable;
 

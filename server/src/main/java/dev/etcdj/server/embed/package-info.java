@@ -1,9 +1,10 @@
-/// A member inside another program: [dev.etcdj.server.embed.EtcdServer] starts, tells and stops it.
+/// Runs members inside another Java program. This package is public API. The `etcd-j` process and
+/// the JUnit extension start their members through it too.
 ///
-/// This is the only way in: the process (`main`), the tests and embedding programs all use it.
+/// Read in this order: [EtcdServer], [EtcdServerBuilder] (chooses ports and storage for you),
+/// [EtcdCluster], [MovableClock], `ClusterHome` (keeps the ports and data of stopped members).
 ///
-/// Read in this order: [EtcdServer], [EtcdServerBuilder] (members without settings), [EtcdCluster],
-/// [MovableClock], [ClusterHome] (what is there of a member that does not run).
+/// Starting and closing a member block the calling thread. Each member runs its own threads.
 @NullMarked
 package dev.etcdj.server.embed;
 

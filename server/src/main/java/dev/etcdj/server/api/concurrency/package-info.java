@@ -1,14 +1,12 @@
-/// Locks and elections, made of nothing but keys, leases and watches, as client libraries make
-/// them: both see the same locks and the same leaders.
+/// Implements the lock and election services with keys, leases and watches. Client libraries use
+/// the same keys, so they see the same locks and leaders.
 ///
-/// Read in this order: `Contest` says what the keys mean; `Contender` takes a place among them and
-/// waits for its turn; [dev.etcdj.server.api.concurrency.Locks] and
-/// [dev.etcdj.server.api.concurrency.LeaderElections] are what clients call, and
-/// [dev.etcdj.server.api.concurrency.LeaderObserver] follows an election.
+/// Read in this order: `Contest` (the layout of the keys), `Contender` (creates its key and waits
+/// until it is the oldest), [Locks] and [LeaderElections] (the operations), [LeaderObserver]
+/// (follows an election).
 ///
-/// Everything happens on the thread of the call that is served, by way of its
-/// [dev.etcdj.server.api.concurrency.RecipeClient], and nothing is kept between calls. A call that
-/// waits costs one watch stream with two watchers.
+/// The code runs on the event loop of the call, through its [RecipeClient], and keeps no state
+/// between calls. A waiting call uses one watch stream with two watchers.
 @NullMarked
 package dev.etcdj.server.api.concurrency;
 

@@ -1,18 +1,17 @@
-/// Makes [dev.etcdj.server.api.service.Call]s of HTTP/2 streams, and answers them.
+/// Adapts gRPC calls to the pipeline of the package `service`.
 ///
-/// Read in this order: [dev.etcdj.server.api.grpc.GrpcServices] turns the table of operations into
-/// services, `GrpcMethod` makes the calls, `GrpcUnaryCall` and `GrpcStreamCall` are the adapters,
-/// on a [dev.etcdj.server.api.eventloop.CallLoop] each; then `MethodDescriptors`, by which bytes
-/// pass through unparsed.
+/// Read in this order: [GrpcServices] (turns the table of operations into gRPC services),
+/// `GrpcMethod` (creates the calls), `GrpcUnaryCall` and `GrpcStreamCall` (the adapters),
+/// `MethodDescriptors` (passes bytes through without parsing them).
 ///
-/// | thread     | does                                                         | may block on |
-/// |------------|--------------------------------------------------------------|--------------|
-/// | rpc-*      | everything a call does: check, propose, read, encode, send   | nothing      |
-/// | apply-loop | hands results to the loop of a call                          | nothing      |
-/// | big-reads  | writes long replies into the buffers of the transport        | the store    |
+/// | thread | does | may block on |
+/// |---|---|---|
+/// | rpc-* | checks, proposes, reads, encodes and sends | nothing |
+/// | apply-loop | passes results to the event loop of a call | nothing |
+/// | big-reads | writes large responses into the transport's buffers | the store |
 ///
-/// Invariants: the state of a call is touched on its own loop only; a call is answered once; no
-/// response is parsed or copied on its way from the store to the transport.
+/// Invariants: only a call's event loop touches its state. A call completes once. A response is not
+/// parsed or copied between the store and the transport.
 @NullMarked
 package dev.etcdj.server.api.grpc;
 

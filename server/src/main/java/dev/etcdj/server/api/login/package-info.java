@@ -1,17 +1,16 @@
-/// How callers prove who they are: passwords, and the tokens that stand for them afterwards.
+/// Authenticates callers by password, and issues and verifies their tokens.
 ///
-/// Read in this order: [dev.etcdj.server.api.login.TokenProvider], its two kinds
-/// [dev.etcdj.server.api.login.SimpleTokens] and [dev.etcdj.server.api.login.JwtTokens], then
-/// [dev.etcdj.server.api.login.Passwords]; [dev.etcdj.server.api.login.Credentials] holds what a
-/// member is configured to use. What users may do is decided in `auth`.
+/// Read in this order: [TokenProvider], its implementations [SimpleTokens] and `JwtTokens`,
+/// [Passwords], then [Credentials] (the configured combination). Permissions are checked in
+/// `statemachine.auth`.
 ///
-/// | thread     | does                                                     | may block on |
-/// |------------|----------------------------------------------------------|--------------|
-/// | any        | finds out whose a token is; asks for a check             | nothing      |
-/// | apply-loop | makes and ends simple tokens                             | nothing      |
-/// | passwords  | bcrypt, signatures of tokens                             | the CPU      |
+/// | thread | does | may block on |
+/// |---|---|---|
+/// | any | finds the user of a token, and requests a password check | nothing |
+/// | apply-loop | creates and invalidates simple tokens | nothing |
+/// | passwords | runs bcrypt and signs tokens | the CPU |
 ///
-/// Bounded: tokens, remembered checks, checks that wait, and checks of one user.
+/// There are limits on tokens, cached checks, queued checks, and the checks for one user.
 @NullMarked
 package dev.etcdj.server.api.login;
 

@@ -1,4 +1,7 @@
-/// Decides when to forget old revisions.
+/// Compacts the key history automatically, by age or by number of revisions.
+///
+/// [AutoCompactor] runs on the `timers` thread of every member. Only the leader proposes a
+/// compaction.
 @NullMarked
 package dev.etcdj.server.cluster.compactor;
 

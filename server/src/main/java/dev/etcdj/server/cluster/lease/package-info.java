@@ -1,12 +1,11 @@
-/// What only a live member does with leases: the leader keeps their deadlines, renews them and has
-/// the expired revoked; everybody else asks the leader. Which leases there are is replicated state
-/// ([dev.etcdj.server.statemachine.state.LeaseStore]).
+/// Tracks lease deadlines on the leader, renews leases and revokes the expired ones. Followers
+/// forward renewals to the leader. The set of leases is replicated state, in `LeaseStore`.
 ///
-/// Read in this order: [dev.etcdj.server.cluster.lease.Lessor],
-/// [dev.etcdj.server.cluster.lease.LeadershipCheck], [dev.etcdj.server.cluster.lease.LeaseExpirer],
-/// [dev.etcdj.server.cluster.lease.LeaseRenewals], `RenewalBatches`.
+/// Read in this order: [Lessor] (the deadlines), [LeadershipCheck], [LeaseExpirer] (proposes an
+/// ordinary revoke), [LeaseRenewals], `RenewalBatches`.
 ///
-/// Everything here stands above `propose`: an expired lease ends by an ordinary revoke in the log.
+/// Renewals run on the caller's event loop, and expiry starts on the `timers` thread. Nothing
+/// blocks.
 @NullMarked
 package dev.etcdj.server.cluster.lease;
 

@@ -1,17 +1,16 @@
-/// From a checked request to an entry in raft's hands, and from the applied entry to the answer.
+/// Submits requests to Raft as proposals, and returns the result of each applied entry to its
+/// caller.
 ///
-/// Read in this order: [dev.etcdj.server.cluster.propose.Proposer],
-/// [dev.etcdj.server.cluster.propose.Proposal], [dev.etcdj.server.cluster.propose.Waiters],
-/// [dev.etcdj.server.cluster.propose.Timers].
+/// Read in this order: [Proposer], [Proposal], [Waiters] (the open proposals by ID), [Timers].
 ///
-/// | thread     | does                                         | hands to        |
-/// |------------|----------------------------------------------|-----------------|
-/// | rpc-*      | registers a waiter, encodes, hands to raft   | raft-loop inbox |
-/// | apply-loop | takes the waiter of an applied entry         | its callback    |
-/// | timers     | takes waiters whose time is up               | their callbacks |
+/// | thread | does | passes work to |
+/// |---|---|---|
+/// | rpc-* | registers a waiter and encodes the entry | the queue of raft-loop |
+/// | apply-loop | removes the waiter of an applied entry | its callback |
+/// | timers | removes waiters that have timed out | their callbacks |
 ///
-/// Invariant: a proposal is answered once, by whoever takes it out of the waiters; it is
-/// registered before raft can have seen it.
+/// Invariants: a waiter is registered before Raft sees its proposal. The thread that removes the
+/// waiter completes the proposal, so it completes once.
 @NullMarked
 package dev.etcdj.server.cluster.propose;
 

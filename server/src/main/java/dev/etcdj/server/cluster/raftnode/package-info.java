@@ -1,23 +1,21 @@
-/// The raft loop: one thread at a time steps the consensus state machine.
+/// Runs the Raft state machine of the module `raft` in a loop, and passes its output on.
 ///
-/// Read in this order: [RaftHandle] (what others may ask), [RaftLoop] (the loop), [ReadyPump]
-/// (where a `Ready` goes), [LogCompactor] (snapshot marks and compaction of the log),
-/// [LeadershipTransfer] (a leader that hands over).
+/// Read in this order: [RaftHandle] (the interface for other threads), [RaftLoop], [ReadyPump]
+/// (distributes a `Ready`), [LogCompactor] (writes snapshot records and compacts the log),
+/// `LeadershipTransfer`.
 ///
-/// | thread    | owns                      | receives             | hands to                    |
-/// |-----------|---------------------------|----------------------|-----------------------------|
-/// | raft-loop | RawNode, MemoryLog, ticks | inbox (4096),        | wal-sync, apply-loop, peers |
-/// |           |                           | answers (bounded by  |                             |
-/// |           |                           | what was handed out) |                             |
+/// | thread | owns | receives | passes work to |
+/// |---|---|---|---|
+/// | raft-loop | RawNode, MemoryLog, ticks | bounded queues | wal-sync, apply-loop, peers |
 ///
-/// It blocks on nothing. While its thread sleeps, other threads may do its work
-/// ([dev.etcdj.server.statemachine.agent.AgentRunner#invoke]).
+/// The inbox holds 4096 messages. The queue of storage responses is bounded by the work that the
+/// loop has handed out. One thread at a time runs the loop; see `AgentRunner` for which one.
 ///
-/// The loop never waits for a disk: a stalled disk fills the log writer's queue, then the loop
-/// stops taking proposals, then the inbox is full and clients are told so. Heartbeats go on.
+/// The loop never blocks. If the disk stalls, the WAL's queue fills, the loop stops taking
+/// proposals, and clients are refused once the inbox is full. Heartbeats continue.
 ///
-/// Invariants: a message that attests durability is sent only after the log writer has answered;
-/// storage work is handed over in the order raft gave it; applied ≤ committed.
+/// Invariants: a message that promises durability is sent only after the WAL has confirmed the
+/// write. Storage work is passed on in Raft's order. applied ≤ committed.
 @NullMarked
 package dev.etcdj.server.cluster.raftnode;
 

@@ -1,14 +1,16 @@
-/// Reads that must see every acknowledged write: [dev.etcdj.server.cluster.read.LinearizableReads],
-/// and what waits for an index to be applied: [dev.etcdj.server.cluster.read.AppliedWaits].
+/// Makes reads linearizable with Raft's ReadIndex.
 ///
-/// | thread     | does                                             |
-/// |------------|--------------------------------------------------|
-/// | rpc-*      | joins the next round, begins one if none runs    |
-/// | raft-loop  | brings the quorum's answers and leader changes   |
-/// | apply-loop | releases what waited for an index                |
-/// | timers     | retries and expires rounds                       |
+/// Read in this order: [LinearizableReads] (one ReadIndex round serves many reads), [AppliedWaits]
+/// (waits until an index is applied), [CommittedWait].
 ///
-/// Lock order: the two locks here are leaves and never held together; callbacks run outside them.
+/// | thread | does |
+/// |---|---|
+/// | rpc-* | adds a read to the next round, and starts the round if none is running |
+/// | raft-loop | delivers read indexes and leader changes |
+/// | apply-loop | releases the reads whose index is applied |
+/// | timers | retries rounds and times them out |
+///
+/// Lock order: the two locks of this package are never held together. Callbacks run outside them.
 @NullMarked
 package dev.etcdj.server.cluster.read;
 

@@ -1,11 +1,11 @@
-/// Changes of the cluster's members while it runs: whether they are safe, how they get into the
-/// log, and how a promotion gets to the leader. What a committed change does to the member records
-/// is in [dev.etcdj.server.statemachine.state.ClusterMembership].
+/// Checks and proposes changes to the members of a running cluster. `ClusterMembership` applies a
+/// committed change.
 ///
-/// Read in this order: [dev.etcdj.server.cluster.reconfig.QuorumGuard],
-/// [dev.etcdj.server.cluster.reconfig.MemberChanges],
-/// [dev.etcdj.server.cluster.reconfig.Succession],
-/// [dev.etcdj.server.cluster.reconfig.PromotionForwarder].
+/// Read in this order: [QuorumGuard] (refuses a change that could lose the quorum), [MemberChanges]
+/// (proposes it), [Succession] (transfers leadership before the leader is removed),
+/// [PromotionForwarder] (sends a learner's promotion to the leader).
+///
+/// Any thread may call these classes. Nothing blocks.
 @NullMarked
 package dev.etcdj.server.cluster.reconfig;
 

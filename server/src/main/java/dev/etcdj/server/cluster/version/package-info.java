@@ -1,5 +1,9 @@
-/// Versions: the server's own ([dev.etcdj.server.cluster.version.Version]) and the cluster's, which
-/// the leader decides ([dev.etcdj.server.cluster.version.VersionMonitor]).
+/// Holds the server's version and decides the cluster version.
+///
+/// Read in this order: [Version], [VersionMonitor] (the leader proposes the lowest version of all
+/// members), [DowngradeRoute].
+///
+/// The monitor checks on the `timers` thread and when a leader's term begins.
 @NullMarked
 package dev.etcdj.server.cluster.version;
 

@@ -1,11 +1,10 @@
-/// Settings as an operator gives them: flags, `ETCD_*` variables, or a file.
+/// Reads the settings from flags, `ETCD_*` variables or a configuration file.
 ///
-/// Read in this order: [dev.etcdj.server.config.flags.Setting] (what is known of one),
-/// [dev.etcdj.server.config.flags.Flags] (all of them, in sections), then
-/// [dev.etcdj.server.config.flags.ConfigLoader], which fills the groups of
-/// [dev.etcdj.server.config.ServerConfig]. The help, the names of variables, the keys of the file
-/// and
-/// `docs/configuration.md` come from the same table: a new setting is one entry there.
+/// Read in this order: `Setting` (one setting), `Flags` (the table of all settings), [ConfigLoader]
+/// (builds a `ServerConfig` from them). The help text, the variable names, the keys of the file and
+/// `docs/configuration.md` come from the same table, so a new setting is one entry there.
+///
+/// The code runs on the main thread before the member starts.
 @NullMarked
 package dev.etcdj.server.config.flags;
 

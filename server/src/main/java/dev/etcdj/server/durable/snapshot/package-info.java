@@ -1,11 +1,11 @@
-/// Snapshots of the whole store: taken between two entries, sent, received, kept and installed.
+/// Takes, stores and installs snapshots of the whole store.
 ///
-/// Read in this order: [dev.etcdj.server.durable.snapshot.SnapshotTaker] and
-/// [dev.etcdj.server.durable.snapshot.SnapshotSource], `StreamedSnapshot` and `Spool` (the way
-/// out), [dev.etcdj.server.durable.snapshot.SnapshotStore],
-/// [dev.etcdj.server.durable.snapshot.SnapshotInstall] and
-/// [dev.etcdj.server.durable.snapshot.StoreInstaller] (the way in). How the bytes travel is the
-/// business of `peer`.
+/// To follow a snapshot that is sent, read [SnapshotTaker], [SnapshotSource], `StreamedSnapshot`
+/// and `Spool`. To follow one that is received, read [SnapshotStore], [SnapshotInstall] and
+/// [StoreInstaller]. The package `cluster.peer` carries the bytes.
+///
+/// The apply loop takes and installs a snapshot between two entries. Each transfer reads or writes
+/// the contents on a thread of its own, and may block on the disk.
 @NullMarked
 package dev.etcdj.server.durable.snapshot;
 

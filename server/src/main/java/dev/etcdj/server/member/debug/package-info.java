@@ -1,6 +1,7 @@
-/// What an operator may ask of the running process by HTTP:
-/// [dev.etcdj.server.member.debug.DebugVars] for numbers,
-/// [dev.etcdj.server.member.debug.FlightRecordings] for a profile.
+/// Serves the debugging routes of a running member.
+///
+/// [DebugVars] serves `/debug/vars` on the connection's event loop. [FlightRecordings] serves
+/// `/debug/jfr`, and records on a virtual thread.
 @NullMarked
 package dev.etcdj.server.member.debug;
 

@@ -1,7 +1,10 @@
-/// Log lines in etcd's shape, and where they go.
+/// Writes log lines in etcd's formats to the configured outputs.
 ///
-/// [dev.etcdj.server.member.logging.ProcessLog] sets the logging library up by code: reading a file
-/// of settings would cost every start a tenth of a second.
+/// Read in this order: [ProcessLog], [JsonLineEncoder] and `ConsoleLineEncoder` (the formats),
+/// [SamplingFilter] (limits repeated lines), `FileRotation`. Logback is configured in code, because
+/// reading a configuration file would add 0.1 s to every start.
+///
+/// Any thread may log.
 @NullMarked
 package dev.etcdj.server.member.logging;
 

@@ -1,14 +1,12 @@
-/// What the member counts, under etcd's names, types, labels and buckets, as Prometheus text.
+/// Exports the member's metrics as Prometheus text, with etcd's names, types, labels and buckets.
 ///
-/// Read in this order: [dev.etcdj.server.member.metrics.Metrics] is the whole, its groups hold one
-/// field per metric, [dev.etcdj.server.member.metrics.Registry] prints them.
+/// Read in this order: [Metrics] (groups with one field for each metric), `Registry` (prints them).
 ///
-/// Written by hand because no client library can: etcd has gauges that end in `_total` and
-/// counters that do not, and libraries correct both. What is ours alone (`jvm_*`) comes from
-/// Micrometer.
+/// The package has its own registry because etcd has gauges that end in `_total` and counters that
+/// do not, and client libraries rename both. The `jvm_*` metrics come from Micrometer.
 ///
-/// Counting is any thread's and takes no lock ([java.util.concurrent.atomic.LongAdder]); sums are
-/// made when scraped. Labels that others choose are bounded in number.
+/// Any thread may update a metric without a lock, and a scrape computes the sums. The number of
+/// label values that clients or peers choose is limited.
 @NullMarked
 package dev.etcdj.server.member.metrics;
 

@@ -1,15 +1,12 @@
-/// One replica of the state machine: everything of a member that needs neither socket nor thread.
+/// Assembles the parts of a member that need no socket and no thread.
 ///
-/// Read in this order: [dev.etcdj.server.member.replica.StateMachine] (what stands above
-/// consensus), [dev.etcdj.server.member.replica.Replica] (all of it, with log and raft), then what
-/// they hold, package by package. A member gives each of
-/// [dev.etcdj.server.member.replica.Replica#agents] a thread and puts ports around; a simulation
-/// steps the same agents on one thread, with clocks, network and disks of its own.
+/// Read in this order: [StateMachine] (the state, the apply loop, proposals and reads), [Replica]
+/// (adds Raft, the WAL and the periodic tasks). A real member runs each agent of the replica on a
+/// thread. The simulation runs the same agents on one thread, with simulated clocks, network and
+/// disks.
 ///
-/// The seams: clock, randomness, trace and peers come in a
-/// [dev.etcdj.server.member.replica.Replica.Seams]; the disk in a
-/// [dev.etcdj.server.durable.MemberStorage]; scheduling through
-/// [dev.etcdj.server.member.replica.Wakeups].
+/// The replica gets its clock, randomness and peers from `Replica.Seams`, its disk from
+/// `MemberStorage`, and its scheduling from [Wakeups].
 @NullMarked
 package dev.etcdj.server.member.replica;
 

@@ -1,8 +1,11 @@
-/// Traces of requests for OpenTelemetry's collectors. A member that has this switched off loads
-/// none of it.
+/// Sends traces of requests to an OpenTelemetry collector. A member without tracing loads none of
+/// these classes.
 ///
-/// Read in this order: [dev.etcdj.server.member.tracing.RequestTracing],
-/// [dev.etcdj.server.member.tracing.CallSpan], [dev.etcdj.server.member.tracing.StageSpans].
+/// Read in this order: [RequestTracing], `CallSpan` (the span of a call), `StageSpans` (the stages
+/// of a write).
+///
+/// The threads that serve a call record its spans. A separate thread exports them in batches, and
+/// spans are dropped if the collector is too slow.
 @NullMarked
 package dev.etcdj.server.member.tracing;
 

@@ -1,4 +1,9 @@
-/// Finds the members of a cluster that is bootstrapped, for who does not name them.
+/// Finds the members of a new cluster when `--initial-cluster` does not list them.
+///
+/// Read in this order: [SrvDiscovery] (DNS SRV records), [RegistryDiscovery] (a registry in another
+/// etcd), [UrlComparison] (matches host names with addresses), [Retries].
+///
+/// The code runs on the starting thread and blocks on the network.
 @NullMarked
 package dev.etcdj.server.membership.discovery;
 

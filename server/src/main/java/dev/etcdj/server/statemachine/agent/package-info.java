@@ -1,5 +1,10 @@
-/// How work gets a thread. Read in this order: [Agent], [AgentRunner] (a thread of its own),
-/// [Wakeup], [ChainedAgent] (one thread for a chain of agents while there is little to do).
+/// Runs the member's loops, which are called agents, on threads.
+///
+/// Read in this order: [Agent] (one step of a loop), [AgentRunner] (runs an agent on its own
+/// thread), [Wakeup] (tells it that there is work), [ChainedAgent] (runs several agents on one
+/// thread under light load).
+///
+/// At most one thread runs an agent at a time.
 @NullMarked
 package dev.etcdj.server.statemachine.agent;
 

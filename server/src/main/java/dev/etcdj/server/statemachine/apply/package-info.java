@@ -1,17 +1,15 @@
-/// Turns committed entries into state changes, strictly in log order.
+/// Applies committed entries to the state, strictly in log order.
 ///
-/// Read in this order: [dev.etcdj.server.statemachine.apply.ApplyTask],
-/// [dev.etcdj.server.statemachine.apply.ApplyLoop], [dev.etcdj.server.statemachine.apply.Applier];
-/// what an entry changes is in [dev.etcdj.server.statemachine.state].
+/// Read in this order: [ApplyTask], [ApplyLoop], [Applier]. The package `state` defines what each
+/// entry changes.
 ///
-/// | thread     | owns              | receives  | hands to            | may block on         |
-/// |------------|-------------------|-----------|---------------------|----------------------|
-/// | apply-loop | applied index,    | batches   | waiters, read waits | a full backend batch |
-/// |            | all of `state`    | (bounded) |                     |                      |
+/// | thread | owns | receives | passes results to | may block on |
+/// |---|---|---|---|---|
+/// | apply-loop | applied index, state | bounded batches | proposals, reads | a full backend |
 ///
-/// Invariants: the consistent index and an entry's effects are published in one unit; a command
-/// reads no clock, randomness or configuration, so every member does the same; a refusal leaves
-/// nothing behind; what throws here stops the member.
+/// Invariants: the consistent index and the effects of an entry are published together. A command
+/// reads no clock, randomness or configuration. A refused command changes nothing. An exception
+/// stops the member.
 @NullMarked
 package dev.etcdj.server.statemachine.apply;
 

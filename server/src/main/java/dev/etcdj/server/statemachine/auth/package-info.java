@@ -1,14 +1,11 @@
-/// Who may do what.
+/// Decides whether a user has permission for a request.
 ///
-/// Read in this order: [dev.etcdj.server.statemachine.auth.AuthInfo] says who asks,
-/// [dev.etcdj.server.statemachine.auth.Permission] what a request needs,
-/// [dev.etcdj.server.statemachine.auth.Permissions] what the operations on keys need, and
-/// [dev.etcdj.server.statemachine.auth.AuthState] holds users and roles and decides. `UserRights`
-/// and `GrantedKeys` are what it decides by.
+/// Read in this order: [AuthInfo] (the caller), [Permission] (what a request needs), [Permissions]
+/// (what each operation on keys needs), [AuthState] (holds users and roles, and decides), then
+/// `UserRights` and `GrantedKeys`. Authentication is in `api.login`, and changes to users and roles
+/// are in `state`.
 ///
-/// How somebody proves who he is stands in `login`, how users and roles change in `state`.
-///
-/// Everything here is an immutable value or a function: any thread.
+/// All classes are immutable values or functions, so any thread may use them.
 @NullMarked
 package dev.etcdj.server.statemachine.auth;
 

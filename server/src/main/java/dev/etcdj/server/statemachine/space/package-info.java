@@ -1,7 +1,10 @@
-/// The room for what clients add: [dev.etcdj.server.statemachine.space.StoreSpace] owns the quota,
-/// the room of the store's file and of the disks below the store and the log, and the raising of
-/// NOSPACE. [dev.etcdj.server.statemachine.space.Defragmentation] gives the disk back what is free
-/// in the store's file.
+/// Enforces the storage quota and defragments the store.
+///
+/// Read in this order: [StoreSpace] (checks the quota, the index memory and the disks, and raises
+/// NOSPACE), [Defragmentation] (returns free pages to the file system), [AutoDefragmentation]
+/// (decides when to run it).
+///
+/// Any thread may ask for space. A defragmentation blocks its caller, and only one runs at a time.
 @NullMarked
 package dev.etcdj.server.statemachine.space;
 

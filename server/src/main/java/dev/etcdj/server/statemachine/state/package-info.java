@@ -1,17 +1,10 @@
-/// The replicated state: what the log changes, and nothing else. Keys (through the store of
-/// `mvcc`), leases, alarms, members, users and roles, the cluster version.
+/// Holds the replicated state: keys, leases, alarms, members, users, roles and the cluster version.
 ///
-/// Read in this order: [dev.etcdj.server.statemachine.state.Command],
-/// [dev.etcdj.server.statemachine.state.ReplicatedState],
-/// [dev.etcdj.server.statemachine.state.Executor], then the parts:
-/// [dev.etcdj.server.statemachine.state.LeaseStore],
-/// [dev.etcdj.server.statemachine.state.AlarmStore],
-/// [dev.etcdj.server.statemachine.state.ClusterMembership],
-/// [dev.etcdj.server.statemachine.state.AuthStore].
+/// Read in this order: [Command], [ReplicatedState], [Executor], then the parts: [LeaseStore],
+/// [AlarmStore], [ClusterMembership] and [AuthStore]. The keys are in the store of `mvcc`.
 ///
-/// Nothing here knows of time, of callers or of the network. Everything is changed by the apply
-/// loop alone, in the write batch of the entry that asks for it, so that every member does the
-/// same and a restart finds all of an entry or nothing.
+/// Only the apply loop changes the state, in the write batch of one entry. After a restart, the
+/// store therefore holds all effects of an entry or none. The package uses no clock and no network.
 @NullMarked
 package dev.etcdj.server.statemachine.state;
 

@@ -1,11 +1,12 @@
-/// The short way of unary calls and of keepalives: from Netty's HTTP/2 codec straight to the
-/// method's handler and back, without the streams, contexts and write queue of gRPC's server (ADR
-/// 14). Handlers cannot tell the two ways apart.
+/// Serves unary calls and lease keepalives directly from Netty's HTTP/2 codec. This fast path
+/// avoids the streams, contexts and write queue of grpc-java's server (ADR 14). Handlers see no
+/// difference.
 ///
-/// Read in this order: [dev.etcdj.server.transport.direct.DirectCalls] (which calls come this way),
-/// `RequestHead`, `DirectCall` with its two kinds, `AnswerWriter`, `AnswerBody`.
+/// Read in this order: [DirectCalls] (selects the calls for this path), `RequestHead`, `DirectCall`
+/// and its two subclasses, `AnswerWriter`, `AnswerBody`.
 ///
-/// Everything runs on a connection's event loop; only a unary answer may be given from elsewhere.
+/// The code runs on the connection's event loop. Only a unary response may come from another
+/// thread.
 @NullMarked
 package dev.etcdj.server.transport.direct;
 

@@ -1,12 +1,11 @@
-/// HTTP/1.1 as the member serves it, on the client port beside gRPC and on the peer port.
+/// Serves HTTP/1.1 on the client port and on the peer port.
 ///
-/// Read in this order: [dev.etcdj.server.transport.http.Route] and
-/// [dev.etcdj.server.transport.http.Router] say what serves a path,
-/// [dev.etcdj.server.transport.http.HttpServerHandler] runs one connection.
+/// Read in this order: [Route] and [Router] (find the handler for a path), [HttpServerHandler]
+/// (serves one connection), [Listener] and [EventLoops].
 ///
-/// Everything runs on the event loops of [dev.etcdj.server.transport.http.EventLoops] and nothing
-/// blocks there: answers are futures, streamed bodies are read on demand. One connection has one
-/// request in work; header, body and idle time are bounded.
+/// The code runs on event loops and never blocks: responses are futures, and streamed bodies are
+/// read on demand. A connection serves one request at a time. Headers, bodies and idle time have
+/// limits.
 @NullMarked
 package dev.etcdj.server.transport.http;
 

@@ -1,6 +1,8 @@
-/// Keys from files, in the forms that people have them in.
-/// [dev.etcdj.server.transport.keys.PemKeys] reads text, [dev.etcdj.server.transport.keys.KeyFiles]
-/// the file. Functions: any thread, blocks on the disk.
+/// Reads public and private keys in PEM form.
+///
+/// Read in this order: [PemKeys] (parses the text), [KeyFiles] (reads a file).
+///
+/// Any thread may call these functions. Reading a file blocks on the disk.
 @NullMarked
 package dev.etcdj.server.transport.keys;
 

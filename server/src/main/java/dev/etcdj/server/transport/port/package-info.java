@@ -1,14 +1,15 @@
-/// The client port: gRPC and HTTP/1.1 on one socket.
+/// Serves gRPC and HTTP/1.1 to clients on one socket.
 ///
-/// Read in this order: [dev.etcdj.server.transport.port.ClientPort], `PortNegotiator` (looks at the
-/// first bytes of a connection), `GoStyleServices` (answers as etcd's server does where gRPC's own
-/// would differ). What keeps one connection from harming others: `FairReads` with `FrameAllowance`
-/// (its share of the event loop), `RequestFlow` (its memory), `FinishedStreams` (its calls).
-/// `GrpcConnections` puts them together, with `CallDeadlines` and `ConnectionAbort`, which decide
-/// how calls end. `SmallWrites` gathers frames per flush, `FairWrites` spreads long responses over
-/// turns.
+/// Read in this order: [ClientPort], `PortNegotiator` (detects the protocol from the first bytes),
+/// `GrpcConnections` (builds the Netty pipeline of a gRPC connection), `GoStyleServices` (returns
+/// etcd's errors where grpc-java's differ).
 ///
-/// Everything here runs on a connection's event loop.
+/// Several handlers keep one connection from harming others. `FairReads` and `FrameAllowance` limit
+/// its share of the event loop, `RequestFlow` its memory, and `FinishedStreams` its calls.
+/// `FairWrites` spreads a large response over several turns of the event loop. `SmallWrites`
+/// combines frames, and `CallDeadlines` and `ConnectionAbort` decide how calls end.
+///
+/// The code runs on the connection's event loop.
 @NullMarked
 package dev.etcdj.server.transport.port;
 
