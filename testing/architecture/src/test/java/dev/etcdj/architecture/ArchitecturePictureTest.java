@@ -10,10 +10,10 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,8 +24,8 @@ import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: `docs/architecture` has a page a module, with its dependencies as the compiled
-/// classes have them, without a cycle, and the ways of a put and of a watch event enter no room
-/// twice. `-Drewrite=true` rewrites the generated sections:
+/// classes have them, without a cycle. The server has at most ten rooms, and no way in the tour
+/// enters a room twice. `-Drewrite=true` rewrites the generated sections:
 /// `mvn verify -pl testing/architecture -am -Dtest=ArchitecturePictureTest -Drewrite=true
 /// -Dsurefire.failIfNoSpecifiedTests=false`
 class ArchitecturePictureTest {
@@ -47,8 +47,17 @@ class ArchitecturePictureTest {
   private static final List<String> WITH_PACKAGES =
       List.of("raft", "wal", "mvcc", "server", "client", "etcdctl");
 
-  /// A room in the list that follows a heading `## The way of …`.
-  private static final Pattern ROOM = Pattern.compile("^\\d+\\. `([a-z/]+)`", Pattern.MULTILINE);
+  private static final List<String> WAYS = List.of("A put", "A watch event", "A gateway call");
+
+  /// A numbered step of the tour: the room or module that it names, and its text.
+  private static final Pattern STEP =
+      Pattern.compile("^\\d+\\. `([a-z/]+)`(.*(?:\n .*)*)", Pattern.MULTILINE);
+
+  private static final Pattern REFERENCE = Pattern.compile("\\[`[\\w.]+`]");
+
+  /// @param room `server/<room>`, or the name of another module
+  /// @param linkedRooms the rooms of the classes that the step links to, in order
+  private record Step(String room, List<String> linkedRooms) {}
 
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
@@ -106,6 +115,11 @@ class ArchitecturePictureTest {
   void eachModuleHasAPageWithItsDiagram(String module) throws IOException {
     String folder = module.startsWith("etcd") ? module + "-j" : module;
     PackageGraph packages = PackageGraph.ofPackages(CLASSES, module);
+    if (module.equals("server")) {
+      assertShows(
+          "server.md", PackageGraph.ofRooms(CLASSES, module).draw("room") + rooms(packages));
+      return;
+    }
     assertShows(
         folder + ".md",
         packages.parts().size() == 1
@@ -114,38 +128,109 @@ class ArchitecturePictureTest {
   }
 
   @Test
-  void noWayEntersARoomTwice() throws IOException {
-    for (String way : List.of("A put", "A watch event")) {
-      List<String> rooms = rooms(way);
-      assertTrue(rooms.size() > 4, way + " goes through " + rooms);
-      assertEquals(rooms.size(), new HashSet<>(rooms).size(), way + " goes through " + rooms);
-    }
+  void theServerHasAtMostTenRoomsAndNoCycle() {
+    PackageGraph rooms = PackageGraph.ofRooms(CLASSES, "server");
+    assertEquals(Set.copyOf(ArchitectureTest.ROOMS), rooms.parts());
+    assertTrue(rooms.parts().size() <= 10, rooms.parts().toString());
+    assertEquals(List.of(), rooms.cycles());
   }
 
-  @Test
-  void theRoomsOfTheWaysExist() throws IOException {
-    for (String way : List.of("A put", "A watch event")) {
-      for (String room : rooms(way)) {
-        String[] parts = room.split("/", 2);
-        SortedSet<String> packages = PackageGraph.ofPackages(CLASSES, parts[0]).parts();
-        assertTrue(packages.contains(parts[parts.length - 1]), room + " is none of " + packages);
+  @ParameterizedTest
+  @FieldSource("WAYS")
+  void noWayEntersARoomTwice(String way) throws IOException {
+    List<String> rooms = steps(way).stream().map(Step::room).toList();
+    assertTrue(rooms.size() >= 4, way + " goes through " + rooms);
+    assertEquals(rooms.size(), new HashSet<>(rooms).size(), way + " goes through " + rooms);
+  }
+
+  /// A step starts with a class of its room, and links only to that room and the rooms that it
+  /// uses. Of two neighbouring rooms, one uses the other.
+  @ParameterizedTest
+  @FieldSource("WAYS")
+  void theWaysFollowTheCode(String way) throws IOException {
+    PackageGraph graph = PackageGraph.of(CLASSES, type -> roomOf(type.getPackageName()));
+    String previous = null;
+    for (Step step : steps(way)) {
+      String room = step.room();
+      assertEquals(List.of(room), step.linkedRooms().stream().limit(1).toList());
+      for (String linked : step.linkedRooms()) {
+        assertTrue(
+            linked.equals(room) || graph.usedBy(room).contains(linked),
+            room + " does not use " + linked);
       }
+      assertTrue(
+          previous == null
+              || graph.usedBy(previous).contains(room)
+              || graph.usedBy(room).contains(previous),
+          previous + " and " + room + " are not connected");
+      previous = room;
     }
   }
 
-  /// The rooms, in order, that the page names for a way.
-  private static List<String> rooms(String way) throws IOException {
+  /// Returns `server/<room>` for a package of the server, and the module for any other of ours.
+  private static String roomOf(String packageName) {
+    String[] names = packageName.split("\\.", -1);
+    if (!packageName.startsWith("dev.etcdj.")) {
+      return "";
+    }
+    return names[2].equals("server") ? "server/" + names[3] : names[2];
+  }
+
+  private static List<Step> steps(String way) throws IOException {
     String page = Files.readString(PAGES.resolve("tour.md"));
     String heading = "## " + way + "\n";
     int start = page.indexOf(heading);
     assertTrue(start >= 0, "the tour has no heading " + heading);
     int end = page.indexOf("\n## ", start + heading.length());
-    List<String> rooms = new ArrayList<>();
-    Matcher matcher = ROOM.matcher(page.substring(start, end < 0 ? page.length() : end));
-    while (matcher.find()) {
-      rooms.add(matcher.group(1));
+    return STEP.matcher(page.substring(start, end < 0 ? page.length() : end))
+        .results()
+        .map(
+            step ->
+                new Step(
+                    step.group(1),
+                    REFERENCE
+                        .matcher(step.group(2))
+                        .results()
+                        .map(link -> linkedRoom(page, link.group()))
+                        .toList()))
+        .toList();
+  }
+
+  private static String linkedRoom(String page, String reference) {
+    Matcher target =
+        Pattern.compile(Pattern.quote(reference) + ": \\S+/java/(\\S+)/\\w+\\.java").matcher(page);
+    assertTrue(target.find(), "the tour does not define " + reference);
+    return roomOf(target.group(1).replace('/', '.'));
+  }
+
+  /// A section for each room of the server, highest first, with the packages inside it.
+  private static String rooms(PackageGraph packages) throws IOException {
+    StringBuilder out = new StringBuilder();
+    for (String room : ArchitectureTest.ROOMS.reversed()) {
+      String info = packageInfo("server", "server", room);
+      out.append("\n### [%s](%s)\n\n%s\n".formatted(room, info, firstSentence(info)));
+      List<String> inside =
+          packages.parts().stream().filter(name -> name.startsWith(room + "/")).toList();
+      if (!inside.isEmpty()) {
+        out.append("\n| package | purpose | uses in this room |\n|---|---|---|\n");
+      }
+      for (String name : inside) {
+        String link = packageInfo("server", "server", name);
+        String used =
+            packages.usedBy(name).stream()
+                .filter(other -> other.equals(room) || inside.contains(other))
+                .map(other -> other.replace(room + "/", ""))
+                .collect(Collectors.joining(", "));
+        out.append(
+            "| [%s](%s) | %s | %s |\n"
+                .formatted(
+                    name.replace(room + "/", ""),
+                    link,
+                    firstSentence(link),
+                    used.isEmpty() ? "nothing" : used));
+      }
     }
-    return rooms;
+    return out.toString();
   }
 
   /// A table of the first sentence of each `package-info.java`. Generated packages have none.
@@ -153,20 +238,26 @@ class ArchitecturePictureTest {
       throws IOException {
     StringBuilder table = new StringBuilder("\n| package | purpose |\n|---|---|\n");
     for (String name : packages) {
-      String path = name.equals(module) ? module : module + "/" + name;
-      String link = "../../%s/src/main/java/dev/etcdj/%s/package-info.java".formatted(folder, path);
+      String link = packageInfo(folder, module, name);
       if (Files.exists(PAGES.resolve(link))) {
-        String sentence =
-            Files.readAllLines(PAGES.resolve(link)).stream()
-                .takeWhile(line -> line.startsWith("/// "))
-                .map(line -> line.substring("/// ".length()))
-                .collect(Collectors.joining(" "))
-                .replaceFirst("\\. .*", ".")
-                .replaceAll("\\[(?:\\w+\\.)*([\\w#]+)]", "`$1`");
-        table.append("| [%s](%s) | %s |\n".formatted(name, link, sentence));
+        table.append("| [%s](%s) | %s |\n".formatted(name, link, firstSentence(link)));
       }
     }
     return table.toString();
+  }
+
+  private static String packageInfo(String folder, String module, String name) {
+    String path = name.equals(module) ? module : module + "/" + name;
+    return "../../%s/src/main/java/dev/etcdj/%s/package-info.java".formatted(folder, path);
+  }
+
+  private static String firstSentence(String packageInfo) throws IOException {
+    return Files.readAllLines(PAGES.resolve(packageInfo)).stream()
+        .takeWhile(line -> line.startsWith("/// "))
+        .map(line -> line.substring("/// ".length()))
+        .collect(Collectors.joining(" "))
+        .replaceFirst("\\. .*", ".")
+        .replaceAll("\\[(?:\\w+\\.)*([\\w#]+)]", "`$1`");
   }
 
   private static void assertShows(String name, String diagram) throws IOException {

@@ -119,8 +119,6 @@ class ArchitectureTest {
       classes()
           .that()
           .resideInAPackage("dev.etcdj.server..")
-          .and()
-          .resideOutsideOfPackage("dev.etcdj.server.utl..")
           .should()
           .resideInAnyPackage(packagesOf(ROOMS));
 

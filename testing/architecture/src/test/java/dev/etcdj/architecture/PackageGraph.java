@@ -47,6 +47,16 @@ final class PackageGraph {
         });
   }
 
+  /// The rooms of one module: each top-level package together with the packages inside it.
+  static PackageGraph ofRooms(JavaClasses classes, String module) {
+    return of(
+        classes,
+        type -> {
+          String[] names = belowBase(type).split("\\.", 3);
+          return names.length > 1 && names[0].equals(module) ? names[1] : "";
+        });
+  }
+
   /// The top-level classes of a module that has only one package.
   static PackageGraph ofClasses(JavaClasses classes, String module) {
     return of(
@@ -89,6 +99,10 @@ final class PackageGraph {
 
   SortedSet<String> parts() {
     return new TreeSet<>(uses.keySet());
+  }
+
+  SortedSet<String> usedBy(String part) {
+    return new TreeSet<>(uses.getOrDefault(part, new TreeSet<>()));
   }
 
   /// Parts that reach each other, each cycle as a list. Empty when there is none.
