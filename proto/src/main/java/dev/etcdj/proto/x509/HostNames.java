@@ -1,5 +1,6 @@
 package dev.etcdj.proto.x509;
 
+import com.google.common.net.InetAddresses;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class HostNames {
   private static final Pattern LABEL = Pattern.compile("[a-z0-9_][a-z0-9_-]*");
 
-  /// The JDK would also take `127.1`, which is a name to Go.
+  /// Only the dotted quad is an address: `127.1` is a name to Go.
   private static final Pattern IPV4 = Pattern.compile("((0|[1-9]\\d{0,2})\\.){3}(0|[1-9]\\d{0,2})");
 
   private HostNames() {}
@@ -77,8 +78,15 @@ public final class HostNames {
     if (host.indexOf(':') < 0 && !IPV4.matcher(host).matches()) {
       return null;
     }
+    // Guava accepts the digits of any script, and an empty IPv6 zone.
+    if (host.chars().anyMatch(c -> c > 0x7f) || host.endsWith("%") || host.endsWith("%]")) {
+      return null;
+    }
     try {
-      return InetAddress.ofLiteral(host);
+      // Neither method queries DNS.
+      return host.startsWith("[")
+          ? InetAddresses.forUriString(host)
+          : InetAddresses.forString(host);
     } catch (IllegalArgumentException name) {
       return null;
     }
