@@ -8,29 +8,29 @@ import org.jspecify.annotations.Nullable;
 /// OpenTelemetry.
 ///
 /// ```java
-/// config.withObserver(method -> error -> log.debug("{} ended: {}", method, error));
+/// builder.addObserver(method -> error -> log.debug("{} ended: {}", method, error));
 /// ```
 ///
-/// Thread: called on any; it must neither block nor throw.
+/// Thread: called on any thread; it must neither block nor throw.
 @FunctionalInterface
 public interface CallObserver {
-  /// A request begins, on its caller's thread, or a stream is opened.
+  /// Called when a request starts, on the caller's thread, and when a stream is opened.
   ///
   /// @param method such as `etcdserverpb.KV/Put`
   Observation start(String method);
 
-  /// One request with all its attempts, or one stream.
+  /// Observes one request with all its attempts, or one stream.
   @FunctionalInterface
   interface Observation {
     /// Adds headers to an attempt, as names and values in ASCII.
     default void addHeaders(BiConsumer<String, String> headers) {}
 
-    /// An attempt failed, and another one follows.
+    /// Called when an attempt has failed and the client is going to retry.
     default void retry(EtcdException error) {}
 
-    /// The call is over; called once.
+    /// Called once, when the call has completed.
     ///
-    /// @param error null: it succeeded
+    /// @param error the failure, or null if the call succeeded
     void end(@Nullable EtcdException error);
   }
 }

@@ -9,8 +9,10 @@ import org.jspecify.annotations.Nullable;
 /// Client impatient = client.with(client.settings().withTimeout(Duration.ofMillis(200)));
 /// ```
 ///
-/// @param timeout for a unary call with all its retries; null: none. Streams have none
-/// @param requireLeader refuse members that see no leader (metadata `hasleader`, WATCH-100)
+/// @param timeout the timeout of a unary call, including its retries; null for no timeout. It does
+///     not apply to watches, lease keepalives or snapshots
+/// @param requireLeader whether a member that has no leader rejects the call instead of waiting for
+///     one (metadata `hasleader`, WATCH-100)
 public record CallSettings(@Nullable Duration timeout, boolean requireLeader) {
   /// Changes the timeout.
   public CallSettings withTimeout(@Nullable Duration value) {

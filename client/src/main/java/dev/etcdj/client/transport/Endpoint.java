@@ -9,7 +9,7 @@ import java.util.Optional;
 
 /// One member's client address.
 ///
-/// @param text as it was given, for messages
+/// @param text the original text, for error messages
 /// @param host name or literal address, IPv6 without brackets; for a Unix domain socket, the name
 ///     that a server's certificate must have: the file's name without a `:port`
 /// @param port 0..65535
@@ -26,7 +26,7 @@ public record Endpoint(String text, String host, int port, Tls tls) {
   private static final int DEFAULT_PORT = 2379;
 
   /// Parses `host:port`, `http://…`, `https://…`, `unix://file` or `unixs://file` (the last two
-  /// also without the slashes); blanks around it are ignored.
+  /// also without the slashes); leading and trailing whitespace is ignored.
   ///
   /// @throws IllegalArgumentException with one line that names the endpoint
   public static Endpoint parse(String given) {
@@ -87,7 +87,7 @@ public record Endpoint(String text, String host, int port, Tls tls) {
     return Optional.of(rest.startsWith("//") ? rest.substring(2) : rest);
   }
 
-  /// The path of its Unix domain socket; empty for a TCP endpoint.
+  /// Returns the path of the Unix domain socket; empty for a TCP endpoint.
   public Optional<String> socketFile() {
     return socketFile(text);
   }
@@ -122,7 +122,7 @@ public record Endpoint(String text, String host, int port, Tls tls) {
     return new InetSocketAddress(host, port);
   }
 
-  /// Opens a socket to it, without TLS; the caller closes it. Blocks.
+  /// Opens a socket to this endpoint, without TLS; the caller closes it. Blocks.
   ///
   /// @param timeoutMillis for each address of a name, which are tried in order; 0: no limit
   /// @throws IOException the failure of the first address, when none accepts the connection

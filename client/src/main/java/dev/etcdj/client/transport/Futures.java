@@ -78,8 +78,8 @@ public final class Futures {
     };
   }
 
-  /// Turns the result of `source` into a resource, which `release` gets if the returned future was
-  /// cancelled in the meantime.
+  /// Converts the result of `source` to a resource. If the returned future has been cancelled by
+  /// then, the resource is passed to `release`, so that it does not leak.
   public static <S, T> CompletableFuture<T> acquire(
       CompletableFuture<S> source, Function<S, T> open, Consumer<T> release) {
     CompletableFuture<T> result = new CompletableFuture<>();

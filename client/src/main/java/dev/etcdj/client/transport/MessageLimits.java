@@ -1,6 +1,6 @@
 package dev.etcdj.client.transport;
 
-/// Message sizes.
+/// The maximum sizes of requests and responses.
 ///
 /// @param requestBytes a larger request fails before it is sent
 /// @param responseBytes a larger response fails the call

@@ -9,8 +9,8 @@ import javax.naming.directory.Attribute;
 import javax.naming.directory.InitialDirContext;
 
 /// Finds endpoints by the DNS records `_etcd-client-ssl._tcp.<domain>` and
-/// `_etcd-client._tcp.<domain>`, once. A client that has such a name as its endpoint follows the
-/// records by itself.
+/// `_etcd-client._tcp.<domain>`, once. To follow changes of the records, give the client the SRV
+/// name as its endpoint instead.
 ///
 /// ```java
 /// List<String> endpoints = new SrvLookup().endpoints("example.com", "");
@@ -20,17 +20,17 @@ import javax.naming.directory.InitialDirContext;
 public final class SrvLookup {
   private final String server;
 
-  /// Asks the system's name servers, or the one that the system property `etcdj.client.nameServer`
+  /// Uses the system's DNS servers, or the one that the system property `etcdj.client.nameServer`
   /// gives as `host:port`.
   public SrvLookup() {
     String chosen = System.getProperty("etcdj.client.nameServer");
     this.server = chosen == null ? "dns:" : "dns://" + chosen;
   }
 
-  /// Endpoints with TLS first.
+  /// Returns the endpoints of `domain`, those with TLS first.
   ///
   /// @param suffix appended to the service name, for domains with several clusters; may be empty
-  /// @throws NamingException when neither record is there
+  /// @throws NamingException if neither record exists
   public List<String> endpoints(String domain, String suffix) throws NamingException {
     String end = (suffix.isEmpty() ? "" : "-" + suffix) + "._tcp." + domain;
     List<String> found = new ArrayList<>();

@@ -19,20 +19,23 @@ import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/// How to talk TLS. Every file is PEM, and one file may hold both certificate and key. The server's
-/// certificate is verified by Go's rules, as etcd's own client does.
+/// The CA and the client certificate for TLS connections. All files are PEM, and one file may hold
+/// both the certificate and its key. The client verifies the server's certificate by the rules of
+/// Go's `crypto/x509`, as etcd's own client does.
 ///
 /// ```java
-/// config.withTls(new TlsOptions(new File("ca.pem"), null, null, false));
+/// builder.tls(new TlsOptions(new File("ca.pem"), null, null, false));
 /// ```
 ///
-/// @param caFile authorities to trust; null: those of the system (`SSL_CERT_FILE`) and the JDK
-/// @param certFile the client's certificate chain; null: none is shown
-/// @param keyFile its key as PKCS#8, PKCS#1 or SEC 1, not encrypted; needed with `certFile`
-/// @param skipVerify takes any server certificate: for tests only
+/// @param caFile the CA certificates to trust; null to trust the CAs of the system
+///     (`SSL_CERT_FILE`) and of the JDK
+/// @param certFile the client's certificate chain, for mutual TLS; null to send no certificate
+/// @param keyFile the certificate's unencrypted private key, as PKCS#8, PKCS#1 or SEC 1; required
+///     with `certFile`
+/// @param skipVerify whether to accept any server certificate; insecure, for tests only
 public record TlsOptions(
     @Nullable File caFile, @Nullable File certFile, @Nullable File keyFile, boolean skipVerify) {
-  /// The system's and the JDK's authorities, and no client certificate.
+  /// Trusts the CAs of the system and of the JDK, and sends no client certificate.
   public static final TlsOptions SYSTEM = new TlsOptions(null, null, null, false);
 
   /// @throws IOException when a file cannot be read

@@ -2,26 +2,28 @@ package dev.etcdj.client.transport;
 
 import org.jspecify.annotations.Nullable;
 
-/// Gives the auth token that requests carry in the metadata key `token`. Called for each attempt
-/// on any thread; it must not block. For tokens that come from elsewhere: a client that has a
-/// password gets and renews its own.
+/// Supplies the auth token that the client sends in the gRPC metadata key `token`. Use it when your
+/// program obtains tokens itself, for example JWTs. With `ClientConfig.Builder.user`, the client
+/// logs in and renews its token without a `TokenSource`.
 ///
 /// ```java
-/// config.withTokens(currentJwt::get);
+/// builder.tokens(currentJwt::get);
 /// ```
+///
+/// Thread: called on any thread, once for each attempt of a call. It must not block.
 @FunctionalInterface
 public interface TokenSource {
-  /// Requests go out without a token.
+  /// A source that supplies no token.
   ///
   /// @deprecated use [#none()]
   @Deprecated TokenSource NONE = none();
 
-  /// Requests go out without a token.
+  /// Returns a source that supplies no token.
   static TokenSource none() {
     return () -> null;
   }
 
-  /// @return the token to send now, or null to send none
+  /// Returns the current token, or null to send none.
   @Nullable String token();
 
   /// The client does not call this.

@@ -1,8 +1,8 @@
 package dev.etcdj.client.transport;
 
-/// A client's credentials; see `ClientConfig.withUser`.
+/// A client's credentials; see `ClientConfig.Builder.user`.
 public record UserPassword(String name, String password) {
-  /// Leaves the password out, so that a configuration can be logged.
+  /// Returns only the name, so that a configuration can be logged.
   @Override
   public String toString() {
     return name;

@@ -4,8 +4,11 @@
 /// attempts), `Retry` (which failures allow another), `PasswordLogin` (tokens), `EndpointResolver`
 /// (DNS).
 ///
-/// A call waits for a connection until its deadline. With several endpoints calls go round the
-/// connected ones, so another attempt reaches another member.
+/// A call waits for a connection until its deadline. Calls are distributed round-robin over the
+/// connected endpoints, so a retry goes to another member.
+///
+/// `Transport`, `Calls`, `Retry` and `Errors` are public only because the client's other packages
+/// use them. They are deprecated so that applications do not.
 @NullMarked
 package dev.etcdj.client.transport;
 
