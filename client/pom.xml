@@ -11,6 +11,12 @@
   <artifactId>etcd-j-client</artifactId>
   <name>etcd-j-client</name>
 
+  <properties>
+    <!-- Applications use this module on Java 21. Tests run on the build's JDK. -->
+    <maven.compiler.release>21</maven.compiler.release>
+    <maven.compiler.testRelease>25</maven.compiler.testRelease>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.etcdj</groupId>

@@ -82,7 +82,7 @@ public final class Calls {
   private <T> CompletableFuture<T> loggedIn(Supplier<CompletableFuture<T>> call, int renewals) {
     CompletableFuture<Void> login = login();
     return login
-        .thenCompose(_ -> call.get())
+        .thenCompose(ignored -> call.get())
         .exceptionallyCompose(
             error ->
                 renewals > 0 && expireLogin(login, Errors.of(error).text())

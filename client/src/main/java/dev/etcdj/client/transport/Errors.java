@@ -17,7 +17,7 @@ public final class Errors {
       case EtcdException error -> error;
       case CompletionException wrapper when wrapper.getCause() instanceof EtcdException error ->
           error;
-      case CancellationException _ -> RpcError.CONTEXT_CANCELED.exception();
+      case CancellationException ignored -> RpcError.CONTEXT_CANCELED.exception();
       default -> new EtcdException(RpcError.Code.INTERNAL, failure.toString());
     };
   }

@@ -83,7 +83,7 @@ public final class Futures {
   public static <S, T> CompletableFuture<T> acquire(
       CompletableFuture<S> source, Function<S, T> open, Consumer<T> release) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    var _ =
+    var unused =
         source
             .thenApply(open)
             .whenComplete(

@@ -58,7 +58,7 @@ final class PasswordLogin implements TokenSource {
       started = new CompletableFuture<>();
       current = started;
     }
-    var _ =
+    var unused =
         anonymous
             .unary(
                 AuthGrpc.getAuthenticateMethod(),

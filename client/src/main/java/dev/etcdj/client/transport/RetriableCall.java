@@ -50,7 +50,7 @@ final class RetriableCall<Q, R, T> {
     ObservedCall call = observers.isEmpty() ? null : new ObservedCall(observers, method);
     this.observed = call;
     if (call != null) {
-      var _ = future.whenComplete((_, error) -> call.end(error));
+      var unused = future.whenComplete((ignored, error) -> call.end(error));
     }
   }
 
@@ -70,11 +70,11 @@ final class RetriableCall<Q, R, T> {
     }
     CompletableFuture<Void> waited = login.copy();
     if (deadline != null) {
-      var _ = waited.orTimeout(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS);
+      var unused = waited.orTimeout(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS);
     }
-    var _ =
+    var unused =
         waited.whenComplete(
-            (_, failure) -> {
+            (ignored, failure) -> {
               if (failure != null) {
                 loginFailed(failure);
               } else if (!future.isDone()) {
@@ -145,7 +145,7 @@ final class RetriableCall<Q, R, T> {
       observed.retry(error);
     }
     calls.transport().refused();
-    var _ = calls.transport().scheduler().schedule(this::attempt, pause, TimeUnit.MILLISECONDS);
+    var unused = calls.transport().scheduler().schedule(this::attempt, pause, TimeUnit.MILLISECONDS);
   }
 
   /// Doubles from 25 ms to 500 ms; the random half keeps clients from coming back in step.
