@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 /// ```
 ///
 /// Thread: safe; one client serves a whole program.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class Client implements AutoCloseable {
   private final Transport transport;
   private final Calls calls;

@@ -4,23 +4,22 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.lang.module.ModuleDescriptor;
+import java.lang.reflect.Executable;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Guarantees about the exported packages: their public types do not mention Netty, and each class
-/// that a program uses has an example in its Javadoc.
+/// Guarantees about the exported packages: their public types do not mention Netty, only deprecated
+/// members mention deprecated types, and each class that a program uses has an example in its
+/// Javadoc.
 class PublicApiTest {
   private static final Path CLASSES = Path.of("target/classes");
-
-  /// Public only because the client's own packages share them.
-  private static final Set<String> INTERNAL = Set.of("Calls", "Errors", "KeepAlives", "Transport");
 
   private static List<Class<?>> publicTypes() throws Exception {
     List<Class<?>> types = new ArrayList<>();
@@ -66,12 +65,36 @@ class PublicApiTest {
     }
   }
 
+  private static boolean isDeprecated(Class<?> type) {
+    return type.isAnnotationPresent(Deprecated.class)
+        || (type.isMemberClass() && isDeprecated(type.getDeclaringClass()));
+  }
+
+  private static boolean mentionsDeprecatedType(Executable member) {
+    return Stream.of(member.getParameterTypes()).anyMatch(PublicApiTest::isDeprecated)
+        || (member instanceof Method method && isDeprecated(method.getReturnType()));
+  }
+
+  @Test
+  void onlyDeprecatedMembersMentionDeprecatedTypes() throws Exception {
+    assertEquals(
+        List.of(),
+        publicTypes().stream()
+            .filter(type -> !isDeprecated(type))
+            .flatMap(
+                type ->
+                    Stream.<Executable>concat(
+                        Stream.of(type.getConstructors()), Stream.of(type.getMethods())))
+            .filter(member -> !member.isAnnotationPresent(Deprecated.class))
+            .filter(PublicApiTest::mentionsDeprecatedType)
+            .toList());
+  }
+
   @Test
   void everyClassAndRequestHasAnExample() throws Exception {
     for (Class<?> type : publicTypes()) {
       boolean data = type.isRecord() || type.isEnum() || type.isSealed() || type.isMemberClass();
-      if ((!data || type.getName().endsWith("Request"))
-          && !INTERNAL.contains(type.getSimpleName())) {
+      if ((!data || type.getName().endsWith("Request")) && !isDeprecated(type)) {
         Path source = Path.of("src/main/java", type.getName().replace('.', '/') + ".java");
         assertTrue(Files.readString(source).contains("/// ```java"), type.getName());
       }

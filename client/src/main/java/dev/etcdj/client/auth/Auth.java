@@ -50,10 +50,14 @@ import java.util.function.Function;
 /// ```
 ///
 /// Thread: safe.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class Auth {
   private final Calls calls;
 
-  /// Creates the API on `calls`. Applications use `Client.auth`.
+  /// Creates the API on `calls`.
+  ///
+  /// @deprecated use `Client.auth`
+  @Deprecated
   public Auth(Calls calls) {
     this.calls = calls;
   }

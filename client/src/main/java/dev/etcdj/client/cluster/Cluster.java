@@ -21,10 +21,14 @@ import java.util.concurrent.CompletableFuture;
 /// ```
 ///
 /// Thread: safe.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class Cluster {
   private final Calls calls;
 
-  /// Creates the API on `calls`. Applications use `Client.cluster`.
+  /// Creates the API on `calls`.
+  ///
+  /// @deprecated use `Client.cluster`
+  @Deprecated
   public Cluster(Calls calls) {
     this.calls = calls;
   }

@@ -19,10 +19,14 @@ import java.util.concurrent.CompletableFuture;
 /// ```
 ///
 /// Thread: safe.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class Kv {
   private final Calls calls;
 
-  /// Creates the API on `calls`. Applications use `Client.kv`.
+  /// Creates the API on `calls`.
+  ///
+  /// @deprecated use `Client.kv`
+  @Deprecated
   public Kv(Calls calls) {
     this.calls = calls;
   }

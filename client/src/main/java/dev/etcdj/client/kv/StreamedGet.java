@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 
 /// Puts the pieces of a RangeStream together: pairs follow one another; header, `more` and `count`
 /// are those of the piece that has them, the last one.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class StreamedGet extends ClientCall.Listener<RangeStreamResponse> {
   private final ClientCall<RangeRequest, RangeStreamResponse> call;
   private final CompletableFuture<GetResponse> future = new CompletableFuture<>();

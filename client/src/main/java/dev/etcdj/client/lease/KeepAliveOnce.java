@@ -11,6 +11,7 @@ import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
 
 /// One renewal on a stream of its own.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class KeepAliveOnce
     extends ClientCall.Listener<dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse> {
   private final CompletableFuture<LeaseKeepAliveResponse> future = new CompletableFuture<>();

@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 /// a whole TTL.
 ///
 /// Thread: all state belongs to one event loop; callers and streams hand over to it.
+///
+/// @deprecated internal to the client; use [Lease#keepAlive]
+@Deprecated
 public final class KeepAlives {
   private static final long REOPEN_MILLIS = 250;
 

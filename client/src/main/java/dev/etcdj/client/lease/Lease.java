@@ -23,11 +23,15 @@ import java.util.function.Consumer;
 /// ```
 ///
 /// Thread: safe.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class Lease {
   private final Calls calls;
   private final KeepAlives keepAlives;
 
-  /// Creates the API on `calls`. Applications use `Client.lease`.
+  /// Creates the API on `calls`.
+  ///
+  /// @deprecated use `Client.lease`
+  @Deprecated
   public Lease(Calls calls, KeepAlives keepAlives) {
     this.calls = calls;
     this.keepAlives = keepAlives;

@@ -25,10 +25,14 @@ import java.util.function.Function;
 /// ```
 ///
 /// Thread: safe.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class Maintenance {
   private final Calls calls;
 
-  /// Creates the API on `calls`. Applications use `Client.maintenance`.
+  /// Creates the API on `calls`.
+  ///
+  /// @deprecated use `Client.maintenance`
+  @Deprecated
   public Maintenance(Calls calls) {
     this.calls = calls;
   }

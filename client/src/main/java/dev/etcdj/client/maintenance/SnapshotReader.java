@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// Thread: one caller at a time.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class SnapshotReader implements AutoCloseable {
   private final Calls calls;
 

@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Sends calls with one set of [CallSettings].
 /// Thread: safe.
+///
+/// @deprecated internal to the client; use the APIs that `Client` returns
+@Deprecated
 public final class Calls {
   static final CallOptions.Key<Boolean> REQUIRE_LEADER =
       CallOptions.Key.createWithDefault("require-leader", false);

@@ -8,6 +8,9 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionException;
 
 /// gRPC's failures as the one exception that callers see.
+///
+/// @deprecated internal to the client; [Futures#await] throws the `EtcdException` of a future
+@Deprecated
 public final class Errors {
   private Errors() {}
 

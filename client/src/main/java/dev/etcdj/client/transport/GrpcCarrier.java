@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// gRPC lets its pauses between connection attempts grow to two minutes, too long for a member that
 /// restarts in a second: while no endpoint is connected the pause is cut to [#RECONNECT_MILLIS].
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class GrpcCarrier {
   private static final long RECONNECT_MILLIS = 250;
 

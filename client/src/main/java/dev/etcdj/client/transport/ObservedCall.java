@@ -11,6 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Reports one call to all observers. A client without observers does not load this class.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class ObservedCall {
   private final List<CallObserver.Observation> observations;
 

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// Gets a token for a user, and a new one when a member rejects it. All calls share one login,
 /// because checking a password is expensive for a member.
 /// Thread: safe.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class PasswordLogin implements TokenSource {
   /// Of one login. Calls that have more time start another one, which goes to the next member.
   private static final Duration TIMEOUT = Duration.ofSeconds(5);

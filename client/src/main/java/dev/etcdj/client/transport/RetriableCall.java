@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Attempts follow one another, never overlap, so its fields need no lock: each attempt starts
 /// after the one before it has closed.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class RetriableCall<Q, R, T> {
   private static final int MAX_ATTEMPTS = 100;
   private static final long FIRST_PAUSE_MILLIS = 25;
@@ -70,7 +71,8 @@ final class RetriableCall<Q, R, T> {
     }
     CompletableFuture<Void> waited = login.copy();
     if (deadline != null) {
-      var unused = waited.orTimeout(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS);
+      var unused =
+          waited.orTimeout(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS);
     }
     var unused =
         waited.whenComplete(
@@ -145,7 +147,8 @@ final class RetriableCall<Q, R, T> {
       observed.retry(error);
     }
     calls.transport().refused();
-    var unused = calls.transport().scheduler().schedule(this::attempt, pause, TimeUnit.MILLISECONDS);
+    var unused =
+        calls.transport().scheduler().schedule(this::attempt, pause, TimeUnit.MILLISECONDS);
   }
 
   /// Doubles from 25 ms to 500 ms; the random half keeps clients from coming back in step.

@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A call waits for a connection as long as its deadline allows.
 /// Thread: safe. Callbacks run on the connections' own threads and must not block.
+///
+/// @deprecated internal to the client; use `Client.open`
+@Deprecated
 public final class Transport implements AutoCloseable {
   private static final String API_VERSION = "3.7.1";
 

@@ -10,10 +10,14 @@ import dev.etcdj.client.transport.Calls;
 /// ```
 ///
 /// Thread: safe.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class Watch {
   private final Calls calls;
 
-  /// Creates the API on `calls`. Applications use `Client.watch`.
+  /// Creates the API on `calls`.
+  ///
+  /// @deprecated use `Client.watch`
+  @Deprecated
   public Watch(Calls calls) {
     this.calls = calls;
   }

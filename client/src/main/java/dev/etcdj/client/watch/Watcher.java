@@ -40,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// Thread: safe. All fields are guarded by `this`; futures complete outside the lock.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class Watcher implements AutoCloseable {
   private static final long FIRST_PAUSE_MILLIS = 25;
   private static final long MAX_PAUSE_MILLIS = 1_000;
