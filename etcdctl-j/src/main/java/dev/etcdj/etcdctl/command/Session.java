@@ -152,11 +152,12 @@ public final class Session implements AutoCloseable {
     Arguments values = flags.arguments();
     long requestBytes = values.number("max-request-bytes");
     long responseBytes = values.number("max-recv-bytes");
-    return ClientConfig.to(endpoints)
-        .withConnectTimeout(flags.duration("dial-timeout"))
-        .withCallTimeout(flags.duration("command-timeout"))
-        .withPings(new Pings(flags.duration("keepalive-time"), flags.duration("keepalive-timeout")))
-        .withLimits(
+    return ClientConfig.builder()
+        .endpoints(endpoints)
+        .connectTimeout(flags.duration("dial-timeout"))
+        .callTimeout(flags.duration("command-timeout"))
+        .pings(new Pings(flags.duration("keepalive-time"), flags.duration("keepalive-timeout")))
+        .limits(
             new MessageLimits(
                 requestBytes == 0
                     ? MessageLimits.DEFAULT.requestBytes()
@@ -164,8 +165,9 @@ public final class Session implements AutoCloseable {
                 responseBytes == 0
                     ? MessageLimits.DEFAULT.responseBytes()
                     : Math.toIntExact(responseBytes)))
-        .withTls(tls())
-        .withTokens(() -> token);
+        .tls(tls())
+        .tokens(() -> token)
+        .build();
   }
 
   /// How to talk TLS; null: plain text, unless an endpoint asks for TLS.
