@@ -1,14 +1,16 @@
 package dev.etcdj.wal.record;
 
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.WireFormat;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.HardState;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.List;
 
 /// Turns records into frames in one reusable buffer, byte for byte as etcd 3.7 does.
 ///
@@ -26,10 +28,19 @@ import java.util.List;
 public final class RecordEncoder {
   private static final int FIRST_BYTES = 1 << 16;
   private static final int USUAL_BYTES = 1 << 20;
-  private static final int FRAME_OVERHEAD_BYTES = 8 + 2 + 6 + 6 + 7;
+
+  /// A tag and the longest varint.
+  private static final int MAX_FIELD_BYTES = 11;
+
+  /// Writes some fields of a message.
+  private interface Fields {
+    void writeTo(CodedOutputStream out) throws IOException;
+  }
 
   private final RunningCrc crc;
-  private ProtoWriter head = new ProtoWriter(64);
+  // The fields before the data of a walpb.Record, and before the data of a raftpb.Entry.
+  private final byte[] envelope = new byte[3 * MAX_FIELD_BYTES];
+  private final byte[] head = new byte[4 * MAX_FIELD_BYTES];
   private ByteBuffer frames = newBuffer(FIRST_BYTES);
 
   /// @param crc the checksum so far; from now on this encoder continues it
@@ -39,40 +50,52 @@ public final class RecordEncoder {
 
   /// Begins a segment: the record holds the running checksum and no data.
   public void checksum() {
-    put(WalRecord.CHECKSUM, head.clear(), Bytes.EMPTY);
+    put(WalRecord.CHECKSUM, 0, Bytes.EMPTY);
   }
 
   public void metadata(WalMetadata metadata) {
-    head.clear().field(1, metadata.nodeId()).field(2, metadata.clusterId());
-    put(WalRecord.METADATA, head, Bytes.EMPTY);
+    Fields fields =
+        out -> {
+          out.writeUInt64(1, metadata.nodeId());
+          out.writeUInt64(2, metadata.clusterId());
+        };
+    put(WalRecord.METADATA, encode(fields, head), Bytes.EMPTY);
   }
 
   /// The type of a normal entry and the data of an empty one are zero and left out, as etcd does.
   public void entry(Entry entry) {
-    head.clear();
-    if (entry.type() != EntryType.NORMAL) {
-      head.field(1, entry.type().number());
-    }
-    head.field(2, entry.term()).field(3, entry.index());
-    if (!entry.data().isEmpty()) {
-      head.lengthPrefix(4, entry.data().length());
-    }
-    put(WalRecord.ENTRY, head, entry.data());
+    Fields fields =
+        out -> {
+          if (entry.type() != EntryType.NORMAL) {
+            out.writeEnum(1, entry.type().number());
+          }
+          out.writeUInt64(2, entry.term());
+          out.writeUInt64(3, entry.index());
+          writeLengthUnlessEmpty(out, 4, entry.data().length());
+        };
+    put(WalRecord.ENTRY, encode(fields, head), entry.data());
   }
 
   public void state(HardState state) {
-    head.clear().field(1, state.term()).field(2, state.vote()).field(3, state.commit());
-    put(WalRecord.STATE, head, Bytes.EMPTY);
+    Fields fields =
+        out -> {
+          out.writeUInt64(1, state.term());
+          out.writeUInt64(2, state.vote());
+          out.writeUInt64(3, state.commit());
+        };
+    put(WalRecord.STATE, encode(fields, head), Bytes.EMPTY);
   }
 
   /// The configuration is left out only at index 0, where etcd does so too.
   public void snapshot(WalSnapshot snapshot) {
-    head.clear().field(1, snapshot.index()).field(2, snapshot.term());
-    if (snapshot.index() > 0) {
-      ProtoWriter members = confState(snapshot.confState());
-      head.lengthPrefix(3, members.length()).bytes(members);
-    }
-    put(WalRecord.SNAPSHOT, head, Bytes.EMPTY);
+    Bytes members = snapshot.index() > 0 ? confState(snapshot.confState()) : Bytes.EMPTY;
+    Fields fields =
+        out -> {
+          out.writeUInt64(1, snapshot.index());
+          out.writeUInt64(2, snapshot.term());
+          writeLengthUnlessEmpty(out, 3, members.length());
+        };
+    put(WalRecord.SNAPSHOT, encode(fields, head), members);
   }
 
   /// Number of bytes that wait to be written.
@@ -98,25 +121,23 @@ public final class RecordEncoder {
     return crc.value();
   }
 
-  private void put(int type, ProtoWriter start, Bytes rest) {
-    int dataBytes = start.length() + rest.length();
-    crc.update(start.array(), 0, start.length());
+  /// Appends a frame whose data is the first `headBytes` of `head`, followed by `rest`.
+  private void put(int type, int headBytes, Bytes rest) {
+    int dataBytes = headBytes + rest.length();
+    crc.update(head, 0, headBytes);
     crc.update(rest.unsafeArray(), 0, rest.length());
-    int value = crc.value();
-    int recordBytes = 2 + 1 + ProtoWriter.varintBytes(Integer.toUnsignedLong(value));
-    if (dataBytes > 0) {
-      recordBytes += 1 + ProtoWriter.varintBytes(dataBytes) + dataBytes;
-    }
+    Fields fields =
+        out -> {
+          out.writeInt64(1, type);
+          out.writeUInt32(2, crc.value());
+          writeLengthUnlessEmpty(out, 3, dataBytes);
+        };
+    int envelopeBytes = encode(fields, envelope);
+    int recordBytes = envelopeBytes + dataBytes;
     int padBytes = -recordBytes & 7;
-    ByteBuffer out = room(FRAME_OVERHEAD_BYTES + dataBytes);
+    ByteBuffer out = room(Long.BYTES + recordBytes + padBytes);
     out.putLong(recordBytes | (padBytes == 0 ? 0 : (0x80L | padBytes) << 56));
-    out.put((byte) 0x08).put((byte) type).put((byte) 0x10);
-    ProtoWriter.putVarint(out, Integer.toUnsignedLong(value));
-    if (dataBytes > 0) {
-      out.put((byte) 0x1a);
-      ProtoWriter.putVarint(out, dataBytes);
-      out.put(start.array(), 0, start.length()).put(rest.unsafeArray());
-    }
+    out.put(envelope, 0, envelopeBytes).put(head, 0, headBytes).put(rest.unsafeArray());
     for (int pad = 0; pad < padBytes; pad++) {
       out.put((byte) 0);
     }
@@ -135,18 +156,35 @@ public final class RecordEncoder {
     return ByteBuffer.allocateDirect(bytes).order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  private static ProtoWriter confState(ConfState state) {
-    ProtoWriter out = new ProtoWriter(64);
-    ids(out, 1, state.voters());
-    ids(out, 2, state.learners());
-    ids(out, 3, state.votersOutgoing());
-    ids(out, 4, state.learnersNext());
-    return out.field(5, state.autoLeave() ? 1 : 0);
+  private static Bytes confState(ConfState state) {
+    return Bytes.wrap(
+        dev.etcdj.proto.raftpb.ConfState.newBuilder()
+            .addAllVoters(state.voters())
+            .addAllLearners(state.learners())
+            .addAllVotersOutgoing(state.votersOutgoing())
+            .addAllLearnersNext(state.learnersNext())
+            .setAutoLeave(state.autoLeave())
+            .build()
+            .toByteArray());
   }
 
-  private static void ids(ProtoWriter out, int field, List<Long> ids) {
-    for (long id : ids) {
-      out.field(field, id);
+  /// Writes the tag and length of a field whose bytes the caller appends.
+  private static void writeLengthUnlessEmpty(CodedOutputStream out, int field, int length)
+      throws IOException {
+    if (length > 0) {
+      out.writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+      out.writeUInt32NoTag(length);
     }
+  }
+
+  /// @return the number of bytes written to `array`
+  private static int encode(Fields fields, byte[] array) {
+    CodedOutputStream out = CodedOutputStream.newInstance(array);
+    try {
+      fields.writeTo(out);
+    } catch (IOException e) {
+      throw new IllegalStateException("the fields of a WAL record exceed their buffer", e);
+    }
+    return out.getTotalBytesWritten();
   }
 }

@@ -1,10 +1,10 @@
 /// The bytes of the log: records, their frames and the checksum chained over them.
 ///
 /// Read in this order: `WalRecord` (what can be written), `RecordEncoder` (draws the frame),
-/// `RecordDecoder`, `RunningCrc`. Protobuf is written by hand here, in `ProtoWriter` and
-/// `ProtoReader` and nowhere else in the log, for two reasons. An entry's data is copied exactly
-/// once, from the array that raft holds into the write buffer. And a torn write is a usual sight
-/// when a log is opened, so malformed bytes are a value to look at and no exception.
+/// `RecordDecoder`, `RunningCrc`. Records pass through protobuf's coded streams instead of
+/// generated messages, so that an entry's data is copied exactly once: from the array that raft
+/// holds into the write buffer, and from the read buffer into a new entry. A torn write is normal
+/// when a WAL is opened, so the decoder returns null for malformed bytes and throws nothing.
 @NullMarked
 package dev.etcdj.wal.record;
 

@@ -17,6 +17,7 @@ import dev.etcdj.raft.log.HardState;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
@@ -103,6 +104,20 @@ class RecordTest {
     assertNull(RecordDecoder.envelope(new byte[30], 0, 30));
     byte[] unknownType = Record.newBuilder().setType(6).build().toByteArray();
     assertNull(decode(unknownType));
+  }
+
+  /// Generated code accepts each of these, which would hide the damage.
+  @Test
+  void fieldsThatNoWriterProducesAreDamage() {
+    for (String hex :
+        List.of(
+            "0802" + "1500000000", // the checksum as fixed32
+            "0802" + "2324", // an empty group
+            "0802" + "908080801001", // the tag of the checksum, plus 2^32
+            "0802" + "1a818080801007")) { // a length of 1, plus 2^32
+      byte[] record = HexFormat.of().parseHex(hex);
+      assertNull(RecordDecoder.envelope(record, 0, record.length), hex);
+    }
   }
 
   private static WalRecord decode(byte[] bytes) {
