@@ -42,6 +42,7 @@
     <netty.version>4.2.18.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <gson.version>2.14.0</gson.version>
+    <nimbus.version>10.10</nimbus.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <jctools.version>4.0.7</jctools.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
@@ -206,6 +207,11 @@
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
         <version>${gson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus.version}</version>
       </dependency>
       <dependency>
         <groupId>at.favre.lib</groupId>

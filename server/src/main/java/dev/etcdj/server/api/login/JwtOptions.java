@@ -1,42 +1,82 @@
 package dev.etcdj.server.api.login;
 
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSSigner;
+import com.nimbusds.jose.JWSVerifier;
+import com.nimbusds.jose.crypto.ECDSASigner;
+import com.nimbusds.jose.crypto.ECDSAVerifier;
+import com.nimbusds.jose.crypto.MACSigner;
+import com.nimbusds.jose.crypto.MACVerifier;
+import com.nimbusds.jose.crypto.RSASSASigner;
+import com.nimbusds.jose.crypto.RSASSAVerifier;
+import com.nimbusds.jose.crypto.opts.AllowWeakRSAKey;
+import com.nimbusds.jose.jwk.Curve;
 import dev.etcdj.server.config.Durations;
 import dev.etcdj.server.transport.keys.KeyFiles;
 import dev.etcdj.server.transport.keys.PemKeys;
 import java.security.Key;
 import java.security.PrivateKey;
 import java.security.PublicKey;
+import java.security.interfaces.ECKey;
+import java.security.interfaces.ECPrivateKey;
+import java.security.interfaces.ECPublicKey;
+import java.security.interfaces.EdECKey;
+import java.security.interfaces.RSAKey;
+import java.security.interfaces.RSAPublicKey;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
-import javax.crypto.spec.SecretKeySpec;
+import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// How JSON Web Tokens are signed and verified (AUTH-62, AUTH-63).
 ///
-/// @param signingKey null when this member verifies only
+/// @param signer null when this member verifies only
 public record JwtOptions(
-    JwtAlgorithm algorithm, @Nullable Key signingKey, Key verifyingKey, Duration ttl) {
+    JWSAlgorithm algorithm, @Nullable JWSSigner signer, JWSVerifier verifier, Duration ttl) {
+  private static final Pattern SIGN_METHODS = Pattern.compile("(HS|RS|PS|ES)(256|384|512)|EdDSA");
+  private static final int MIN_SECRET_BYTES = 64;
   private static final String DEFAULT_TTL = "5m";
 
   /// @param options by their names on the command line; unknown ones were told of already
   /// @throws IllegalArgumentException with one line for the operator
   static JwtOptions of(Map<String, String> options) {
-    JwtAlgorithm algorithm =
-        Arrays.stream(JwtAlgorithm.values())
-            .filter(known -> known.name().equals(options.get("sign-method")))
-            .findAny()
-            .orElseThrow(() -> new IllegalArgumentException("auth: invalid auth signature method"));
+    String method = options.getOrDefault("sign-method", "");
+    if (!SIGN_METHODS.matcher(method).matches()) {
+      throw new IllegalArgumentException("auth: invalid auth signature method");
+    }
+    JWSAlgorithm algorithm = JWSAlgorithm.parse(method);
     Duration ttl = Duration.ofNanos(Durations.parse(options.getOrDefault("ttl", DEFAULT_TTL)));
     byte[] privateFile = file(options.get("priv-key"));
     byte[] publicFile = file(options.get("pub-key"));
-    if (algorithm.isSymmetric()) {
-      if (privateFile == null || privateFile.length == 0) {
-        throw new IllegalArgumentException("auth: missing key data");
-      }
-      Key secret = new SecretKeySpec(privateFile, algorithm.jcaName());
-      return new JwtOptions(algorithm, secret, secret, ttl);
+    try {
+      return JWSAlgorithm.Family.HMAC_SHA.contains(algorithm)
+          ? withSecret(algorithm, privateFile, ttl)
+          : withKeyPair(algorithm, privateFile, publicFile, ttl);
+    } catch (JOSEException e) {
+      throw new IllegalArgumentException("auth: invalid key: " + e.getMessage(), e);
     }
+  }
+
+  private static JwtOptions withSecret(JWSAlgorithm algorithm, byte @Nullable [] file, Duration ttl)
+      throws JOSEException {
+    if (file == null || file.length == 0) {
+      throw new IllegalArgumentException("auth: missing key data");
+    }
+    // Nimbus refuses a short secret and etcd accepts it. HMAC itself pads a secret with zeros to a
+    // block of at least 64 bytes (RFC 2104), so this padding changes no signature.
+    byte[] secret = Arrays.copyOf(file, Math.max(file.length, MIN_SECRET_BYTES));
+    return new JwtOptions(algorithm, new MACSigner(secret), new MACVerifier(secret), ttl);
+  }
+
+  private static JwtOptions withKeyPair(
+      JWSAlgorithm algorithm,
+      byte @Nullable [] privateFile,
+      byte @Nullable [] publicFile,
+      Duration ttl)
+      throws JOSEException {
     PrivateKey signing = privateFile == null ? null : PemKeys.privateKey(privateFile);
     PublicKey given = publicFile == null ? null : PemKeys.publicKey(publicFile);
     requireKind(algorithm, signing, "private");
@@ -49,15 +89,45 @@ public record JwtOptions(
     if (own != null && !own.equals(verifying)) {
       throw new IllegalArgumentException("auth: public and private keys don't match");
     }
-    return new JwtOptions(algorithm, signing, verifying, ttl);
+    return new JwtOptions(
+        algorithm, signing == null ? null : signer(signing), verifier(verifying), ttl);
+  }
+
+  private static JWSSigner signer(PrivateKey key) throws JOSEException {
+    return switch (key) {
+      case RSAKey _ -> new RSASSASigner(key, Set.of(AllowWeakRSAKey.getInstance()));
+      case ECPrivateKey ec -> new ECDSASigner(ec);
+      default -> new JdkEd25519(key);
+    };
+  }
+
+  private static JWSVerifier verifier(PublicKey key) throws JOSEException {
+    return switch (key) {
+      case RSAPublicKey rsa -> new RSASSAVerifier(rsa);
+      case ECPublicKey ec -> new ECDSAVerifier(ec);
+      default -> new JdkEd25519(key);
+    };
   }
 
   private static byte @Nullable [] file(@Nullable String path) {
     return path == null || path.isEmpty() ? null : KeyFiles.read(path);
   }
 
-  private static void requireKind(JwtAlgorithm algorithm, @Nullable Key key, String which) {
-    if (key != null && !algorithm.takes(key)) {
+  private static void requireKind(JWSAlgorithm algorithm, @Nullable Key key, String which) {
+    boolean suits =
+        switch (key) {
+          case null -> true;
+          case RSAKey _ ->
+              key.getAlgorithm().equals("RSA") && JWSAlgorithm.Family.RSA.contains(algorithm);
+          case ECKey ec ->
+              JWSAlgorithm.Family.EC.contains(algorithm)
+                  && Curve.forJWSAlgorithm(algorithm)
+                      .contains(Curve.forECParameterSpec(ec.getParams()));
+          case EdECKey ed ->
+              algorithm.equals(JWSAlgorithm.EdDSA) && ed.getParams().getName().equals("Ed25519");
+          default -> false;
+        };
+    if (!suits) {
       throw new IllegalArgumentException(
           "auth: key is not a valid " + which + " key for " + algorithm);
     }

@@ -1,19 +1,20 @@
 package dev.etcdj.server.api.login;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JOSEObjectType;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.JWSObject;
+import com.nimbusds.jose.JWSSigner;
+import com.nimbusds.jose.Payload;
+import com.nimbusds.jose.util.Base64URL;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.cluster.admission.RefusalReason;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.state.ApplyResult;
-import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
-import java.security.Key;
+import java.text.ParseException;
 import java.time.InstantSource;
-import java.util.Base64;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -28,8 +29,6 @@ import org.jspecify.annotations.Nullable;
 /// comes with it. At most `MAX_REMEMBERED`; at the limit all are forgotten and verified again.
 final class JwtTokens implements TokenProvider {
   private static final int MAX_REMEMBERED = 10_000;
-  private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
-  private static final Base64.Decoder DECODER = Base64.getUrlDecoder();
 
   private final JwtOptions options;
   private final InstantSource clock;
@@ -58,34 +57,28 @@ final class JwtTokens implements TokenProvider {
 
   @Override
   public void issue(ApplyResult.LoggedIn login, Consumer<String> token) {
-    Key key = options.signingKey();
-    if (key == null) {
+    JWSSigner signer = options.signer();
+    if (signer == null) {
       throw RpcError.TOKEN_VERIFY_ONLY.exception();
     }
-    JsonObject header = new JsonObject();
-    header.addProperty("alg", options.algorithm().name());
-    header.addProperty("typ", "JWT");
-    JsonObject claims = new JsonObject();
-    claims.addProperty("exp", clock.instant().plus(options.ttl()).getEpochSecond());
-    claims.addProperty("revision", login.authRevision());
-    claims.addProperty("username", login.user());
-    String content = encode(header) + "." + encode(claims);
+    JWSHeader header = new JWSHeader.Builder(options.algorithm()).type(JOSEObjectType.JWT).build();
+    long expires = clock.instant().plus(options.ttl()).getEpochSecond();
+    Map<String, Object> claims =
+        new TreeMap<>(
+            Map.of("exp", expires, "revision", login.authRevision(), "username", login.user()));
     try {
-      executor.execute(() -> token.accept(content + "." + sign(key, content)));
+      executor.execute(
+          () -> token.accept(sign(new JWSObject(header, new Payload(claims)), signer)));
     } catch (RejectedExecutionException e) {
       throw RefusalReason.PASSWORD_QUEUE.exception();
     }
   }
 
-  private static String encode(JsonObject part) {
-    return ENCODER.encodeToString(part.toString().getBytes(StandardCharsets.UTF_8));
-  }
-
-  private String sign(Key key, String content) {
+  private static String sign(JWSObject token, JWSSigner signer) {
     try {
-      return ENCODER.encodeToString(
-          options.algorithm().sign(key, content.getBytes(StandardCharsets.US_ASCII)));
-    } catch (GeneralSecurityException e) {
+      token.sign(signer);
+      return token.serialize();
+    } catch (JOSEException e) {
       throw new IllegalStateException("a key that was accepted does not sign", e);
     }
   }
@@ -111,56 +104,35 @@ final class JwtTokens implements TokenProvider {
   }
 
   private @Nullable Verified verify(String token) {
-    int first = token.indexOf('.');
-    int last = token.lastIndexOf('.');
-    if (first < 0 || first == last || token.indexOf('.', first + 1) != last) {
-      return null;
-    }
     try {
-      JsonObject header = decode(token.substring(0, first));
+      JWSObject parsed = JWSObject.parse(token);
+      // Nimbus skips stray characters in a signature, which etcd refuses.
       boolean authentic =
-          options.algorithm().name().equals(text(header, "alg"))
-              && options
-                  .algorithm()
-                  .verify(
-                      options.verifyingKey(),
-                      token.substring(0, last).getBytes(StandardCharsets.UTF_8),
-                      DECODER.decode(token.substring(last + 1)));
-      return authentic ? claims(decode(token.substring(first + 1, last))) : null;
-    } catch (IllegalArgumentException
-        | GeneralSecurityException
-        | JsonParseException
-        | IllegalStateException
-        | UnsupportedOperationException e) {
-      // Anybody may send anything: it is no token.
+          options.algorithm().equals(parsed.getHeader().getAlgorithm())
+              && token.endsWith("." + Base64URL.encode(parsed.getSignature().decode()))
+              && token.equals(token.trim())
+              && parsed.verify(options.verifier());
+      return authentic ? claims(parsed.getPayload().toJSONObject()) : null;
+    } catch (ParseException | JOSEException | RuntimeException e) {
+      // A client may send any text, and Nimbus throws unchecked exceptions for some headers.
       return null;
     }
   }
 
-  private @Nullable Verified claims(JsonObject claims) {
-    String user = text(claims, "username");
-    if (user == null || !claims.has("revision")) {
-      return null;
+  /// Reads only the claims that etcd reads. `JWTClaimsSet` would also check the types of others.
+  private @Nullable Verified claims(@Nullable Map<String, Object> claims) {
+    if (claims != null
+        && claims.get("username") instanceof String user
+        && claims.get("revision") instanceof Number revision
+        && claims.getOrDefault("nbf", 0) instanceof Number notBefore
+        && claims.getOrDefault("exp", Long.MAX_VALUE) instanceof Number expires
+        && clock.millis() >= millis(notBefore)) {
+      return new Verified(new AuthInfo(user, revision.longValue()), millis(expires));
     }
-    if (claims.has("nbf") && clock.millis() < millis(claims.get("nbf"))) {
-      return null;
-    }
-    long expires = claims.has("exp") ? millis(claims.get("exp")) : Long.MAX_VALUE;
-    return new Verified(new AuthInfo(user, claims.get("revision").getAsLong()), expires);
+    return null;
   }
 
-  private static long millis(JsonElement seconds) {
-    return (long) (seconds.getAsDouble() * 1_000);
-  }
-
-  private static @Nullable String text(JsonObject object, String name) {
-    return object.get(name) instanceof JsonElement value && value.isJsonPrimitive()
-        ? value.getAsString()
-        : null;
-  }
-
-  private static JsonObject decode(String part) {
-    return JsonParser.parseString(new String(DECODER.decode(part), StandardCharsets.UTF_8))
-        .getAsJsonObject();
+  private static long millis(Number seconds) {
+    return (long) (seconds.doubleValue() * 1_000);
   }
 }

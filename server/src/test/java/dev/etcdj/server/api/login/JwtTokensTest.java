@@ -17,8 +17,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -111,6 +114,9 @@ class JwtTokensTest {
             "a.b.c",
             token + "x",
             token + ".",
+            token + "%",
+            " " + token,
+            base64("null") + "." + parts[1] + "." + parts[2],
             parts[0] + "." + other + "." + parts[2],
             base64("{\"alg\":\"none\"}") + "." + other + ".",
             base64("{\"alg\":\"HS256\"}") + "." + other + "." + parts[2],
@@ -122,6 +128,46 @@ class JwtTokensTest {
     assertNull(
         tokens("ES256", "ec256-pkcs8", null).find(issue(tokens("ES384", "ec384-sec1", null)), 7));
     assertNotNull(tokens.find(token, 7));
+  }
+
+  /// etcd accepts a secret of any length, and Nimbus alone does not.
+  @ParameterizedTest
+  @CsvSource({"256, 1", "256, 65", "384, 32", "512, 63", "512, 129"})
+  void aSecretOfAnyLengthSignsAsPlainHmacDoes(int bits, int length) throws Exception {
+    String secret = "s".repeat(length);
+    String token = issue(withSecret(bits, secret));
+    assertEquals(signed(bits, secret, token.substring(0, token.lastIndexOf('.'))), token);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "{\"username\":\"a\",\"revision\":3,\"jti\":1,\"aud\":{}} | true",
+        "{\"username\":\"a\",\"revision\":3.0,\"nbf\":1700000000,\"exp\":1700000001.5} | true",
+        "{\"username\":\"a\",\"revision\":3,\"nbf\":1700000001} | false",
+        "{\"username\":\"a\",\"revision\":3,\"exp\":\"never\"} | false",
+        "{\"username\":\"a\",\"revision\":3,\"exp\":null} | false",
+        "{\"username\":\"a\"} | false",
+        "{\"revision\":3} | false",
+        "[] | false"
+      })
+  void claimsOfAnotherIssuerAreChecked(String claims, boolean valid) throws Exception {
+    String token = signed(256, "s", base64("{\"alg\":\"HS256\"}") + "." + base64(claims));
+    assertEquals(valid ? new AuthInfo("a", 3) : null, withSecret(256, "s").find(token, 3));
+  }
+
+  private JwtTokens withSecret(int bits, String secret) throws Exception {
+    Path file = Files.writeString(folder.resolve("secret"), secret);
+    var options = JwtOptions.of(Map.of("sign-method", "HS" + bits, "priv-key", file.toString()));
+    return new JwtTokens(options, () -> now, Runnable::run);
+  }
+
+  private static String signed(int bits, String secret, String content) throws Exception {
+    Mac mac = Mac.getInstance("HmacSHA" + bits);
+    mac.init(new SecretKeySpec(secret.getBytes(StandardCharsets.UTF_8), mac.getAlgorithm()));
+    byte[] signature = mac.doFinal(content.getBytes(StandardCharsets.UTF_8));
+    return content + "." + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
   }
 
   private static String base64(String text) {
