@@ -41,6 +41,12 @@ record HttpAnswer(int status, TreeMap<String, String> headers, String body) {
     return new HttpAnswer(status, compared, PORTS.matcher(text).replaceAll("address"));
   }
 
+  /// Keeps the status, the headers and the code of an error.
+  HttpAnswer withoutMessage() {
+    return new HttpAnswer(
+        status, headers, body.replaceFirst("\"message\":\".+\"", "\"message\":*"));
+  }
+
   /// Without the spaces outside of strings, and with plain ones inside.
   private static String compact(String json) {
     StringBuilder text = new StringBuilder();

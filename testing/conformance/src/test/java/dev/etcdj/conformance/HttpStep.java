@@ -18,6 +18,8 @@ record HttpStep(
   enum Verb {
     /// It is asked, and the answers are compared.
     ASK,
+    /// The body is no valid request. The responses are compared without the error's text.
+    MALFORMED,
     /// So many lines of the answer are compared, then the client goes.
     FIRST,
     /// It is asked, and will be answered later: compared at the end of the script's paragraph.
@@ -28,7 +30,7 @@ record HttpStep(
 
   private static final Pattern LINE =
       Pattern.compile(
-          "(?:(FIRST|UNTIL) (\\d+) |(BEGIN) )?([A-Z]+) (\\S+)((?: \\[[A-Z][^\\]]*: [^\\]]*\\])*)(?: (.*))?");
+          "(?:(FIRST|UNTIL) (\\d+) |(BEGIN|MALFORMED) )?([A-Z]+) (\\S+)((?: \\[[A-Z][^\\]]*: [^\\]]*\\])*)(?: (.*))?");
   private static final Pattern HEADER = Pattern.compile("\\[([^:\\]]+): ([^\\]]*)\\]");
 
   /// The paragraphs of the script.
@@ -61,8 +63,8 @@ record HttpStep(
       headers.put(header.group(1), header.group(2));
     }
     boolean counts = parts.group(1) != null;
-    Verb verb =
-        counts ? Verb.valueOf(parts.group(1)) : parts.group(3) == null ? Verb.ASK : Verb.BEGIN;
+    String name = parts.group(counts ? 1 : 3);
+    Verb verb = name == null ? Verb.ASK : Verb.valueOf(name);
     return new HttpStep(
         verb,
         counts ? Integer.parseInt(parts.group(2)) : 0,

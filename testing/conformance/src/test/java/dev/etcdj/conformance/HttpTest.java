@@ -99,6 +99,10 @@ final class HttpTest {
       case ASK -> {
         return compare(step, theirs.ask(step).get(), ours.ask(step).get());
       }
+      case MALFORMED -> {
+        return compare(
+            step, theirs.ask(step).get().withoutMessage(), ours.ask(step).get().withoutMessage());
+      }
       case FIRST -> {
         return compare(step, theirs.first(step), ours.first(step));
       }

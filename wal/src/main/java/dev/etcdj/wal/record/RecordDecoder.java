@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// Reads walpb.Record in two steps, [#envelope] and [#payload], so that the checksum can be
 /// verified before the data is interpreted. An absent field has the value zero.
 ///
-/// The decoder is stricter than generated code: a known field with another wire type, a group, and a
-/// tag or length beyond 32 bits are damage.
+/// The decoder is stricter than generated code: a known field with another wire type, a group, and
+/// a tag or length beyond 32 bits are damage.
 public final class RecordDecoder {
   private static final EntryType[] ENTRY_TYPES = EntryType.values();
 

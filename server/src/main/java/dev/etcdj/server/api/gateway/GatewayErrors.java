@@ -16,6 +16,11 @@ final class GatewayErrors {
     return new EtcdException(RpcError.Code.DEADLINE_EXCEEDED, "context deadline exceeded");
   }
 
+  /// The request is malformed.
+  static EtcdException invalid(String text) {
+    return new EtcdException(RpcError.Code.INVALID_ARGUMENT, text);
+  }
+
   /// What answers a call that has failed before it sent anything.
   static HttpReply reply(EtcdException error) {
     HttpReply reply = HttpReply.json(status(error.code()), body(error));

@@ -41,7 +41,7 @@ final class GatewayOrigin implements CallOrigin {
     }
     Matcher timeout = TIMEOUT.matcher(text);
     if (!timeout.matches()) {
-      throw JsonSyntax.error("invalid grpc-timeout: " + text);
+      throw GatewayErrors.invalid("invalid grpc-timeout: " + text);
     }
     TimeUnit unit =
         switch (timeout.group(2)) {

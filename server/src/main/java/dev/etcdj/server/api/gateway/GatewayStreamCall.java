@@ -179,9 +179,9 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
   public void send(WireMessage message) {
     byte[] line =
         new JsonEncoder()
-            .raw("{\"result\":")
+            .append("{\"result\":")
             .message(method.read(message))
-            .raw("}\n")
+            .append("}\n")
             .toByteArray();
     response(200).write(line);
     full = !isReady();

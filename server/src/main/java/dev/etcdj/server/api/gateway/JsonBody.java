@@ -3,13 +3,24 @@ package dev.etcdj.server.api.gateway;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import io.netty.buffer.ByteBuf;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// The JSON values of a request's body, one after the other, in whatever pieces the body comes.
-/// Holds what was not taken yet, within a bound.
+/// Splits a request's body into JSON objects, in whatever pieces the body arrives. Holds what was
+/// not taken yet, within a bound.
+///
+/// It only counts brackets outside of strings; [JsonDecoder] checks the rest. Gson cannot find the
+/// end of an object here, because its reader blocks until the rest arrives.
 final class JsonBody {
+  /// As deep as a gRPC request may be. The decoder recurses as deep.
+  static final int MAX_DEPTH = 1_000;
+
+  /// An incomplete object up to this size is checked after each piece, so that a mistake on an open
+  /// stream is reported at once. Checking a longer one again and again would take quadratic time.
+  private static final int MAX_CHECKED_PREFIX_BYTES = 4 << 10;
+
   /// The number of connections bounds what is shorter.
   private static final int COUNTED_BYTES = 4 << 10;
 
@@ -22,7 +33,10 @@ final class JsonBody {
   private int begin;
   private int seen;
   private int end;
-  private JsonSyntax syntax = new JsonSyntax();
+  // The state at `seen`.
+  private int depth;
+  private boolean inString;
+  private boolean escaped;
   private boolean complete;
 
   /// @param maxBytes held at most
@@ -73,47 +87,47 @@ final class JsonBody {
     return complete;
   }
 
-  /// The text of the next value; null when it is not there yet, or when there is none any more.
+  /// The text of the next object; null if it has not arrived yet, or if the body has no more.
   ///
-  /// @throws EtcdException as soon as what is there cannot become one
+  /// @throws EtcdException if the text cannot become an object
   byte @Nullable [] next() {
     while (seen < end) {
-      switch (syntax.next(bytes[seen] & 0xff)) {
-        case MORE -> seen++;
-        case END -> {
-          seen++;
-          return take();
+      byte next = bytes[seen++];
+      if (depth == 0 && next != '{') {
+        if (next != ' ' && next != '\t' && next != '\r' && next != '\n') {
+          throw GatewayErrors.invalid("malformed JSON: a request must be an object");
         }
-        case END_BEFORE -> {
-          return take();
-        }
+        begin = seen;
+      } else if (closesObject(next)) {
+        byte[] object = Arrays.copyOfRange(bytes, begin, seen);
+        begin = seen;
+        return object;
       }
     }
-    if (!complete || isBlank()) {
-      return null;
+    if (depth > 0 && end - begin <= MAX_CHECKED_PREFIX_BYTES) {
+      JsonDecoder.checkPrefix(new String(bytes, begin, end - begin, StandardCharsets.UTF_8));
     }
-    if (!syntax.mayEnd()) {
-      throw JsonSyntax.cutOff();
+    if (depth > 0 && complete) {
+      throw GatewayErrors.invalid("unexpected EOF");
     }
-    return take();
+    return null;
   }
 
-  private boolean isBlank() {
-    skipSpace();
-    return begin == end;
-  }
-
-  private byte[] take() {
-    skipSpace();
-    byte[] value = Arrays.copyOfRange(bytes, begin, seen);
-    begin = seen;
-    syntax = new JsonSyntax();
-    return value;
-  }
-
-  private void skipSpace() {
-    while (begin < seen && JsonSyntax.isSpace(bytes[begin])) {
-      begin++;
+  /// Advances by one byte, and returns whether it closes the outermost object.
+  private boolean closesObject(byte next) {
+    if (inString) {
+      if (next >= 0 && next < ' ') {
+        throw GatewayErrors.invalid("malformed JSON: control character in a string");
+      }
+      inString = escaped || next != '"';
+      escaped = !escaped && next == '\\';
+    } else if (next == '"') {
+      inString = true;
+    } else if (next == '}' || next == ']') {
+      depth--;
+    } else if ((next == '{' || next == '[') && ++depth > MAX_DEPTH) {
+      throw GatewayErrors.invalid("exceeded max depth");
     }
+    return depth == 0;
   }
 }

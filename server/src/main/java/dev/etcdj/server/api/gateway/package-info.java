@@ -3,8 +3,8 @@
 ///
 /// Read in this order: [dev.etcdj.server.api.gateway.Gateway] finds the RPC of a path, which
 /// `GatewayRoutes` lists; `GatewayMethod` makes a `GatewayUnaryCall` or a `GatewayStreamCall`, and
-/// `GatewayOrigin` knows who calls. `JsonBody` and `JsonSyntax` cut a body into values,
-/// `JsonDecoder` makes messages of them and `JsonEncoder` the other way, both by descriptor. For
+/// `GatewayOrigin` knows who calls. `JsonBody` splits a body into objects. `JsonDecoder` turns them
+/// into messages and `JsonEncoder` prints the responses, both with protobuf's `JsonFormat`. For
 /// web pages `WebSocketExchange` stands in for a request and its answer.
 ///
 /// | thread    | does                                              | may block on |

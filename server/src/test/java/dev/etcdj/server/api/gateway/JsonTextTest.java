@@ -11,9 +11,12 @@ import com.google.protobuf.Message;
 import dev.etcdj.proto.etcdserverpb.AlarmMember;
 import dev.etcdj.proto.etcdserverpb.AlarmResponse;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
+import dev.etcdj.proto.etcdserverpb.AuthenticateRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
+import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import io.netty.buffer.Unpooled;
@@ -25,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Guarantee: JSON means what it means to etcd's gateway, and what is wrong with it is told in the
-/// same words. Source of the expectations: answers of etcd 3.7.1.
+/// Guarantee: JSON means what it means to etcd's gateway, and what etcd refuses is refused with the
+/// cause. Source of the expectations: responses of etcd 3.7.1, except for the texts of errors.
 class JsonTextTest {
   private static byte[] bytes(String text) {
     return text.getBytes(StandardCharsets.UTF_8);
@@ -45,44 +48,51 @@ class JsonTextTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "{bad | invalid character 'b' looking for beginning of object key string",
-        "{'key':1} | invalid character '\\'' looking for beginning of object key string",
-        "{\"key\":\"\",} | invalid character '}' looking for beginning of object key string",
-        "{\"key\" 1} | invalid character '1' after object key",
-        "{\"key\":\"\" \"a\"} | invalid character '\"' after object key:value pair",
-        "[1 2] | invalid character '2' after array element",
-        "[1,] | invalid character ']' looking for beginning of value",
-        "é | invalid character 'Ã' looking for beginning of value",
-        "trux | invalid character 'x' in literal true (expecting 'e')",
-        "\"x\\q\" | invalid character 'q' in string escape code",
-        "{\"limit\":\"\\u00zz\"} | invalid character 'z' in \\u hexadecimal character escape",
-        "{\"limit\":-} | invalid character '}' in numeric literal",
-        "{\"limit\":1.} | invalid character '}' after decimal point in numeric literal",
-        "{\"limit\":1ex} | invalid character 'x' in exponent of numeric literal",
-        "{\"limit\":01} | invalid character '1' after object key:value pair",
+        "{bad | malformed JSON at line 1 column 3",
+        "{'key':1} | malformed JSON at",
+        "{key:\"\"} | malformed JSON at",
+        "{\"key\":\"\",} | malformed JSON at",
+        "{\"key\" 1} | malformed JSON at",
+        "{\"key\":\"\" \"a\"} | malformed JSON at",
+        "{/**/} | malformed JSON at",
+        "{\"a\":[1 2]} | malformed JSON at",
+        "{\"a\":[1,]} | malformed JSON at",
+        "{\"a\":[1}] | malformed JSON at",
+        "{\"a\":TRUE} | malformed JSON at",
+        "{\"a\":\"x\\q\"} | malformed JSON at",
+        "{\"a\":\"x\ty\"} | malformed JSON: control character in a string",
+        "{\"limit\":\"\\u00zz\"} | malformed JSON at",
+        "{\"limit\":-} | malformed JSON at",
+        "{\"limit\":1.} | malformed JSON at",
+        "{\"limit\":1ex} | malformed JSON at",
+        "{\"limit\":01} | malformed JSON at",
         "{\"key\":\"\" | unexpected EOF",
-        "- | unexpected EOF",
-        "[] | proto: syntax error (line 1:1): unexpected token [",
-        "null | proto: syntax error (line 1:1): unexpected token null",
-        "{\"key\":1} | proto: (line 1:8): invalid value for bytes field key: 1",
-        "{\"key\":\"***\"} | proto: (line 1:8): invalid value for bytes field key: \"***\"",
-        "{\"key\":\"Zm9vYg=\"} | proto: (line 1:8): invalid value for bytes field key: \"Zm9vYg=\"",
-        "{\"key\":{}} | proto: (line 1:8): invalid value for bytes field key: {",
-        "{\"é\":1,\"limit\":1.5} | proto: (line 1:16): invalid value for int64 field limit: 1.5",
-        "{\"limit\":1e100} | proto: (line 1:10): invalid value for int64 field limit: 1e100",
-        "{\"limit\":\"+5\"} | proto: (line 1:10): invalid value for int64 field limit: \"+5\"",
-        "{\"limit\":9223372036854775808} | proto: (line 1:10): invalid value for int64 field limit:"
-            + " 9223372036854775808",
-        "{\"keys_only\":\"true\"} | proto: (line 1:14): invalid value for bool field keysOnly:"
-            + " \"true\"",
-        "{\"range_end\":\"\",\"rangeEnd\":\"\"} | proto: (line 1:17): duplicate field \"rangeEnd\"",
-        "{\"sort_order\":1.5} | proto: (line 1:15): invalid value for enum field sortOrder: 1.5",
+        "é | malformed JSON: a request must be an object",
+        "[] | malformed JSON: a request must be an object",
+        "null | malformed JSON: a request must be an object",
+        "{\"key\":1234} | invalid value for bytes field key at line 1 column 12 path $.key",
+        "{\"key\":true} | invalid value for bytes field key",
+        "{\"key\":[\"YQ==\"]} | invalid value for bytes field key",
+        "{\"key\":\"***\"} | invalid value for bytes field key",
+        "{\"key\":\"Zm9vYg=\"} | invalid value for bytes field key",
+        "{\"key\":{}} | invalid value for bytes field key",
+        "{\"é\":1,\"limit\":1.5} | invalid value for int64 field limit",
+        "{\"limit\":1e100} | invalid value for int64 field limit",
+        "{\"limit\":1e999999999} | invalid value for int64 field limit",
+        "{\"limit\":1e-999999999} | invalid value for int64 field limit",
+        "{\"limit\":\"+5\"} | invalid value for int64 field limit",
+        "{\"limit\":9223372036854775808} | invalid value for int64 field limit",
+        "{\"keys_only\":\"true\"} | invalid value for bool field keys_only",
+        "{\"key\":\"\",\"key\":\"\"} | duplicate field key",
+        "{\"range_end\":\"\",\"rangeEnd\":\"\"} | duplicate field range_end",
+        "{\"sort_order\":1.5} | invalid value for enum field sort_order",
       })
-  void whatIsWrongIsToldInTheSameWords(String json, String error) {
+  void whatEtcdRefusesIsRefusedWithItsCause(String json, String error) {
     EtcdException refused =
         assertThrows(
             EtcdException.class, () -> read(json, RangeRequest.getDefaultInstance()), json);
-    assertEquals(error, refused.text());
+    assertEquals(RpcError.Code.INVALID_ARGUMENT, refused.code());
+    assertTrue(refused.text().startsWith(error), refused.text());
   }
 
   @Test
@@ -90,10 +100,43 @@ class JsonTextTest {
     String twice = "{\"success\":[{\"request_range\":{},\"requestPut\":{}}]}";
     EtcdException refused =
         assertThrows(EtcdException.class, () -> read(twice, TxnRequest.getDefaultInstance()));
-    assertEquals(
-        "proto: (line 1:33): error parsing \"requestPut\", oneof etcdserverpb.RequestOp.request is"
-            + " already set",
-        refused.text());
+    assertTrue(refused.text().startsWith("oneof etcdserverpb.RequestOp.request is already set"));
+  }
+
+  /// Either would be stored with a replacement character, so that two passwords become one.
+  @Test
+  void aStringMustBeUnicode() {
+    Message example = AuthenticateRequest.getDefaultInstance();
+    assertThrows(EtcdException.class, () -> read("{\"password\":\"\\ud83d\"}", example));
+    byte[] latin1 = "{\"password\":\"é\"}".getBytes(StandardCharsets.ISO_8859_1);
+    assertThrows(EtcdException.class, () -> JsonDecoder.decode(latin1, example));
+  }
+
+  @Test
+  void aLongListKeepsAllKnownValuesInOrder() {
+    WatchCreateRequest.Builder expected = WatchCreateRequest.newBuilder();
+    for (int i = 0; i < 1_100; i++) {
+      expected.addFiltersValue(1).addFiltersValue(0).addFiltersValue(7);
+    }
+    String json = "{\"filters\":[" + "\"NODELETE\",0,7,\"SMELL\",".repeat(1_100) + "\"1\"]}";
+    assertEquals(expected.build(), read(json, WatchCreateRequest.getDefaultInstance()));
+  }
+
+  /// `JsonFormat` alone stops at 50 transactions; `--max-txn-ops` allows 128.
+  @Test
+  void transactionsNestUpToTheDepthLimit() {
+    String json = "{\"success\":[{\"request_txn\":".repeat(333) + "{}" + "}]}".repeat(333);
+    Message txn = read(json, TxnRequest.getDefaultInstance());
+    assertArrayEquals(bytes(json), new JsonEncoder().message(txn).toByteArray());
+  }
+
+  @Test
+  void noPrefixOfAWellFormedObjectIsRefused() {
+    JsonBody body = new JsonBody(1 << 10, _ -> {});
+    for (byte next : bytes("{\"a\" : [true,false,null,-1.5e+3,0,{}],\"é\\u0041\\\\\":\"\\\"\"")) {
+      body.add(Unpooled.wrappedBuffer(new byte[] {next}));
+      assertNull(body.next());
+    }
   }
 
   @Test
@@ -128,17 +171,20 @@ class JsonTextTest {
             + "{\"alarm\":77},{}]}",
         new String(new JsonEncoder().message(response).toByteArray(), StandardCharsets.UTF_8));
     assertEquals(
-        "\"a\\\"\\\\\\n\\u0001<é\"",
+        "\"a\\\"\\\\\\n\\u0001<>&='\u2028é\\\\u003d\"",
         new String(
-            new JsonEncoder().string("a\"\\\n\u0001<é").toByteArray(), StandardCharsets.UTF_8));
+            new JsonEncoder().string("a\"\\\n\u0001<>&='\u2028é\\u003d").toByteArray(),
+            StandardCharsets.UTF_8));
+    Message put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+    assertArrayEquals(bytes("{\"key\":\"YQ==\"}"), new JsonEncoder().message(put).toByteArray());
   }
 
   /// Whatever the pieces, the values are the same, and none is held longer than needed.
   @Test
   void valuesAreFoundInPiecesOfAnySize() {
-    String text = " {\"ID\":\"7\"} {}\n12 [\"}\"]{\"a\":{\"b\":\"\\\"}\"}}3";
+    String text = " {\"ID\":\"7\"} {}\n{\"\\\\\":[\"}\"]}{\"a\":{\"b\":\"\\\"}\"}} ";
     List<String> expected =
-        List.of("{\"ID\":\"7\"}", "{}", "12", "[\"}\"]", "{\"a\":{\"b\":\"\\\"}\"}}", "3");
+        List.of("{\"ID\":\"7\"}", "{}", "{\"\\\\\":[\"}\"]}", "{\"a\":{\"b\":\"\\\"}\"}}");
     for (int size = 1; size <= text.length(); size++) {
       JsonBody body = new JsonBody(32, _ -> {});
       List<String> found = new ArrayList<>();
@@ -211,7 +257,7 @@ class JsonTextTest {
 
   @Test
   void nestingIsBounded() {
-    String deep = "[".repeat(2_000);
+    String deep = "{\"a\":" + "[".repeat(2_000);
     assertEquals(
         "exceeded max depth",
         assertThrows(EtcdException.class, () -> read(deep, LeaseGrantRequest.getDefaultInstance()))
