@@ -14,7 +14,7 @@ import dev.etcdj.server.cluster.version.VersionMonitor;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;
 import dev.etcdj.server.durable.MemberStorage;
-import dev.etcdj.server.embed.TestMember;
+import dev.etcdj.server.integration.TestMember;
 import dev.etcdj.server.member.replica.Replica;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.tls.Tls;

@@ -21,7 +21,7 @@ import dev.etcdj.server.cluster.memory.ProcessMemory;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.MemberStorage;
-import dev.etcdj.server.embed.TestMember;
+import dev.etcdj.server.integration.TestMember;
 import dev.etcdj.testkit.FreePorts;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;

@@ -23,7 +23,7 @@ import dev.etcdj.proto.v3lockpb.LockGrpc;
 import dev.etcdj.proto.v3lockpb.LockRequest;
 import dev.etcdj.proto.v3lockpb.LockResponse;
 import dev.etcdj.proto.v3lockpb.UnlockRequest;
-import dev.etcdj.server.embed.TestMember;
+import dev.etcdj.server.integration.TestMember;
 import io.grpc.StatusRuntimeException;
 import java.util.Iterator;
 import java.util.concurrent.ExecutionException;

@@ -3,7 +3,7 @@ package dev.etcdj.server.api.grpc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.embed.TestMember;
+import dev.etcdj.server.integration.TestMember;
 import io.grpc.Status;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse;

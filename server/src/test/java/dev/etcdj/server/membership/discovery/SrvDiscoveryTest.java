@@ -8,7 +8,7 @@ import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.IdentityConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
-import dev.etcdj.server.embed.UnlistedMembers;
+import dev.etcdj.server.integration.UnlistedMembers;
 import dev.etcdj.testkit.FreePorts;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;

@@ -1,6 +1,6 @@
-package dev.etcdj.server.embed;
+package dev.etcdj.server.integration;
 
-import static dev.etcdj.server.embed.DiskCluster.put;
+import static dev.etcdj.server.integration.DiskCluster.put;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -14,6 +14,7 @@ import dev.etcdj.proto.etcdserverpb.MemberUpdateRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotResponse;
+import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.testkit.FreePorts;
 import io.grpc.ManagedChannel;
 import java.net.InetAddress;

@@ -1,4 +1,4 @@
-package dev.etcdj.server.embed;
+package dev.etcdj.server.integration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -32,6 +32,7 @@ import dev.etcdj.server.durable.RunningCluster;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.StoreSnapshot;
+import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.server.statemachine.state.AlarmStore;
 import dev.etcdj.server.statemachine.state.ClusterMembership;
 import dev.etcdj.server.statemachine.state.LeaseStore;

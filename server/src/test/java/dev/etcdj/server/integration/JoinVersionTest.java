@@ -1,4 +1,4 @@
-package dev.etcdj.server.embed;
+package dev.etcdj.server.integration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -9,6 +9,7 @@ import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.testkit.FreePorts;
 import java.io.IOException;
 import java.net.InetSocketAddress;

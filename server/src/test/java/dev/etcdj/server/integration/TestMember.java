@@ -1,4 +1,4 @@
-package dev.etcdj.server.embed;
+package dev.etcdj.server.integration;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -14,6 +14,7 @@ import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.SnapshotInstall;
+import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.server.member.RunningMember.Seams;
 import dev.etcdj.server.membership.MemberRemovedException;
 import dev.etcdj.testkit.FreePorts;

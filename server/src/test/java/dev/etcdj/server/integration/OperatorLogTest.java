@@ -1,4 +1,4 @@
-package dev.etcdj.server.embed;
+package dev.etcdj.server.integration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -34,6 +34,7 @@ import dev.etcdj.proto.etcdserverpb.MemberUpdateRequest;
 import dev.etcdj.proto.etcdserverpb.MoveLeaderRequest;
 import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.testkit.FreePorts;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;

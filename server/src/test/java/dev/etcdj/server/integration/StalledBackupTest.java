@@ -1,4 +1,4 @@
-package dev.etcdj.server.embed;
+package dev.etcdj.server.integration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -11,6 +11,7 @@ import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotResponse;
 import dev.etcdj.server.durable.MemberStorage;
+import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.server.member.RunningMember;
 import dev.etcdj.testkit.FreePorts;
 import io.grpc.ManagedChannel;

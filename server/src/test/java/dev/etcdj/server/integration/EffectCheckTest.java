@@ -1,6 +1,6 @@
-package dev.etcdj.server.embed;
+package dev.etcdj.server.integration;
 
-import static dev.etcdj.server.embed.DiskCluster.put;
+import static dev.etcdj.server.integration.DiskCluster.put;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 

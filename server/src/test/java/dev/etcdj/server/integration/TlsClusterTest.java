@@ -1,4 +1,4 @@
-package dev.etcdj.server.embed;
+package dev.etcdj.server.integration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +9,7 @@ import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;
+import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.testkit.FreePorts;
 import dev.etcdj.testkit.TestAuthority;
 import io.grpc.ChannelCredentials;

@@ -1,8 +1,9 @@
-package dev.etcdj.server.embed;
+package dev.etcdj.server.integration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.etcdj.server.config.flags.ConfigLoader;
+import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.testkit.FreePorts;
 import dev.etcdj.testkit.TestAuthority;
 import java.io.IOException;
