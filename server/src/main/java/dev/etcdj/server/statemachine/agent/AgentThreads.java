@@ -6,6 +6,11 @@ import java.util.function.Consumer;
 
 /// The threads that drive a member's agents. Stopped in the reverse order of their start.
 public final class AgentThreads implements AutoCloseable {
+  /// A system property. With `false`, only an agent's own thread does its work: each
+  /// [Wakeup#invoke] is a plain wake-up (ADR 2).
+  static final String BORROW_THREADS = "etcdj.borrowThreads";
+
+  private final boolean borrowsThreads = !"false".equals(System.getProperty(BORROW_THREADS));
   private final Consumer<Throwable> onFailure;
   private final Deque<AgentRunner> runners = new ArrayDeque<>();
 
@@ -17,7 +22,11 @@ public final class AgentThreads implements AutoCloseable {
   /// Gives `agent` a thread and lets `wakeup` wake it.
   public void drive(Agent agent, Wakeup wakeup) {
     AgentRunner runner = new AgentRunner(agent, onFailure);
-    wakeup.connect(runner);
+    if (borrowsThreads) {
+      wakeup.connect(runner);
+    } else {
+      wakeup.connect(runner::wake);
+    }
     runners.push(runner);
     runner.start();
   }

@@ -261,6 +261,28 @@ class AgentRunnerTest {
   }
 
   @Test
+  void withoutThreadBorrowingOnlyTheAgentsThreadWorks() throws Exception {
+    Adder adder = new Adder(Long.MAX_VALUE);
+    Wakeup wakeup = new Wakeup();
+    List<Throwable> failures = new ArrayList<>();
+    System.setProperty(AgentThreads.BORROW_THREADS, "false");
+    try (AgentThreads threads = new AgentThreads(failures::add)) {
+      threads.drive(adder, wakeup);
+      while (adder.last == Thread.currentThread()
+          || adder.last.getState() != Thread.State.WAITING) {
+        Thread.yield();
+      }
+      adder.queue.add(1);
+      wakeup.invoke();
+      assertTrue(adder.taken.tryAcquire(10, TimeUnit.SECONDS));
+      assertEquals("adder", adder.last.getName());
+    } finally {
+      System.clearProperty(AgentThreads.BORROW_THREADS);
+    }
+    assertEquals(List.of(), failures);
+  }
+
+  @Test
   void littleWorkIsDoneByTheThreadThatMadeIt() throws Exception {
     Adder second = new Adder(Long.MAX_VALUE);
     Wakeup wakeup = new Wakeup();
