@@ -103,21 +103,16 @@ portable_aot=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:-AOTStub
 # start from the ahead-of-time cache NAME. Where no cache fits, one is made by running MAIN with
 # the flags so far (a training run). It is made under another name and then renamed, so that nobody
 # sees half a file; where it cannot be made, an empty file keeps runs of the next hour from trying.
-# Concurrent launchers make it once. $JDK is the JDK's home; $training_directives, when set, a file of
-# directives for the compilers of the training run, which later runs follow by what the cache recorded.
-# One that does not come to an end is ended: nobody waits for ever for a faster start.
+# Concurrent launchers make it once. $JDK is the JDK's home.
+# A training run that does not come to an end is ended: nobody waits for ever for a faster start.
 with_aot_cache() {
-  local target cache fresh key training=() limit=()
+  local target cache fresh key limit=()
   target=$ROOT/$1/target
   if is_release; then target=$ROOT/lib; fi
   cache=$target/$2.aot
   shift 2
   flags+=("${portable_aot[@]}")
   key="$JDK ${flags[*]}"
-  if [ -n "${training_directives:-}" ]; then
-    training=(-XX:+UnlockDiagnosticVMOptions "-XX:CompilerDirectivesFile=$training_directives")
-    key+=" $(<"$training_directives")"
-  fi
   if ! aot_cache_fits "$cache" "$key"; then
     [ -w "$target" ] || return 0 # a read-only installation starts more slowly
     # In the foreground, so that Ctrl-C still reaches the JVM.
@@ -127,7 +122,7 @@ with_aot_cache() {
       if aot_cache_fits "$cache" "$key"; then exit 0; fi
       rm -f "$cache.key"
       fresh=$cache.$$
-      if ${limit[@]+"${limit[@]}"} "$JDK/bin/java" "${flags[@]}" ${training[@]+"${training[@]}"} -XX:AOTCacheOutput="$fresh" "$@" \
+      if ${limit[@]+"${limit[@]}"} "$JDK/bin/java" "${flags[@]}" -XX:AOTCacheOutput="$fresh" "$@" \
         >/dev/null 2>&1 </dev/null 9>&-; then
         mv -f "$fresh" "$cache"
       else

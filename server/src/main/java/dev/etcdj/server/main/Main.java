@@ -19,11 +19,6 @@ import dev.etcdj.server.membership.MemberRemovedException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /// Runs a member as a process. Exit status: 0 after printing what was asked for and for a member
@@ -37,12 +32,6 @@ public final class Main {
   }
 
   private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(Main.class);
-  private static final int HEAP_LOOK_SECONDS = 10;
-
-  /// One for the process, also when its member starts again. Main thread only.
-  private static @Nullable IdleHeap idleHeap;
-
-  private static @Nullable GrowingHeap growingHeap;
 
   private Main() {}
 
@@ -117,7 +106,7 @@ public final class Main {
     if (initDaemon != null) {
       var _ = server.ready().thenRunAsync(() -> InitDaemon.notifyReady(initDaemon));
     }
-    return switch (awaitFailure(server)) {
+    return switch (server.failure().join()) {
       case MemberRemovedException _ -> OptionalInt.of(close(closing, 0));
       case MemberCorruptException _ ->
           close(closing, 0) == 0 && requestRefetch(config)
@@ -138,24 +127,6 @@ public final class Main {
           .addKeyValue("error", e.getMessage())
           .log("cannot request a refetch of all data");
       return false;
-    }
-  }
-
-  /// The waiting thread has an eye on the heap meanwhile.
-  private static Throwable awaitFailure(EtcdServer server) {
-    CompletableFuture<Throwable> failure = server.failure();
-    while (true) {
-      try {
-        return failure.get(HEAP_LOOK_SECONDS, TimeUnit.SECONDS);
-      } catch (TimeoutException e) {
-        // Not before the first look: their classes would make every start longer.
-        idleHeap = idleHeap == null ? IdleHeap.ofThisProcess() : idleHeap;
-        growingHeap = growingHeap == null ? GrowingHeap.ofThisProcess() : growingHeap;
-        idleHeap.look();
-        growingHeap.look();
-      } catch (InterruptedException | ExecutionException e) {
-        return e;
-      }
     }
   }
 
