@@ -10,6 +10,7 @@ import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.encoder.EncoderBase;
 import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.status.NopStatusListener;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.LogConfig;
 import java.io.IOException;
@@ -33,14 +34,15 @@ public final class ProcessLog {
 
   private static final String JOURNAL_SOCKET = "/run/systemd/journal/socket";
 
-  /// Whether [#use] has succeeded. The main thread writes it, and a signal's thread reads it too.
-  private static volatile boolean configured;
+  /// Whether [#use] has succeeded. A signal's thread may ask while the main thread is in there.
+  @GuardedBy("ProcessLog.class")
+  private static boolean configured;
 
   private ProcessLog() {}
 
   /// Logs as a member does by default, unless [#use] has set something else. A process calls it
   /// when it fails before it has read its log settings.
-  public static void useDefaultsIfUnset() {
+  public static synchronized void useDefaultsIfUnset() {
     if (!configured) {
       apply(
           (LoggerContext) LoggerFactory.getILoggerFactory(),
@@ -51,7 +53,7 @@ public final class ProcessLog {
   /// From now on, all lines follow `settings`.
   ///
   /// @throws ConfigException when a file cannot be written; then nothing changes
-  public static void use(LogConfig settings) throws ConfigException {
+  public static synchronized void use(LogConfig settings) throws ConfigException {
     for (String output : settings.outputs()) {
       if (LogConfig.isFile(output)) {
         requireWritable(output);
