@@ -14,10 +14,12 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import dev.etcdj.proto.status.EtcdException;
+import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.Reader;
 import java.io.StringReader;
-import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
@@ -43,7 +45,7 @@ final class JsonDecoder {
 
   private final JsonReader in;
 
-  private JsonDecoder(StringReader text) {
+  private JsonDecoder(Reader text) {
     in = new JsonReader(text);
     in.setStrictness(Strictness.STRICT);
     in.setNestingLimit(JsonBody.MAX_DEPTH);
@@ -55,15 +57,13 @@ final class JsonDecoder {
   /// @param example of the type to read
   /// @throws EtcdException with what is wrong and where
   static Message decode(byte[] json, Message example) {
-    String text;
-    try {
-      text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(json)).toString();
-    } catch (CharacterCodingException e) {
-      throw GatewayErrors.invalid("malformed JSON: invalid UTF-8");
-    }
-    JsonDecoder decoder = new JsonDecoder(new StringReader(text));
+    Reader text =
+        new InputStreamReader(new ByteArrayInputStream(json), StandardCharsets.UTF_8.newDecoder());
+    JsonDecoder decoder = new JsonDecoder(text);
     try {
       return decoder.message(example.newBuilderForType());
+    } catch (CharacterCodingException e) {
+      throw GatewayErrors.invalid("malformed JSON: invalid UTF-8");
     } catch (IOException e) {
       throw decoder.malformed();
     }
