@@ -18,7 +18,9 @@ import java.util.function.LongSupplier;
 /// Thread-safe.
 final class WatchThrottle {
 
-  static final long MAX_DELAY_NANOS = 500_000_000L;
+  /// The delay adds to the age of the write's event when a watcher gets it.
+  static final long MAX_DELAY_NANOS = 250_000_000L;
+
   static final long POLL_NANOS = 2_000_000L;
   static final int FIRST_BATCH = 32;
 
