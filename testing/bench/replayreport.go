@@ -157,7 +157,7 @@ func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string]
 	t.print(w, markdown)
 	for _, side := range o.sides {
 		if reasons := reasonsOf(runs[side.Name]); reasons != "" {
-			fmt.Fprintf(w, "Not carried by %s: %s.\n\n", side.Name, reasons)
+			fmt.Fprintf(w, "In the first round that %s did not carry: %s.\n\n", side.Name, reasons)
 		}
 		if slices.ContainsFunc(runs[side.Name], func(p played) bool { return p.ListOutlastedLoad }) {
 			fmt.Fprintf(w, "The list on %s outlasted the load, so its end and the catch-up ran without writes.\n\n", side.Name)
