@@ -181,6 +181,7 @@ class CorruptionTest {
       }
     } finally {
       logger.detachAppender(log);
+      logger.setLevel(null);
     }
   }
 

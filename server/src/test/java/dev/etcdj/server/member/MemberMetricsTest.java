@@ -36,6 +36,7 @@ class MemberMetricsTest {
       member.fsynced(1_234_000_000L);
     } finally {
       logger.detachAppender(lines);
+      logger.setLevel(null);
     }
     assertEquals("slow fdatasync", lines.list.getFirst().getMessage());
     assertEquals(

@@ -41,6 +41,7 @@ class StageClockTest {
   @AfterEach
   void close() {
     logger.detachAppender(lines);
+    logger.setLevel(null);
     metrics.close();
   }
 

@@ -60,6 +60,7 @@ class StoreSpaceTest {
   @AfterEach
   void stopListening() {
     logger.detachAppender(log);
+    logger.setLevel(null);
   }
 
   private void put(String key) {
