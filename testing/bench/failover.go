@@ -150,7 +150,7 @@ func failover(b *Bench) (Sample, error) {
 func medianAndWorst(name string, times []time.Duration) []Extra {
 	slices.Sort(times)
 	return []Extra{
-		{name + ", median", "ms", inMillis(times[len(times)/2])},
+		{name + ", median", "ms", medianOf(times, inMillis)},
 		{name + ", worst", "ms", inMillis(times[len(times)-1])},
 	}
 }
