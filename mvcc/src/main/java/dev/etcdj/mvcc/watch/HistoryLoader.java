@@ -16,6 +16,10 @@ final class HistoryLoader {
   /// Previous values looked up per step. Requests beyond that wait for the next step.
   private static final int LOOKUPS_PER_STEP = 2000;
 
+  /// A stream and watch-sync take turns, and on a busy machine each turn first waits for a CPU. So
+  /// the size of a chunk limits how fast a watcher of large values catches up.
+  private static final int MAX_CHUNK_BYTES = 4 << 20;
+
   private final SyncedGroup group;
   private final HistorySource history;
   private final HistoryRequests requests;
@@ -42,7 +46,7 @@ final class HistoryLoader {
     this.requests = requests;
     this.cache = cache;
     this.chunkRevisions = Math.max(1, options.catchUpRevisions());
-    this.chunkBytes = Math.clamp(options.ringBytes() / 16, 1 << 16, 1 << 20);
+    this.chunkBytes = Math.clamp(options.ringBytes() / 16, 1 << 16, MAX_CHUNK_BYTES);
     this.nanoClock = nanoClock;
   }
 
