@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
@@ -48,7 +49,12 @@ func (r *run) newAPIServer(name string) (s *apiServer, err error) {
 
 // connect makes a client that is closed at the end of the run.
 func (r *run) connect() (*clientv3.Client, error) {
-	client, err := clientv3.New(clientv3.Config{Endpoints: r.Endpoints, TLS: r.TLS, DialTimeout: requestTimeout, Logger: zap.NewNop()})
+	config := clientv3.Config{Endpoints: r.Endpoints, TLS: r.TLS, Username: r.User, Password: r.Password,
+		DialTimeout: requestTimeout, Logger: zap.NewNop()}
+	if r.steady {
+		config.DialOptions = append(config.DialOptions, QuickReconnect)
+	}
+	client, err := clientv3.New(config)
 	if err == nil {
 		r.clients = append(r.clients, client)
 	}
@@ -93,18 +99,33 @@ func (r *run) watch(ctx context.Context, client *clientv3.Client, h history) *wa
 	responses := openWatch(ctx, client, prefixes[h.kind], h.after)
 	r.watching.Go(func() {
 		defer close(w.ended)
-		for response := range responses {
-			if err := response.Err(); err != nil && ctx.Err() == nil {
+		for {
+			err := r.follow(w, responses)
+			if ctx.Err() != nil {
+				return
+			}
+			if !r.steady || errors.Is(err, rpctypes.ErrCompacted) {
 				w.failure = err
 				return
 			}
-			w.seen.Store(w.receive(&response, r.now()))
-		}
-		if ctx.Err() == nil {
-			w.failure = errors.New("the watch was closed")
+			sleep(ctx, progressEvery)
+			// A request renews the client's token, which a restarted member has forgotten.
+			_, _ = currentRevision(ctx, client)
+			responses = openWatch(ctx, client, prefixes[h.kind], w.reached())
 		}
 	})
 	return w
+}
+
+// follow records responses until the watch ends, and returns why it did.
+func (r *run) follow(w *watch, responses clientv3.WatchChan) error {
+	for response := range responses {
+		if err := response.Err(); err != nil {
+			return err
+		}
+		w.seen.Store(w.receive(&response, r.now()))
+	}
+	return errors.New("the watch was closed")
 }
 
 // receive records a response and returns the revision up to which the watch is complete.

@@ -5,7 +5,8 @@
 // of its event count from that time. Writes and events are recorded while the load runs and compared
 // after it, so the comparison takes no CPU from the servers.
 //
-// Read in this order: model, run, objects, fill, writes, apiserver, check, result.
+// Read in this order: model, run, objects, fill, writes, apiserver, check, result. steady plays the
+// same load while the caller stops and starts members.
 package replay
 
 import "math"

@@ -179,7 +179,11 @@ func (r *Result) DeliveryChecks() []Check {
 		r.Starts.check("an API server starts", "failed starts of an API server"),
 		r.Compactions.check("compactions succeed", "failed compactions"),
 	}
-	for fault, found := range r.Faults {
+	return append(checks, r.Faults.checks()...)
+}
+
+func (f *Faults) checks() (checks []Check) {
+	for fault, found := range f {
 		text := faultTexts[fault]
 		checks = append(checks, check(text.guarantee, found.count > 0, fmt.Sprintf("%s: %d", text.broken, found.count), found.example))
 	}

@@ -18,6 +18,8 @@ type Config struct {
 	Corpus    *corpus.Corpus
 	Endpoints []string
 	TLS       *tls.Config // nil for plain connections
+	// User and Password are empty for a cluster without authentication.
+	User, Password string
 
 	// The load runs for Warmup and then for Duration. Delivery is checked in both, speed in the second.
 	Warmup, Duration time.Duration
@@ -45,6 +47,7 @@ type run struct {
 	servers   []*apiServer
 	objects   [watchedKinds][]*object
 	watching  sync.WaitGroup
+	steady    bool // members stop and start: watches resume, and acknowledged writes are recorded
 
 	mu            sync.Mutex // guards the fields below
 	ledgers       [watchedKinds]ledger
@@ -52,6 +55,10 @@ type run struct {
 	lists         []listing
 	latencies     []time.Duration
 	eventsCreated int
+	acks          []Ack
+	deletesSent   map[string]bool
+	writeErrors   map[string]int
+	wrongOutcomes Calls
 	result        Result
 }
 
@@ -60,30 +67,9 @@ type run struct {
 func Run(ctx context.Context, config Config) (*Result, error) {
 	r := &run{Config: config, began: time.Now()}
 	ctx, cancel := context.WithTimeout(ctx, fillLimit+config.Warmup+config.Duration+2*config.Drain+3*requestTimeout)
-	defer func() {
-		cancel()
-		for _, client := range r.clients {
-			client.Close()
-		}
-	}()
-	for i := range r.Size.APIServers {
-		s, err := r.newAPIServer(fmt.Sprint("API server ", i+1))
-		if err != nil {
-			return nil, err
-		}
-		r.servers = append(r.servers, s)
-	}
-	other, err := r.connect()
-	if err != nil {
-		return nil, err
-	}
-	filling, filled := context.WithTimeout(ctx, fillLimit)
-	defer filled()
-	if err := r.fill(filling); err != nil {
-		return nil, err
-	}
-	r.result.FillTime = r.now()
-	first, err := currentRevision(ctx, other)
+	defer r.closeClients()
+	defer cancel()
+	other, first, err := r.prepare(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -93,6 +79,35 @@ func Run(ctx context.Context, config Config) (*Result, error) {
 	r.watching.Wait()
 	r.evaluate(last)
 	return &r.result, nil
+}
+
+// prepare connects and fills the store. It returns a client that belongs to no API server, and the store's revision.
+func (r *run) prepare(ctx context.Context) (*clientv3.Client, int64, error) {
+	for i := range r.Size.APIServers {
+		s, err := r.newAPIServer(fmt.Sprint("API server ", i+1))
+		if err != nil {
+			return nil, 0, err
+		}
+		r.servers = append(r.servers, s)
+	}
+	other, err := r.connect()
+	if err != nil {
+		return nil, 0, err
+	}
+	filling, filled := context.WithTimeout(ctx, fillLimit)
+	defer filled()
+	if err := r.fill(filling); err != nil {
+		return nil, 0, err
+	}
+	r.result.FillTime = r.now()
+	first, err := currentRevision(ctx, other)
+	return other, first, err
+}
+
+func (r *run) closeClients() {
+	for _, client := range r.clients {
+		client.Close()
+	}
 }
 
 // play runs the load, and returns the revision that every watch should have reached.
@@ -123,7 +138,7 @@ func (r *run) play(ctx context.Context, other *clientv3.Client, first int64) int
 	}
 	stopMeasuring := make(chan func(), 1)
 	time.AfterFunc(r.Warmup, func() { stopMeasuring <- r.Measure() })
-	r.load(ctx)
+	r.load(ctx, ctx)
 	(<-stopMeasuring)()
 	tasks.Wait()
 	return r.drain(ctx, other)

@@ -131,11 +131,12 @@ func (s *schedule) advance(l *life, q *request) {
 	}
 }
 
-// load sends each request when it is due, and returns when all have ended.
-func (r *run) load(ctx context.Context) {
+// load sends each request when it is due, and returns when all have ended. When `running` is
+// cancelled, it sends no further request.
+func (r *run) load(ctx, running context.Context) {
 	s := newSchedule(r)
 	end := r.Warmup + r.Duration
-	sending, stop := context.WithTimeout(ctx, end+sendGrace-r.now())
+	sending, stop := context.WithTimeout(running, end+sendGrace-r.now())
 	defer stop()
 	// Writes to one object wait for each other, so their timeouts could add up.
 	ctx, cancel := context.WithTimeout(ctx, end+requestTimeout-r.now())
@@ -143,7 +144,7 @@ func (r *run) load(ctx context.Context) {
 	queue := make(chan request)
 	var workers sync.WaitGroup
 	started := 0
-	for q := s.next(); q.due < end; q = s.next() {
+	for q := s.next(); q.due < end && running.Err() == nil; q = s.next() {
 		time.Sleep(q.due - r.now())
 		if sending.Err() != nil {
 			r.notSent(q)
@@ -203,6 +204,9 @@ func (r *run) work(ctx context.Context, q request, queue <-chan request) {
 func (r *run) write(ctx context.Context, q request, value []byte) {
 	o := q.object
 	c := change{key: o.keyHash(), deleted: q.verb == remove, checksum: checksum(value)}
+	if r.steady && c.deleted {
+		r.noteDelete(o.key)
+	}
 	var err error
 	c.revision, err = commit(ctx, q, value)
 	c.prev = o.stored
@@ -213,6 +217,9 @@ func (r *run) write(ctx context.Context, q request, value []byte) {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.steady {
+		r.recordOutcome(o.key, c, err)
+	}
 	if o.kind < watchedKinds {
 		r.ledgers[o.kind].record(c, q.due, q.due+latency, err)
 	} else if err == nil {
@@ -228,6 +235,11 @@ func (r *run) write(ctx context.Context, q request, value []byte) {
 		r.latencies = append(r.latencies, latency)
 	}
 }
+
+// wrongOutcome is a response that no correct server gives, whatever happens to its members.
+type wrongOutcome string
+
+func (w wrongOutcome) Error() string { return string(w) }
 
 // commit returns the revision of the write, or 0 when it has changed nothing.
 func commit(ctx context.Context, q request, value []byte) (int64, error) {
@@ -260,20 +272,20 @@ func commit(ctx context.Context, q request, value []byte) (int64, error) {
 		case err != nil:
 			return 0, err
 		case response.Succeeded && stale:
-			return 0, errors.New("a transaction succeeded with a stale revision")
+			return 0, wrongOutcome("a transaction succeeded with a stale revision")
 		case response.Succeeded && q.verb == remove && expected == 0:
 			return 0, nil // the pod's create had failed
 		case response.Succeeded:
 			return response.Header.Revision, nil
 		case len(response.Responses) == 0:
-			return 0, errors.New("a create found its key in use")
+			return 0, wrongOutcome("a create found its key in use")
 		}
 		o.stored = version{}
 		if found := response.Responses[0].GetResponseRange().GetKvs(); len(found) > 0 {
 			o.stored = versionOf(found[0])
 		}
 	}
-	return 0, errors.New("a transaction conflicts with the revision that the server has just returned")
+	return 0, wrongOutcome("a transaction conflicts with the revision that the server has just returned")
 }
 
 func codeOf(err error) codes.Code {
