@@ -72,6 +72,9 @@ public final class EntryDecoder {
   /// @throws InvariantViolation for a command that this version cannot execute: going on would
   ///     make this member differ from those that can
   public static Command command(byte[] data) throws IOException {
+    if (V2Requests.isV2(data)) {
+      return V2Requests.command(data);
+    }
     InternalRaftRequest request = InternalRaftRequest.parseFrom(input(data));
     if (request.hasPut()) {
       return new Command.Put(Commands.put(request.getPut()));

@@ -1,9 +1,9 @@
 /// Encodes and decodes log entries, commands and responses.
 ///
 /// Read in this order: [Commands] (turns a request into a command), [EntryEncoder] and
-/// [EntryDecoder] (normal entries), [RaftpbConfChangeCodec] (membership changes), [WireMessage] (a
-/// response that writes itself), [Replies] and [WatchReply] (responses made of stored bytes),
-/// [ResponseHeaders].
+/// [EntryDecoder] (normal entries), `V2Requests` (entries of etcd 3.5), [RaftpbConfChangeCodec]
+/// (membership changes), [WireMessage] (a response that writes itself), [Replies] and [WatchReply]
+/// (responses made of stored bytes), [ResponseHeaders].
 ///
 /// The package starts no threads. Its classes are immutable values or functions, except
 /// [KeyRanges], which belongs to one caller.
