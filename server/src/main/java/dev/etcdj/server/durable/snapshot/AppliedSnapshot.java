@@ -6,5 +6,5 @@ import dev.etcdj.raft.log.Snapshot;
 /// The applied state between two entries, with what raft has to know about it. Whoever takes it
 /// closes the view.
 ///
-/// @param metadata without contents
+/// @param metadata whose data is the v2 store that etcd 3.6 needs; the contents are in `view`
 public record AppliedSnapshot(Snapshot metadata, ReadView view) {}

@@ -31,7 +31,7 @@ public final class SnapshotTaker {
                     point.index(),
                     point.term(),
                     ClusterMembership.confState(state.membership().members()),
-                    Bytes.EMPTY),
+                    Bytes.wrap(state.membership().v2Store())),
                 state.backend().read()));
   }
 

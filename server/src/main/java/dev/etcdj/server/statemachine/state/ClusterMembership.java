@@ -16,6 +16,7 @@ import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.membership.MemberJson;
 import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.membership.PeerDirectory;
+import dev.etcdj.server.membership.V2Store;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.HashSet;
@@ -85,6 +86,12 @@ public final class ClusterMembership implements Membership, StatePart {
   /// The members that `view` shows, ascending by id.
   public static List<Member> members(ReadView view) {
     return read(view).list;
+  }
+
+  /// The present records as a [V2Store].
+  public byte[] v2Store() {
+    Records now = records;
+    return V2Store.encode(now.list, now.removed, now.clusterVersion);
   }
 
   /// Whether `view` shows that `id` was removed for good.
