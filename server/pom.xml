@@ -56,6 +56,11 @@
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>
+      <artifactId>netty-transport-native-epoll</artifactId>
+      <classifier>linux-aarch_64</classifier>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
       <artifactId>netty-tcnative-classes</artifactId>
     </dependency>
     <dependency>
@@ -152,7 +157,7 @@
               <regenerateFile>true</regenerateFile>
             </configuration>
           </execution>
-          <!-- docker/Dockerfile copies these, and the module's own jar. -->
+          <!-- .ci/api looks up supertypes in these. -->
           <execution>
             <id>lib</id>
             <phase>package</phase>
