@@ -294,7 +294,7 @@
           <version>${jar-plugin.version}</version>
         </plugin>
         <plugin>
-          <!-- Lists what is in a release; bin/dist calls it. -->
+          <!-- Lists what is in a release; bin/dist and bin/release call it. -->
           <groupId>org.cyclonedx</groupId>
           <artifactId>cyclonedx-maven-plugin</artifactId>
           <version>2.9.1</version>
@@ -332,7 +332,7 @@
       </plugins>
     </pluginManagement>
     <plugins>
-      <!-- Compiles and tests with JDK 25 even when mvn itself runs on an older one. -->
+      <!-- Compiles and tests with JDK 25 or newer, even when mvn itself runs on an older one. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-toolchains-plugin</artifactId>
@@ -345,7 +345,7 @@
           </execution>
         </executions>
         <configuration>
-          <version>[25,26)</version>
+          <version>[25,)</version>
         </configuration>
       </plugin>
       <plugin>
@@ -437,6 +437,52 @@
         <tests.excluded/>
         <tests.groups>interop</tests.groups>
       </properties>
+    </profile>
+
+    <!-- Adds jars of sources and Javadoc. For bin/release. -->
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>3.3.1</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar-no-fork</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.12.0</version>
+            <configuration>
+              <!-- protobuf and gRPC have no module descriptors. -->
+              <legacyMode>true</legacyMode>
+              <doclint>none</doclint>
+              <detectOfflineLinks>false</detectOfflineLinks>
+              <notimestamp>true</notimestamp>
+              <quiet>true</quiet>
+              <use>false</use>
+              <additionalJOptions>
+                <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+                <additionalJOption>-J-XX:+UseSerialGC</additionalJOption>
+              </additionalJOptions>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
 
     <!-- Runs tests on what an earlier build left, and generates and compiles nothing. For .ci/run. -->
