@@ -46,6 +46,7 @@
     <bcrypt.version>0.10.2</bcrypt.version>
     <jctools.version>4.0.7</jctools.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
+    <zstd.version>1.5.7-28</zstd.version>
     <micrometer.version>1.17.2</micrometer.version>
     <picocli.version>4.7.7</picocli.version>
     <jline.version>4.6.0</jline.version>
@@ -228,6 +229,11 @@
         <!-- Brings LMDB 0.9.33 itself, built for each platform. -->
         <artifactId>lmdbjava</artifactId>
         <version>${lmdbjava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.luben</groupId>
+        <artifactId>zstd-jni</artifactId>
+        <version>${zstd.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>
