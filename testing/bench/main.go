@@ -51,6 +51,8 @@ func run(args []string) error {
 			return replayCommand(args[1:])
 		case "delivery":
 			return deliveryCommand(args[1:])
+		case "large":
+			return largeCommand(args[1:])
 		case "corpus":
 			return corpusCommand(args[1:])
 		}
@@ -64,10 +66,11 @@ func run(args []string) error {
 
 const usage = `usage: testing/bench/run replay [flags]     the load of a Kubernetes control plane
        testing/bench/run delivery [flags]   a short replay that checks delivery, not speed
+       testing/bench/run large [flags]      the replay and maintenance on a store of many gigabytes
        testing/bench/run corpus [flags]     records the replay's values from a kube-apiserver
        testing/bench/run [flags]            the cases below
 
-Each of the first three lists its flags with --help.
+Each command lists its flags with --help.
 `
 
 func parse() (o options, err error) {

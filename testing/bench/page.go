@@ -70,7 +70,7 @@ func (s *setup) publish(tables string, heading []string, headlines []comparison)
 }
 
 // localFlags name paths and ports of one machine, so a page leaves them out.
-var localFlags = []string{"folder", "base-port", "page", "section", "svg", "markdown", "us", "etcd"}
+var localFlags = []string{"folder", "base-port", "page", "section", "svg", "markdown", "us", "etcd", "utl", "results"}
 
 func commandLine(args []string) string {
 	words := []string{"testing/bench/run"}
