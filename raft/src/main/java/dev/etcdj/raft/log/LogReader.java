@@ -24,6 +24,9 @@ public interface LogReader {
   InitialState initialState();
 
   /// Entries `lo` ≤ index < `hi`, cut after `maxBytes` but at least one; null when compacted.
+  ///
+  /// Of applied entries, which only a leader reads, it may return fewer, and none while they are
+  /// being loaded. The leader asks again when the follower next responds.
   @Nullable List<Entry> entries(long lo, long hi, long maxBytes);
 
   /// The term of the entry at `index`, answerable for firstIndex-1 ≤ index ≤ lastIndex.

@@ -159,7 +159,7 @@ final class MemberParts {
               Limits.within(memory),
               storage,
               wakeups,
-              replicaSeams(transport, nanoClock),
+              replicaSeams(transport, snapshots, nanoClock),
               events);
     } catch (StorageException damaged) {
       storage.log().wal().close();
@@ -266,7 +266,8 @@ final class MemberParts {
     return version == null ? "" : version.substring(0, version.lastIndexOf('.'));
   }
 
-  private static Replica.Seams replicaSeams(HttpPeerTransport transport, LongSupplier nanoClock) {
+  private static Replica.Seams replicaSeams(
+      HttpPeerTransport transport, SnapshotTransfers snapshots, LongSupplier nanoClock) {
     Random random = new Random(new SecureRandom().nextLong());
     return new Replica.Seams(
         nanoClock,
@@ -274,7 +275,8 @@ final class MemberParts {
         random::nextInt,
         new RaftTraceLog(),
         transport,
-        PeerCalls.by(transport.client()));
+        PeerCalls.by(transport.client()),
+        snapshots::entryFile);
   }
 
   private static Credentials credentials(

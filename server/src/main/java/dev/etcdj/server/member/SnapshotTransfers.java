@@ -1,5 +1,6 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.server.durable.snapshot.EntryFile;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
@@ -27,6 +28,11 @@ record SnapshotTransfers(
         .get()
         .takeToSend(folder, task -> Thread.ofPlatform().daemon().name("snapshot-out").start(task))
         .whenComplete((_, _) -> metrics.snapshotTaken(nanoClock.getAsLong() - began));
+  }
+
+  /// Makes a file for the entries that follow a snapshot.
+  EntryFile entryFile() {
+    return new EntryFile(folder, task -> Thread.ofVirtual().name("catch-up-log").start(task));
   }
 
   /// Stores a snapshot from the leader. It is durable on return.

@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
 /// snapshot is on its way, so that its receiver finds the entries after it (RAFT-153).
 ///
 /// Both are bounded in bytes as well, because ten thousand entries can be some kilobytes or many
-/// gigabytes. A follower that needs an entry that went for its weight is sent a snapshot.
+/// gigabytes. Entries that leave the memory go to the [CatchUpLog] if the receiver of a snapshot
+/// needs them, or any follower of a large store. Any other follower that needs one gets a snapshot.
 ///
 /// Invariant: no mark and no release lies past the index that the store has durably committed.
 @OwnedBy("raft-loop")
@@ -53,6 +54,7 @@ public final class LogCompactor {
       long memoryCutInterval,
       long memoryBytes) {}
 
+  private final CatchUpLog catchUp;
   private final MemoryLog log;
   private final Checkpointer checkpointer;
   private final LongConsumer releaseSegments;
@@ -61,6 +63,11 @@ public final class LogCompactor {
   /// Receiver of a snapshot to the time until which the log is kept for it.
   private final Map<Long, Long> keptUntilNanos = new HashMap<>();
 
+  /// Receiver of a snapshot to an index that the snapshot contains, until it acknowledges that.
+  private final Map<Long, Long> snapshotIndexes = new HashMap<>();
+
+  private Supplier<Map<Long, Long>> matches = Map::of;
+  private long lastApplied;
   private AgentGuard guard = new AgentGuard("raft-loop");
   private @Nullable Consumer<Input> answers;
   private @Nullable Supplier<ConfState> inForce;
@@ -75,12 +82,13 @@ public final class LogCompactor {
   /// @param releaseSegments lets go of log segments that hold only entries up to an index
   /// @param lastCheckpoint index of the newest snapshot mark in the log
   public LogCompactor(
-      MemoryLog log,
+      CatchUpLog catchUp,
       Checkpointer checkpointer,
       LongConsumer releaseSegments,
       Limits limits,
       long lastCheckpoint) {
-    this.log = log;
+    this.catchUp = catchUp;
+    this.log = catchUp.memory();
     this.checkpointer = checkpointer;
     this.releaseSegments = releaseSegments;
     this.limits = limits;
@@ -90,7 +98,13 @@ public final class LogCompactor {
 
   /// @param owner the loop, inside which all else here is called
   /// @param inForce the configuration as of the last applied entry
-  void connect(AgentGuard owner, Consumer<Input> answers, Supplier<ConfState> inForce) {
+  /// @param matches the match index of each member; empty unless this one leads
+  void connect(
+      AgentGuard owner,
+      Consumer<Input> answers,
+      Supplier<ConfState> inForce,
+      Supplier<Map<Long, Long>> matches) {
+    this.matches = matches;
     this.guard = owner;
     this.answers = answers;
     this.inForce = inForce;
@@ -100,6 +114,7 @@ public final class LogCompactor {
   void applied(List<Entry> entries, long nowNanos) {
     guard.check();
     long index = entries.getLast().index();
+    lastApplied = index;
     uncheckedBytes += MemoryLog.weightOf(entries);
     boolean due =
         index - lastCheckpoint > limits.snapshotCount || uncheckedBytes > limits.checkpointBytes;
@@ -148,12 +163,14 @@ public final class LogCompactor {
   /// A snapshot is on its way to a follower.
   void snapshotLeaves(long to, long nowNanos) {
     keptUntilNanos.put(to, nowNanos + SEND_LIMIT_NANOS);
+    snapshotIndexes.put(to, Math.max(lastApplied, log.firstIndex() - 1));
   }
 
   /// The sending of a snapshot has ended.
   void snapshotSent(long to, boolean failed, long nowNanos) {
     if (failed) {
       keptUntilNanos.remove(to);
+      snapshotIndexes.remove(to);
     } else {
       keptUntilNanos.put(to, nowNanos + KEEP_AFTER_SNAPSHOT_NANOS);
     }
@@ -177,8 +194,35 @@ public final class LogCompactor {
     }
     if (cut >= log.firstIndex()) {
       log.createSnapshot(applied, connected(inForce).get(), Bytes.EMPTY);
-      log.compact(cut);
+      catchUp.compact(cut, firstNeededIndex());
     }
+  }
+
+  /// Frees the entries on disk also when nothing is applied.
+  void tick() {
+    if (catchUp.keepsEntries()) {
+      catchUp.release(firstNeededIndex());
+    }
+  }
+
+  /// The first entry that is worth keeping on disk for a follower; `Long.MAX_VALUE` for none.
+  private long firstNeededIndex() {
+    boolean forAll = catchUp.isStoreLarge() || catchUp.keepsEntries();
+    if (!forAll && keptUntilNanos.isEmpty() && snapshotIndexes.isEmpty()) {
+      return Long.MAX_VALUE;
+    }
+    Map<Long, Long> matched = matches.get();
+    snapshotIndexes
+        .entrySet()
+        .removeIf(sent -> matched.getOrDefault(sent.getKey(), Long.MAX_VALUE) >= sent.getValue());
+    long first = Long.MAX_VALUE;
+    for (Map.Entry<Long, Long> member : matched.entrySet()) {
+      long next = snapshotIndexes.getOrDefault(member.getKey(), member.getValue()) + 1;
+      if (next >= catchUp.firstIndex() && (forAll || keptUntilNanos.containsKey(member.getKey()))) {
+        first = Math.min(first, next);
+      }
+    }
+    return first;
   }
 
   /// Whether the log takes more memory than a cut can free, because entries wait to be applied.

@@ -135,7 +135,7 @@ public final class RaftLoop implements Agent, RaftHandle {
         this::answer,
         node::step,
         to -> logCompactor.snapshotLeaves(to, nanoClock.getAsLong()));
-    logCompactor.connect(guard, this::answer, () -> node.status().confState());
+    logCompactor.connect(guard, this::answer, () -> node.status().confState(), this::matches);
   }
 
   @Override
@@ -217,6 +217,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     transfer.tick();
     leaderLoss.tick();
     pump.tick();
+    logCompactor.tick();
     syncStallNanos = pump.syncStallNanos(now);
     return true;
   }

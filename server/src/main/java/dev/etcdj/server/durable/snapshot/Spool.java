@@ -60,6 +60,12 @@ final class Spool {
     this.patienceLeftNanos = patienceNanos;
   }
 
+  /// A file system without a size, such as ramfs, reports 0 free bytes but is never full.
+  static long usableBytes(Path folder) {
+    long usable = folder.toFile().getUsableSpace();
+    return usable == 0 && folder.toFile().getTotalSpace() == 0 ? Long.MAX_VALUE : usable;
+  }
+
   /// Takes all of `slice`, which is [BulkIo#SLICE_BYTES] long at most.
   ///
   /// @throws IOException when the file cannot be written, or after [#end]

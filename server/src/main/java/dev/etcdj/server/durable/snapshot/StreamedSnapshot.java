@@ -41,7 +41,7 @@ final class StreamedSnapshot implements SnapshotSource {
     try {
       Outline outline = new Outline();
       StoreSnapshot.copy(view, new BboltWriter(file, outline));
-      Spool spool = new Spool(file, () -> usableBytes(folder), patienceNanos);
+      Spool spool = new Spool(file, () -> Spool.usableBytes(folder), patienceNanos);
       var snapshot = new StreamedSnapshot(taken.metadata(), outline, spool);
       maker.execute(() -> snapshot.make(view, file));
       return snapshot;
@@ -49,12 +49,6 @@ final class StreamedSnapshot implements SnapshotSource {
       view.close();
       throw failure;
     }
-  }
-
-  /// A file system without a size, such as ramfs, reports 0 free bytes but is never full.
-  private static long usableBytes(Path folder) {
-    long usable = folder.toFile().getUsableSpace();
-    return usable == 0 && folder.toFile().getTotalSpace() == 0 ? Long.MAX_VALUE : usable;
   }
 
   /// Keeps of a file its head and its length.

@@ -24,6 +24,7 @@ import dev.etcdj.server.cluster.lease.LeaseRoutes;
 import dev.etcdj.server.cluster.peer.PeerCalls;
 import dev.etcdj.server.cluster.peer.PeerServer;
 import dev.etcdj.server.cluster.peer.PeerTransport;
+import dev.etcdj.server.cluster.raftnode.CatchUpLog;
 import dev.etcdj.server.cluster.raftnode.LeaderNews;
 import dev.etcdj.server.cluster.raftnode.LogCompactor;
 import dev.etcdj.server.cluster.raftnode.RaftEvents;
@@ -34,6 +35,7 @@ import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.MemberStorage;
+import dev.etcdj.server.durable.snapshot.EntryFile;
 import dev.etcdj.server.durable.snapshot.StoreInstaller;
 import dev.etcdj.server.membership.PeerDirectory;
 import dev.etcdj.server.statemachine.agent.Agent;
@@ -56,6 +58,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.IntUnaryOperator;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A member without ports and threads: Raft, the WAL, the state machine and the periodic tasks.
@@ -83,6 +86,7 @@ public final class Replica implements AutoCloseable {
   private final WatchHub watches;
   private final Directory directory;
   private final WalWriter walWriter;
+  private final CatchUpLog catchUpLog;
   private final RaftLoop raft;
   private final StateMachine machine;
   private final ClusterWatchBacklog watchBacklog;
@@ -102,13 +106,26 @@ public final class Replica implements AutoCloseable {
   /// @param randomInt a number from 0 to below its argument
   /// @param peers sends to other members, who are told of it through [#start]
   /// @param calls what is asked of other members beside raft
+  /// @param entryFiles makes files for the entries that a slow follower needs; null for none
   public record Seams(
       LongSupplier nanoClock,
       long startMillis,
       IntUnaryOperator randomInt,
       TraceSink trace,
       PeerTransport peers,
-      PeerCalls calls) {}
+      PeerCalls calls,
+      @Nullable Supplier<EntryFile> entryFiles) {
+    /// For a replica that has no real files.
+    public Seams(
+        LongSupplier nanoClock,
+        long startMillis,
+        IntUnaryOperator randomInt,
+        TraceSink trace,
+        PeerTransport peers,
+        PeerCalls calls) {
+      this(nanoClock, startMillis, randomInt, trace, peers, calls, null);
+    }
+  }
 
   /// An agent and what wakes it.
   public record Driven(Agent agent, Wakeup wakeup) {}
@@ -141,6 +158,12 @@ public final class Replica implements AutoCloseable {
     this.walWriter =
         new WalWriter(
             storage.log().wal(), limits.queues().wal(), wakeups.wal(), syncs, listener::failed);
+    this.catchUpLog =
+        new CatchUpLog(
+            storage.log().memory(),
+            seams.entryFiles(),
+            storage.backend()::sizeInUseBytes,
+            limits.raft().log().memoryBytes());
     this.raft = raftLoop(self);
     this.machine =
         new StateMachine(
@@ -267,7 +290,7 @@ public final class Replica implements AutoCloseable {
             seams.peers());
     LogCompactor logCompactor =
         new LogCompactor(
-            storage.log().memory(),
+            catchUpLog,
             new StoreCheckpoint(
                 this::applyLoop,
                 storage.backend(),
@@ -295,8 +318,7 @@ public final class Replica implements AutoCloseable {
   }
 
   private RaftConfig raftConfig(long self) {
-    return RaftConfig.builder(
-            self, storage.log().memory(), new RaftpbConfChangeCodec(), seams.randomInt())
+    return RaftConfig.builder(self, catchUpLog, new RaftpbConfChangeCodec(), seams.randomInt())
         .applied(storage.log().applied())
         .trace(seams.trace())
         .timing(config.timing().electionTicks(), 1)
@@ -487,6 +509,7 @@ public final class Replica implements AutoCloseable {
     watches.close();
     var _ = storage.watermarks().save();
     walWriter.close();
+    catchUpLog.close();
     machine.state().kv().close();
     storage.backend().close();
   }

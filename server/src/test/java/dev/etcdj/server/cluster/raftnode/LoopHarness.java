@@ -7,9 +7,11 @@ import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
+import dev.etcdj.raft.log.LogReader;
 import dev.etcdj.raft.log.MemoryLog;
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.cluster.peer.PeerTransport;
+import dev.etcdj.server.durable.snapshot.EntryFile;
 import dev.etcdj.server.statemachine.apply.ApplyTask;
 import dev.etcdj.server.statemachine.apply.EntryTimes;
 import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
@@ -21,12 +23,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// The raft loop of node 1 with its seams in the test's hands: the log writer keeps what it was
 /// given until the test says it is durable, the network keeps what was sent, the clock stands.
 final class LoopHarness {
   static final long TICK = 100;
 
+  long storeBytes;
+  final CatchUpLog catchUp;
   final MemoryLog log = new MemoryLog();
   final Deque<WalAppend> unsynced = new ArrayDeque<>();
   final Deque<ApplyTask> toApply = new ArrayDeque<>();
@@ -54,8 +60,18 @@ final class LoopHarness {
 
   /// @param memoryBytes most that the log takes in memory
   LoopHarness(long snapshotCount, long memoryBytes, List<Long> voters) {
+    this(snapshotCount, memoryBytes, voters, null);
+  }
+
+  /// @param files for the entries that a slow follower needs
+  LoopHarness(
+      long snapshotCount,
+      long memoryBytes,
+      List<Long> voters,
+      @Nullable Supplier<EntryFile> files) {
     log.setConfState(ConfState.ofVoters(voters));
-    RawNode node = new RawNode(config(log));
+    catchUp = new CatchUpLog(log, files, () -> storeBytes, memoryBytes);
+    RawNode node = new RawNode(config(catchUp));
     PeerTransport network = new Network();
     ReadyPump pump =
         new ReadyPump(
@@ -67,7 +83,7 @@ final class LoopHarness {
             network);
     LogCompactor compactor =
         new LogCompactor(
-            log,
+            catchUp,
             () -> {
               CompletableFuture<Checkpoint> checkpoint = new CompletableFuture<>();
               checkpoints.add(checkpoint);
@@ -88,7 +104,7 @@ final class LoopHarness {
             new RaftLoop.Capacity(64, 100_000));
   }
 
-  private static RaftConfig config(MemoryLog log) {
+  private static RaftConfig config(LogReader log) {
     return RaftConfig.builder(1, log, new RaftpbConfChangeCodec(), _ -> 0).build();
   }
 
