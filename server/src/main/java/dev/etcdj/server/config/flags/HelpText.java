@@ -12,6 +12,9 @@ final class HelpText {
         etcd-j --config-file FILE
           Start a member with the settings in a YAML or JSON file. Other flags are ignored.
 
+        etcd-j gateway start [flags]
+          Forward TCP connections to the members of a cluster.
+
         etcd-j --version
           Show the version.
 

@@ -15,9 +15,9 @@ import javax.naming.directory.InitialDirContext;
 
 /// Asks the system's name servers for SRV records. The JVM's property `java.naming.provider.url`
 /// names others, as `dns://host:port`.
-final class SrvRecords {
+public final class SrvRecords {
   /// @param target without the dot at its end
-  record Record(int priority, String target, int port) {}
+  public record Record(int priority, int weight, String target, int port) {}
 
   private SrvRecords() {}
 
@@ -26,7 +26,7 @@ final class SrvRecords {
   ///
   /// @throws IOException when there are none, or nobody tells
   @SuppressWarnings("BanJNDI")
-  static List<Record> of(String name) throws IOException {
+  public static List<Record> of(String name) throws IOException {
     Hashtable<String, String> settings = new Hashtable<>();
     settings.put(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");
     try {
@@ -56,6 +56,7 @@ final class SrvRecords {
       records.add(
           new Record(
               Integer.parseInt(parts[0]),
+              Integer.parseInt(parts[1]),
               parts[3].endsWith(".") ? parts[3].substring(0, parts[3].length() - 1) : parts[3],
               Integer.parseInt(parts[2])));
     }
