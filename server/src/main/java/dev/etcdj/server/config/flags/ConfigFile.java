@@ -17,6 +17,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
@@ -42,19 +43,57 @@ final class ConfigFile {
       throw wrongKind(content, "settings", "object");
     }
     List<Given<?>> given = new ArrayList<>();
-    for (Flags.Section section : Flags.SECTIONS) {
-      for (Setting<?> flag : section.flags()) {
-        Object value = flag.key().isEmpty() ? null : find(content, flag.key());
-        if (value != null && !meansDefault(flag, value)) {
-          given.add(given(flag, value));
-        }
+    for (Setting<?> flag : settings(content)) {
+      Object value = flag.key().isEmpty() ? null : find(content, flag.key());
+      if (value != null && !meansDefault(flag, value)) {
+        given.add(given(flag, value));
       }
     }
     return given;
   }
 
+  /// The settings that the file may hold. Old keys come first, so that their successors win.
+  private static List<Setting<?>> settings(@Nullable Object content) {
+    List<Setting<?>> settings = new ArrayList<>();
+    if (content instanceof Map<?, ?> keys) {
+      for (Object key : keys.keySet()) {
+        Flags.ofOldKey(String.valueOf(key).toLowerCase(Locale.ROOT)).ifPresent(settings::add);
+      }
+    }
+    Flags.SECTIONS.forEach(section -> settings.addAll(section.flags()));
+    return settings;
+  }
+
+  /// The keys in the file that belong to no setting, with a dot between an object and its member.
+  static List<String> unknownKeys(Path file) throws ConfigException {
+    Object content = parse(file);
+    List<String> known =
+        settings(content).stream().map(flag -> flag.key().toLowerCase(Locale.ROOT)).toList();
+    return unknownKeys(content, "", known);
+  }
+
+  private static List<String> unknownKeys(
+      @Nullable Object content, String prefix, List<String> known) {
+    List<String> unknown = new ArrayList<>();
+    if (content instanceof Map<?, ?> object) {
+      for (Map.Entry<?, ?> entry : object.entrySet()) {
+        String path = prefix + String.valueOf(entry.getKey()).toLowerCase(Locale.ROOT);
+        if (known.stream().anyMatch(key -> key.startsWith(path + "."))) {
+          unknown.addAll(unknownKeys(entry.getValue(), path + ".", known));
+        } else if (!known.contains(path) && entry.getValue() != null) {
+          unknown.add(path);
+        }
+      }
+    }
+    return unknown;
+  }
+
   private static boolean meansDefault(Setting<?> flag, Object value) {
     String text = flag.type().form().text(value);
+    if (RemovedFlags.ALL.contains(flag)) {
+      // etcd 3.5's sample file has `proxy: 'off'`, and a bare `off` is a boolean.
+      return "".equals(text) || Boolean.FALSE.equals(value);
+    }
     String unset = flag.type().equals(ValueType.URLS) ? "" : MEANS_DEFAULT.get(flag.key());
     return text != null && text.equals(unset);
   }
@@ -68,7 +107,8 @@ final class ConfigFile {
     return text.startsWith("\ufeff") ? text.substring(1) : text;
   }
 
-  private static @Nullable Object parse(Path file) throws ConfigException {
+  /// The YAML document in `file`.
+  static @Nullable Object parse(Path file) throws ConfigException {
     try (InputStream in = Files.newInputStream(file)) {
       byte[] bytes = in.readNBytes(MAX_BYTES + 1);
       if (bytes.length > MAX_BYTES) {

@@ -72,12 +72,21 @@ public final class ConfigLoader {
     if (Boolean.TRUE.equals(last(parsed.given(), Flags.VERSION, false))) {
       return new Request.Print(versionText);
     }
-    String file =
-        last(
-            parsed.given(),
-            Flags.CONFIG_FILE,
-            environment.getOrDefault(Flags.CONFIG_FILE.variable(), ""));
+    String file = configFile(parsed);
     return new Request.Run(file.isEmpty() ? fromFlags(parsed.given()) : fromFile(Path.of(file)));
+  }
+
+  /// The keys in the configuration file that a start ignores without a word.
+  ///
+  /// @throws ConfigException as [#load]
+  public List<String> unknownKeys(List<String> arguments) throws ConfigException {
+    String file = configFile(CommandLineFlags.parse(arguments));
+    return file.isEmpty() ? List.of() : ConfigFile.unknownKeys(Path.of(file));
+  }
+
+  private String configFile(CommandLineFlags parsed) {
+    String variable = environment.getOrDefault(Flags.CONFIG_FILE.variable(), "");
+    return last(parsed.given(), Flags.CONFIG_FILE, variable);
   }
 
   private static <T> T last(List<Given<?>> given, Setting<T> flag, T otherwise) {
@@ -153,6 +162,10 @@ public final class ConfigLoader {
           .log("flag has no effect");
     }
     ServerConfig config = settings.build();
+    Given<?> discovery = last.get(RemovedFlags.DISCOVERY.name());
+    if (discovery != null && discovery.isChange()) {
+      RemovedFlags.requireDataForDiscovery(config.storage());
+    }
     for (Feature feature : Feature.values()) {
       boolean asDefault = config.features().enabled().contains(feature) == feature.byDefault();
       if (!asDefault && !feature.reason().isEmpty()) {
@@ -167,6 +180,13 @@ public final class ConfigLoader {
 
   private static void warnIfOld(Setting<?> flag) {
     Flags.deprecation(flag).ifPresent(LOG::warn);
+    Flags.successor(flag)
+        .ifPresent(
+            successor ->
+                LOG.atWarn()
+                    .addKeyValue("flag", "--" + flag.name())
+                    .addKeyValue("use", successor)
+                    .log("flag has been renamed"));
     if (Flags.isIgnored(flag)) {
       LOG.atWarn()
           .addKeyValue("flag-name", flag.name())

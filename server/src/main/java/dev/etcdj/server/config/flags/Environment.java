@@ -23,7 +23,7 @@ record Environment(List<Given<?>> given, List<String> unknown) {
   static Environment read(Map<String, String> variables, List<Given<?>> flags)
       throws ConfigException {
     Set<String> taken =
-        flags.stream().map(given -> given.flag().name()).collect(Collectors.toSet());
+        flags.stream().map(given -> Flags.currentName(given.flag())).collect(Collectors.toSet());
     List<Given<?>> given = new ArrayList<>();
     List<String> unknown = new ArrayList<>();
     ConfigException refused = null;
@@ -35,7 +35,7 @@ record Environment(List<Given<?>> given, List<String> unknown) {
       Setting<?> flag =
           Flags.named(key.substring(PREFIX.length()).toLowerCase(Locale.ROOT).replace('_', '-'))
               .orElse(null);
-      if (flag != null && taken.contains(flag.name())) {
+      if (flag != null && taken.contains(Flags.currentName(flag))) {
         throw new ConfigException(Kind.SHADOWED, key);
       }
       if (flag == null || flag.equals(Flags.VERSION) || variable.getValue().isEmpty()) {

@@ -60,6 +60,7 @@ final class Flags {
     for (String name : IGNORED) {
       BY_NAME.put(name, Setting.of(name, ValueType.TEXT, "", "", (_, _) -> {}));
     }
+    RemovedFlags.ALL.forEach(flag -> BY_NAME.put(flag.name(), flag));
     BY_NAME.put(CONFIG_FILE.name(), CONFIG_FILE);
     BY_NAME.put(VERSION.name(), VERSION);
     for (Section section : SECTIONS) {
@@ -80,7 +81,34 @@ final class Flags {
     }
     String newName = name.substring(OLD_PREFIX.length());
     return Optional.<Setting<?>>ofNullable(BY_NAME.get(newName))
+        .<Setting<?>>map(successor -> successor.as(name))
         .or(() -> Feature.ofOldFlag(newName).map(feature -> gate(name, feature)));
+  }
+
+  /// The name of `flag` without the prefix that it had before 3.7.
+  static String currentName(Setting<?> flag) {
+    return flag.name().startsWith(OLD_PREFIX)
+        ? flag.name().substring(OLD_PREFIX.length())
+        : flag.name();
+  }
+
+  /// What replaces a flag that was given by its name before 3.7.
+  static Optional<String> successor(Setting<?> flag) {
+    String name = currentName(flag);
+    if (name.equals(flag.name())) {
+      return Optional.empty();
+    }
+    return BY_NAME.containsKey(name)
+        ? Optional.of("--" + name)
+        : Feature.ofOldFlag(name).map(feature -> "--feature-gates=" + feature.label() + "=BOOL");
+  }
+
+  /// The setting for a key of etcd 3.5 or 3.6 that 3.7 does not read.
+  static Optional<Setting<?>> ofOldKey(String key) {
+    String name = key.replace("snapshot-catch-up-", "snapshot-catchup-");
+    return named(name)
+        .filter(flag -> name.startsWith(OLD_PREFIX) || RemovedFlags.ALL.contains(flag))
+        .map(flag -> flag.at(key));
   }
 
   /// Whether it is a flag of etcd 0.x. Such a flag needs no value.

@@ -72,6 +72,11 @@ record Setting<T>(
     return new Setting<>(name, type, byDefault, meaning, otherKey, effect, target);
   }
 
+  /// The same under another name.
+  Setting<T> as(String otherName) {
+    return new Setting<>(otherName, type, byDefault, meaning, key, effect, target);
+  }
+
   /// The same, where `unset` stands for the default, as a zero value often does in etcd.
   Setting<T> defaultFor(T unset) {
     return new Setting<>(

@@ -1,6 +1,7 @@
 package dev.etcdj.server.config.flags;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Level;
@@ -8,9 +9,11 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.etcdj.server.config.ConfigException;
+import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -19,7 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/// Deprecated and removed flags are accepted with the warnings of etcd 3.7.1.
+/// Deprecated and removed flags are accepted with a warning; it is that of etcd 3.7.1 where that
+/// has one.
 class OldFlagsTest {
   private static final String MAX_SNAPSHOTS =
       "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.";
@@ -65,6 +69,39 @@ class OldFlagsTest {
     assertEquals("m1", load(Map.of(), "--force", "--name=m1", "-v").identity().name());
     assertEquals("m1", load(Map.of(), "--snapshot", "true", "--name=m1").identity().name());
     assertTrue(warnings().contains("flag is no longer supported - ignoring"));
+  }
+
+  @Test
+  void theV2FlagsOfEtcd35AreAcceptedWhereTheyDoNoHarm() throws Exception {
+    var _ = load(Map.of("ETCD_PROXY", "off"), "--enable-v2", "--proxy-dial-timeout=1000");
+    assertEquals(List.of("flag has no effect"), warnings());
+    assertThrows(ConfigException.class, () -> load(Map.of("ETCD_PROXY", "on")));
+  }
+
+  @Test
+  void v2DiscoveryIsIgnoredOnlyByAMemberWithData(@TempDir Path folder) throws Exception {
+    String[] flags = {"--discovery=https://example.test/token", "--data-dir=" + folder};
+    assertThrows(ConfigException.class, () -> load(Map.of(), flags));
+    Files.createDirectories(folder.resolve("member/wal"));
+    assertEquals(folder, load(Map.of(), flags).storage().dataDir());
+  }
+
+  @Test
+  void experimentalKeysApplyUnlessTheirSuccessorIsGiven(@TempDir Path folder) throws Exception {
+    String yaml =
+        """
+        experimental-initial-corrupt-check: true
+        experimental-snapshot-catch-up-entries: 7
+        experimental-compaction-batch-limit: 8
+        compaction-batch-limit: 9
+        proxy: off
+        """;
+    ServerConfig config =
+        load(Map.of(), "--config-file=" + Files.writeString(folder.resolve("etcd.yml"), yaml));
+    assertTrue(config.features().has(Feature.INITIAL_CORRUPT_CHECK));
+    assertEquals(7, config.storage().snapshotCatchupEntries());
+    assertEquals(9, config.compaction().batchLimit());
+    assertEquals(Collections.nCopies(3, "flag has been renamed"), warnings());
   }
 
   private List<String> warnings() {
