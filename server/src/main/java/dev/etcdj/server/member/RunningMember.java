@@ -19,10 +19,12 @@ import dev.etcdj.server.transport.http.ListenPoint;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +46,9 @@ public final class RunningMember implements AutoCloseable {
   private final MemberParts parts;
   private final RaftLoop raft;
   private final StateMachine machine;
+
+  // Set before `start` returns; null without `--auth-file`.
+  private @Nullable AuthFileWatcher authFile;
 
   /// The clock and the storage of a member.
   ///
@@ -119,6 +124,10 @@ public final class RunningMember implements AutoCloseable {
   }
 
   private void begin(boolean refetched) throws StartException {
+    Path users = config.auth().file();
+    AuthFileWatcher watcher =
+        users == null ? null : new AuthFileWatcher(users, machine, config.auth().bcryptCost());
+    authFile = watcher;
     StoreChecks.begin(config, raft, machine, parts.transport.client());
     try {
       List<ListenPoint> points =
@@ -162,7 +171,8 @@ public final class RunningMember implements AutoCloseable {
       StoreChecks.autoRefetch(
           raft, machine, parts.transport::activeSince, refetched, lifecycle::fail);
     }
-    parts.replica.start(this::serveClients);
+    parts.replica.start(
+        watcher == null ? this::serveClients : () -> watcher.start(this::serveClients));
   }
 
   /// Opens the client ports on a new thread, because the caller is the apply loop.
@@ -236,6 +246,9 @@ public final class RunningMember implements AutoCloseable {
         .addKeyValue("data-dir", config.storage().dataDir())
         .log("closing etcd server");
     lifecycle.cancelReady();
+    if (authFile != null) {
+      authFile.close();
+    }
     parts.services.setServing(false);
     if (!lifecycle.hasFailed()) {
       ShutdownTransfer.run(raft, machine.membership(), config.timing());

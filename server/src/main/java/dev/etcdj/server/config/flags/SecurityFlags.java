@@ -185,6 +185,13 @@ final class SecurityFlags {
               "Host names accepted in HTTP requests without TLS; *: all.",
               (all, v) -> all.http(c -> c.hostWhitelist(v))),
           Setting.of(
+              "auth-file",
+              TEXT,
+              "",
+              "YAML file of users and roles that the member creates and keeps up to date; enables"
+                  + " authentication.",
+              (all, v) -> all.auth(c -> c.file(v.isEmpty() ? null : Path.of(v)))),
+          Setting.of(
               "auth-token",
               TEXT,
               "simple",

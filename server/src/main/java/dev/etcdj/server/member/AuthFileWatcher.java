@@ -1,0 +1,137 @@
+package dev.etcdj.server.member;
+
+import com.google.protobuf.MessageLite;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.config.ConfigException;
+import dev.etcdj.server.config.flags.AuthFile;
+import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.statemachine.auth.AuthState;
+import dev.etcdj.server.statemachine.state.ApplyResult;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Applies `--auth-file` when the member has joined its cluster, and again whenever the file or one
+/// of its passwords changes. Every member does so on a thread of its own. A member acts only on a
+/// change of its own file, so members whose files differ for a while do not undo each other's work
+/// over and over.
+final class AuthFileWatcher implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(AuthFileWatcher.class);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+
+  /// Members that start together refuse each other's changes, so the first failures are normal.
+  private static final int QUIET_FAILURES = 20;
+
+  private final Path path;
+  private final StateMachine machine;
+  private final AuthFileChanges changes;
+  private final Thread thread = Thread.ofPlatform().daemon().name("auth-file").unstarted(this::run);
+
+  // Set before the thread starts; only that thread uses them afterwards.
+  private AuthFile file;
+  private Runnable whenProtected = () -> {};
+  private String reported = "";
+
+  // Written by close(), read by the thread.
+  private volatile boolean closed;
+
+  /// @throws StartException if the file cannot be used
+  AuthFileWatcher(Path path, StateMachine machine, int bcryptCost) throws StartException {
+    this.path = path;
+    this.file = read(path);
+    this.machine = machine;
+    this.changes = new AuthFileChanges(this::state, bcryptCost, this::propose);
+  }
+
+  /// @throws StartException if the file cannot be used
+  static AuthFile read(Path path) throws StartException {
+    try {
+      return AuthFile.read(path);
+    } catch (ConfigException e) {
+      throw new StartException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  /// @param onProtected runs once, as soon as authentication is enabled
+  void start(Runnable onProtected) {
+    whenProtected = onProtected;
+    thread.start();
+  }
+
+  private void run() {
+    try {
+      AuthFile applied = null;
+      int failures = 0;
+      while (!closed) {
+        reportProtection();
+        if (!file.equals(applied)) {
+          try {
+            changes.apply(file);
+            applied = file;
+            failures = 0;
+            LOG.atInfo().addKeyValue("path", path).log("applied the auth file");
+            continue;
+          } catch (EtcdException e) {
+            if (++failures >= QUIET_FAILURES) {
+              warnOnce(e.text());
+            }
+          }
+        }
+        Thread.sleep(failures > 0 && failures < QUIET_FAILURES ? RETRY_DELAY : POLL_INTERVAL);
+        reread();
+      }
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void reportProtection() {
+    if (state().enabled()) {
+      whenProtected.run();
+      whenProtected = () -> {};
+    }
+  }
+
+  private void reread() {
+    try {
+      AuthFile current = AuthFile.read(path);
+      reported = current.equals(file) ? reported : "";
+      file = current;
+    } catch (ConfigException e) {
+      warnOnce(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private void warnOnce(String error) {
+    if (!error.equals(reported)) {
+      reported = error;
+      LOG.atWarn().addKeyValue("error", error).log("cannot apply the auth file; retrying");
+    }
+  }
+
+  private AuthState state() {
+    return machine.state().auth().current();
+  }
+
+  private void propose(int field, MessageLite request) throws InterruptedException {
+    BlockingQueue<ApplyResult> result = new LinkedBlockingQueue<>(1);
+    var _ =
+        machine
+            .proposer()
+            .propose(null, field, request.toByteArray(), state().member(), result::add);
+    if (result.take() instanceof ApplyResult.Refused(EtcdException error)) {
+      throw error;
+    }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    thread.interrupt();
+  }
+}
