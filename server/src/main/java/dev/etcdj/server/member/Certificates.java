@@ -32,10 +32,7 @@ final class Certificates implements AutoCloseable {
 
   /// @throws StartException when a port needs what is not there or cannot be used
   static Certificates load(ServerConfig config, InstantSource clock) throws StartException {
-    List<URI> clientUrls =
-        Stream.of(config.clients().urls(), config.http().urls(), config.http().metricsUrls())
-            .flatMap(List::stream)
-            .toList();
+    List<URI> clientUrls = clientUrls(config);
     Certificates loaded =
         new Certificates(
             load(Tls.Kind.CLIENT, config.clients(), clientUrls, config, clock),
@@ -46,6 +43,23 @@ final class Certificates implements AutoCloseable {
       loaded.looking.start();
     }
     return loaded;
+  }
+
+  /// Reads what [#load] reads, but creates no certificate for auto TLS.
+  static void check(ServerConfig config, InstantSource clock) throws StartException {
+    for (Tls.Kind kind : Tls.Kind.values()) {
+      ListenConfig port = kind == Tls.Kind.CLIENT ? config.clients() : config.peers();
+      List<URI> urls = kind == Tls.Kind.CLIENT ? clientUrls(config) : port.urls();
+      boolean selfSigned =
+          port.tls().auto() && port.tls().certificate() == null && port.tls().key() == null;
+      var _ = load(kind, port, selfSigned ? List.of() : urls, config, clock);
+    }
+  }
+
+  private static List<URI> clientUrls(ServerConfig config) {
+    return Stream.of(config.clients().urls(), config.http().urls(), config.http().metricsUrls())
+        .flatMap(List::stream)
+        .toList();
   }
 
   private static Tls load(

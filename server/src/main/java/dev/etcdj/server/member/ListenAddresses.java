@@ -18,15 +18,22 @@ final class ListenAddresses {
   /// @throws StartException when an address is in use, is given for two listeners, or is not one of
   ///     this machine
   static void requireFree(ServerConfig config) throws StartException {
-    List<ListenPoint> checked = new ArrayList<>();
+    requireUsable(config);
     for (ListenPoint point : points(config)) {
-      if (checked.stream().anyMatch(other -> collide(point, other))) {
-        throw new StartException(failure(point, "address already in use"));
-      }
       try {
         point.requireFree();
       } catch (IOException e) {
         throw new StartException(failure(point, reason(e)), e);
+      }
+    }
+  }
+
+  /// The part of [#requireFree] that binds nothing.
+  static void requireUsable(ServerConfig config) throws StartException {
+    List<ListenPoint> checked = new ArrayList<>();
+    for (ListenPoint point : points(config)) {
+      if (checked.stream().anyMatch(other -> collide(point, other))) {
+        throw new StartException(failure(point, "address already in use"));
       }
       checked.add(point);
     }
