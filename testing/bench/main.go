@@ -53,6 +53,8 @@ func run(args []string) error {
 			return deliveryCommand(args[1:])
 		case "large":
 			return largeCommand(args[1:])
+		case "swap":
+			return swapCommand(args[1:])
 		case "corpus":
 			return corpusCommand(args[1:])
 		}
@@ -67,6 +69,7 @@ func run(args []string) error {
 const usage = `usage: testing/bench/run replay [flags]     the load of a Kubernetes control plane
        testing/bench/run delivery [flags]   a short replay that checks delivery, not speed
        testing/bench/run large [flags]      the replay and maintenance on a store of many gigabytes
+       testing/bench/run swap [flags]       swaps the members of an etcd cluster for etcd-j, and back
        testing/bench/run corpus [flags]     records the replay's values from a kube-apiserver
        testing/bench/run [flags]            the cases below
 
