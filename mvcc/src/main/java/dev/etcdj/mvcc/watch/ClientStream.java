@@ -177,11 +177,9 @@ final class ClientStream implements WatchStream {
   }
 
   @Override
-  public void clientFull() {
-    assert owner.isCurrent() : owner;
-    if (!marked.backlog.isClientFull()) {
-      marked.backlog.clientFull(hub.nanoClock.getAsLong());
-    }
+  public void clientFull(long forNanos) {
+    clientReady();
+    marked.backlog.clientFull(hub.nanoClock.getAsLong(), forNanos);
   }
 
   @Override

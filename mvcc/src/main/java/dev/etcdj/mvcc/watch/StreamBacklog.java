@@ -1,6 +1,7 @@
 package dev.etcdj.mvcc.watch;
 
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /// Measures how long the server has kept the following watchers of one stream waiting.
 ///
@@ -20,8 +21,15 @@ final class StreamBacklog {
   /// The time at which the value was or will be 0; `NONE` while no event waits.
   private final AtomicLong zeroAtNanos = new AtomicLong(NONE);
 
-  /// Since when the client has no room, or `NONE`. Read by [#nanos].
-  private volatile long fullSinceNanos = NONE;
+  /// A report that the client has no room.
+  private record Full(long sinceNanos, long forNanos) {
+    long nanos(long nowNanos) {
+      return Math.min(nowNanos - sinceNanos, forNanos);
+    }
+  }
+
+  /// Null while the client has room. Read by [#nanos].
+  private volatile @Nullable Full full;
 
   /// An event waits. Has no effect while an older one waits.
   void start(long nowNanos) {
@@ -38,11 +46,11 @@ final class StreamBacklog {
   }
 
   boolean isClientFull() {
-    return fullSinceNanos != NONE;
+    return full != null;
   }
 
-  void clientFull(long nowNanos) {
-    fullSinceNanos = nowNanos;
+  void clientFull(long nowNanos, long forNanos) {
+    full = new Full(nowNanos, forNanos);
     long zeroAt = zeroAtNanos.get();
     if (zeroAt != NONE && nowNanos - zeroAt > MAX_NANOS_WHEN_FULL) {
       zeroAtNanos.set(nowNanos - MAX_NANOS_WHEN_FULL);
@@ -51,20 +59,21 @@ final class StreamBacklog {
 
   void clientReady(long nowNanos) {
     long zeroAt = zeroAtNanos.get();
-    if (zeroAt != NONE) {
-      zeroAtNanos.set(zeroAt + 2 * (nowNanos - fullSinceNanos));
+    Full ended = full;
+    if (zeroAt != NONE && ended != null) {
+      zeroAtNanos.set(zeroAt + 2 * ended.nanos(nowNanos));
     }
-    fullSinceNanos = NONE;
+    full = null;
   }
 
   long nanos(long nowNanos) {
     // Read first: clientReady writes it last.
-    long fullSince = fullSinceNanos;
+    Full report = full;
     long zeroAt = zeroAtNanos.get();
     if (zeroAt == NONE) {
       return 0;
     }
-    long fullNanos = fullSince == NONE ? 0 : nowNanos - fullSince;
+    long fullNanos = report == null ? 0 : report.nanos(nowNanos);
     return Math.max(0, nowNanos - zeroAt - 2 * fullNanos);
   }
 }

@@ -26,7 +26,9 @@ public interface WatchStream extends AutoCloseable {
   /// Reports that the client has no room for a message, so that the stream waits for the client
   /// and not for the server (see [WatchHub#backlogNanos]). A caller that stops polling before
   /// [#poll] has returned null must call this.
-  void clientFull();
+  ///
+  /// @param forNanos how long the report holds, unless the client has room before
+  void clientFull(long forNanos);
 
   /// Reports that the client has room again. [#poll] implies it.
   void clientReady();

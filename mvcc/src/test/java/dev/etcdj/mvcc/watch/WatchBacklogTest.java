@@ -73,7 +73,7 @@ final class WatchBacklogTest {
   void aClientThatDoesNotReadCountsNeitherThenNorWhileItCatchesUp() {
     follow("a");
     write("a", 300);
-    client.stream.clientFull();
+    client.stream.clientFull(Long.MAX_VALUE);
     assertEquals(0, backlogMillisAfter(60_000));
     client.read();
     assertEquals(0, backlogMillisAfter(10_000));
@@ -85,7 +85,7 @@ final class WatchBacklogTest {
     write("a", 15);
     for (int i = 0; i < 14; i++) {
       assertNotNull(client.stream.poll());
-      client.stream.clientFull();
+      client.stream.clientFull(Long.MAX_VALUE);
       assertEquals(0, backlogMillisAfter(100));
       client.stream.clientReady();
       assertEquals(0, backlogMillisAfter(50));
@@ -98,7 +98,7 @@ final class WatchBacklogTest {
     write("a", 15);
     for (int i = 1; i <= 4; i++) {
       assertNotNull(client.stream.poll());
-      client.stream.clientFull();
+      client.stream.clientFull(Long.MAX_VALUE);
       rig.nowNanos += 10 * MILLI;
       client.stream.clientReady();
       assertEquals(40 * i, backlogMillisAfter(50));
@@ -106,11 +106,21 @@ final class WatchBacklogTest {
   }
 
   @Test
+  void theTimeAfterAReportHasExpiredIsTheServers() {
+    follow("a");
+    write("a", 1);
+    client.stream.clientFull(10 * MILLI);
+    assertEquals(480, backlogMillisAfter(500));
+    client.stream.clientReady();
+    assertEquals(481, backlogMillisAfter(1));
+  }
+
+  @Test
   void aLongBacklogEndsSoonAfterTheClientStopsReading() {
     follow("a");
     write("a", 1);
     assertEquals(9_000, backlogMillisAfter(9_000));
-    client.stream.clientFull();
+    client.stream.clientFull(Long.MAX_VALUE);
     assertEquals(0, backlogMillisAfter(StreamBacklog.MAX_NANOS_WHEN_FULL / MILLI));
   }
 

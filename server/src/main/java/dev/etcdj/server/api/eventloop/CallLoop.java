@@ -153,6 +153,15 @@ public final class CallLoop implements CallExecutor, Runnable {
   }
 
   @Override
+  public boolean tryEnqueueAfter(long delayNanos, Runnable task) {
+    if (executor == null) {
+      return false;
+    }
+    var _ = schedule(task, delayNanos);
+    return true;
+  }
+
+  @Override
   public void enqueueAfterPoll(Runnable task) {
     if (executor == null) {
       enqueue(task);

@@ -8,12 +8,14 @@ import dev.etcdj.server.api.service.StreamLifecycle;
 import dev.etcdj.server.api.service.StreamOperation;
 import dev.etcdj.server.api.service.StreamTransport;
 import dev.etcdj.server.statemachine.wire.WireMessage;
+import dev.etcdj.server.transport.call.ConnectionAttributes;
 import dev.etcdj.server.transport.call.Statuses;
 import dev.etcdj.server.transport.grpcnetty.MessageBuffers;
 import dev.etcdj.server.transport.grpcnetty.PackedMessages;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The adapter between a streaming gRPC call and its [StreamLifecycle].
@@ -23,6 +25,7 @@ final class GrpcStreamCall<Q extends MessageLite> extends GrpcOrigin<Q> implemen
   private final String method;
   private final PackedMessages.Meter meter;
   private final boolean packs;
+  private final LongSupplier readPauses;
 
   GrpcStreamCall(
       Pipeline pipeline,
@@ -35,6 +38,7 @@ final class GrpcStreamCall<Q extends MessageLite> extends GrpcOrigin<Q> implemen
     this.method = operation.name();
     this.meter = meter;
     this.packs = MessageBuffers.serve(call);
+    this.readPauses = ConnectionAttributes.readPauses(call);
   }
 
   GrpcStreamCall<Q> begin() {
@@ -82,6 +86,11 @@ final class GrpcStreamCall<Q extends MessageLite> extends GrpcOrigin<Q> implemen
   @Override
   public boolean isReady() {
     return call.isReady();
+  }
+
+  @Override
+  public long readPauses() {
+    return readPauses.getAsLong();
   }
 
   @Override

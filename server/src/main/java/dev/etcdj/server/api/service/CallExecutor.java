@@ -15,6 +15,13 @@ public interface CallExecutor {
     enqueue(task);
   }
 
+  /// Runs `task` there after a delay. On the thread itself only.
+  ///
+  /// @return false if the thread has no timers, in which case `task` never runs
+  default boolean tryEnqueueAfter(long delayNanos, Runnable task) {
+    return false;
+  }
+
   /// Runs `task` when its turn comes among work that can wait. On the thread itself only. A call
   /// has one such task at most.
   void enqueueBackground(Runnable task);

@@ -15,6 +15,9 @@ public interface StreamCall extends Call {
   /// Whether there is room for a message. When there is again, the handler is told.
   boolean isReady();
 
+  /// How often the server has paused reading the connection while more requests were waiting.
+  long readPauses();
+
   /// Bounds what waits here for a caller that does not read, beside one message.
   void limitQueuedBytes(int bytes);
 

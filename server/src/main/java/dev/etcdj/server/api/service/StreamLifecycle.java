@@ -117,6 +117,11 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
   }
 
   @Override
+  public long readPauses() {
+    return transport.readPauses();
+  }
+
+  @Override
   public void limitQueuedBytes(int bytes) {
     transport.limitQueuedBytes(bytes);
   }

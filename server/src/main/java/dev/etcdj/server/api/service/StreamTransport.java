@@ -15,6 +15,10 @@ public interface StreamTransport {
 
   boolean isReady();
 
+  default long readPauses() {
+    return 0;
+  }
+
   default void limitQueuedBytes(int bytes) {}
 
   void send(WireMessage message);

@@ -27,6 +27,7 @@ final class WatchHandler
   private final StreamCall call;
   private final Access access;
   private final WatchStream stream;
+  private final ClientFullCheck fullCheck;
   // Several wake-ups before the loop gets to send are one.
   private final AtomicBoolean woken = new AtomicBoolean();
   private final Runnable backgroundTurn = this::backgroundTurn;
@@ -60,6 +61,7 @@ final class WatchHandler
     this.call = call;
     this.access = access;
     this.stream = context.watches().openStream(this::wake);
+    this.fullCheck = new ClientFullCheck(call, stream);
     call.limitQueuedBytes(QUEUED_BYTES);
     call.request(1);
   }
@@ -93,17 +95,7 @@ final class WatchHandler
     if (call.isReady()) {
       sendAll();
     } else if (!call.hasEnded()) {
-      long polled = polledBytes;
-      call.loop().enqueueAfterPoll(() -> checkClientFull(polled));
-    }
-  }
-
-  /// A full queue may be waiting for this event loop: for the flush, for the connection's next turn
-  /// to write, or for a window update to be read. If it is still full after all of these, the
-  /// client has no room.
-  private void checkClientFull(long polledBefore) {
-    if (polledBytes == polledBefore && !call.hasEnded() && !call.isReady()) {
-      stream.clientFull();
+      fullCheck.start();
     }
   }
 
@@ -229,7 +221,9 @@ final class WatchHandler
       return;
     }
     long began = context.watchTimes().begin();
+    long polledBefore = polledBytes;
     boolean more = sendTurn();
+    fullCheck.queued(polledBytes - polledBefore);
     if (sent != null) {
       context.watchTimes().sent(began, sent, events);
       sent = null;

@@ -4,6 +4,7 @@ import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.server.transport.grpcnetty.MessageBuffers;
 import io.grpc.Attributes;
 import io.grpc.ServerCall;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +13,10 @@ public final class ConnectionAttributes {
   /// The common name of the client's certificate, if the certificate identifies a user.
   public static final Attributes.Key<String> CERTIFICATE_NAME =
       Attributes.Key.create("certificate-name");
+
+  /// Counts how often the port has paused reading the connection to serve the other sockets.
+  public static final Attributes.Key<LongSupplier> READ_PAUSES =
+      Attributes.Key.create("read-pauses");
 
   private static final Attributes.Key<Attachment> ATTACHMENT = Attributes.Key.create("attachment");
   private static final Attributes.Key<Runnable> DISCONNECT = Attributes.Key.create("disconnect");
@@ -38,6 +43,12 @@ public final class ConnectionAttributes {
     if (disconnect != null) {
       disconnect.run();
     }
+  }
+
+  /// Returns [#READ_PAUSES] of the connection of `call`, for use on its event loop.
+  public static LongSupplier readPauses(ServerCall<?, ?> call) {
+    LongSupplier pauses = call.getAttributes().get(READ_PAUSES);
+    return pauses == null ? () -> 0 : pauses;
   }
 
   /// Returns the one object that the services keep for the connection of `call`, and creates it on

@@ -51,6 +51,7 @@ final class FairReads extends ChannelDuplexHandler {
   private long turnBegan;
 
   private final Deque<ByteBuf> waiting = new ArrayDeque<>();
+  private long pauses;
   private boolean resting;
   private boolean clogged;
   private boolean hasCalled;
@@ -61,6 +62,11 @@ final class FairReads extends ChannelDuplexHandler {
     this.codec = codec;
     this.clock = clock;
     this.allowance = new FrameAllowance(clock.nanoTime());
+  }
+
+  /// How many turns have ended at their time limit.
+  long pauses() {
+    return pauses;
   }
 
   @Override
@@ -178,6 +184,7 @@ final class FairReads extends ChannelDuplexHandler {
   }
 
   private void rest(ChannelHandlerContext ctx) {
+    pauses++;
     resting = true;
     ctx.channel().config().setAutoRead(false);
     // A task that is due comes after the sockets, one that is executed before them.

@@ -1,5 +1,6 @@
 package dev.etcdj.server.transport.port;
 
+import dev.etcdj.server.transport.call.ConnectionAttributes;
 import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.direct.DirectCalls;
 import dev.etcdj.server.transport.direct.DirectMethods;
@@ -40,8 +41,11 @@ final class GrpcConnections {
   }
 
   /// Builds the pipeline of a connection behind `first`, which has seen the HTTP/2 preface.
-  void start(ChannelHandlerContext first, GrpcCodec codec, Attributes attributes) {
+  void start(ChannelHandlerContext first, GrpcCodec codec, Attributes ofPort) {
     Http2ConnectionHandler http2 = codec.handler();
+    FairReads reads = new FairReads(http2, first.executor().ticker());
+    Attributes attributes =
+        ofPort.toBuilder().set(ConnectionAttributes.READ_PAUSES, reads::pauses).build();
     ChannelPipeline pipeline = first.pipeline();
     RequestFlow.install(codec, requests);
     FinishedStreams.install(http2, pipeline);
@@ -50,7 +54,7 @@ final class GrpcConnections {
     http2.connection().remote().maxActiveStreams(Integer.MAX_VALUE);
     pipeline.addBefore(first.name(), null, new SmallWrites());
     ChannelHandlerContext context = codec.start(first, attributes);
-    pipeline.addAfter(first.name(), null, new FairReads(http2, first.executor().ticker()));
+    pipeline.addAfter(first.name(), null, reads);
     // Each frame listener stands in front of those installed before it.
     DirectCalls.install(context, codec, direct, attributes);
     CallDeadlines.install(codec, unaryPaths);

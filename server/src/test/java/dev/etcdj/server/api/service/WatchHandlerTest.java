@@ -49,12 +49,17 @@ final class WatchHandlerTest {
   private final long budgetBytes = hub.options().ringBytes() / 2;
   private final Queue<Runnable> tasks = new ArrayDeque<>();
   private final Queue<Runnable> afterPoll = new ArrayDeque<>();
+  private final Queue<Timer> timers = new ArrayDeque<>();
+
+  private record Timer(long dueNanos, Runnable task) {}
 
   private final class Client implements StreamTransport, CallOrigin, CallExecutor {
     final StreamLifecycle<WatchRequest> call =
         new StreamLifecycle<>(pipeline, operation, this, this);
     int limitBytes;
     long queuedBytes;
+    long readPauses;
+    boolean hasTimers;
 
     Client() {
       call.start();
@@ -73,6 +78,11 @@ final class WatchHandlerTest {
     @Override
     public boolean isReady() {
       return queuedBytes < limitBytes;
+    }
+
+    @Override
+    public long readPauses() {
+      return readPauses;
     }
 
     @Override
@@ -132,6 +142,11 @@ final class WatchHandlerTest {
     }
 
     @Override
+    public boolean tryEnqueueAfter(long delayNanos, Runnable task) {
+      return hasTimers && timers.add(new Timer(nowNanos + delayNanos, task));
+    }
+
+    @Override
     public void enqueueAfterPoll(Runnable task) {
       afterPoll.add(task);
     }
@@ -160,13 +175,17 @@ final class WatchHandlerTest {
   }
 
   private void writeBacklog() {
-    ByteString value = ByteString.copyFrom(new byte[VALUE_BYTES]);
     for (int i = 0; i < 100; i++) {
-      WriteTxn write = store.beginWrite();
-      var _ = write.put(new TxnOp.Put(KEY, value, 0, false, false, false));
-      write.commit();
+      write(VALUE_BYTES);
     }
     runTasks();
+  }
+
+  private void write(int valueBytes) {
+    ByteString value = ByteString.copyFrom(new byte[valueBytes]);
+    WriteTxn write = store.beginWrite();
+    var _ = write.put(new TxnOp.Put(KEY, value, 0, false, false, false));
+    write.commit();
   }
 
   @Test
@@ -199,8 +218,85 @@ final class WatchHandlerTest {
     nowNanos += SECOND;
     assertEquals(SECOND, hub.backlogNanos());
 
-    afterPoll.forEach(Runnable::run);
-    nowNanos += SECOND;
+    pollAndWait();
     assertEquals(0, hub.backlogNanos());
+  }
+
+  @Test
+  void aLongTurnCountsAsBacklogWhileTheConnectionWritesIt() {
+    var _ = new Client();
+    write(2 * ClientFullCheck.BYTES_PER_POLL);
+    write(VALUE_BYTES);
+    runTasks();
+
+    pollAndWait();
+    pollAndWait();
+    assertEquals(2 * SECOND, hub.backlogNanos());
+    pollAndWait();
+    assertEquals(0, hub.backlogNanos());
+  }
+
+  @Test
+  void aWindowUpdateThatMayLieBehindUnreadRequestsIsWaitedFor() {
+    Client client = new Client();
+    writeBacklog();
+    for (int polls = 1; polls <= 10; polls++) {
+      client.readPauses++;
+      pollAndWait();
+      assertEquals(polls * SECOND, hub.backlogNanos());
+    }
+
+    pollAndWait();
+    assertEquals(0, hub.backlogNanos());
+  }
+
+  @Test
+  void aFloodOfRequestsDoesNotHideThatItsClientDoesNotRead() {
+    Client client = new Client();
+    writeBacklog();
+    for (int polls = 0; polls <= ClientFullCheck.MAX_POLLS_BEHIND; polls++) {
+      client.readPauses++;
+      pollAndWait();
+    }
+
+    assertEquals(0, hub.backlogNanos());
+    assertTrue(afterPoll.isEmpty());
+  }
+
+  @Test
+  void theTimeInWhichTheLoopDidNotRunIsTheServers() {
+    new Client().hasTimers = true;
+    writeBacklog();
+
+    pollAndWait();
+    assertEquals(SECOND - 2 * ClientFullCheck.FIRST_PERIOD_NANOS, hub.backlogNanos());
+  }
+
+  @Test
+  void aStalledClientOfAPunctualLoopNeverCountsAndSoonNeedsNoTimer() {
+    new Client().hasTimers = true;
+    writeBacklog();
+    poll();
+    for (Timer timer = timers.poll(); timer != null; timer = timers.poll()) {
+      nowNanos = timer.dueNanos();
+      assertTrue(nowNanos < 2 * SECOND);
+      assertEquals(0, hub.backlogNanos());
+      timer.task().run();
+      poll();
+    }
+
+    nowNanos += 600 * SECOND;
+    assertEquals(0, hub.backlogNanos());
+  }
+
+  private void poll() {
+    for (int left = afterPoll.size(); left > 0; left--) {
+      afterPoll.remove().run();
+    }
+  }
+
+  private void pollAndWait() {
+    poll();
+    nowNanos += SECOND;
   }
 }
