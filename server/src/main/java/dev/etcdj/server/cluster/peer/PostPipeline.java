@@ -74,7 +74,7 @@ final class PostPipeline {
   }
 
   private void done(URI url, PeerClient.@Nullable Response response) {
-    if (response != null && response.status() == 403) {
+    if (response != null && RaftRoutes.saysRemoved(response)) {
       peer.removedByPeer();
     } else if (response == null || response.status() != 204) {
       peer.failed(url);

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// §3.3: method, version, cluster id, sender, then the path's own.
 final class RaftRoutes {
   private static final String STREAMS = "/raft/stream/";
+  private static final String WRONG_RECIPIENT = "cannot process message to mismatch member";
 
   private final PeerContext context;
   private final Membership membership;
@@ -125,9 +126,14 @@ final class RaftRoutes {
     if (membership.isRemoved(message.from())) {
       return forbidden("cannot process message from removed member");
     }
-    return message.to() != context.identity().self()
-        ? forbidden("cannot process message to mismatch member")
-        : null;
+    return message.to() != context.identity().self() ? forbidden(WRONG_RECIPIENT) : null;
+  }
+
+  /// Whether the response to a message says that its sender was removed. A member that has replaced
+  /// the recipient at the same URL responds with 403 too.
+  static boolean saysRemoved(PeerClient.Response response) {
+    return response.status() == 403
+        && !new String(response.body(), StandardCharsets.UTF_8).contains(WRONG_RECIPIENT);
   }
 
   private static HttpReply forbidden(String text) {

@@ -131,8 +131,9 @@ final class SnapshotSender {
     try {
       CompletableFuture<PeerClient.Response> answer = connection.send(head, 64 << 10, false);
       writeBody(channel, gate, envelope, source, answer);
-      int status = answer.get(ANSWER_TIMEOUT_SECONDS, TimeUnit.SECONDS).status();
-      if (status == 403) {
+      PeerClient.Response response = answer.get(ANSWER_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      int status = response.status();
+      if (RaftRoutes.saysRemoved(response)) {
         peer.removedByPeer();
       }
       log.atInfo()

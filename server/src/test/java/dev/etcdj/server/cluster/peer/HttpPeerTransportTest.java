@@ -184,6 +184,17 @@ class HttpPeerTransportTest {
   }
 
   @Test
+  void aMessageToAReplacedPeerDoesNotRemoveItsSender() throws Exception {
+    try (TestMember a = new TestMember(1);
+        TestMember replacement = new TestMember(3)) {
+      a.transport.addRemote(2, List.of(replacement.url.toString()));
+      a.transport.send(List.of(heartbeat(1, 2)));
+      await(() -> a.unreachable.get() > 0 || a.removedCalls.get() > 0, "403 on a post");
+      assertEquals(0, a.removedCalls.get());
+    }
+  }
+
+  @Test
   void aPeerThatIsRemovedHereIsNoLongerTalkedTo() throws Exception {
     try (TestMember a = new TestMember(1);
         TestMember b = new TestMember(2)) {
