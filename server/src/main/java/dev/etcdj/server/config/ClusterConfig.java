@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// @param forceNew a member that has data makes a cluster of itself alone
 /// @param strictChanges whether changes are refused that might cost the majority
 /// @param maxLearners at once; has to be the same on all members (CLUS-72)
+/// @param autoJoin if enabled, `state` is ignored and the order of `initialMembers` matters
 public record ClusterConfig(
     SequencedMap<String, List<URI>> initialMembers,
     @Nullable String fault,
@@ -32,7 +33,63 @@ public record ClusterConfig(
     State state,
     boolean forceNew,
     boolean strictChanges,
-    int maxLearners) {
+    int maxLearners,
+    AutoJoinConfig autoJoin) {
+
+  /// Settings without auto-join.
+  public ClusterConfig(
+      SequencedMap<String, List<URI>> initialMembers,
+      @Nullable String fault,
+      @Nullable Srv srv,
+      @Nullable RegistryConfig registry,
+      String token,
+      State state,
+      boolean forceNew,
+      boolean strictChanges,
+      int maxLearners) {
+    this(
+        initialMembers,
+        fault,
+        srv,
+        registry,
+        token,
+        state,
+        forceNew,
+        strictChanges,
+        maxLearners,
+        AutoJoinConfig.OFF);
+  }
+
+  /// The same settings for a new cluster of `founder` alone.
+  public ClusterConfig founding(IdentityConfig founder, String newToken) {
+    var alone = new LinkedHashMap<>(Map.of(founder.name(), founder.peerUrls()));
+    return starting(Collections.unmodifiableSequencedMap(alone), newToken, State.NEW, false);
+  }
+
+  /// The same settings for a cluster that exists.
+  public ClusterConfig existing() {
+    return starting(initialMembers, token, State.EXISTING, forceNew);
+  }
+
+  /// The same settings with [#forceNew].
+  public ClusterConfig forcingNew() {
+    return starting(initialMembers, token, state, true);
+  }
+
+  private ClusterConfig starting(
+      SequencedMap<String, List<URI>> members, String newToken, State newState, boolean force) {
+    return new ClusterConfig(
+        members,
+        fault,
+        srv,
+        registry,
+        newToken,
+        newState,
+        force,
+        strictChanges,
+        maxLearners,
+        autoJoin);
+  }
 
   /// A domain whose SRV records name the members (CLUS-40).
   ///
@@ -67,6 +124,7 @@ public record ClusterConfig(
     private @Nullable SequencedMap<String, List<URI>> members;
     private @Nullable String membersText;
     private final RegistryConfig.Builder registry = new RegistryConfig.Builder();
+    private final AutoJoinConfig.Builder autoJoin = new AutoJoinConfig.Builder();
     private String srvDomain = "";
     private String srvService = "";
     private String token = "etcd-cluster";
@@ -91,6 +149,11 @@ public record ClusterConfig(
 
     public Builder registry(Consumer<RegistryConfig.Builder> settings) {
       settings.accept(registry);
+      return this;
+    }
+
+    public Builder autoJoin(Consumer<AutoJoinConfig.Builder> settings) {
+      settings.accept(autoJoin);
       return this;
     }
 
@@ -151,7 +214,7 @@ public record ClusterConfig(
       registry.requireWhole();
     }
 
-    ClusterConfig build(IdentityConfig identity) {
+    ClusterConfig build(IdentityConfig identity) throws ConfigException {
       SequencedMap<String, List<URI>> all = new LinkedHashMap<>();
       String fault = null;
       Srv srv = srvDomain.isEmpty() ? null : new Srv(srvDomain, srvService);
@@ -178,7 +241,8 @@ public record ClusterConfig(
           state,
           forceNew,
           strictChanges,
-          maxLearners);
+          maxLearners,
+          autoJoin.build());
     }
   }
 }

@@ -38,6 +38,26 @@ public record ServerConfig(
     return new Builder();
   }
 
+  /// The same settings with another [#cluster], which is not checked against the others.
+  public ServerConfig withCluster(ClusterConfig other) {
+    return new ServerConfig(
+        identity,
+        other,
+        timing,
+        storage,
+        compaction,
+        corruption,
+        clients,
+        peers,
+        grpc,
+        http,
+        auth,
+        features,
+        limits,
+        tracing,
+        logs);
+  }
+
   /// Collects settings; what contradicts itself or cannot be used is refused by [#build].
   public static final class Builder {
     private final IdentityConfig.Builder identity = new IdentityConfig.Builder();
@@ -162,22 +182,25 @@ public record ServerConfig(
       clientPorts.tls().requireVersions();
       IdentityConfig self = identity.build();
       StorageConfig files = storage.build(self);
-      return new ServerConfig(
-          self,
-          cluster.build(self),
-          times,
-          files,
-          compaction.build(),
-          checks,
-          clientPorts,
-          peerPorts,
-          grpc.build(),
-          web,
-          auth.build(),
-          gates,
-          bounds,
-          traces,
-          log);
+      ServerConfig all =
+          new ServerConfig(
+              self,
+              cluster.build(self),
+              times,
+              files,
+              compaction.build(),
+              checks,
+              clientPorts,
+              peerPorts,
+              grpc.build(),
+              web,
+              auth.build(),
+              gates,
+              bounds,
+              traces,
+              log);
+      all.cluster().autoJoin().requireConsistent(all);
+      return all;
     }
   }
 }

@@ -11,6 +11,7 @@ import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.RefetchRequest;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.embed.EtcdServer;
+import dev.etcdj.server.member.RestartRequiredException;
 import dev.etcdj.server.member.logging.ExitLog;
 import dev.etcdj.server.member.logging.JavaUtilLogging;
 import dev.etcdj.server.member.logging.Markers;
@@ -18,7 +19,6 @@ import dev.etcdj.server.member.logging.ProcessLog;
 import dev.etcdj.server.membership.MemberRemovedException;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import org.slf4j.LoggerFactory;
 
 /// Runs a member as a process. Exit status: 0 after printing what was asked for and for a member
@@ -33,11 +33,16 @@ public final class Main {
 
   private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(Main.class);
 
+  /// A signal's handler holds it until the process exits. A member that leaves its cluster after
+  /// SIGTERM asks for a restart, which must not happen then.
+  private static final Object STOPPING = new Object();
+
   private Main() {}
 
   public static void main(String[] arguments) {
     Signals.exitOnSignal();
     JavaUtilLogging.redirect();
+    ProxyCommands.run(List.of(arguments)).ifPresent(System::exit);
     ServerConfig config;
     try {
       Optional<String> undecoded = ProcessText.problem(List.of(arguments), System.getenv());
@@ -55,11 +60,18 @@ public final class Main {
       refuse(e);
       return;
     }
-    OptionalInt status;
-    do {
-      status = run(config, List.of(arguments));
-    } while (status.isEmpty());
-    System.exit(status.getAsInt());
+    Next next = new Next.Start(config);
+    while (next instanceof Next.Start(ServerConfig current)) {
+      next = run(config, current, List.of(arguments));
+    }
+    System.exit(((Next.Exit) next).status());
+  }
+
+  /// What the process does when its member has ended.
+  private sealed interface Next {
+    record Start(ServerConfig config) implements Next {}
+
+    record Exit(int status) implements Next {}
   }
 
   /// The grammar's refusals are for a person at a terminal; a check's are a log line like any
@@ -83,8 +95,9 @@ public final class Main {
     LOG.atError().addMarker(Markers.FATAL).addKeyValue(key, e.getMessage()).log(e.kind().logLine());
   }
 
-  /// @return the exit status; empty when the member is to start again
-  private static OptionalInt run(ServerConfig config, List<String> arguments) {
+  /// @param usual the operator's settings
+  /// @param config the settings of this start
+  private static Next run(ServerConfig usual, ServerConfig config, List<String> arguments) {
     EtcdServer server;
     try {
       LOG.atInfo().addKeyValue("args", arguments).log("Running: ");
@@ -94,11 +107,11 @@ public final class Main {
           .addMarker(Markers.FATAL)
           .addKeyValue("error", e.getMessage())
           .log(ConfigException.Kind.START.logLine());
-      return OptionalInt.of(1);
+      return new Next.Exit(1);
     } catch (RuntimeException | Error e) {
       // Uncaught, it would miss the log, and threads that have started would keep the process.
       LOG.atError().addMarker(Markers.FATAL).setCause(e).log("failed to start");
-      return OptionalInt.of(1);
+      return new Next.Exit(1);
     }
     Runnable closing = server::close;
     Signals.onTerminate((name, number) -> stop(closing, name, number));
@@ -107,12 +120,19 @@ public final class Main {
       var _ = server.ready().thenRunAsync(() -> InitDaemon.notifyReady(initDaemon));
     }
     return switch (server.failure().join()) {
-      case MemberRemovedException _ -> OptionalInt.of(close(closing, 0));
+      case MemberRemovedException _ -> new Next.Exit(close(closing, 0));
+      case RestartRequiredException restart -> {
+        synchronized (STOPPING) {
+          yield close(closing, 0) == 0
+              ? new Next.Start(restart.nextConfig(usual))
+              : new Next.Exit(1);
+        }
+      }
       case MemberCorruptException _ ->
           close(closing, 0) == 0 && requestRefetch(config)
-              ? OptionalInt.empty()
-              : OptionalInt.of(1);
-      default -> OptionalInt.of(1);
+              ? new Next.Start(usual)
+              : new Next.Exit(1);
+      default -> new Next.Exit(1);
     };
   }
 
@@ -133,7 +153,9 @@ public final class Main {
   private static void stop(Runnable closing, String signal, int number) {
     LOG.atInfo().addKeyValue("signal", signal).log("received signal; shutting down");
     int status = Signals.exitStatus(ProcessHandle.current().pid(), number);
-    Signals.exit(close(closing, status));
+    synchronized (STOPPING) {
+      Signals.exit(close(closing, status));
+    }
   }
 
   /// Ends what runs. A disk that fails now must not keep the process: nothing runs in it any more,

@@ -23,6 +23,10 @@ final class FailureLog {
       LOG.warn("data-dir used by this member must be removed");
       return;
     }
+    if (cause instanceof RestartRequiredException) {
+      LOG.atWarn().addKeyValue("reason", cause.getMessage()).log("auto-join: the member stops");
+      return;
+    }
     if (cause instanceof MemberCorruptException) {
       ExitLog.atWarn(LOG).addKeyValue("error", cause.getMessage()).log("server error");
       return;

@@ -6,6 +6,7 @@ import dev.etcdj.server.membership.MemberRemovedException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 
 /// Records whether a member is ready, has failed or is closed. It is built before all other parts,
 /// so that each of them can report a failure. Thread-safe.
@@ -16,6 +17,9 @@ final class MemberLifecycle {
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
   private final AtomicBoolean failing = new AtomicBoolean();
   private final AtomicBoolean closed = new AtomicBoolean();
+
+  // Written before the member's threads start, and read by its timers.
+  private volatile Supplier<Throwable> removal = MemberRemovedException::new;
 
   CompletableFuture<Void> ready() {
     return ready.copy();
@@ -42,7 +46,12 @@ final class MemberLifecycle {
   /// Fails a member that was removed from the cluster. The delay lets its clients receive their
   /// responses (CLUS-90).
   void failAsRemoved(Timers timers) {
-    var _ = timers.after(REMOVAL_GRACE_NANOS, () -> fail(new MemberRemovedException()));
+    var _ = timers.after(REMOVAL_GRACE_NANOS, () -> fail(removal.get()));
+  }
+
+  /// Replaces the cause of [#failAsRemoved].
+  void failOnRemovalWith(Supplier<Throwable> cause) {
+    removal = cause;
   }
 
   boolean hasFailed() {
@@ -53,6 +62,7 @@ final class MemberLifecycle {
   boolean mayDrain() {
     return !failure.isDone()
         || failure.join() instanceof MemberRemovedException
+        || failure.join() instanceof RestartRequiredException
         || failure.join() instanceof MemberCorruptException;
   }
 

@@ -237,7 +237,7 @@ final class MemberParts {
     this.threads = new AgentThreads(lifecycle::fail);
   }
 
-  private static Dialer dialer(ServerConfig config, EventLoops loops, Certificates certificates) {
+  static Dialer dialer(ServerConfig config, EventLoops loops, Certificates certificates) {
     return new Dialer(
         loops,
         certificates.peers(),

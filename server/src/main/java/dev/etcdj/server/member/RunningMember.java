@@ -46,6 +46,7 @@ public final class RunningMember implements AutoCloseable {
   private final MemberParts parts;
   private final RaftLoop raft;
   private final StateMachine machine;
+  private final @Nullable AutoJoinHost autoJoin;
 
   // Set before `start` returns; null without `--auth-file`.
   private @Nullable AuthFileWatcher authFile;
@@ -75,7 +76,8 @@ public final class RunningMember implements AutoCloseable {
         throws StartException;
   }
 
-  /// Starts a member. Returns once its threads run; clients are served when [#ready] says so.
+  /// Starts a member. Returns once its threads run; clients are served when [#ready] says so. With
+  /// auto-join, an empty member first waits until it may join or form a cluster.
   ///
   /// @param nanoClock monotonic
   /// @throws StartException with one line for the operator; nothing is left running then
@@ -102,8 +104,14 @@ public final class RunningMember implements AutoCloseable {
     ListenAddresses.requireFree(config);
     boolean refetches = RefetchMark.exists(config.storage().dataDir());
     MemberLifecycle lifecycle = new MemberLifecycle();
-    MemberParts parts = new MemberParts(config, tokens, memory, nanoClock, storage, lifecycle);
-    RunningMember member = new RunningMember(config, nanoClock, lifecycle, parts);
+    AutoJoinStart joining =
+        config.cluster().autoJoin().enabled() ? new AutoJoinStart(config, storage) : null;
+    MemberParts parts =
+        new MemberParts(
+            config, tokens, memory, nanoClock, joining == null ? storage : joining, lifecycle);
+    AutoJoinHost autoJoin =
+        joining == null ? null : joining.host(config, parts, lifecycle, nanoClock);
+    RunningMember member = new RunningMember(config, nanoClock, lifecycle, parts, autoJoin);
     try {
       member.begin(refetches);
       return member;
@@ -114,7 +122,12 @@ public final class RunningMember implements AutoCloseable {
   }
 
   private RunningMember(
-      ServerConfig config, LongSupplier nanoClock, MemberLifecycle lifecycle, MemberParts parts) {
+      ServerConfig config,
+      LongSupplier nanoClock,
+      MemberLifecycle lifecycle,
+      MemberParts parts,
+      @Nullable AutoJoinHost autoJoin) {
+    this.autoJoin = autoJoin;
     this.config = config;
     this.nanoClock = nanoClock;
     this.lifecycle = lifecycle;
@@ -171,8 +184,14 @@ public final class RunningMember implements AutoCloseable {
       StoreChecks.autoRefetch(
           raft, machine, parts.transport::activeSince, refetched, lifecycle::fail);
     }
-    parts.replica.start(
-        watcher == null ? this::serveClients : () -> watcher.start(this::serveClients));
+    Runnable serve = watcher == null ? this::serveClients : () -> watcher.start(this::serveClients);
+    if (autoJoin == null) {
+      parts.replica.start(serve);
+    } else {
+      CompletableFuture<Void> published = new CompletableFuture<>();
+      parts.replica.start(() -> published.complete(null));
+      var _ = autoJoin.start().runAfterBoth(published, serve);
+    }
   }
 
   /// Opens the client ports on a new thread, because the caller is the apply loop.
@@ -246,6 +265,9 @@ public final class RunningMember implements AutoCloseable {
         .addKeyValue("data-dir", config.storage().dataDir())
         .log("closing etcd server");
     lifecycle.cancelReady();
+    if (autoJoin != null && !lifecycle.hasFailed()) {
+      autoJoin.leaveIfUnwanted();
+    }
     if (authFile != null) {
       authFile.close();
     }
@@ -270,6 +292,9 @@ public final class RunningMember implements AutoCloseable {
     parts.metrics.close();
     if (parts.tracing != null) {
       parts.tracing.close();
+    }
+    if (autoJoin != null) {
+      autoJoin.close();
     }
     LOG.atInfo()
         .addKeyValue("name", config.identity().name())

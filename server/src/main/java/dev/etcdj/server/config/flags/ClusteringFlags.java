@@ -9,6 +9,7 @@ import static dev.etcdj.server.config.flags.ValueType.URLS;
 import static dev.etcdj.server.config.flags.ValueType.oneOf;
 
 import dev.etcdj.server.config.RegistryConfig;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
@@ -41,6 +42,34 @@ final class ClusteringFlags {
               "etcd-cluster",
               "Token from which the cluster ID and member IDs are derived at bootstrap.",
               (all, v) -> all.cluster(c -> c.token(v))),
+          Setting.of(
+              "auto-join",
+              BOOL,
+              "false",
+              "Without data, join the cluster of the members in --initial-cluster, or form it"
+                  + " if all of them are empty.",
+              (all, v) -> all.cluster(c -> c.autoJoin(j -> j.enabled(v)))),
+          Setting.of(
+              "auto-join-insecure",
+              BOOL,
+              "false",
+              "Allow --auto-join without verified peer certificates.",
+              (all, v) -> all.cluster(c -> c.autoJoin(j -> j.insecure(v)))),
+          Setting.of(
+              "auto-join-size-url",
+              TEXT,
+              "",
+              "How many of the members in --initial-cluster are wanted: file:///PATH of a number,"
+                  + " or the https URL of a StatefulSet's scale; if not set: all.",
+              (all, v) -> all.cluster(c -> c.autoJoin(j -> j.sizeUrl(v)))),
+          Setting.of(
+              "auto-join-size-credentials",
+              TEXT,
+              "",
+              "Directory with the files token and ca.crt for an https --auto-join-size-url.",
+              (all, v) ->
+                  all.cluster(
+                      c -> c.autoJoin(j -> j.sizeCredentials(v.isEmpty() ? null : Path.of(v))))),
           Setting.of(
               "advertise-client-urls",
               URLS,

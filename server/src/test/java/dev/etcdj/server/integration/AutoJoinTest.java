@@ -1,0 +1,266 @@
+package dev.etcdj.server.integration;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.proto.authpb.UserAddOptions;
+import dev.etcdj.proto.etcdserverpb.AuthEnableRequest;
+import dev.etcdj.proto.etcdserverpb.AuthGrpc;
+import dev.etcdj.proto.etcdserverpb.AuthRoleAddRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserAddRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserGrantRoleRequest;
+import dev.etcdj.proto.etcdserverpb.ClusterGrpc;
+import dev.etcdj.proto.etcdserverpb.KVGrpc;
+import dev.etcdj.proto.etcdserverpb.MemberListRequest;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.proto.etcdserverpb.RangeResponse;
+import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.config.TlsConfig;
+import dev.etcdj.server.durable.AutoJoinFiles;
+import dev.etcdj.server.embed.EtcdServer;
+import dev.etcdj.server.member.RestartRequiredException;
+import dev.etcdj.testkit.FreePorts;
+import dev.etcdj.testkit.TestAuthority;
+import io.grpc.ManagedChannel;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.netty.NettyChannelBuilder;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Guarantee: members with auto-join form a cluster, replace a lost volume and follow the wanted
+/// size, with nothing but their peer certificates, and keep every acknowledged write.
+///
+/// Method: three embedded members with mutual TLS and data directories. `-Dslow` runs all cases.
+@Timeout(120)
+class AutoJoinTest {
+  private static final ByteString KEY = ByteString.copyFromUtf8("k");
+
+  private final SequencedMap<String, List<URI>> peers = new LinkedHashMap<>();
+  private final Map<String, EtcdServer> members = new ConcurrentHashMap<>();
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private Consumer<ServerConfig.Builder> settings = _ -> {};
+  private @TempDir Path folder;
+  private int lostVolumes;
+
+  @BeforeEach
+  void prepare() throws Exception {
+    TestAuthority authority = new TestAuthority("ca");
+    authority.write(folder.resolve("ca.pem"));
+    authority.issue("root", "127.0.0.1").write(folder.resolve("c.pem"), folder.resolve("c.key"));
+    for (String name : List.of("m0", "m1", "m2")) {
+      peers.put(name, List.of(URI.create("https://127.0.0.1:" + FreePorts.next())));
+    }
+    setSize(3);
+  }
+
+  @AfterEach
+  void stopAll() throws Exception {
+    setSize(0);
+    threads.shutdownNow();
+    threads.close();
+    members.values().forEach(EtcdServer::close);
+  }
+
+  @Test
+  void formsAClusterAndReplacesALostVolumeWhileAuthIsEnabled() throws Exception {
+    start("m0", "m1", "m2");
+    enableAuth();
+    long revision = put("m0");
+    long former = member("m0").memberId();
+
+    loseVolume("m0");
+    start("m0");
+
+    assertNotEquals(former, member("m0").memberId());
+    assertEquals(member("m1").clusterId(), member("m0").clusterId());
+    assertEquals(revision, get("m0").getKvs(0).getModRevision());
+    assertEquals(List.of("m0", "m1", "m2"), voters("m0"));
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
+  void keepsARestartedMemberAndShrinksToOneAndGrowsWithOldVolumes() throws Exception {
+    start("m0", "m1", "m2");
+    long id = member("m2").memberId();
+    member("m2").close();
+    start("m2");
+    assertEquals(id, member("m2").memberId());
+
+    // This volume does not record that its member is removed.
+    member("m2").close();
+    setSize(1);
+    member("m1").close();
+    long revision = put("m0");
+    assertEquals(List.of("m0"), voters("m0"));
+
+    setSize(3);
+    Future<?> old = threads.submit(() -> restartOnRequest("m2", EtcdServer.start(config("m2"))));
+    start("m1");
+    old.get();
+    assertEquals(List.of("m0", "m1", "m2"), voters("m2"));
+    assertEquals(revision, get("m2").getKvs(0).getModRevision());
+    try (Stream<Path> files = Files.list(folder.resolve("m2"))) {
+      assertEquals(List.of("member"), files.map(file -> file.getFileName().toString()).toList());
+    }
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
+  void aLostQuorumWaitsForTheOperator() throws Exception {
+    start("m0", "m1", "m2");
+    long revision = put("m2");
+    loseVolume("m0");
+    loseVolume("m1");
+    List<Future<EtcdServer>> empty = List.of(begin("m0"), begin("m1"));
+    Thread.sleep(7_000);
+    assertFalse(empty.stream().anyMatch(Future::isDone) || member("m2").failure().isDone());
+
+    new AutoJoinFiles(folder.resolve("m2")).requestRecovery();
+    restartOnRequest("m2", member("m2"));
+    for (Future<EtcdServer> each : empty) {
+      each.get();
+    }
+    assertEquals(List.of("m0", "m1", "m2"), voters("m2"));
+    assertEquals(revision, get("m0").getKvs(0).getModRevision());
+    assertTrue(put("m1") > revision);
+  }
+
+  private ServerConfig config(String name) throws Exception {
+    URI any = URI.create("https://127.0.0.1:0");
+    Consumer<TlsConfig.Builder> mutual =
+        tls ->
+            tls.certificate(folder.resolve("c.pem"), folder.resolve("c.key"))
+                .trustedCa(folder.resolve("ca.pem"))
+                .clientCertAuth(true);
+    String sizeUrl = folder.resolve("size").toUri().toString();
+    ServerConfig.Builder builder =
+        ServerConfig.builder()
+            .identity(
+                c ->
+                    c.name(name)
+                        .advertiseClientUrls(List.of(any))
+                        .advertisePeerUrls(peers.get(name)))
+            .cluster(c -> c.initialMembers(peers).autoJoin(j -> j.enabled(true).sizeUrl(sizeUrl)))
+            .storage(c -> c.dataDir(folder.resolve(name)).walSegmentBytes(1 << 20))
+            .clients(c -> c.urls(List.of(any)).tls(mutual))
+            .peers(c -> c.urls(peers.get(name)).tls(mutual));
+    settings.accept(builder);
+    return builder.build();
+  }
+
+  private void setSize(int size) throws Exception {
+    Path next = Files.writeString(folder.resolve("size.next"), size + "\n");
+    Files.move(next, folder.resolve("size"), StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  private EtcdServer member(String name) {
+    return java.util.Objects.requireNonNull(members.get(name));
+  }
+
+  private Future<EtcdServer> begin(String name) {
+    return threads.submit(() -> serve(name, config(name)));
+  }
+
+  private EtcdServer serve(String name, ServerConfig config) throws Exception {
+    EtcdServer server = EtcdServer.start(config);
+    members.put(name, server);
+    server.ready().get();
+    return server;
+  }
+
+  private void start(String... names) throws Exception {
+    for (Future<EtcdServer> each : Stream.of(names).map(this::begin).toList()) {
+      each.get();
+    }
+  }
+
+  private EtcdServer restartOnRequest(String name, EtcdServer server) throws Exception {
+    members.put(name, server);
+    var restart = assertInstanceOf(RestartRequiredException.class, server.failure().get());
+    server.close();
+    return serve(name, restart.nextConfig(config(name)));
+  }
+
+  private void loseVolume(String name) throws Exception {
+    member(name).close();
+    Files.move(folder.resolve(name), folder.resolve("lost" + lostVolumes++));
+  }
+
+  private <T> T call(String name, Function<ManagedChannel, T> rpc) throws Exception {
+    var credentials =
+        TlsChannelCredentials.newBuilder()
+            .trustManager(folder.resolve("ca.pem").toFile())
+            .keyManager(folder.resolve("c.pem").toFile(), folder.resolve("c.key").toFile())
+            .build();
+    ManagedChannel channel =
+        NettyChannelBuilder.forAddress(member(name).clientAddresses().getFirst(), credentials)
+            .build();
+    try {
+      return rpc.apply(channel);
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  private long put(String name) throws Exception {
+    PutRequest put = PutRequest.newBuilder().setKey(KEY).build();
+    return call(name, c -> KVGrpc.newBlockingStub(c).put(put)).getHeader().getRevision();
+  }
+
+  private RangeResponse get(String name) throws Exception {
+    RangeRequest range = RangeRequest.newBuilder().setKey(KEY).build();
+    return call(name, c -> KVGrpc.newBlockingStub(c).range(range));
+  }
+
+  /// The sorted names, with a mark on each learner.
+  private List<String> voters(String name) throws Exception {
+    MemberListRequest list = MemberListRequest.newBuilder().setLinearizable(true).build();
+    return call(name, c -> ClusterGrpc.newBlockingStub(c).memberList(list))
+        .getMembersList()
+        .stream()
+        .map(member -> member.getName() + (member.getIsLearner() ? " (learner)" : ""))
+        .sorted()
+        .toList();
+  }
+
+  private void enableAuth() throws Exception {
+    call(
+        "m0",
+        channel -> {
+          var auth = AuthGrpc.newBlockingStub(channel);
+          var noPassword = UserAddOptions.newBuilder().setNoPassword(true);
+          var _ =
+              auth.userAdd(
+                  AuthUserAddRequest.newBuilder().setName("root").setOptions(noPassword).build());
+          var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("root").build());
+          var _ =
+              auth.userGrantRole(
+                  AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+          return auth.authEnable(AuthEnableRequest.getDefaultInstance());
+        });
+  }
+}
