@@ -1,7 +1,8 @@
 /// A whole cluster on one thread: virtual time, seeded faults, every invariant checked.
 ///
 /// The packages: `world` (time, members, faults), `network`, `disk`, `workload` (clients),
-/// `check` (what must hold), `mutant` (faults planted to see the checks fail). Begin with
+/// `check` (what must hold), `mutant` (faults planted to see the checks fail), `autojoin` (a world
+/// of its own for members that join by themselves). Begin with
 /// [dev.etcdj.simulation.SimulationTest] and [dev.etcdj.simulation.world.World].
 ///
 /// The classes of raft, WAL, applier, mvcc, lease and watch are the product's own, wired by its own

@@ -12,8 +12,17 @@ final class ClusterMutants {
   private static final String COUNTED = "tally.result(raft.members().quorum())";
   private static final String PROMOTABLE = "return raft.members().isVoter(id) &&";
 
+  private static final String JOINER = SERVER + "cluster/autojoin/Joiner.java";
+
   static final List<Mutant> ALL =
       List.of(
+          Mutant.ofAutoJoin(
+              "auto-join takes a silent peer for empty", JOINER, "!missing.isEmpty()", "false"),
+          Mutant.ofAutoJoin(
+              "auto-join gives an empty member its former ID",
+              JOINER,
+              "if (listed == id) {",
+              "if (listed != 0) { id = listed;"),
           Mutant.ofRaft(
               "joint quorum counted as simple",
               RAFT + "confchange/Configuration.java",

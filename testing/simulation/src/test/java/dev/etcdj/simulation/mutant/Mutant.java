@@ -11,6 +11,9 @@ public record Mutant(String kind, Catcher catcher, List<Edit> edits) {
     /// Whole members.
     SIMULATION("dev.etcdj.simulation.Seeds"),
 
+    /// Whole members with auto-join.
+    AUTO_JOIN("dev.etcdj.simulation.autojoin.JoinSimulationTest"),
+
     /// Clusters of raft alone. They also enter joint configurations, which no member proposes.
     RAFT("dev.etcdj.raft.cluster.ClusterPropertyTest");
 
@@ -46,6 +49,10 @@ public record Mutant(String kind, Catcher catcher, List<Edit> edits) {
 
   static Mutant ofRaft(String kind, String... fileOriginalReplacement) {
     return new Mutant(kind, Catcher.RAFT, of(kind, fileOriginalReplacement).edits());
+  }
+
+  static Mutant ofAutoJoin(String kind, String... fileOriginalReplacement) {
+    return new Mutant(kind, Catcher.AUTO_JOIN, of(kind, fileOriginalReplacement).edits());
   }
 
   @Override

@@ -89,7 +89,8 @@ public record Scenario(
     return members + (replaces ? 1 : 0);
   }
 
-  private static Limits limits(RandomGenerator random, boolean cutsOften) {
+  /// Small limits, so that short runs reach them.
+  public static Limits limits(RandomGenerator random, boolean cutsOften) {
     boolean tight = random.nextInt(4) == 0;
     return new Limits(
         new Limits.Queues(

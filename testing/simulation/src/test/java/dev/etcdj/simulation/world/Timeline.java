@@ -53,7 +53,7 @@ public final class Timeline {
   /// Advances to the next event and runs it.
   ///
   /// @return false when nothing is left
-  boolean step() {
+  public boolean step() {
     if (size == 0) {
       return false;
     }
