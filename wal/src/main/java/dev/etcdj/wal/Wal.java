@@ -24,6 +24,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The log of one member. Whoever opens it hands it to the writer's thread.
@@ -250,6 +251,16 @@ public final class Wal implements AutoCloseable {
         opened.repaired());
   }
 
+  /// Reads a log that may belong to another process. It is neither locked nor changed.
+  ///
+  /// @param needsData chooses the entries that keep their data
+  /// @throws StorageException on damage other than a torn tail
+  public static WalContents read(
+      FileStore files, Path dir, long segmentBytes, Predicate<Entry> needsData) {
+    var found = LogOpener.read(files, dir, segmentBytes, needsData);
+    return new WalContents(found.snapshot(), found.entries());
+  }
+
   /// The agent that keeps the next segment ready. The log also works when no thread runs it.
   public SegmentPreparer preparer() {
     return preparer;
@@ -277,6 +288,22 @@ public final class Wal implements AutoCloseable {
     if (hardState != null && !hardState.isEmpty()) {
       appendState(hardState);
     }
+  }
+
+  /// Makes an applied entry the point from which etcd reads this log. Durable on return.
+  ///
+  /// etcd skips the entries up to that point, so it does not see them overwrite later ones. If no
+  /// entry follows, it would take such overwritten entries for the end of the log. It starts at the
+  /// last segment whose name is not above the point, so a new segment with that name hides them.
+  public void appendBase(WalSnapshot applied) {
+    checkUsable();
+    long commit = Math.max(state.commit(), applied.index());
+    appendState(new HardState(state.term(), state.vote(), commit));
+    if (applied.index() == lastIndex) {
+      cut(lastIndex);
+    }
+    appendSnapshot(applied, null);
+    makeDurable();
   }
 
   /// A restart ignores a snapshot record that the logged commit has not reached. So the commit that
@@ -351,7 +378,7 @@ public final class Wal implements AutoCloseable {
   void cutWhenDue() {
     if (position + encoder.pendingBytes() >= config.segmentBytes()) {
       checkUsable();
-      cut();
+      cut(lastIndex + 1);
     }
   }
 
@@ -403,13 +430,13 @@ public final class Wal implements AutoCloseable {
   /// Closes the last segment at its length and continues in the next one. The next one gets its
   /// name only when its head is durable, so whenever a crash comes, the last segment has a whole
   /// head.
-  private void cut() {
+  private void cut(long firstIndex) {
     write();
     try {
       tail().file().truncate(position);
       syncTail();
       SegmentPreparer.Prepared next = preparer.take();
-      SegmentName name = new SegmentName(tail().name().sequence() + 1, lastIndex + 1);
+      SegmentName name = new SegmentName(tail().name().sequence() + 1, firstIndex);
       Path path = directory.resolve(name.fileName());
       segments.addLast(new Segment(name, path, next.file()));
       position = 0;

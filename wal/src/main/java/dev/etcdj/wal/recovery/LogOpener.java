@@ -1,6 +1,8 @@
 package dev.etcdj.wal.recovery;
 
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.raft.log.Entry;
 import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.io.FullDisk;
 import dev.etcdj.wal.io.StoredFile;
@@ -14,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Opens a log's directory: locks all segments and reads them. Only when everything is accepted
@@ -31,6 +34,7 @@ public final class LogOpener {
   private final RunningCrc crc = new RunningCrc();
   private final List<Segment> segments = new ArrayList<>();
 
+  private Predicate<Entry> needsData = _ -> true;
   private @Nullable WalRecord lastRecord;
   private long lastRecordOffset;
   private int crcBeforeLastRecord;
@@ -76,8 +80,43 @@ public final class LogOpener {
     }
   }
 
+  /// Reads a log without locking or changing it. A torn tail is ignored.
+  ///
+  /// @param needsData chooses the entries that keep their data
+  /// @throws StorageException when the log is damaged or cannot be read
+  public static LogReplay.Outcome read(
+      FileStore files, Path directory, long segmentBytes, Predicate<Entry> needsData) {
+    LogOpener opener = new LogOpener(files, directory, segmentBytes, false);
+    opener.needsData = needsData;
+    try {
+      opener.openAll(FileStore.Access.READ);
+      LogReplay.Outcome outcome = opener.replay(ReplayLimits.all(Long.MAX_VALUE)).outcome();
+      for (Segment segment : opener.segments) {
+        segment.file().close();
+      }
+      return outcome;
+    } catch (IOException failure) {
+      opener.closeAll(failure);
+      throw new StorageException(directory, -1, "cannot be closed", failure);
+    } catch (RuntimeException | Error failure) {
+      opener.closeAll(failure);
+      throw failure;
+    }
+  }
+
   private Opened open(ReplayLimits limits) {
-    lockAll();
+    openAll(FileStore.Access.WRITE);
+    Replayed found = replay(limits);
+    makeReady(segments.getLast(), found.end(), found.torn());
+    boolean repaired = segments.stream().anyMatch(segment -> files.exists(aside(segment)));
+    return new Opened(found.outcome(), List.copyOf(segments), crc, found.end(), repaired);
+  }
+
+  /// @param end offset behind the last valid record of the last segment
+  /// @param torn whether other bytes than zeros follow
+  private record Replayed(LogReplay.Outcome outcome, long end, boolean torn) {}
+
+  private Replayed replay(ReplayLimits limits) {
     LogReplay replay = new LogReplay(limits, segments.getFirst().name().firstIndex());
     Segment last = segments.getLast();
     long end = 0;
@@ -107,9 +146,7 @@ public final class LogOpener {
       crc.startFrom(crcBeforeLastRecord);
       torn = true;
     }
-    makeReady(last, end, torn);
-    boolean repaired = segments.stream().anyMatch(segment -> files.exists(aside(segment)));
-    return new Opened(outcome, List.copyOf(segments), crc, end, repaired);
+    return new Replayed(outcome, end, torn);
   }
 
   /// Is durable before the tail is cut off and stays as long as its segment, so that no later start
@@ -129,7 +166,8 @@ public final class LogOpener {
     }
   }
 
-  private void lockAll() {
+  /// Segments that are opened for writing are locked.
+  private void openAll(FileStore.Access access) {
     try {
       long expected = -1;
       for (SegmentName name : SegmentName.among(files.list(directory))) {
@@ -139,9 +177,9 @@ public final class LogOpener {
               path, -1, "segment with sequence " + expected, "sequence " + name.sequence());
         }
         expected = name.sequence() + 1;
-        StoredFile file = files.open(path, FileStore.Access.WRITE);
+        StoredFile file = files.open(path, access);
         segments.add(new Segment(name, path, file));
-        if (!file.tryLock()) {
+        if (access == FileStore.Access.WRITE && !file.tryLock()) {
           throw new StorageException(path, -1, "in use by another process");
         }
       }
@@ -178,7 +216,7 @@ public final class LogOpener {
       switch (record) {
         case WalRecord.Checksum(int value) -> chain(value, path, offset);
         case WalRecord.Metadata(var metadata) -> replay.metadata(metadata, path, offset);
-        case WalRecord.LogEntry(var entry) -> replay.entry(entry, path, offset);
+        case WalRecord.LogEntry(var entry) -> replay.entry(trimmed(entry), path, offset);
         case WalRecord.State(var state) -> replay.state(state);
         case WalRecord.Snapshot(var snapshot) -> replay.snapshot(snapshot, path, offset);
       }
@@ -189,6 +227,12 @@ public final class LogOpener {
           path, reader.position(), "a checksum and a metadata record", describe(step));
     }
     return step;
+  }
+
+  private Entry trimmed(Entry entry) {
+    return needsData.test(entry)
+        ? entry
+        : new Entry(entry.term(), entry.index(), entry.type(), Bytes.EMPTY);
   }
 
   private static String describe(Step stop) {
