@@ -2,13 +2,15 @@ package dev.etcdj.etcdutl;
 
 import dev.etcdj.etcdutl.offline.BackupStatus;
 import dev.etcdj.etcdutl.offline.HistoryHash;
+import dev.etcdj.etcdutl.offline.Migration;
 import dev.etcdj.etcdutl.offline.OfflineDefragmentation;
 import dev.etcdj.etcdutl.offline.OfflineException;
 import dev.etcdj.etcdutl.offline.StoreLock;
-import dev.etcdj.etcdutl.offline.StoreSchema;
 import dev.etcdj.server.cluster.version.Version;
+import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.RefetchRequest;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.durable.convert.StorageVersion;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -16,7 +18,6 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -148,7 +149,6 @@ final class UtlCommands {
         description = "Path to the etcd data dir")
     Path dataDir = NO_PATH;
 
-    /// It has no effect, because no migration is ever run.
     @Option(
         names = "--force",
         description =
@@ -164,8 +164,14 @@ final class UtlCommands {
                 + " Format \"X.Y\" for example 3.6.")
     String target = "";
 
+    @Option(
+        names = "--wal-dir",
+        paramLabel = "string",
+        description = "Path to the member's WAL directory, if it is not in the data dir")
+    Path walDir = NO_PATH;
+
     @Override
-    public void run(UtlRoot root) throws UtlFailure, OfflineException {
+    public void run(UtlRoot root) throws UtlFailure, OfflineException, StartException {
       if (!target.matches("[^.]*\\.[^.]*")) {
         throw new UtlFailure(
             UtlFailure.BAD_ARGUMENTS,
@@ -179,20 +185,8 @@ final class UtlCommands {
             UtlFailure.BAD_ARGUMENTS,
             "target version \"%s\" not supported. Minimal \"3.5\"".formatted(target));
       }
-      if (StoreSchema.isOwn(dataDir) && Version.ETCD.startsWith(target + ".")) {
-        LoggerFactory.getLogger(UtlCommands.class)
-            .atInfo()
-            .addKeyValue("storage-version", target)
-            .log("storage version up-to-date");
-        return;
-      }
-      throw new UtlFailure(
-          UtlFailure.ERROR,
-          "a data directory of etcd-j has one schema for all versions and needs no migration;"
-              + " to go on with etcd, take a backup (etcdctl snapshot save) and restore it with"
-              + " etcdutl, and to come from etcd, restore its %s/member/snap/db here (etcdutl-j"
-                  .formatted(dataDir)
-              + " snapshot restore --skip-hash-check)");
+      DataDir dir = walDir.equals(NO_PATH) ? new DataDir(dataDir) : new DataDir(dataDir, walDir);
+      Migration.run(dir, new StorageVersion(major, minor), force, root.timeoutNanos);
     }
 
     private static int versionPart(String text) throws UtlFailure {

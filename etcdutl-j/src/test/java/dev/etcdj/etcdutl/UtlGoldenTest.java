@@ -56,7 +56,9 @@ class UtlGoldenTest {
       }
       assertSame(recorded, theirs);
     }
-    String ours = session(calls, UtlGoldenTest::run);
+    // etcdutl's migrate has no --wal-dir.
+    String ours =
+        session(calls, UtlGoldenTest::run).replaceAll(". +--wal-dir .*the member's WAL.*\n", "");
     assertSame(recorded, ours.replaceAll(". Additional Commands:\n(. {3}.*\n)+.\n", ""));
   }
 
@@ -82,12 +84,16 @@ class UtlGoldenTest {
   }
 
   @Test
-  void aDataDirectoryIsOfThePresentVersionAndOfNoOther() throws Exception {
+  void aDataDirectoryIsMigratedToTheVersionsThatEtcdutlKnows() throws Exception {
     String backup = prepare().getFirst().toString();
     String data = "--data-dir=" + folder.resolve("data");
     assertEquals("= 0", run(List.of("snapshot", "restore", backup, data)));
     assertEquals("= 0", run(List.of("migrate", data, "--target-version=3.7")));
-    assertTrue(run(List.of("migrate", data, "--target-version=3.6")).contains("take a backup"));
+    assertEquals("= 0", run(List.of("migrate", data, "--target-version=3.6")));
+    assertEquals(
+        "! Error: cannot create migration plan: version \"3.8.0\" is not supported\n= 1",
+        run(List.of("migrate", data, "--target-version=3.9")));
+    assertEquals("= 0", run(List.of("migrate", data, "--target-version=3.9", "--force")));
   }
 
   /// The commands are those that etcdutl's own help texts list in the session.

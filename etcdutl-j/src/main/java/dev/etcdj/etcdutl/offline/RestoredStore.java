@@ -13,6 +13,7 @@ import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.mvcc.schema.RevisionKey;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.StoreMap;
+import dev.etcdj.server.durable.snapshot.BackgroundSync;
 import dev.etcdj.server.durable.snapshot.DemandingCommit;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.StoreReplacement;

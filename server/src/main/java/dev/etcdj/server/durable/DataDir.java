@@ -80,10 +80,12 @@ public record DataDir(Path root, Path wal) {
 
   /// Refuses the data directory of an etcd member before anything is written into it.
   ///
-  /// @throws StartException when the store is etcd's own; it says how to take it over
+  /// @throws StartException when the store is etcd's own
   public void requireOwnStore(ServerConfig config) throws StartException {
     if (BboltReader.isBbolt(db())) {
-      throw EtcdsData.refusal(this, config);
+      throw new StartException(
+          "\"%s\" is the data directory of an etcd member, and it was not converted"
+              .formatted(config.storage().dataDir()));
     }
   }
 

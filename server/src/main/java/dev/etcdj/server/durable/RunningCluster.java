@@ -27,4 +27,7 @@ public interface RunningCluster {
 
   /// The term in which a member is now; empty when it does not answer, or is one of etcd's.
   OptionalLong term(Member member, long clusterId);
+
+  /// Those of `members` that respond, and run a release that this server cannot work with.
+  List<Member> tooOld(List<Member> members);
 }

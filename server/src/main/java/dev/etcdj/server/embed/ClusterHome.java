@@ -3,9 +3,9 @@ package dev.etcdj.server.embed;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
-import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.MemoryDisk;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.durable.convert.DirectoryImport;
 import dev.etcdj.server.member.RunningMember;
 import dev.etcdj.server.member.RunningMember.StorageOpener;
 import java.io.IOException;
@@ -64,7 +64,7 @@ final class ClusterHome implements AutoCloseable {
           home.storages.add(disk::open);
           folder = disk.folder();
         } else {
-          home.storages.add(MemberStorage::open);
+          home.storages.add(DirectoryImport::open);
           folder = size == 1 ? dataDir : dataDir.resolve(name(i));
         }
         home.configs.add(home.config(i, folder, settings));

@@ -1,8 +1,8 @@
 package dev.etcdj.server.embed;
 
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.durable.convert.DirectoryImport;
 import dev.etcdj.server.member.RunningMember;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -48,7 +48,7 @@ public final class EtcdServer implements AutoCloseable {
   public static EtcdServer start(ServerConfig config) throws StartException {
     return new EtcdServer(
         config,
-        RunningMember.start(config, RunningMember.SYSTEM_CLOCK, MemberStorage::open),
+        RunningMember.start(config, RunningMember.SYSTEM_CLOCK, DirectoryImport::open),
         () -> {});
   }
 

@@ -93,6 +93,11 @@ class RefetchPromisesTest {
     }
 
     @Override
+    public List<Member> tooOld(List<Member> members) {
+      return List.of();
+    }
+
+    @Override
     public OptionalLong term(Member member, long clusterId) {
       Long term = terms.get(member.id());
       return term == null ? OptionalLong.empty() : OptionalLong.of(term);

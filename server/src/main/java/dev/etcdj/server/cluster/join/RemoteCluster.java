@@ -187,6 +187,11 @@ public record RemoteCluster(PeerClient client) implements MemberStorage.Joining 
     }
   }
 
+  boolean runsTooOld(Member member) {
+    PeerVersions versions = versions(member, JOIN_NANOS);
+    return versions != null && isTooOld(versions.server());
+  }
+
   private static boolean isTooOld(@Nullable ReleaseNumber version) {
     return version != null && version.compareTo(OLDEST) < 0;
   }

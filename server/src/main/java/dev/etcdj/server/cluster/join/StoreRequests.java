@@ -51,6 +51,11 @@ record StoreRequests(PeerClient client) implements RunningCluster {
             .formatted(refusals));
   }
 
+  @Override
+  public List<Member> tooOld(List<Member> members) {
+    return members.stream().filter(new RemoteCluster(client)::runsTooOld).toList();
+  }
+
   private Copy copyFrom(String url, long clusterId, OutputStream out)
       throws RequestFailed, IOException, StartException {
     ByteBuffer copy = ask(url, COPY_NANOS, StoreRoute.OPEN, clusterId);

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 /// attributes and the cluster version. A log can still hold them after an upgrade from 3.5.
 ///
 /// Source: `Request` in etcd 3.6 api/etcdserverpb/etcdserver.proto; server/etcdserver/apply_v2.go.
-final class V2Requests {
+public final class V2Requests {
   private static final int ID_TAG = 1 << 3 | WireFormat.WIRETYPE_VARINT;
   private static final int METHOD = 2;
   private static final int PATH = 3;
@@ -31,7 +31,7 @@ final class V2Requests {
 
   /// Whether the entry is a v2 request. Each begins with its id and its method, and a v3 request
   /// has no field with the method's number.
-  static boolean isV2(byte[] data) throws IOException {
+  public static boolean isV2(byte[] data) throws IOException {
     if (data.length == 0 || data[0] != ID_TAG) {
       return false;
     }

@@ -1,4 +1,4 @@
-package dev.etcdj.etcdutl.offline;
+package dev.etcdj.server.durable.snapshot;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 
 /// Syncs a large file again and again while others write it. Left alone, the system would begin
 /// with the disk's part of the work when theirs is done.
-final class BackgroundSync implements AutoCloseable {
+public final class BackgroundSync implements AutoCloseable {
   private static final long PAUSE_MILLIS = 20;
 
   private final FileChannel channel;
@@ -19,7 +19,7 @@ final class BackgroundSync implements AutoCloseable {
   private final FutureTask<Void> syncing = new FutureTask<>(this::run);
 
   /// @param file exists already
-  BackgroundSync(Path file) throws IOException {
+  public BackgroundSync(Path file) throws IOException {
     this.channel = FileChannel.open(file, StandardOpenOption.READ);
     Thread.ofPlatform().name("sync").daemon().start(syncing);
   }
@@ -37,7 +37,7 @@ final class BackgroundSync implements AutoCloseable {
   /// Returns when everything that was written is durable.
   ///
   /// @throws IOException when something was not, now or before
-  void finish() throws IOException {
+  public void finish() throws IOException {
     written.countDown();
     try {
       syncing.get();

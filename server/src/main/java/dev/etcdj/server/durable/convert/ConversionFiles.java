@@ -1,0 +1,92 @@
+package dev.etcdj.server.durable.convert;
+
+import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.StartException;
+import dev.etcdj.wal.io.FullDisk;
+import dev.etcdj.wal.io.RealFileStore;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// The file operations that both directions of a conversion use.
+final class ConversionFiles {
+  private static final Logger LOG = LoggerFactory.getLogger(ConversionFiles.class);
+
+  /// Both programs delete files with this prefix when they start. etcd 3.6 would refuse to start
+  /// with a directory whose name begins with `db.tmp`.
+  static final String TEMPORARY = "tmp-convert";
+
+  private ConversionFiles() {}
+
+  static void requireSpace(Path folder, long bytes) throws StartException {
+    FullDisk full = FullDisk.look(new RealFileStore(), folder, bytes);
+    if (full != null) {
+      throw new StartException(full + " for the conversion");
+    }
+  }
+
+  /// Syncs `file`, renames it over `target`, and syncs the directory.
+  static void replace(Path target, Path file) throws IOException {
+    sync(file);
+    Files.move(file, target, StandardCopyOption.ATOMIC_MOVE);
+    sync(target.resolveSibling("."));
+  }
+
+  private static void sync(Path path) throws IOException {
+    try (FileChannel channel = FileChannel.open(path)) {
+      channel.force(true);
+    }
+  }
+
+  /// Gives `file` the owner and group of `model`, so that a member can still open its files after
+  /// root has converted them.
+  static void copyOwner(Path model, Path file) throws IOException {
+    PosixFileAttributes wanted = Files.readAttributes(model, PosixFileAttributes.class);
+    PosixFileAttributeView view = Files.getFileAttributeView(file, PosixFileAttributeView.class);
+    if (view.readAttributes().owner().equals(wanted.owner())) {
+      return;
+    }
+    try {
+      view.setOwner(wanted.owner());
+      view.setGroup(wanted.group());
+    } catch (FileSystemException notPermitted) {
+      LOG.atWarn()
+          .addKeyValue("path", file)
+          .addKeyValue("owner", wanted.owner())
+          .log("cannot give a new file the owner of the store");
+    }
+  }
+
+  /// Deletes files beside the store that neither program needs, so a failure is only logged.
+  static void removeUnused(DataDir dir, String glob) {
+    try (DirectoryStream<Path> unused = Files.newDirectoryStream(dir.snap(), glob)) {
+      for (Path path : unused) {
+        if (Files.isDirectory(path)) {
+          try (DirectoryStream<Path> contents = Files.newDirectoryStream(path)) {
+            for (Path file : contents) {
+              Files.delete(file);
+            }
+          }
+        }
+        Files.delete(path);
+      }
+    } catch (IOException e) {
+      LOG.atWarn().addKeyValue("error", e.toString()).log("cannot delete an unused file");
+    }
+  }
+
+  /// The text of a failure. A [FileSystemException] may have only a path as its message.
+  static String reason(Exception failure) {
+    return failure instanceof FileSystemException || failure.getMessage() == null
+        ? failure.toString()
+        : failure.getMessage();
+  }
+}

@@ -1,0 +1,185 @@
+package dev.etcdj.server.durable.convert;
+
+import dev.etcdj.mvcc.backend.Backend;
+import dev.etcdj.mvcc.backend.BackendOptions;
+import dev.etcdj.mvcc.backend.Bucket;
+import dev.etcdj.mvcc.backend.LmdbBackend;
+import dev.etcdj.mvcc.backend.LmdbOptions;
+import dev.etcdj.mvcc.backend.ReadView;
+import dev.etcdj.mvcc.bbolt.BboltReader;
+import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.MemberStorage;
+import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.durable.StoreMap;
+import dev.etcdj.server.durable.snapshot.BackgroundSync;
+import dev.etcdj.server.durable.snapshot.SnapshotFiles;
+import dev.etcdj.server.durable.snapshot.SnapshotStore;
+import dev.etcdj.server.durable.snapshot.StoreReplacement;
+import dev.etcdj.server.membership.Member;
+import dev.etcdj.server.membership.MemberIds;
+import dev.etcdj.server.statemachine.agent.AgentThreads;
+import dev.etcdj.server.statemachine.agent.FunctionAgent;
+import dev.etcdj.server.statemachine.agent.Wakeup;
+import dev.etcdj.wal.io.RealFileStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Converts etcd's data directory when a member starts on it. The new store is built in a temporary
+/// directory and renamed over etcd's. Nothing else of etcd's is written, not even the WAL.
+public final class DirectoryImport {
+  private static final Logger LOG = LoggerFactory.getLogger(DirectoryImport.class);
+
+  /// Commits are not synced here, and small ones need less memory.
+  private static final long BATCH_BYTES = 2 << 20;
+
+  private final ServerConfig config;
+  private final DataDir dir;
+  private final LongSupplier nanoClock;
+  private final MemberStorage.Joining peers;
+
+  private DirectoryImport(
+      ServerConfig config, LongSupplier nanoClock, MemberStorage.Joining peers) {
+    this.config = config;
+    this.dir = DataDir.of(config.storage());
+    this.nanoClock = nanoClock;
+    this.peers = peers;
+  }
+
+  /// Opens a member's storage as [MemberStorage#open] does, and converts it first if it is etcd's.
+  ///
+  /// @throws StartException with one line for the operator
+  public static MemberStorage open(
+      ServerConfig config, BackendOptions options, long logBytes, MemberStorage.Joining peers)
+      throws StartException {
+    DataDir dir = DataDir.of(config.storage());
+    if (!BboltReader.isBbolt(dir.db())) {
+      return MemberStorage.open(config, options, logBytes, peers);
+    }
+    // The lock is kept until the member holds the WAL. An etcd that started in between would run on
+    // the file that was replaced.
+    try (BboltLock store = BboltLock.tryTake(dir.db())) {
+      try (WalLock wal = store == null ? null : WalLock.tryTake(dir.wal())) {
+        if (wal == null) {
+          throw new StartException("it is in use by another process: stop etcd first");
+        }
+        new DirectoryImport(config, options.nanoClock(), peers).run();
+      } catch (StartException
+          | IOException
+          | StorageException
+          | IllegalArgumentException
+          | CompletionException e) {
+        throw new StartException(
+            "cannot convert etcd's data directory \"%s\": %s"
+                .formatted(dir.root(), ConversionFiles.reason(e)),
+            e);
+      }
+      return MemberStorage.open(config, options, logBytes, peers);
+    }
+  }
+
+  private void run() throws StartException, IOException {
+    long began = nanoClock.getAsLong();
+    try (EtcdDirectory etcd = EtcdDirectory.read(dir, config.storage().walSegmentBytes())) {
+      MemberStorage.requireFewLearners(etcd.rows().members(), config);
+      requireNoOldPeer(etcd);
+      etcd.rows().setStorageVersion(null);
+      StoreDigest digest = StoreDigest.of(etcd.rows());
+      ConversionFiles.removeUnused(dir, "{tmp*,db.tmp*}");
+      ConversionFiles.requireSpace(dir.snap(), digest.neededBytes());
+      LOG.atInfo()
+          .addKeyValue("path", etcd.file())
+          .addKeyValue("storage-version", etcd.version().toString())
+          .addKeyValue("index", etcd.rows().consistentIndex())
+          .addKeyValue("total-bytes", digest.bytes())
+          .addKeyValue("needed-bytes", digest.neededBytes())
+          .log("converting etcd's store");
+      Path building = dir.snap().resolve(ConversionFiles.TEMPORARY);
+      try {
+        build(etcd, digest, building);
+        ConversionFiles.replace(dir.db(), building.resolve("db"));
+      } finally {
+        ConversionFiles.removeUnused(dir, ConversionFiles.TEMPORARY);
+      }
+      ConversionFiles.removeUnused(dir, "{*.snap,watermarks}");
+      LOG.atInfo()
+          .addKeyValue("path", dir.db())
+          .addKeyValue("verified", digest.toString())
+          .addKeyValue("took", (nanoClock.getAsLong() - began) / 1_000_000 + "ms")
+          .log("converted etcd's store");
+    }
+  }
+
+  private void requireNoOldPeer(EtcdDirectory etcd) throws StartException {
+    List<Member> old =
+        etcd.needsWholeCluster() ? peers.running().tooOld(etcd.rows().members()) : List.of();
+    if (!old.isEmpty()) {
+      throw new StartException(
+          ("member %s still runs etcd 3.5, which cannot share a cluster with etcd-j: upgrade the"
+                  + " cluster to etcd 3.6 first, or stop all members and swap them at once")
+              .formatted(MemberIds.hex(old.getFirst().id())));
+    }
+  }
+
+  private void build(EtcdDirectory etcd, StoreDigest digest, Path folder) throws IOException {
+    new RealFileStore().createDirectories(folder);
+    Wakeup wakeup = new Wakeup();
+    BackendOptions options = BackendOptions.of(nanoClock, wakeup).withBatchBytes(BATCH_BYTES);
+    LmdbOptions lmdb = StoreMap.forFile(etcd.file()).withUnsafeNoFsync(true);
+    try (Backend backend = LmdbBackend.open(folder, lmdb, options);
+        // The next use of the backend throws whatever ended a commit.
+        AgentThreads threads = new AgentThreads(_ -> {});
+        BackgroundSync sync = new BackgroundSync(folder.resolve("db"))) {
+      threads.drive(new FunctionAgent("commit", backend::doWork, backend::nanosUntilDue), wakeup);
+      Source source = new Source(etcd, new ConversionProgress(digest.bytes()));
+      new StoreReplacement(backend, source, () -> {}).checkingKeys().run();
+      try (ReadView view = backend.read()) {
+        digest.verify(StoreRows.of(view), folder.resolve("db"));
+      }
+      sync.finish();
+    }
+  }
+
+  /// etcd's rows in the form that [StoreReplacement] reads.
+  private record Source(EtcdDirectory etcd, ConversionProgress progress)
+      implements SnapshotStore.Contents {
+    @Override
+    public SnapshotStore.Rows rows(Bucket bucket) {
+      SnapshotStore.Rows edited = etcd.rows().editedRows(bucket);
+      return edited != null
+          ? edited
+          : new Counted(SnapshotFiles.contents(etcd.reader()).rows(bucket), progress);
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  private record Counted(SnapshotStore.Rows rows, ConversionProgress progress)
+      implements SnapshotStore.Rows {
+    @Override
+    public boolean next() {
+      boolean found = rows.next();
+      if (found) {
+        progress.copied((long) key().length + value().length);
+      }
+      return found;
+    }
+
+    @Override
+    public byte[] key() {
+      return rows.key();
+    }
+
+    @Override
+    public byte[] value() {
+      return rows.value();
+    }
+  }
+}

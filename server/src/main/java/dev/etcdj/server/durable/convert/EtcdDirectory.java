@@ -1,0 +1,153 @@
+package dev.etcdj.server.durable.convert;
+
+import dev.etcdj.mvcc.backend.Bucket;
+import dev.etcdj.mvcc.bbolt.BboltReader;
+import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.raft.log.Entry;
+import dev.etcdj.raft.log.EntryType;
+import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.statemachine.wire.V2Requests;
+import dev.etcdj.wal.Wal;
+import dev.etcdj.wal.WalContents;
+import dev.etcdj.wal.io.FileStore;
+import dev.etcdj.wal.io.RealFileStore;
+import dev.etcdj.wal.record.WalSnapshot;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The state that etcd would recover from its data directory. Reading it changes nothing.
+///
+/// @param file the store, or a snapshot that etcd had received and not yet installed
+/// @param reader reads `file`
+/// @param rows those of `file`, with the corrections that the WAL and the v2 store call for
+/// @param version the storage version
+record EtcdDirectory(Path file, BboltReader reader, StoreRows rows, StorageVersion version)
+    implements AutoCloseable {
+
+  /// The cluster version of any release until the first leader has reached all members.
+  private static final StorageVersion UNDECIDED = new StorageVersion(3, 0);
+
+  /// @throws StartException with the reason why the directory cannot be converted
+  /// @throws StorageException if a file is damaged
+  static EtcdDirectory read(DataDir dir, long walSegmentBytes) throws StartException, IOException {
+    FileStore files = new RealFileStore();
+    WalContents log =
+        Wal.exists(files, dir.wal())
+            ? Wal.read(files, dir.wal(), walSegmentBytes, EtcdDirectory::changesMembership)
+            : null;
+    Path file = newestStore(dir, log == null ? 0 : log.snapshot().index());
+    BboltReader reader = BboltReader.open(file);
+    try {
+      StoreRows rows = StoreRows.of(reader);
+      StorageVersion version = version(rows);
+      if (rows.consistentIndex() == 0) {
+        clearUnused(reader, rows, dir);
+      } else {
+        align(rows, log, dir);
+      }
+      return new EtcdDirectory(file, reader, rows, version);
+    } catch (StartException | IOException | RuntimeException e) {
+      reader.close();
+      throw e;
+    }
+  }
+
+  private static boolean changesMembership(Entry entry) {
+    return entry.type() != EntryType.NORMAL || isV2(entry);
+  }
+
+  static boolean isV2(Entry entry) {
+    try {
+      return entry.type() == EntryType.NORMAL && V2Requests.isV2(entry.data().unsafeArray());
+    } catch (IOException e) {
+      throw new IllegalArgumentException("entry " + entry.index() + " does not decode", e);
+    }
+  }
+
+  /// etcd logs a leader's snapshot before it renames that file to `db`.
+  private static Path newestStore(DataDir dir, long snapshotIndex) {
+    Path received = dir.snap().resolve("%016x.snap.db".formatted(snapshotIndex));
+    try (BboltReader store = BboltReader.open(dir.db())) {
+      boolean behind = StoreRows.of(store).consistentIndex() < snapshotIndex;
+      if (behind && !Files.exists(received)) {
+        throw new StorageException(
+            received, -1, "is missing, and the store is older than the WAL's last snapshot");
+      }
+      return behind ? received : dir.db();
+    }
+  }
+
+  private static StorageVersion version(StoreRows rows) throws StartException {
+    StorageVersion stored = rows.storageVersion();
+    StorageVersion cluster = rows.clusterVersion();
+    boolean decided = cluster != null && !cluster.equals(UNDECIDED);
+    // etcd writes the storage version a moment after the cluster version.
+    StorageVersion version =
+        stored != null ? stored : cluster != null && decided ? cluster : StorageVersion.OLDEST;
+    if (version.isAfter(StorageVersion.NEWEST)) {
+      throw new StartException(
+          "storage version \"%s\" is not supported: downgrade etcd to %s first"
+              .formatted(version.full(), StorageVersion.NEWEST));
+    }
+    if (StorageVersion.OLDEST.isAfter(version)
+        || (rows.consistentIndex() > 0 && rows.term() == 0)) {
+      throw new StartException(
+          "it is older than etcd 3.5: upgrade etcd to 3.6 first, one minor version at a time");
+    }
+    return version;
+  }
+
+  /// etcd writes a few rows before it applies an entry. The WAL is applied to an empty store.
+  private static void clearUnused(BboltReader reader, StoreRows rows, DataDir dir)
+      throws StartException {
+    if (reader.cursor(Bucket.KEY.text()).next()) {
+      throw new StartException(dir.db() + " has keys but no consistent index");
+    }
+    List.of(Bucket.values()).forEach(rows::clear);
+  }
+
+  /// Checks that the WAL continues the store, and takes from it what the store may have wrong.
+  private static void align(StoreRows rows, @Nullable WalContents log, DataDir dir)
+      throws StartException, IOException {
+    if (log == null) {
+      throw new StartException(
+          "%s holds data but %s holds no WAL: check --wal-dir".formatted(dir.db(), dir.wal()));
+    }
+    WalSnapshot snapshot = log.snapshot();
+    rows.setTerm(termAt(rows.consistentIndex(), snapshot, log.entries()));
+    if (rows.storageVersion() == null && StorageVersion.OLDEST.equals(rows.clusterVersion())) {
+      V2Membership.replace(
+          rows,
+          snapshot.index() == 0 ? null : SnapFile.read(SnapFile.path(dir.snap(), snapshot)),
+          log.entries());
+    }
+  }
+
+  /// The term of the entry at a store's consistent index.
+  ///
+  /// @param entries all that follow `snapshot`
+  /// @throws StartException if the WAL does not have that entry
+  static long termAt(long index, WalSnapshot snapshot, List<Entry> entries) throws StartException {
+    long offset = index - snapshot.index();
+    if (offset < 0 || offset > entries.size()) {
+      throw new StartException(
+          "the store ends at index %d, but the WAL goes from index %d to %d"
+              .formatted(index, snapshot.index(), snapshot.index() + entries.size()));
+    }
+    return offset == 0 ? snapshot.term() : entries.get((int) offset - 1).term();
+  }
+
+  /// Whether other members may run a release that this server cannot work with.
+  boolean needsWholeCluster() {
+    return version.equals(StorageVersion.OLDEST) && rows.members().size() > 1;
+  }
+
+  @Override
+  public void close() {
+    reader.close();
+  }
+}
