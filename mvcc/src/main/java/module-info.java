@@ -3,6 +3,7 @@
 module dev.etcdj.mvcc {
   requires transitive dev.etcdj.proto;
   requires lmdbjava;
+  requires com.github.luben.zstd_jni;
   requires static transitive org.jspecify;
 
   exports dev.etcdj.mvcc;

@@ -306,12 +306,12 @@ public final class KvStore implements AutoCloseable {
     return state.index().bytes();
   }
 
-  /// What one version of a key takes in the store on average, or more: a revision that changed
+  /// What one version of a key takes on average, uncompressed, or more: a revision that changed
   /// several keys counts as one.
   public long bytesPerVersion() {
     StoreState now = state;
     long versions = Math.max(keyCount(), now.revision() - Math.max(0, now.compacted()));
-    return backend.sizeInUseBytes() / Math.max(1, versions);
+    return backend.logicalSizeBytes() / Math.max(1, versions);
   }
 
   /// Opens a write. Apply loop only; one at a time.

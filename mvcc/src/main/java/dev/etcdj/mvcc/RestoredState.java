@@ -3,8 +3,8 @@ package dev.etcdj.mvcc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.etcdj.mvcc.backend.Backend;
-import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
+import dev.etcdj.mvcc.backend.RowHead;
 import dev.etcdj.mvcc.compaction.CompactionMarks;
 import dev.etcdj.mvcc.index.KeyIndex;
 import dev.etcdj.mvcc.schema.KeyRows;
@@ -20,7 +20,8 @@ import java.util.Map;
 /// @param revision the current revision (KV-107)
 record RestoredState(KeyIndex index, long revision, CompactionMarks marks) {
 
-  /// Reads all rows and attaches the live keys to their leases, in the order of the puts.
+  /// Reads the heads of all rows and attaches the live keys to their leases, in the order of the
+  /// puts.
   ///
   /// @param mostIndexBytes memory for the index
   /// @throws StorageException if a row cannot be read, or the index takes more
@@ -29,7 +30,7 @@ record RestoredState(KeyIndex index, long revision, CompactionMarks marks) {
     CompactionMarks marks;
     try (ReadView view = backend.read()) {
       marks = CompactionMarks.read(view);
-      view.scanLent(Bucket.KEY, new byte[0], null, loader);
+      view.scanHeads(new byte[0], null, loader);
     }
     loader.index.trim();
     loader.leaseOf.forEach(
@@ -43,7 +44,7 @@ record RestoredState(KeyIndex index, long revision, CompactionMarks marks) {
     return new RestoredState(loader.index, revision, marks);
   }
 
-  private static final class Loader implements ReadView.LentVisitor {
+  private static final class Loader implements ReadView.HeadVisitor {
     private final KeyIndex index = new KeyIndex();
     private final Map<ByteString, Long> leaseOf = new LinkedHashMap<>();
     private final long mostIndexBytes;
@@ -54,11 +55,11 @@ record RestoredState(KeyIndex index, long revision, CompactionMarks marks) {
     }
 
     @Override
-    public boolean visit(byte[] row, byte[] value, int length) {
-      WireKeyValue kv = KeyRows.parse(row, value, length);
+    public boolean visit(byte[] row, RowHead head) {
+      WireKeyValue kv = KeyRows.parse(row, head.bytes(), head.length());
       boolean tombstone = RevisionKey.isTombstone(row);
       lastMain = RevisionKey.main(row);
-      if (length == 0 && !tombstone) {
+      if (head.length() == 0 && !tombstone) {
         // Only carries a revision.
         index.load(new byte[0], lastMain, (int) RevisionKey.sub(row), lastMain, 1);
         return true;

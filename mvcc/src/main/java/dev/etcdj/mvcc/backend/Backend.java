@@ -63,8 +63,13 @@ public interface Backend extends AutoCloseable {
   /// Bytes in use: without free pages.
   long sizeInUseBytes();
 
+  /// Bytes that would be in use if no value were compressed.
+  default long logicalSizeBytes() {
+    return sizeInUseBytes();
+  }
+
   /// Rewrites everything without free pages, so that the file takes no more than is in use, and
-  /// goes on with that. Any thread; slow; one at a time.
+  /// goes on with that, in the newest [StoreFormat]. Any thread; slow; one at a time.
   ///
   /// Reads and commits go on meanwhile. A crash at any moment leaves the old file or the new one,
   /// with everything that was committed.

@@ -254,6 +254,17 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   }
 
   @Override
+  public final long logicalSizeBytes() {
+    Engine.DurableState disk = state.disk;
+    return disk.usedBytes() + disk.savedBytes();
+  }
+
+  /// The format in which rows are stored now.
+  public final StoreFormat format() {
+    return state.engine.format();
+  }
+
+  @Override
   public final long nanosUntilDue() {
     lock.lock();
     try {

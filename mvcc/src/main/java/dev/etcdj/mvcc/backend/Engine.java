@@ -2,6 +2,7 @@ package dev.etcdj.mvcc.backend;
 
 import dev.etcdj.proto.check.StorageException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,8 @@ interface Engine {
 
   /// In use beyond this many bytes, clients should be refused, so that what frees room still fits.
   long comfortableBytes();
+
+  StoreFormat format();
 
   /// Where the bytes are, for messages.
   Path file();
@@ -65,7 +68,8 @@ interface Engine {
   /// @param id grows by one with each commit
   /// @param fileBytes bytes the file takes
   /// @param usedBytes of which in use
-  record DurableState(long id, long fileBytes, long usedBytes) {}
+  /// @param savedBytes by how much compression has made the values smaller
+  record DurableState(long id, long fileBytes, long usedBytes, long savedBytes) {}
 
   /// How a commit ended.
   sealed interface Outcome {}
@@ -89,6 +93,9 @@ interface Engine {
 
     /// The pairs with key ≥ `from`; to be closed before [#release].
     RowCursor scan(Bucket bucket, byte[] from);
+
+    /// See [ReadView#dictionaries].
+    List<byte[]> dictionaries();
 
     void release();
   }

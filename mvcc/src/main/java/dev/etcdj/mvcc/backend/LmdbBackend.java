@@ -21,10 +21,11 @@ public final class LmdbBackend extends BatchedBackend {
     return new LmdbBackend(LmdbEngine.open(directory, lmdb, options.nanoClock()), options);
   }
 
-  /// Loads LMDB's native code, which the first [#open] would do otherwise: a fifth of a member's
+  /// Loads the native code, which the first [#open] would do otherwise: a fifth of a member's
   /// start, that another thread can take. Never fails.
   public static void preload() {
     LmdbLibrary.preload();
+    ZstdLibrary.preload();
   }
 
   /// Keeps `directory` from being opened by anybody, while its files are replaced.

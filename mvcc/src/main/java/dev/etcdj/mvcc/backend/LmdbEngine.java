@@ -29,7 +29,7 @@ final class LmdbEngine implements Engine {
   private final LmdbFile lmdb;
   private final ReaderPool readers;
   private final LmdbWriter writer;
-  private final Fragmentation fragmentation;
+
   private final LongSupplier nanoClock;
   private final FileStore disk;
 
@@ -55,7 +55,6 @@ final class LmdbEngine implements Engine {
     this.nanoClock = nanoClock;
     this.writer = new LmdbWriter(lmdb, nanoClock);
     this.durableState = measure();
-    this.fragmentation = new Fragmentation(durableState);
   }
 
   static LmdbEngine open(Path directory, LmdbOptions options, LongSupplier nanoClock) {
@@ -91,10 +90,10 @@ final class LmdbEngine implements Engine {
           BackendSpace.Kind.DISK_FULL,
           "its disk is full: %d bytes free, %d needed".formatted(usable, needed));
     }
-    boolean unread = openSnapshots() == 0;
+
     CommitTimes times;
     try {
-      times = writer.commit(memtable, fragmentation.splits());
+      times = writer.commit(memtable);
     } catch (LmdbException | IllegalArgumentException e) { // the latter: a code it has no name for
       BackendSpace.Kind full = whatIsFull(e);
       if (full != null) {
@@ -105,7 +104,7 @@ final class LmdbEngine implements Engine {
     writtenBytes += memtable.bytes;
     DurableState now = measure();
     durableState = now;
-    fragmentation.committed(now, unread);
+
     readers.idleBelow(now.id());
     return new Committed(now, times);
   }
@@ -139,7 +138,11 @@ final class LmdbEngine implements Engine {
       }
       long pageBytes = lmdb.pageBytes();
       long used = lmdb.pagesUsed(reader.txn());
-      return new DurableState(reader.id(), lmdb.pagesEverUsed() * pageBytes, used * pageBytes);
+      return new DurableState(
+          reader.id(),
+          lmdb.pagesEverUsed() * pageBytes,
+          used * pageBytes,
+          lmdb.savedBytes(reader.txn()));
     } catch (LmdbException e) {
       throw failure("cannot be measured", e);
     } finally {
@@ -215,6 +218,7 @@ final class LmdbEngine implements Engine {
   private void unpin() {
     if (pins.decrementAndGet() == 0) {
       readers.end();
+      writer.close();
       lmdb.close();
       released = true;
     }
@@ -250,6 +254,11 @@ final class LmdbEngine implements Engine {
   }
 
   @Override
+  public StoreFormat format() {
+    return lmdb.format();
+  }
+
+  @Override
   public Path file() {
     return file;
   }
@@ -257,7 +266,8 @@ final class LmdbEngine implements Engine {
   @Override
   public Engine successor() {
     lmdb.removeCopies();
-    long needed = durableState.usedBytes() + COMMIT_SLACK_BYTES;
+    long grown = lmdb.compresses() ? 0 : durableState.savedBytes();
+    long needed = durableState.usedBytes() + grown + COMMIT_SLACK_BYTES;
     long usable = usableBytes();
     if (usable < needed) {
       throw new StorageException(

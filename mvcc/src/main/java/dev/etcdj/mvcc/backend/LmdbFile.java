@@ -16,11 +16,13 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.lmdbjava.Dbi;
@@ -32,7 +34,7 @@ import org.lmdbjava.PutFlags;
 import org.lmdbjava.Stat;
 import org.lmdbjava.Txn;
 
-/// An open LMDB environment with a database for each bucket, and two for the backend's own use.
+/// An open LMDB environment with a database for each bucket, and some for the backend's own use.
 ///
 /// Keys and values go in and out of LMDB as direct buffers: a byte array would be copied through
 /// native memory of its own for each call.
@@ -45,22 +47,20 @@ final class LmdbFile {
   private static final int READERS_HEAD_BYTES = 4096;
   private static final int READER_BYTES = 64;
 
-  /// Holds `format` → `2` or `2.1`, and a row that is written to make a commit count.
+  /// Holds the rows `format`, `saved`, and one that is written to make a commit count.
   private static final String OWN = "etcdj";
 
   /// See [Pieces].
   private static final String PIECES = "pieces";
 
+  /// See [Blobs].
+  static final String BLOBS = "blobs";
+
   private static final byte[] FORMAT = {'f', 'o', 'r', 'm', 'a', 't'};
   private static final byte[] TOUCHED = {'t', 'o', 'u', 'c', 'h', 'e', 'd'};
-  private static final byte[] VERSION = {'2'};
 
-  /// Has held [Pieces], which who knows format 2 alone would take for damage. Not `3`, of which one
-  /// turned bit makes `1`.
-  private static final byte[] VERSION_SPLIT = {'2', '.', '1'};
-
-  /// Its values have no checksums, and get none.
-  private static final byte[] VERSION_1 = {'1'};
+  /// By how many bytes compression has made the values smaller: 8 bytes, big-endian.
+  private static final byte[] SAVED = {'s', 'a', 'v', 'e', 'd'};
 
   private static final int MODE = 0600;
   private static final FileAttribute<?> OWNER_ONLY =
@@ -76,10 +76,15 @@ final class LmdbFile {
   private final Dbi<ByteBuffer> main;
 
   private final Dbi<ByteBuffer> own;
-  private final Dbi<ByteBuffer> pieces;
+
+  /// The databases that only some formats have, by name.
+  private final Map<String, Dbi<ByteBuffer>> optional = new HashMap<>();
+
+  private final Dictionaries dictionaries = new Dictionaries();
   private final Map<Bucket, Dbi<ByteBuffer>> dbis = new EnumMap<>(Bucket.class);
+  private final ByteBuffer savedKey = direct(SAVED);
   private final int pageBytes;
-  private final int checksumBytes;
+  private final StoreFormat format;
 
   /// Told when a row turns out to be damaged. Set once, when the file is open; read by readers.
   private volatile Consumer<StorageException> damage = _ -> {};
@@ -114,14 +119,19 @@ final class LmdbFile {
       pageBytes = databases.pageSize;
       boolean create = created || databases.entries == 0;
       own = create ? create(txn, OWN) : openOwn(txn);
+      if (create) {
+        set(txn, FORMAT, StoreFormat.V3.text().getBytes(ISO_8859_1));
+      }
+      format = readFormat(txn);
       for (Bucket bucket : Bucket.values()) {
         dbis.put(bucket, create(txn, bucket.text()));
       }
-      pieces = create(txn, PIECES);
-      if (create) {
-        set(txn, FORMAT, VERSION);
+      for (String name : isPacked() ? List.of(BLOBS, DictionaryRows.DATABASE) : List.of(PIECES)) {
+        optional.put(name, create(txn, name));
       }
-      checksumBytes = hasChecksums(txn) ? Integer.BYTES : 0;
+      if (isPacked()) {
+        DictionaryRows.load(this, txn);
+      }
       txn.commit();
     } catch (LmdbException e) {
       throw failure("cannot be opened", e);
@@ -139,6 +149,7 @@ final class LmdbFile {
         LmdbFileCheck.check(file, options.mapBytes());
       }
       LmdbLibrary.load(directory);
+      ZstdLibrary.load(directory);
       LmdbFile lmdb = open(new Names(file, file), lock, options, created);
       sync(directory);
       return lmdb;
@@ -248,7 +259,7 @@ final class LmdbFile {
     try {
       return Env.create()
           .setMapSize(options.mapBytes())
-          .setMaxDbs(Bucket.values().length + 2)
+          .setMaxDbs(Bucket.values().length + 3)
           .setMaxReaders(options.maxReaders())
           .open(file.toFile(), MODE, flags.toArray(EnvFlags[]::new));
     } catch (LmdbException e) {
@@ -269,37 +280,47 @@ final class LmdbFile {
     }
   }
 
-  private boolean hasChecksums(Txn<ByteBuffer> txn) {
+  private StoreFormat readFormat(Txn<ByteBuffer> txn) {
     ByteBuffer value = own.get(txn, direct(FORMAT));
-    byte[] found = value == null ? new byte[0] : copy(value);
-    boolean checksums = Arrays.equals(found, VERSION) || Arrays.equals(found, VERSION_SPLIT);
-    if (!checksums && !Arrays.equals(found, VERSION_1)) {
-      String text = new String(found, ISO_8859_1);
-      throw new StorageException(
-          file,
-          -1,
-          "was written in format '"
-              + text
-              + "', by a newer version: this one knows formats 1, 2 and 2.1");
+    String found = value == null ? "" : new String(copy(value), ISO_8859_1);
+    for (StoreFormat known : StoreFormat.values()) {
+      if (known.text().equals(found)) {
+        return known;
+      }
     }
-    return checksums;
+    throw new StorageException(
+        file,
+        -1,
+        "was written in format '"
+            + found
+            + "', by a newer version: this one knows formats 1, 2, 2.1 and 3.0");
   }
 
   /// Changes a row of our own.
   void touch(Txn<ByteBuffer> txn) {
-    set(txn, TOUCHED, VERSION);
+    set(txn, TOUCHED, TOUCHED);
   }
 
-  /// Makes the format one that has [Pieces].
-  void markSplit(Txn<ByteBuffer> txn) {
-    set(txn, FORMAT, VERSION_SPLIT);
+  /// By how many bytes compression has made the values smaller. It has no checksum, because only
+  /// metrics and estimates use it.
+  long savedBytes(Txn<ByteBuffer> txn) {
+    ByteBuffer value = own.get(txn, savedKey.duplicate());
+    return value == null || value.remaining() != Long.BYTES
+        ? 0
+        : Math.max(0, ByteBuffer.wrap(copy(value)).getLong());
+  }
+
+  void addSavedBytes(Txn<ByteBuffer> txn, long bytes) {
+    long sum = savedBytes(txn) + bytes;
+    own.reserve(txn, savedKey.duplicate(), Long.BYTES, new PutFlags[0])
+        .put(ByteBuffer.allocate(Long.BYTES).putLong(sum).array());
   }
 
   private void set(Txn<ByteBuffer> txn, byte[] key, byte[] value) {
     own.put(txn, direct(key), direct(value), new PutFlags[0]);
   }
 
-  private static ByteBuffer direct(byte[] bytes) {
+  static ByteBuffer direct(byte[] bytes) {
     return ByteBuffer.allocateDirect(bytes.length).put(bytes).flip();
   }
 
@@ -333,13 +354,41 @@ final class LmdbFile {
     return dbis.get(bucket);
   }
 
+  /// In formats 1 to 2.1.
   Dbi<ByteBuffer> pieces() {
-    return pieces;
+    return Objects.requireNonNull(optional.get(PIECES));
+  }
+
+  /// In format 3.
+  Dbi<ByteBuffer> blobs() {
+    return Objects.requireNonNull(optional.get(BLOBS));
+  }
+
+  /// In format 3.
+  Dbi<ByteBuffer> dictionaryRows() {
+    return Objects.requireNonNull(optional.get(DictionaryRows.DATABASE));
+  }
+
+  Dictionaries dictionaries() {
+    return dictionaries;
+  }
+
+  StoreFormat format() {
+    return format;
+  }
+
+  /// Whether [Bucket#KEY] holds [PackedRow]s.
+  boolean isPacked() {
+    return format == StoreFormat.V3;
+  }
+
+  boolean compresses() {
+    return options.compresses();
   }
 
   /// What stands behind each value: 4, or 0 in a file of format 1.
   int checksumBytes() {
-    return checksumBytes;
+    return format == StoreFormat.V1 ? 0 : Integer.BYTES;
   }
 
   void whenDamaged(Consumer<StorageException> listener) {
@@ -348,7 +397,11 @@ final class LmdbFile {
 
   /// What to throw for a damaged row, once whoever has to know was told.
   StorageException damaged(Bucket bucket, byte[] key, String what) {
-    String row = "bucket %s, row %s".formatted(bucket.text(), HexFormat.of().formatHex(key));
+    return damaged(
+        "bucket %s, row %s".formatted(bucket.text(), HexFormat.of().formatHex(key)), what);
+  }
+
+  StorageException damaged(String row, String what) {
     StorageException damaged = new StorageException(file, -1, "is damaged: " + row + ": " + what);
     damage.accept(damaged);
     return damaged;
@@ -376,7 +429,10 @@ final class LmdbFile {
   /// free pages, which the library does not show, is counted as free: one page for each 500 or so
   /// free ones.
   long pagesUsed(Txn<ByteBuffer> txn) {
-    long pages = 2 + pages(main.stat(txn)) + pages(own.stat(txn)) + pages(pieces.stat(txn));
+    long pages = 2 + pages(main.stat(txn)) + pages(own.stat(txn));
+    for (Dbi<ByteBuffer> dbi : optional.values()) {
+      pages += pages(dbi.stat(txn));
+    }
     for (Dbi<ByteBuffer> dbi : dbis.values()) {
       pages += pages(dbi.stat(txn));
     }
@@ -407,6 +463,7 @@ final class LmdbFile {
   /// No transaction may be open. A copy that has not taken its place is removed.
   void close() {
     env.close();
+    dictionaries.close();
     if (!inPlace) {
       deleteQuietly(names.opened());
     }

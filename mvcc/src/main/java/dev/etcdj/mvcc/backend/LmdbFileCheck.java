@@ -3,6 +3,7 @@ package dev.etcdj.mvcc.backend;
 import static java.lang.foreign.ValueLayout.JAVA_INT_UNALIGNED;
 import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT_UNALIGNED;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.etcdj.proto.check.StorageException;
 import java.io.IOException;
@@ -21,6 +22,10 @@ import java.util.BitSet;
 /// the process. All pages that the newest state reaches are visited: their headers, the extent of
 /// their nodes, that keys ascend and none is missing, and that no page has two uses, one of which
 /// may be to be free. What values hold is left to [RowChecksum].
+///
+/// The time for this must not grow with the bytes of the values. So in a large file of format 3 the
+/// leaves of [Blobs] are not visited. A damaged one fails a checksum when it is read, or at worst
+/// crashes the process inside LMDB.
 ///
 /// ```
 /// page:   | number 8 | pad 2 | flags 2 | lower 2 | upper 2 | node offsets 2 each … nodes |
@@ -51,6 +56,9 @@ final class LmdbFileCheck {
   private static final int META = 0x08;
   private static final int BIG_DATA = 0x01;
   private static final int SUB_DB = 0x02;
+  /// A file up to this size is checked whole.
+  static final long WHOLE_CHECK_BYTES = 256 << 20;
+
   private static final int MAX_DEPTH = 32;
   private static final long NO_PAGE = -1;
 
@@ -63,6 +71,11 @@ final class LmdbFileCheck {
 
   private final Path file;
   private final MemorySegment bytes;
+  private final long wholeCheckBytes;
+
+  /// Whether only a part of the pages is read, which lie scattered among the others.
+  private boolean sparse;
+
   private int pageBytes;
   private long lastPage;
 
@@ -84,10 +97,13 @@ final class LmdbFileCheck {
     FREE,
     /// Databases by name.
     NAMES,
-    ROWS
+    ROWS,
+    /// Rows whose leaves are not read.
+    UNREAD_ROWS
   }
 
-  private LmdbFileCheck(Path file, MemorySegment bytes) {
+  private LmdbFileCheck(Path file, MemorySegment bytes, long wholeCheckBytes) {
+    this.wholeCheckBytes = wholeCheckBytes;
     this.file = file;
     this.bytes = bytes;
   }
@@ -96,12 +112,17 @@ final class LmdbFileCheck {
   /// @throws StorageException naming the first thing that is not as it should be; an empty file is
   ///     as it should be, being what a crash at the very beginning leaves
   static void check(Path file, long mapBytes) {
+    check(file, mapBytes, WHOLE_CHECK_BYTES);
+  }
+
+  /// The same with another limit for files that are checked whole.
+  static void check(Path file, long mapBytes, long wholeCheckBytes) {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
         Arena arena = Arena.ofConfined()) {
       long length = channel.size();
       if (length > 0) {
         MemorySegment all = channel.map(FileChannel.MapMode.READ_ONLY, 0, length, arena);
-        new LmdbFileCheck(file, all).run(mapBytes);
+        new LmdbFileCheck(file, all, wholeCheckBytes).run(mapBytes);
       }
     } catch (IOException e) {
       throw new StorageException(file, -1, "cannot be read", e);
@@ -149,6 +170,13 @@ final class LmdbFileCheck {
     long first = bytes.get(LONG, META_BYTES - 8);
     long second = bytes.get(LONG, pageBytes + META_BYTES - 8);
     long newest = second > first ? pageBytes : 0;
+    // LMDB compares these numbers unsigned, and finds a reader's meta page by the lowest bit.
+    if (first < 0 || second < 0 || Math.max(first, second) % 2 != newest / pageBytes) {
+      throw wrong(
+          newest + META_BYTES - 8,
+          "a transaction that fits its meta page",
+          Math.max(first, second));
+    }
     lastPage = bytes.get(LONG, newest + META_BYTES - 16);
     if (lastPage < 1 || (lastPage + 1) > mapBytes / pageBytes) {
       throw wrong(newest + META_BYTES - 16, "a last page within " + mapBytes + " bytes", lastPage);
@@ -156,6 +184,11 @@ final class LmdbFileCheck {
     used = new BitSet((int) Math.min(Integer.MAX_VALUE, lastPage + 1));
     checkDb(newest + FREE_DB, Tree.FREE);
     checkDb(newest + MAIN_DB, Tree.NAMES);
+    // LMDB need not write free pages, but all others must be there, also the unread ones.
+    int missing = used.nextClearBit((int) (bytes.byteSize() / pageBytes));
+    if (sparse && missing <= lastPage) {
+      throw cutOff(missing, 1);
+    }
   }
 
   private void checkMeta(long at) {
@@ -189,7 +222,7 @@ final class LmdbFileCheck {
       }
       checkPage(root, at + DB_BYTES - 8, depth, tree);
     }
-    if (bytes.get(LONG, at + DB_ENTRIES) != entries) {
+    if (tree != Tree.UNREAD_ROWS && bytes.get(LONG, at + DB_ENTRIES) != entries) {
       throw wrong(at + DB_ENTRIES, entries + " entries", bytes.get(LONG, at + DB_ENTRIES));
     }
     entries = entriesBefore;
@@ -200,6 +233,10 @@ final class LmdbFileCheck {
   /// @param from where the page's number stands
   /// @param level 1 for leaves
   private void checkPage(long page, long from, int level, Tree tree) {
+    if (level == 1 && tree == Tree.UNREAD_ROWS) {
+      reserve(page, 1, from);
+      return;
+    }
     long at = enter(page, 1, from);
     int kind = level == 1 ? LEAF : BRANCH;
     if (flags(at) != kind) {
@@ -209,6 +246,9 @@ final class LmdbFileCheck {
     int upper = unsigned(at + 14);
     if (lower < HEADER_BYTES || lower % 2 != 0 || upper < lower || upper > pageBytes) {
       throw wrong(at + 12, "bounds within the page", lower);
+    }
+    if (sparse && level > (tree == Tree.UNREAD_ROWS ? 2 : 1)) {
+      prefetchChildren(at, lower);
     }
     for (int slot = HEADER_BYTES; slot < lower; slot += 2) {
       int offset = unsigned(at + slot);
@@ -223,13 +263,40 @@ final class LmdbFileCheck {
           requireAbove(lastKey, node, tree);
           separator = node;
         }
-        long child = (bytes.get(INT, node) & 0xffff_ffffL) | (long) unsigned(node + 4) << 32;
-        checkPage(child, node, level - 1, tree);
+        checkPage(child(node), node, level - 1, tree);
       } else {
         entries++;
         checkLeaf(at, node, end, tree);
       }
     }
+  }
+
+  private long child(long node) {
+    return (bytes.get(INT, node) & 0xffff_ffffL) | (long) unsigned(node + 4) << 32;
+  }
+
+  /// Has the disk read all children of a branch at once, instead of one for each page fault.
+  private void prefetchChildren(long branch, int lower) {
+    for (int slot = HEADER_BYTES; slot < lower; slot += 2) {
+      int offset = unsigned(branch + slot);
+      long child = offset + 8 <= pageBytes ? child(branch + offset) : 0;
+      if (child < bytes.byteSize() / pageBytes) {
+        Madvise.WILL_NEED.advise(bytes.address() + child * pageBytes, pageBytes);
+      }
+    }
+  }
+
+  /// How the database with the name in `node` is checked. `blobs` sorts before `key`, so the
+  /// system's read-ahead, which would read the values too, is off before a large tree is walked.
+  private Tree treeNamed(long node) {
+    byte[] name = bytes.asSlice(node + 8, unsigned(node + 6)).toArray(ValueLayout.JAVA_BYTE);
+    if (bytes.byteSize() <= wholeCheckBytes
+        || !new String(name, ISO_8859_1).equals(LmdbFile.BLOBS)) {
+      return Tree.ROWS;
+    }
+    sparse = true;
+    Madvise.RANDOM.advise(bytes.address(), bytes.byteSize());
+    return Tree.UNREAD_ROWS;
   }
 
   private void checkLeaf(long page, long node, int valueOffset, Tree tree) {
@@ -259,7 +326,7 @@ final class LmdbFileCheck {
         if (tree != Tree.NAMES) {
           throw wrong(node + 4, "plain data", flags);
         }
-        checkDb(value, Tree.ROWS);
+        checkDb(value, treeNamed(node));
       }
       default -> throw wrong(node + 4, "node flags 0, 1 or 2", flags);
     }
@@ -335,17 +402,24 @@ final class LmdbFileCheck {
 
   /// Where `page` begins, once it and those behind it are known to exist.
   private long enter(long page, long pages, long from) {
-    use(page, pages, from);
+    reserve(page, pages, from);
     long at = page * pageBytes;
-    long end = at + pages * pageBytes;
-    if (bytes.byteSize() < end) {
-      throw new StorageException(
-          file, bytes.byteSize(), "page " + page + " up to byte " + end, "the end");
-    }
     if (bytes.get(LONG, at) != page) {
       throw wrong(at, "page number " + page, bytes.get(LONG, at));
     }
     return at;
+  }
+
+  private void reserve(long page, long pages, long from) {
+    use(page, pages, from);
+    if (bytes.byteSize() < (page + pages) * pageBytes) {
+      throw cutOff(page, pages);
+    }
+  }
+
+  private StorageException cutOff(long page, long pages) {
+    String expected = "page " + page + " up to byte " + (page + pages) * pageBytes;
+    return new StorageException(file, bytes.byteSize(), expected, "the end");
   }
 
   private int flags(long page) {

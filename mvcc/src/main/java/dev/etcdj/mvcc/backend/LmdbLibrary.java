@@ -83,7 +83,7 @@ final class LmdbLibrary {
     return System.getProperty(FOLDER) == null && System.getProperty(UNPACKED) == null;
   }
 
-  private static Path temporaryFolder() {
+  static Path temporaryFolder() {
     return Path.of(System.getProperty("java.io.tmpdir", "/tmp"));
   }
 

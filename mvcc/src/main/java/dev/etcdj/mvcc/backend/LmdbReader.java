@@ -3,6 +3,8 @@ package dev.etcdj.mvcc.backend;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Cursor;
@@ -19,6 +21,7 @@ final class LmdbReader implements Engine.Snapshot {
   private final ByteBuffer keyRoom = LmdbFile.keyRoom();
   private final RowChecksum checksum;
   private final Pieces pieces;
+  private final PackedRowReader packed;
   private final WalkedPages walked = new WalkedPages();
   private final Consumer<ByteBuffer> walkedPiece = walked::read;
   private final LmdbFile lmdb;
@@ -43,6 +46,7 @@ final class LmdbReader implements Engine.Snapshot {
     this.lmdb = lmdb;
     this.checksum = new RowChecksum(lmdb);
     this.pieces = new Pieces(lmdb);
+    this.packed = new PackedRowReader(lmdb);
     try {
       txn = lmdb.env().txnRead();
     } catch (LmdbException e) {
@@ -118,6 +122,10 @@ final class LmdbReader implements Engine.Snapshot {
     if (value == null) {
       return null;
     }
+    if (isPacked(bucket)) {
+      packed.load(key, value);
+      return packed.value(txn, byte[]::new, _ -> {});
+    }
     SplitValue split = split(bucket, key, value, _ -> {});
     return split != null ? split.copy() : checksum.copy(bucket, key, value);
   }
@@ -129,13 +137,34 @@ final class LmdbReader implements Engine.Snapshot {
     if (value == null) {
       return false;
     }
+    if (isPacked(bucket)) {
+      pinPacked(key, value, into);
+      return true;
+    }
     SplitValue split = split(bucket, key, value, _ -> {});
     if (split != null) {
-      into.add(split);
+      into.add(split, split.length());
     } else {
       into.addDirect(checksum.inPlace(bucket, key, value));
     }
     return true;
+  }
+
+  private void pinPacked(byte[] key, ByteBuffer row, PinnedValues into) {
+    if (packed.load(key, row) == null) {
+      into.addDirect(row.slice(row.position() + 1, packed.valueLength()));
+    } else {
+      into.add(() -> Objects.requireNonNull(get(Bucket.KEY, key)), packed.valueLength());
+    }
+  }
+
+  private boolean isPacked(Bucket bucket) {
+    return bucket == Bucket.KEY && lmdb.isPacked();
+  }
+
+  @Override
+  public List<byte[]> dictionaries() {
+    return lmdb.dictionaries().list();
   }
 
   private @Nullable SplitValue split(
@@ -191,6 +220,7 @@ final class LmdbReader implements Engine.Snapshot {
   @Override
   public void release() {
     hasRead = false;
+    packed.trim();
     engine.release(this);
   }
 
@@ -235,6 +265,9 @@ final class LmdbReader implements Engine.Snapshot {
       if (at == null) {
         throw new IllegalStateException("the cursor is at the end");
       }
+      if (isPacked(bucket)) {
+        return load(at).value(txn, byte[]::new, walkedPiece);
+      }
       ByteBuffer lent = cursor.val();
       SplitValue split = split(bucket, at, lent, walkedPiece);
       if (split != null) {
@@ -247,6 +280,9 @@ final class LmdbReader implements Engine.Snapshot {
 
     @Override
     public boolean lend(byte[] at, ReadView.LentVisitor to) {
+      if (isPacked(bucket)) {
+        return to.visit(at, load(at).value(txn, this::room, walkedPiece), packed.valueLength());
+      }
       ByteBuffer lent = cursor.val();
       SplitValue split = split(bucket, at, lent, walkedPiece);
       if (split != null) {
@@ -256,6 +292,27 @@ final class LmdbReader implements Engine.Snapshot {
       int length = checksum.copy(bucket, at, lent, room(lent.remaining()));
       walked.read(lent);
       return to.visit(at, valueRoom, length);
+    }
+
+    @Override
+    public boolean lendHead(byte[] at, ReadView.HeadVisitor to) {
+      return isPacked(bucket)
+          ? to.visit(at, load(at).head(txn, walkedPiece))
+          : RowCursor.super.lendHead(at, to);
+    }
+
+    @Override
+    public boolean lendPacked(byte[] at, ReadView.LentVisitor to) {
+      return isPacked(bucket)
+          ? load(at).lendPacked(txn, walkedPiece, to)
+          : RowCursor.super.lendPacked(at, to);
+    }
+
+    private PackedRowReader load(byte[] at) {
+      ByteBuffer lent = cursor.val();
+      packed.load(at, lent);
+      walked.read(lent);
+      return packed;
     }
 
     private byte[] room(int bytes) {

@@ -26,32 +26,31 @@ final class LmdbWriter {
   private final Pieces pieces;
   private final LongSupplier nanoClock;
 
-  /// Of the commit that is being made: whether it splits big values, and whether any row is split.
-  private boolean splits;
-
-  private boolean hasPieces;
+  /// Null unless the file has format 3.
+  private final @Nullable PackedRowWriter packed;
 
   LmdbWriter(LmdbFile lmdb, LongSupplier nanoClock) {
     this.lmdb = lmdb;
     this.nanoClock = nanoClock;
     this.checksum = new RowChecksum(lmdb);
     this.pieces = new Pieces(lmdb);
+    this.packed = lmdb.isPacked() ? new PackedRowWriter(lmdb) : null;
   }
 
   /// Leaves that the change of one row copies: its own, and that of its pieces.
   int pagesPerEdit() {
-    return hasPieces ? 2 : 1;
+    return packed != null || lmdb.format() == StoreFormat.V2_1 ? 2 : 1;
   }
 
   /// Makes `memtable` durable.
   ///
-  /// @param split whether big values are stored as [Pieces]
   /// @throws org.lmdbjava.LmdbException whatever LMDB says; the transaction has ended then
-  CommitTimes commit(Memtable memtable, boolean split) {
+  CommitTimes commit(Memtable memtable) {
     long began = nanoClock.getAsLong();
     try (Txn<ByteBuffer> txn = lmdb.env().txnWrite()) {
-      splits = split;
-      hasPieces = lmdb.pieces().stat(txn).entries > 0;
+      if (packed != null) {
+        packed.begin();
+      }
       boolean changed = memtable.logSize() > 0;
       if (changed) {
         append(txn, memtable);
@@ -59,6 +58,9 @@ final class LmdbWriter {
       long appended = nanoClock.getAsLong();
       for (Bucket bucket : Bucket.values()) {
         changed |= edit(txn, bucket, memtable.edits(bucket));
+      }
+      if (packed != null) {
+        packed.finish(txn);
       }
       if (!changed) {
         lmdb.touch(txn);
@@ -80,12 +82,13 @@ final class LmdbWriter {
         last = above ? null : last;
         byte[] value = memtable.logValue(i);
         if (!above) {
-          deletePieces(txn, Bucket.KEY, key);
+          forget(txn, Bucket.KEY, key);
         }
-        boolean split = writePieces(txn, Bucket.KEY, key, value);
+        int length = packed == null ? value.length : packed.pack(txn, key, value);
         LmdbFile.fill(keyRoom, key);
-        PutFlags[] where = above ? AT_THE_END : ANYWHERE;
-        fill(cursor.reserve(keyRoom, rowBytes(value, split), where), key, value, split);
+        ByteBuffer room =
+            cursor.reserve(keyRoom, checksum.stored(length), above ? AT_THE_END : ANYWHERE);
+        checksum.write(key, packed == null ? value : packed.row(), length, room);
       }
     }
   }
@@ -98,12 +101,17 @@ final class LmdbWriter {
     for (byte[] key = walk.key(); key != null; key = walk.key()) {
       LmdbFile.fill(keyRoom, key);
       byte[] value = walk.value();
-      deletePieces(txn, bucket, key);
+      forget(txn, bucket, key);
       if (value == null) {
         changed |= dbi.delete(txn, keyRoom);
       } else {
-        boolean split = writePieces(txn, bucket, key, value);
-        fill(dbi.reserve(txn, keyRoom, rowBytes(value, split), ANYWHERE), key, value, split);
+        int length = value.length;
+        if (packed != null && bucket == Bucket.KEY) {
+          length = packed.pack(txn, key, value);
+          value = packed.row();
+        }
+        checksum.write(
+            key, value, length, dbi.reserve(txn, keyRoom, checksum.stored(length), ANYWHERE));
         changed = true;
       }
       walk.next();
@@ -111,34 +119,22 @@ final class LmdbWriter {
     return changed;
   }
 
-  private void deletePieces(Txn<ByteBuffer> txn, Bucket bucket, byte[] key) {
-    if (hasPieces && bucket == Bucket.KEY) {
+  /// Deletes what a row has in other databases, before it is replaced or deleted.
+  private void forget(Txn<ByteBuffer> txn, Bucket bucket, byte[] key) {
+    if (bucket != Bucket.KEY) {
+      return;
+    }
+    if (packed != null) {
+      packed.forget(txn, key);
+    } else if (lmdb.format() == StoreFormat.V2_1) {
       pieces.delete(txn, key);
     }
   }
 
-  /// @return false when the value is to stand in its row
-  private boolean writePieces(Txn<ByteBuffer> txn, Bucket bucket, byte[] key, byte[] value) {
-    if (!splits || bucket != Bucket.KEY || !pieces.canSplit(key, value)) {
-      return false;
-    }
-    if (!hasPieces) {
-      lmdb.markSplit(txn);
-      hasPieces = true;
-    }
-    pieces.write(txn, key, value);
-    return true;
-  }
-
-  private int rowBytes(byte[] value, boolean split) {
-    return split ? Pieces.HEAD_BYTES : checksum.stored(value.length);
-  }
-
-  private void fill(ByteBuffer row, byte[] key, byte[] value, boolean split) {
-    if (split) {
-      pieces.writeHead(key, value, row);
-    } else {
-      checksum.write(key, value, row);
+  /// Frees native memory. No commit may follow.
+  void close() {
+    if (packed != null) {
+      packed.close();
     }
   }
 }

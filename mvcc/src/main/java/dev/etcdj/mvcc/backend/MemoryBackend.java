@@ -20,7 +20,7 @@ public final class MemoryBackend extends BatchedBackend {
   /// Set by the test; read by the thread of doWork.
   private volatile boolean stalled;
 
-  /// An empty backend.
+  /// An empty backend that stores values as they are, as format 2 does.
   public MemoryBackend(BackendOptions options) {
     this(new MemoryEngine(), options);
   }
@@ -28,6 +28,12 @@ public final class MemoryBackend extends BatchedBackend {
   MemoryBackend(MemoryEngine engine, BackendOptions options) {
     super(engine, options);
     this.engine = engine;
+  }
+
+  /// Makes [#defragment] convert the rows to format 3, as it does on disk. Call it before other
+  /// threads have this backend.
+  public void convertOnDefragmentation() {
+    engine.convertOnDefragmentation();
   }
 
   /// While true, no commit makes progress: a disk that hangs.

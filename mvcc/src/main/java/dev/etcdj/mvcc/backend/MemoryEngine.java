@@ -2,6 +2,9 @@ package dev.etcdj.mvcc.backend;
 
 import dev.etcdj.proto.check.StorageException;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +17,18 @@ class MemoryEngine implements Engine {
   /// What a pair costs beside its bytes, about what a B+tree takes.
   private static final int PAIR_BYTES = 16;
 
-  private record Content(@Nullable Tree[] trees, DurableState state) {}
+  /// Small, so that a short simulation trains dictionaries.
+  private static final int SAMPLES_BYTES = 32 << 10;
+
+  /// @param dictionaries null unless [Bucket#KEY] holds [PackedRow]s
+  private record Content(
+      @Nullable Tree[] trees, DurableState state, @Nullable Dictionaries dictionaries) {}
+
+  /// Whether a defragmentation converts the rows to format 3.
+  private boolean converts;
+
+  /// Of the committer; null in format 2.
+  private @Nullable RowPacker packer;
 
   /// Written by the committer; read by any reader.
   private volatile Content content;
@@ -27,14 +41,22 @@ class MemoryEngine implements Engine {
   private final AtomicInteger open = new AtomicInteger();
 
   MemoryEngine() {
-    content = new Content(new @Nullable Tree[Bucket.values().length], new DurableState(0, 0, 0));
+    content =
+        new Content(new @Nullable Tree[Bucket.values().length], new DurableState(0, 0, 0, 0), null);
   }
 
   /// An engine with the same durable content and no faults.
   MemoryEngine copy() {
     MemoryEngine copy = new MemoryEngine();
     copy.content = content;
+    copy.converts = converts;
+    Dictionaries dictionaries = content.dictionaries;
+    copy.packer = dictionaries == null ? null : new RowPacker(dictionaries, true, SAMPLES_BYTES);
     return copy;
+  }
+
+  void convertOnDefragmentation() {
+    converts = true;
   }
 
   void capacityBytes(long bytes) {
@@ -56,14 +78,14 @@ class MemoryEngine implements Engine {
     Content before = content;
     @Nullable Tree[] trees = before.trees.clone();
     long used = before.state.usedBytes();
-    int key = Bucket.KEY.ordinal();
+    long[] saved = {before.state.savedBytes()};
     for (int i = 0; i < memtable.logSize(); i++) {
-      used += set(trees, key, memtable.logKey(i), memtable.logValue(i));
+      used += set(trees, Bucket.KEY, memtable.logKey(i), memtable.logValue(i), saved);
     }
     for (Bucket bucket : Bucket.values()) {
       Tree.Walk walk = new Tree.Walk(memtable.edits(bucket), new byte[0]);
       for (byte[] at = walk.key(); at != null; at = walk.key()) {
-        used += set(trees, bucket.ordinal(), at, walk.value());
+        used += set(trees, bucket, at, walk.value(), saved);
         walk.next();
       }
     }
@@ -74,17 +96,40 @@ class MemoryEngine implements Engine {
     long pages = (used + PAGE_BYTES - 1) / PAGE_BYTES;
     DurableState state =
         new DurableState(
-            before.state.id() + 1, Math.max(before.state.fileBytes(), pages * PAGE_BYTES), used);
-    content = new Content(trees, state);
+            before.state.id() + 1,
+            Math.max(before.state.fileBytes(), pages * PAGE_BYTES),
+            used,
+            saved[0]);
+    content = new Content(trees, state, before.dictionaries);
     return new Committed(state, CommitTimes.NONE);
   }
 
-  /// Bytes used more, or less.
-  private static long set(@Nullable Tree[] trees, int bucket, byte[] key, byte @Nullable [] value) {
-    Tree old = Tree.find(trees[bucket], key);
+  /// @param saved holds the bytes that compression saves, and is updated
+  /// @return bytes used more, or less
+  private long set(
+      @Nullable Tree[] trees, Bucket in, byte[] key, byte @Nullable [] value, long[] saved) {
+    int bucket = in.ordinal();
+    Tree found = Tree.find(trees[bucket], key);
+    byte[] old = found == null ? null : found.value;
+    byte[] row = value;
+    if (in == Bucket.KEY && packer != null) {
+      row = value == null ? null : pack(packer, value);
+      saved[0] += savedBytes(row) - savedBytes(old);
+    }
     trees[bucket] =
-        value == null ? Tree.remove(trees[bucket], key) : Tree.put(trees[bucket], key, value);
-    return cost(key, value) - (old == null ? 0 : cost(key, old.value));
+        row == null ? Tree.remove(trees[bucket], key) : Tree.put(trees[bucket], key, row);
+    return cost(key, row) - cost(key, old);
+  }
+
+  private static byte[] pack(RowPacker packer, byte[] value) {
+    packer.pack(value);
+    return Arrays.copyOf(packer.row(), packer.length());
+  }
+
+  private static int savedBytes(byte @Nullable [] row) {
+    return row == null || PackedRow.isPlain(row, row.length)
+        ? 0
+        : PackedRow.parse(row, row.length).savedBytes();
   }
 
   private static long cost(byte[] key, byte @Nullable [] value) {
@@ -104,7 +149,7 @@ class MemoryEngine implements Engine {
       return null;
     }
     open.incrementAndGet();
-    return new MemorySnapshot(now.trees, open);
+    return new MemorySnapshot(now.trees, now.dictionaries, open);
   }
 
   @Override
@@ -123,18 +168,47 @@ class MemoryEngine implements Engine {
   }
 
   @Override
+  public StoreFormat format() {
+    return content.dictionaries == null ? StoreFormat.V2 : StoreFormat.V3;
+  }
+
+  @Override
   public Path file() {
     return NOWHERE;
   }
 
   @Override
   public Engine successor() {
-    Content now = content;
-    long pages = (now.state.usedBytes() + PAGE_BYTES - 1) / PAGE_BYTES;
+    Content now = converts ? repacked(content) : content;
+    DurableState state = now.state;
+    long fileBytes = Math.ceilDiv(state.usedBytes(), PAGE_BYTES) * PAGE_BYTES;
     content =
         new Content(
-            now.trees, new DurableState(now.state.id(), pages * PAGE_BYTES, now.state.usedBytes()));
+            now.trees,
+            new DurableState(state.id(), fileBytes, state.usedBytes(), state.savedBytes()),
+            now.dictionaries);
     return this;
+  }
+
+  /// The same rows in format 3, with new dictionaries.
+  private Content repacked(Content old) {
+    Dictionaries dictionaries = new Dictionaries();
+    packer = new RowPacker(dictionaries, true, SAMPLES_BYTES);
+    @Nullable Tree[] trees = old.trees.clone();
+    trees[Bucket.KEY.ordinal()] = null;
+    long used = old.state.usedBytes();
+    long[] saved = {0};
+    Tree.Walk rows = new Tree.Walk(old.trees[Bucket.KEY.ordinal()], new byte[0]);
+    for (byte[] key = rows.key(); key != null; key = rows.key()) {
+      used -= cost(key, rows.value());
+      used += set(trees, Bucket.KEY, key, unpack(rows.value(), old.dictionaries), saved);
+      rows.next();
+    }
+    return new Content(trees, new DurableState(old.state.id(), 0, used, saved[0]), dictionaries);
+  }
+
+  private static byte @Nullable [] unpack(byte @Nullable [] row, @Nullable Dictionaries with) {
+    return row == null || with == null ? row : RowUnpacker.unpack(row, row.length, with);
   }
 
   @Override
@@ -143,11 +217,46 @@ class MemoryEngine implements Engine {
   @Override
   public void close() {}
 
-  private record MemorySnapshot(@Nullable Tree[] trees, AtomicInteger open) implements Snapshot {
+  /// Walks the rows of [Bucket#KEY] in format 3.
+  private record PackedWalk(Tree.Walk rows, Dictionaries dictionaries) implements RowCursor {
+    @Override
+    public byte @Nullable [] key() {
+      return rows.key();
+    }
+
+    @Override
+    public byte @Nullable [] value() {
+      return unpack(rows.value(), dictionaries);
+    }
+
+    @Override
+    public boolean lendHead(byte[] key, ReadView.HeadVisitor to) {
+      byte[] row = Objects.requireNonNull(rows.value());
+      PackedRow header =
+          PackedRow.isPlain(row, row.length) ? null : PackedRow.parse(row, row.length);
+      return header != null && header.headLength() > 0
+          ? to.visit(key, RowHead.of(header, row))
+          : RowCursor.super.lendHead(key, to);
+    }
+
+    @Override
+    public boolean lendPacked(byte[] key, ReadView.LentVisitor to) {
+      return rows.lend(key, to);
+    }
+
+    @Override
+    public void next() {
+      rows.next();
+    }
+  }
+
+  private record MemorySnapshot(
+      @Nullable Tree[] trees, @Nullable Dictionaries packedWith, AtomicInteger open)
+      implements Snapshot {
     @Override
     public byte @Nullable [] get(Bucket bucket, byte[] key) {
       Tree found = Tree.find(trees[bucket.ordinal()], key);
-      return found == null ? null : found.value;
+      return found == null ? null : unpack(found.value, bucket == Bucket.KEY ? packedWith : null);
     }
 
     @Override
@@ -161,7 +270,13 @@ class MemoryEngine implements Engine {
 
     @Override
     public RowCursor scan(Bucket bucket, byte[] from) {
-      return new Tree.Walk(trees[bucket.ordinal()], from);
+      Tree.Walk rows = new Tree.Walk(trees[bucket.ordinal()], from);
+      return bucket == Bucket.KEY && packedWith != null ? new PackedWalk(rows, packedWith) : rows;
+    }
+
+    @Override
+    public List<byte[]> dictionaries() {
+      return packedWith == null ? List.of() : packedWith.list();
     }
 
     @Override

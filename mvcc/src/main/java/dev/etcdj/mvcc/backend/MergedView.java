@@ -1,6 +1,7 @@
 package dev.etcdj.mvcc.backend;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +63,22 @@ final class MergedView implements ReadView {
   @Override
   public void scanLent(Bucket bucket, byte[] from, byte @Nullable [] to, LentVisitor visitor) {
     walk(bucket, from, to, (key, row) -> row.lend(key, visitor));
+  }
+
+  @Override
+  public void scanHeads(byte[] from, byte @Nullable [] to, HeadVisitor visitor) {
+    walk(Bucket.KEY, from, to, (key, row) -> row.lendHead(key, visitor));
+  }
+
+  @Override
+  public void scanPacked(byte[] from, byte @Nullable [] to, LentVisitor visitor) {
+    walk(Bucket.KEY, from, to, (key, row) -> row.lendPacked(key, visitor));
+  }
+
+  @Override
+  public List<byte[]> dictionaries() {
+    checkOpen();
+    return disk.dictionaries();
   }
 
   /// @param step is given each key with the cursor that has its value; says whether to go on

@@ -6,11 +6,10 @@ import java.nio.ByteOrder;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
-import org.lmdbjava.PutFlags;
 import org.lmdbjava.Txn;
 
-/// How a value of [Bucket#KEY] is stored in pieces of one page, which any free page can take. LMDB
-/// itself puts a value into one run of pages, and makes the file longer when it has none (ADR 16).
+/// Reads and deletes the values of [Bucket#KEY] that a file of format 2.1 holds in pieces of one
+/// page. Nothing writes them; format 3 has [Blobs].
 ///
 /// ```
 /// key:    row key            → | length 4 | CRC of the value 4 | inverted CRC of key and both 4 |
@@ -18,15 +17,13 @@ import org.lmdbjava.Txn;
 /// ```
 ///
 /// The inverted checksum tells the head from a value of 8 bytes. Numbers in the head are
-/// little-endian, those in keys big-endian. The last piece takes a whole page too, so that no value
-/// takes more room after a defragmentation than before. One thread at a time.
+/// little-endian, those in keys big-endian. One thread at a time.
 final class Pieces {
   /// What the row of a split value takes.
-  static final int HEAD_BYTES = 3 * Integer.BYTES;
+  private static final int HEAD_BYTES = 3 * Integer.BYTES;
 
   private static final int PAGE_HEADER_BYTES = 16;
   private static final int LONGEST_KEY_BYTES = WriteBatch.MAX_KEY_BYTES - Integer.BYTES;
-  private static final PutFlags[] ANYWHERE = {};
 
   private final LmdbFile lmdb;
   private final int pieceBytes;
@@ -38,29 +35,6 @@ final class Pieces {
   Pieces(LmdbFile lmdb) {
     this.lmdb = lmdb;
     this.pieceBytes = lmdb.pageBytes() - PAGE_HEADER_BYTES - lmdb.checksumBytes();
-  }
-
-  /// Whether the row takes several pages, and can be split.
-  boolean canSplit(byte[] key, byte[] value) {
-    return value.length > pieceBytes && key.length <= LONGEST_KEY_BYTES && lmdb.checksumBytes() > 0;
-  }
-
-  /// Stores the pieces of a row that has none.
-  void write(Txn<ByteBuffer> txn, byte[] key, byte[] value) {
-    for (int piece = 0, at = 0; at < value.length; piece++, at += pieceBytes) {
-      int bytes = Math.min(pieceBytes, value.length - at);
-      ByteBuffer room = lmdb.pieces().reserve(txn, key(key, piece), pieceBytes, ANYWHERE);
-      MemorySegment.ofBuffer(room.put(value, at, bytes)).fill((byte) 0);
-    }
-  }
-
-  /// Fills the [#HEAD_BYTES] that LMDB has for the row.
-  void writeHead(byte[] key, byte[] value, ByteBuffer room) {
-    crc.reset();
-    crc.update(value);
-    ByteBuffer head = room.slice().order(ByteOrder.LITTLE_ENDIAN);
-    head.putInt(value.length).putInt((int) crc.getValue());
-    head.putInt(seal(key, head));
   }
 
   private int seal(byte[] key, ByteBuffer head) {
@@ -86,7 +60,9 @@ final class Pieces {
   /// @throws dev.etcdj.proto.check.StorageException when a piece is missing or damaged
   @Nullable SplitValue find(
       Txn<ByteBuffer> txn, Bucket bucket, byte[] key, ByteBuffer row, Consumer<ByteBuffer> read) {
-    if (row.remaining() != HEAD_BYTES || bucket != Bucket.KEY || lmdb.checksumBytes() == 0) {
+    if (row.remaining() != HEAD_BYTES
+        || bucket != Bucket.KEY
+        || lmdb.format() != StoreFormat.V2_1) {
       return null;
     }
     ByteBuffer head = row.slice().order(ByteOrder.LITTLE_ENDIAN);

@@ -6,7 +6,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// A list of values that are left where they are: in the map of the file, or in a memtable. Takes
-/// 12 bytes for each, however long they are, and 8 for each piece of one that is split.
+/// 12 bytes for each, however long they are, and a small object for one that has to be put
+/// together.
 ///
 /// What a [ReadView] added is readable until that view is closed, and not one call longer: the
 /// memory may be anything then. One thread at a time.
@@ -22,7 +23,7 @@ public final class PinnedValues {
   /// Where each value begins in memory; 0 for those in `others`.
   private long[] addresses = new long[FIRST_VALUES];
 
-  /// Arrays and [SplitValue]s. Null until there is one; as long as the two above from then on.
+  /// Arrays and [Deferred] values. Null until there is one; as long as the two above from then on.
   private @Nullable Object @Nullable [] others;
 
   @SuppressWarnings("restricted") // whoever may load LMDB may do this
@@ -35,8 +36,13 @@ public final class PinnedValues {
     addOther(value, value.length);
   }
 
-  void add(SplitValue value) {
-    addOther(value, value.length());
+  /// A value that is not in one place as it is, so that it is put together when it is asked for.
+  interface Deferred {
+    byte[] copy();
+  }
+
+  void add(Deferred value, int length) {
+    addOther(value, length);
   }
 
   private void addOther(Object value, int length) {
@@ -75,11 +81,11 @@ public final class PinnedValues {
     return lengths[at];
   }
 
-  /// Value `at`, in place unless it is split: read only.
+  /// Value `at`, in place unless it is split or compressed: read only.
   public ByteBuffer get(int at) {
     Object other = others == null ? null : others[at];
-    if (other instanceof SplitValue split) {
-      return ByteBuffer.wrap(split.copy());
+    if (other instanceof Deferred deferred) {
+      return ByteBuffer.wrap(deferred.copy());
     }
     return other instanceof byte[] array
         ? ByteBuffer.wrap(array)

@@ -19,13 +19,13 @@ final class RowChecksum {
     return length + lmdb.checksumBytes();
   }
 
-  /// Fills the room that LMDB has for a value.
-  void write(byte[] key, byte[] value, ByteBuffer room) {
-    room.put(value);
+  /// Fills the room that LMDB has for the first `length` bytes of `value`.
+  void write(byte[] key, byte[] value, int length, ByteBuffer room) {
+    room.put(value, 0, length);
     if (lmdb.checksumBytes() > 0) {
       crc.reset();
       crc.update(key);
-      crc.update(value);
+      crc.update(value, 0, length);
       room.order(ByteOrder.LITTLE_ENDIAN).putInt((int) crc.getValue());
     }
   }
@@ -62,6 +62,19 @@ final class RowChecksum {
       check(bucket, key, lent, value.remaining());
     }
     return value;
+  }
+
+  /// Whether what LMDB has lent ends with its checksum.
+  boolean matches(byte[] key, ByteBuffer lent) {
+    int length = lent.remaining() - Integer.BYTES;
+    if (length < 0) {
+      return false;
+    }
+    crc.reset();
+    crc.update(key);
+    crc.update(lent.slice(lent.position(), length));
+    return lent.order(ByteOrder.LITTLE_ENDIAN).getInt(lent.position() + length)
+        == (int) crc.getValue();
   }
 
   private int length(Bucket bucket, byte[] key, ByteBuffer lent) {

@@ -18,6 +18,17 @@ interface RowCursor {
     return value == null || to.visit(key, value, value.length);
   }
 
+  /// The same for [ReadView#scanHeads].
+  default boolean lendHead(byte[] key, ReadView.HeadVisitor to) {
+    return lend(key, (_, value, length) -> to.visit(key, RowHead.ofWhole(value, length)));
+  }
+
+  /// The same for [ReadView#scanPacked].
+  default boolean lendPacked(byte[] key, ReadView.LentVisitor to) {
+    return lend(
+        key, (_, value, length) -> to.visit(key, PackedRow.plain(value, length), length + 1));
+  }
+
   /// Moves on by one; illegal at the end.
   void next();
 

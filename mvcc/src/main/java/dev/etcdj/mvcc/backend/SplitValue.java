@@ -5,7 +5,7 @@ import java.lang.foreign.ValueLayout;
 
 /// A value whose pieces are left where they lie in the map. Readable for as long as the transaction
 /// that found them is open.
-final class SplitValue {
+final class SplitValue implements PinnedValues.Deferred {
   private final long[] addresses;
   private final int pieceBytes;
   private final int length;
@@ -21,7 +21,8 @@ final class SplitValue {
     return length;
   }
 
-  byte[] copy() {
+  @Override
+  public byte[] copy() {
     byte[] value = new byte[length];
     copyTo(value);
     return value;

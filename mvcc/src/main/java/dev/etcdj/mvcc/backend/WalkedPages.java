@@ -1,13 +1,7 @@
 package dev.etcdj.mvcc.backend;
 
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandle;
 import java.nio.ByteBuffer;
-import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 
 /// Gives back pages of the mapped file behind a walk over many rows. Whoever reads all rows, to
 /// compact them or to rebuild the index, would otherwise make the process as large as the store.
@@ -20,8 +14,6 @@ final class WalkedPages {
 
   /// A multiple of every system's page size.
   private static final long ALIGNMENT = 64 << 10;
-
-  private static final int MADV_DONTNEED = 4;
 
   private long bytes;
   private long noted;
@@ -51,31 +43,8 @@ final class WalkedPages {
   static void giveBack(long low, long high) {
     long from = (low + ALIGNMENT - 1) & -ALIGNMENT;
     long length = (high & -ALIGNMENT) - from;
-    if (length > 0 && CLibrary.ADVISE != null) {
-      try {
-        int ignored = (int) CLibrary.ADVISE.invokeExact(from, length, MADV_DONTNEED);
-      } catch (Throwable e) {
-        throw new IllegalStateException("madvise", e);
-      }
-    }
-  }
-
-  /// Loaded by the first long walk only.
-  private static final class CLibrary {
-    static final @Nullable MethodHandle ADVISE = load();
-
-    private static @Nullable MethodHandle load() {
-      if (!System.getProperty("os.name", "").toLowerCase(Locale.ROOT).contains("linux")) {
-        return null;
-      }
-      Linker linker = Linker.nativeLinker();
-      return linker.downcallHandle(
-          linker.defaultLookup().findOrThrow("madvise"),
-          FunctionDescriptor.of(
-              ValueLayout.JAVA_INT,
-              ValueLayout.JAVA_LONG,
-              ValueLayout.JAVA_LONG,
-              ValueLayout.JAVA_INT));
+    if (length > 0) {
+      Madvise.DONT_NEED.advise(from, length);
     }
   }
 }

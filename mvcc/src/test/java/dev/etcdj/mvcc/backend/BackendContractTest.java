@@ -454,7 +454,9 @@ abstract class BackendContractTest {
   void sizesGrowWithWhatIsPublishedAndCommitted() {
     long empty = backend.sizeBytes();
     WriteBatch batch = backend.begin();
-    batch.put(Bucket.KEY, RevisionKey.encode(2, 0, false), new byte[1 << 20]);
+    byte[] incompressible = new byte[1 << 20];
+    new Random(1).nextBytes(incompressible);
+    batch.put(Bucket.KEY, RevisionKey.encode(2, 0, false), incompressible);
     batch.publish();
     assertTrue(backend.sizeBytes() >= 1 << 20);
     commitNow();

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.proto.check.StorageException;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -34,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BigValuesTest {
   private static final int MIB = 1 << 20;
   private static final int PAGE_ROWS = 8_192;
-  private static final int PIECE_BYTES = 4_076;
+  private static final int PIECE_BYTES = 4_080;
 
   @TempDir Path folder;
   private final Random random = new Random(1);
@@ -57,7 +56,7 @@ class BigValuesTest {
             delete(batch, row);
           }
         });
-    // The first of them find no run, which is how the store learns of it.
+    // Pages that a commit frees can be used by the one after the next.
     for (int i = 0; i < 3; i++) {
       append(100_000);
     }
@@ -205,19 +204,6 @@ class BigValuesTest {
     assertTrue(split < backend.sizeInUseBytes() + MIB, "pieces were left behind");
   }
 
-  /// Else a defragmentation could raise NOSPACE.
-  @Test
-  void theyTakeNoMoreRoomWhenTheyAreWholeAgain() {
-    for (int i = 0; i < 1_000; i++) {
-      append(PIECE_BYTES + 1);
-    }
-    assertTrue(holds("2.1"));
-    long split = backend.sizeInUseBytes();
-    backend.defragment();
-    assertTrue(backend.sizeInUseBytes() <= split, backend.sizeInUseBytes() + " after " + split);
-    assertFalse(holds("2.1"));
-  }
-
   @Test
   void oneThatFindsNoRoomLeavesNoPieces() {
     int kept = append(MIB);
@@ -231,7 +217,9 @@ class BigValuesTest {
 
     WriteBatch batch = backend.begin();
     batch.delete(Bucket.KEY, key(kept));
-    batch.put(Bucket.KEY, key(next), new byte[30 * MIB]);
+    byte[] tooLarge = new byte[30 * MIB];
+    random.nextBytes(tooLarge);
+    batch.put(Bucket.KEY, key(next), tooLarge);
     batch.publish();
     CompletableFuture<Void> durable = backend.commit();
     backend.doWork();
@@ -241,28 +229,6 @@ class BigValuesTest {
     backend = open();
     assertEquals(used, backend.sizeInUseBytes());
     assertRows();
-  }
-
-  @Test
-  void anOldViewIsNoReasonToSplit() {
-    backend.defragment();
-    try (ReadView _ = backend.read()) {
-      commit(batch -> List.copyOf(model.keySet()).forEach(row -> delete(batch, row)));
-      for (int i = 0; i < 10; i++) {
-        append(100_000);
-      }
-    }
-    assertFalse(holds("2.1"));
-  }
-
-  /// Whether a page of the file names this format.
-  private boolean holds(String format) {
-    try {
-      return Files.readString(folder.resolve("db"), StandardCharsets.ISO_8859_1)
-          .contains("format" + format);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   @Test
@@ -279,7 +245,7 @@ class BigValuesTest {
     try (ReadView view = backend.read()) {
       String said =
           assertThrows(StorageException.class, () -> view.get(Bucket.KEY, key(row))).getMessage();
-      assertTrue(said.contains("is damaged") && said.contains("in its pieces"), said);
+      assertTrue(said.contains("is damaged") && said.contains("in its value"), said);
     }
   }
 }

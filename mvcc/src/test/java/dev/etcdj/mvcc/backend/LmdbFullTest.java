@@ -49,7 +49,7 @@ final class LmdbFullTest {
                     told.add(space);
                   }
                 });
-    return LmdbBackend.open(where, new LmdbOptions(mapBytes, 16), options);
+    return LmdbBackend.open(where, new LmdbOptions(mapBytes, 16).withCompression(false), options);
   }
 
   private CompletableFuture<Void> put(Backend backend) {

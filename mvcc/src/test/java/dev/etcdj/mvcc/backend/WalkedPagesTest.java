@@ -23,7 +23,10 @@ final class WalkedPagesTest {
   @EnabledOnOs(OS.LINUX)
   void doNotStayResident() throws IOException {
     try (LmdbBackend backend =
-        LmdbBackend.open(directory, LmdbOptions.DEFAULT, BackendOptions.of(() -> 0, () -> {}))) {
+        LmdbBackend.open(
+            directory,
+            LmdbOptions.DEFAULT.withCompression(false),
+            BackendOptions.of(() -> 0, () -> {}))) {
       for (int i = 0; i < ROWS; i++) {
         WriteBatch batch = backend.begin();
         batch.put(Bucket.KEY, RevisionKey.encode(i, 0, false), new byte[ROW_BYTES]);
@@ -46,7 +49,7 @@ final class WalkedPagesTest {
   @Test
   @EnabledOnOs(OS.LINUX)
   void writingDoesNotMakeTheFileResident() throws IOException {
-    LmdbOptions quick = LmdbOptions.DEFAULT.withUnsafeNoFsync(true);
+    LmdbOptions quick = LmdbOptions.DEFAULT.withUnsafeNoFsync(true).withCompression(false);
     try (LmdbBackend backend =
         LmdbBackend.open(directory, quick, BackendOptions.of(() -> 0, () -> {}))) {
       for (int main = 0; main < 3_000; main++) {

@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 /// @param backendBatchNanos longest wait before buffered writes are committed
 /// @param defragThresholdBytes the store is defragmented at the start if that frees as much; 0:
 ///     never
+/// @param compressValues whether the store compresses the values that it writes
+/// @param convertDataDir whether etcd's data directory is converted at the start, and back at a
+///     shutdown during a downgrade
 public record StorageConfig(
     Path dataDir,
     @Nullable Path walDir,
@@ -27,7 +30,36 @@ public record StorageConfig(
     long snapshotCatchupEntries,
     int backendBatchLimit,
     long backendBatchNanos,
-    long defragThresholdBytes) {
+    long defragThresholdBytes,
+    boolean compressValues,
+    boolean convertDataDir) {
+
+  /// With compression and conversion.
+  public StorageConfig(
+      Path dataDir,
+      @Nullable Path walDir,
+      boolean unsafeNoFsync,
+      long walSegmentBytes,
+      int walFiles,
+      long snapshotCount,
+      long snapshotCatchupEntries,
+      int backendBatchLimit,
+      long backendBatchNanos,
+      long defragThresholdBytes) {
+    this(
+        dataDir,
+        walDir,
+        unsafeNoFsync,
+        walSegmentBytes,
+        walFiles,
+        snapshotCount,
+        snapshotCatchupEntries,
+        backendBatchLimit,
+        backendBatchNanos,
+        defragThresholdBytes,
+        true,
+        true);
+  }
 
   private static final long SNAPSHOT_COUNT = 10_000;
   private static final int BATCH_LIMIT = 10_000;
@@ -46,6 +78,8 @@ public record StorageConfig(
     private int backendBatchLimit = BATCH_LIMIT;
     private long backendBatchNanos = BATCH_NANOS;
     private long defragThresholdBytes;
+    private boolean compressValues = true;
+    private boolean convertDataDir = true;
 
     Builder() {}
 
@@ -100,6 +134,18 @@ public record StorageConfig(
       return this;
     }
 
+    /// Default: true.
+    public Builder compressValues(boolean value) {
+      compressValues = value;
+      return this;
+    }
+
+    /// Default: true.
+    public Builder convertDataDir(boolean value) {
+      convertDataDir = value;
+      return this;
+    }
+
     StorageConfig build(IdentityConfig identity) throws ConfigException {
       ConfigException.require(snapshotCount > 0, () -> "--snapshot-count must be >0");
       return new StorageConfig(
@@ -112,7 +158,9 @@ public record StorageConfig(
           snapshotCatchupEntries,
           backendBatchLimit,
           backendBatchNanos,
-          defragThresholdBytes);
+          defragThresholdBytes,
+          compressValues,
+          convertDataDir);
     }
   }
 }

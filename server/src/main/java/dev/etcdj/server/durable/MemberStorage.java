@@ -6,6 +6,7 @@ import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.mvcc.backend.ReadView;
+import dev.etcdj.mvcc.backend.StoreFormat;
 import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.Entry;
@@ -35,6 +36,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// The store and the log of a member, opened and found to belong together.
 ///
@@ -46,6 +49,8 @@ public record MemberStorage(
     SnapshotInstall install,
     Watermarks watermarks,
     @Nullable InitialCluster bootstrap) {
+
+  private static final Logger LOG = LoggerFactory.getLogger(MemberStorage.class);
 
   /// Asks the members that may be running already.
   public interface Joining {
@@ -91,14 +96,21 @@ public record MemberStorage(
       }
       LmdbOptions lmdb =
           StoreMap.forMember(dir.db(), config.limits().quotaBackendBytes())
-              .withUnsafeNoFsync(config.storage().unsafeNoFsync());
-      Backend backend = LmdbBackend.open(dir.snap(), lmdb, backendOptions);
+              .withUnsafeNoFsync(config.storage().unsafeNoFsync())
+              .withCompression(config.storage().compressValues());
+      LmdbBackend backend = LmdbBackend.open(dir.snap(), lmdb, backendOptions);
       SnapshotInstall install =
           new SnapshotInstall(backend, new SnapshotFiles(dir.snap()), () -> {});
       try {
         new Defragmentation(
                 backend, dir.db(), backendOptions.nanoClock(), Defragmentation.Listener.NONE)
             .runIfWorthwhile(config.storage().defragThresholdBytes());
+        if (backend.format() != StoreFormat.V3) {
+          LOG.atInfo()
+              .addKeyValue("format", backend.format().text())
+              .log(
+                  "the store has an older format without compression; a defragmentation converts it");
+        }
         return open(config, cluster, files, walConfig, logBytes, backend, install);
       } catch (StartException | RuntimeException e) {
         backend.close();

@@ -30,6 +30,7 @@ class AutoDefragTest {
         EtcdServer.builder()
             .dataDir(folder)
             .clock(clock)
+            .settings(all -> all.storage(storage -> storage.compressValues(false)))
             .settings(all -> all.compaction(compaction -> compaction.autoDefrag(true)))
             .start()) {
       ManagedChannel channel =

@@ -53,7 +53,7 @@ class DefragSettingsTest {
   /// MAINT-8
   @Test
   void aStartDefragmentsIfThatFreesEnough() throws Exception {
-    cluster.start(_ -> {});
+    cluster.start(all -> all.storage(storage -> storage.compressValues(false)));
     KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(connect());
     for (int i = 0; i < 9; i++) {
       kv.put(PutRequest.newBuilder().setKey(KEY).setValue(VALUE).build());

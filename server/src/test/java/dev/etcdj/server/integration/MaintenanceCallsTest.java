@@ -129,7 +129,7 @@ class MaintenanceCallsTest {
             .identity(
                 identity ->
                     identity.advertiseClientUrls(List.of(URI.create("http://127.0.0.1:2379"))))
-            .storage(storage -> storage.dataDir(folder.resolve("m")))
+            .storage(storage -> storage.dataDir(folder.resolve("m")).compressValues(false))
             .build();
     Path store = folder.resolve("m/member/snap/db");
     long before;

@@ -52,6 +52,8 @@ class ArchitectureTest {
     "dev.etcdj.mvcc.bbolt..",
     "dev.etcdj.server.durable",
     "dev.etcdj.server.transport.keys..",
+    "dev.etcdj.server.durable.backup..",
+    "dev.etcdj.server.durable.convert..",
     "dev.etcdj.server.durable.snapshot..",
     "dev.etcdj.server.main..",
     // The operator's files: settings and log lines.
@@ -91,7 +93,7 @@ class ArchitectureTest {
                           "com.google.protobuf..")));
 
   @ArchTest
-  static final ArchRule MVCC_KNOWS_PROTO_AND_LMDB =
+  static final ArchRule MVCC_KNOWS_PROTO_LMDB_AND_ZSTD =
       classes()
           .that()
           .resideInAPackage("dev.etcdj.mvcc..")
@@ -103,7 +105,8 @@ class ArchitectureTest {
                           "dev.etcdj.mvcc..",
                           "dev.etcdj.proto..",
                           "com.google.protobuf..",
-                          "org.lmdbjava..")));
+                          "org.lmdbjava..",
+                          "com.github.luben.zstd..")));
 
   @ArchTest
   static final ArchRule SERVER_KNOWS_NO_CLIENT =

@@ -8,6 +8,7 @@ import static dev.etcdj.server.config.flags.ValueType.LIST;
 import static dev.etcdj.server.config.flags.ValueType.LONG_COUNT;
 import static dev.etcdj.server.config.flags.ValueType.TEXT;
 import static dev.etcdj.server.config.flags.ValueType.URLS;
+import static dev.etcdj.server.config.flags.ValueType.oneOf;
 
 import java.util.List;
 
@@ -170,6 +171,12 @@ final class OperationFlags {
               "0",
               "Defragment at startup if that frees at least this many MiB; 0: never.",
               (all, v) -> all.storage(c -> c.defragThresholdBytes((long) v << 20))),
+          Setting.of(
+              "backend-compression",
+              oneOf("zstd", "none"),
+              "zstd",
+              "How the store compresses the values that it writes; it reads both kinds.",
+              (all, v) -> all.storage(c -> c.compressValues(v.equals("zstd")))),
           Setting.of(
               "auto-defrag",
               BOOL,

@@ -28,6 +28,7 @@ public final class StorageMetrics {
   public final Gauge mvccDbTotalSizeInBytes;
   /// Size in use.
   public final Gauge mvccDbTotalSizeInUseInBytes;
+  public final Gauge mvccDbLogicalSizeInBytes;
   /// Nanoseconds. Hash of the whole store.
   public final Histogram mvccHashDuration;
   /// Nanoseconds. Hash up to a revision.
@@ -214,6 +215,10 @@ public final class StorageMetrics {
         registry.gauge(
             "etcd_mvcc_db_total_size_in_use_in_bytes",
             "Total size of the underlying database logically in use in bytes.");
+    mvccDbLogicalSizeInBytes =
+        registry.gauge(
+            "etcdj_mvcc_db_logical_size_in_bytes",
+            "The size in use that the database would have without compression.");
     mvccHashDuration =
         registry.histogram(
             "etcd_mvcc_hash_duration_seconds",
