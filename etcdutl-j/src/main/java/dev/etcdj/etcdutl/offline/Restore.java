@@ -4,6 +4,7 @@ import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.HardState;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.Folders;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.membership.Member;

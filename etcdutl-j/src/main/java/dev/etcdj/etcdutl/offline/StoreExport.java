@@ -8,6 +8,7 @@ import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.mvcc.bbolt.BboltWriter;
 import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.server.durable.Folders;
 import dev.etcdj.server.durable.StoreMap;
 import dev.etcdj.server.durable.snapshot.StoreSnapshot;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package dev.etcdj.etcdutl.offline;
+package dev.etcdj.server.durable;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -8,11 +8,11 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /// Clears away what a command has made for itself.
-final class Folders {
+public final class Folders {
   private Folders() {}
 
   /// Removes `folder` with all in it, if it exists.
-  static void delete(Path folder) {
+  public static void delete(Path folder) {
     if (!Files.exists(folder)) {
       return;
     }
