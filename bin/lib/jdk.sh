@@ -1,42 +1,70 @@
-# Shared by the launchers: sourced, never run. Needs bash and the usual POSIX tools, nothing else.
+# Shared by the launchers: sourced, never run. Needs bash 3.2 and the tools that Linux and macOS share.
 # Results are left in variables: each `$(…)` is a process, and a short command would pay for it.
 
-# is_jdk25 HOME: whether HOME holds a JDK 25. Reads its `release` file, because starting java to ask
-# it would cost more than the whole launcher.
-is_jdk25() {
+# is_jdk HOME LOWEST HIGHEST: whether HOME holds a JDK of such a feature version; then it sets $JDK and
+# $JDK_FEATURE. Reads the `release` file, because starting java to ask it would cost more than the whole launcher.
+is_jdk() {
   [ -x "$1/bin/java" ] || return 1
-  local line
+  local line feature=''
   while IFS= read -r line; do
-    case $line in JAVA_VERSION=\"25\"* | JAVA_VERSION=\"25.*) return 0 ;; esac
+    case $line in JAVA_VERSION=\"*) feature=${line#*\"}; break ;; esac
   done 2>/dev/null <"$1/release"
-  return 1
+  feature=${feature%%[!0-9]*}
+  [ -n "$feature" ] && [ "$feature" -ge "$2" ] && [ "$feature" -le "$3" ] || return 1
+  JDK=$1 JDK_FEATURE=$feature
 }
 
-# take_jdk25: sets $JDK to the home of a JDK 25; else one line on stderr and status 1.
-# Order: $JAVA_HOME, the system's folders, sdkman, Maven's toolchains, then java on PATH.
-take_jdk25() {
-  local home java
-  for home in ${JAVA_HOME:+"$JAVA_HOME"} /usr/lib/jvm/*25* /usr/java/*25* /opt/*jdk*25* \
-    "${HOME:-/nonexistent}"/.sdkman/candidates/java/25* "${HOME:-/nonexistent}"/.jdks/*25* \
-    "${HOME:-/nonexistent}"/.m2/jdks/*25* /Library/Java/JavaVirtualMachines/*25*/Contents/Home; do
-    if is_jdk25 "$home"; then JDK=$home; return 0; fi
+# search_jdk LOWEST HIGHEST: looks in the usual folders, then in Maven's toolchains, then at java on PATH.
+search_jdk() {
+  local user=${HOME:-/nonexistent} home java link
+  for home in /usr/lib/jvm/* /usr/java/* /opt/*jdk* "$user"/.sdkman/candidates/java/* "$user"/.jdks/* \
+    "$user"/.m2/jdks/* {,"$user"}/Library/Java/JavaVirtualMachines/*/Contents/Home \
+    {/opt/homebrew,/usr/local}/opt/openjdk*/libexec/openjdk.jdk/Contents/Home; do
+    if is_jdk "$home" "$@"; then return 0; fi
   done
-  if [ -r "${HOME:-/nonexistent}/.m2/toolchains.xml" ]; then
+  if [ -r "$user/.m2/toolchains.xml" ]; then
     while IFS= read -r home; do
-      if is_jdk25 "$home"; then JDK=$home; return 0; fi
-    done < <(sed -n 's:.*<jdkHome>\(.*\)</jdkHome>.*:\1:p' "$HOME/.m2/toolchains.xml")
+      if is_jdk "$home" "$@"; then return 0; fi
+    done < <(sed -n 's:.*<jdkHome>\(.*\)</jdkHome>.*:\1:p' "$user/.m2/toolchains.xml")
   fi
-  if java=$(command -v java); then
-    java=$(readlink -f "$java")
-    home=${java%/bin/java}
-    if is_jdk25 "$home"; then JDK=$home; return 0; fi
+  java=$(command -v java) || return 1
+  while [ -L "$java" ]; do link=$(readlink "$java"); [[ $link = /* ]] || link=${java%/*}/$link; java=$link; done
+  home=$(cd -P "${java%/*}/.." && pwd) && is_jdk "$home" "$@"
+}
+
+# take_jdk25: sets $JDK to the home of a JDK 25, or with a warning of a newer one; else one line on stderr
+# and status 1. Order: a package's own runtime, $JAVA_HOME, any JDK 25, any newer JDK.
+take_jdk25() {
+  if ! { is_jdk "${ROOT:-/nonexistent}/jre" 25 999 || is_jdk "${JAVA_HOME:-/nonexistent}" 25 999 ||
+    search_jdk 25 25 || search_jdk 26 999; }; then
+    echo "JDK 25 not found: install one, such as Temurin from adoptium.net, or point JAVA_HOME at it" >&2
+    return 1
   fi
-  echo "JDK 25 not found: install one, such as Temurin from adoptium.net, or point JAVA_HOME at it" >&2
-  return 1
+  [ "$JDK_FEATURE" = 25 ] || echo "warning: using JDK $JDK_FEATURE in $JDK; etcd-j is tested on JDK 25" >&2
 }
 
 # find_jdk25: prints it instead.
 find_jdk25() { take_jdk25 && printf '%s\n' "$JDK"; }
+
+# begin_flags: starts the array `flags`, the JVM's options. A newer JDK may have dropped one of the launchers'.
+begin_flags() {
+  flags=()
+  [ "$JDK_FEATURE" = 25 ] || flags=(-XX:+IgnoreUnrecognizedVMOptions)
+}
+
+# use_native_libraries: adds to `flags` where a package has its native libraries. Each library would
+# otherwise unpack itself into /tmp, which may be mounted noexec.
+use_native_libraries() {
+  local native=$ROOT/lib/native file
+  [ -d "$native" ] || return 0
+  flags+=("-Djava.library.path=$native" "-Djffi.boot.library.path=$native")
+  for file in "$native"/*; do
+    case ${file##*/} in
+      *-linux-gnu.so) flags+=("-Dlmdbjava.native.lib=$file") ;;
+      libzstd-jni*) flags+=("-DZstdNativePath=$file") ;;
+    esac
+  done
+}
 
 # is_release: whether $ROOT was made by bin/dist. There is nothing to build in a release: its jars are in
 # lib, where MODULE.jars lists a module's class path, a name a line.
@@ -78,6 +106,45 @@ maven() {
     mvn -q -B "$@" >&2 </dev/null
 }
 
+# lock FILE: waits until no running process is named in FILE, then names this one there until the shell
+# exits. Call it in a subshell. The lock only saves work, so after 15 minutes, or where FILE cannot be
+# written, the caller goes on without it.
+lock() {
+  local owner again round unowned=0
+  trap 'exit 130' HUP INT TERM
+  for ((round = 0; round < 4500 && unowned < 5; round++)); do
+    if (set -C; echo $$ >"$1") 2>/dev/null; then
+      locked=$1
+      trap 'rm -f "$locked"' EXIT
+      return 0
+    fi
+    owner=''
+    { read -r owner <"$1"; } 2>/dev/null || unowned=$((unowned + 1))
+    # A restarted container gives this process the number of its killed predecessor. The file is read again,
+    # because an owner that has just exited may have a successor.
+    if [ -n "$owner" ] && { [ "$owner" = $$ ] || ! kill -0 "$owner" 2>/dev/null; } &&
+      { read -r again <"$1"; } 2>/dev/null && [ "$again" = "$owner" ]; then
+      rm -f "$1" || return 0
+    fi
+    sleep 0.2
+  done
+  rm -f "$1" 2>/dev/null || true
+}
+
+# within SECONDS COMMAND…: runs the command, and kills it after so long or when the caller is interrupted.
+within() (
+  deadline=$((SECONDS + $1))
+  shift
+  "$@" &
+  job=$!
+  trap 'kill -KILL "$job"; exit 130' HUP INT TERM
+  while kill -0 "$job" 2>/dev/null; do
+    [ "$SECONDS" -lt "$deadline" ] || kill -KILL "$job"
+    sleep 0.1
+  done
+  wait "$job"
+)
+
 # build MODULE [UPSTREAM…]: packages the module and the modules it needs, without tests and checks, when
 # something is missing or a source of one of the named modules is newer. Maven's words go to stderr.
 # Concurrent launchers build once: the others wait for the lock, then find nothing left to do.
@@ -87,7 +154,7 @@ build() {
   command -v mvn >/dev/null || { echo "Maven not found: install maven (3.8 or newer)" >&2; return 1; }
   (
     mkdir -p "$ROOT/target"
-    if command -v flock >/dev/null; then exec 9>"$ROOT/target/build.lock"; flock 9; fi
+    lock "$ROOT/target/build.pid"
     if take_classpath "$1" && ! stale "$@"; then exit 0; fi
     echo "building $1" >&2
     cd "$ROOT" && maven -Dmaven.test.skip=true -Dspotless.check.skip -DskipErrorProne -pl "$1" -am package
@@ -105,25 +172,26 @@ portable_aot=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:-AOTStub
 # sees half a file; where it cannot be made, an empty file keeps runs of the next hour from trying.
 # Concurrent launchers make it once. $JDK is the JDK's home.
 # A training run that does not come to an end is ended: nobody waits for ever for a faster start.
+# ETCDJ_START_CACHE=off: no cache is made or used.
 with_aot_cache() {
-  local target cache fresh key limit=()
+  local target cache fresh key
   target=$ROOT/$1/target
   if is_release; then target=$ROOT/lib; fi
   cache=$target/$2.aot
   shift 2
   flags+=("${portable_aot[@]}")
+  [ "${ETCDJ_START_CACHE:-}" != off ] || return 0
+  # The JVM accepts the cache of a release that was moved as a whole.
   key="$JDK ${flags[*]}"
+  if is_release; then key=${key//"$ROOT"/}; fi
   if ! aot_cache_fits "$cache" "$key"; then
     [ -w "$target" ] || return 0 # a read-only installation starts more slowly
-    # In the foreground, so that Ctrl-C still reaches the JVM.
-    if timeout --foreground 5 true 2>/dev/null; then limit=(timeout --foreground -k 5 180); fi
     (
-      if command -v flock >/dev/null; then exec 9>"$target/aot.lock"; flock 9; fi
+      lock "$target/aot.pid"
       if aot_cache_fits "$cache" "$key"; then exit 0; fi
       rm -f "$cache.key"
       fresh=$cache.$$
-      if ${limit[@]+"${limit[@]}"} "$JDK/bin/java" "${flags[@]}" -XX:AOTCacheOutput="$fresh" "$@" \
-        >/dev/null 2>&1 </dev/null 9>&-; then
+      if within 180 "$JDK/bin/java" "${flags[@]}" -XX:AOTCacheOutput="$fresh" "$@" >/dev/null 2>&1 </dev/null; then
         mv -f "$fresh" "$cache"
       else
         : >"$cache"
