@@ -1,4 +1,5 @@
-# The image of a release. bin/image puts into the context what is copied here.
+# The image on a base of your choice. bin/image puts into the context what is copied here.
+# config.json has the same settings for the image of bin/release; testing/clients/image-check compares them.
 ARG BASE=debian:stable-slim
 FROM ${BASE}
 

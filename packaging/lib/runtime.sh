@@ -1,0 +1,43 @@
+# shellcheck shell=bash
+# Adds a JVM and native libraries to a folder that bin/dist made. Sourced, never run. $JDK runs the tools.
+# An architecture is x86_64 or aarch64.
+
+# needed_modules TREE: prints the JDK's modules that any jar refers to, and those that are loaded by name.
+needed_modules() {
+  local found
+  found=$("$JDK/bin/jdeps" -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC --multi-release 25 --ignore-missing-deps \
+    --print-module-deps --class-path "$1/lib/*" -include '.*') || { echo "$found" >&2; return 1; }
+  echo "$found,java.security.jgss,jdk.jfr,jdk.management,jdk.naming.dns,jdk.net"
+}
+
+# add_runtime TREE ARCHITECTURE TARGET_JDK MODULES: writes TREE/jre and TREE/lib/native.
+add_runtime() {
+  local tree=$1 architecture=$2 target=$3 options=() jlink
+  grep -qE "^OS_ARCH=\"(${architecture/x86_64/x86_64|amd64})\"" "$target/release" ||
+    { echo "$target is not a JDK for $architecture" >&2; return 1; }
+  if [ "$architecture" = "$(uname -m)" ]; then
+    jlink=$target/bin/jlink
+  elif [ -d "$target/jmods" ]; then
+    jlink=$JDK/bin/jlink
+    options=(--module-path "$target/jmods")
+  else
+    echo "$target has no folder jmods, which a build on $(uname -m) needs: add it, or build on $architecture" >&2
+    return 1
+  fi
+  "$jlink" -J-XX:+UseSerialGC "${options[@]}" --add-modules "$4" --output "$tree/jre" \
+    --strip-java-debug-attributes --no-header-files --no-man-pages --compress zip-6 >&2
+  add_native_libraries "$tree" "$architecture"
+  chmod -R u=rwX,go=rX "$tree"
+}
+
+# add_native_libraries TREE ARCHITECTURE: unpacks from every jar the libraries for Linux with glibc.
+add_native_libraries() {
+  local names='x86_64|amd64' jar entry
+  [ "$2" = x86_64 ] || names='aarch_?64|arm64'
+  mkdir "$1/lib/native"
+  for jar in "$1"/lib/*.jar; do
+    while IFS= read -r entry; do
+      unzip -q -j "$jar" "$entry" -d "$1/lib/native" </dev/null
+    done < <(unzip -Z1 "$jar" | grep -E "($names).*\.so$" | grep -iE 'linux|^META-INF/native/' | grep -viE 'musl|android')
+  done
+}
