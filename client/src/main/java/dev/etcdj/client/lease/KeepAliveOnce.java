@@ -24,7 +24,7 @@ final class KeepAliveOnce
     call.start(once, new Metadata());
     call.request(1);
     call.sendMessage(LeaseKeepAliveRequest.newBuilder().setID(id).build());
-    call.halfClose();
+    // No half-close: etcd's gRPC proxy would end the stream before it has responded.
     return once.future.whenComplete((response, error) -> call.cancel("answered", null));
   }
 
