@@ -1,0 +1,1 @@
+../../../../docs/operating/monitoring/alerts.yaml

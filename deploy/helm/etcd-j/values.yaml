@@ -1,0 +1,104 @@
+# Number of members: 1, 3 or 5. The members change the membership to match it.
+replicas: 3
+
+image:
+  repository: etcd-j
+  # Empty: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  # Names of Secrets.
+  pullSecrets: []
+
+# TLS for clients and peers. It cannot be switched on or off after the installation.
+tls:
+  enabled: false
+  # A Secret with tls.crt, tls.key and ca.crt. Set either this or certManager.issuerRef.
+  existingSecret: ""
+  certManager:
+    # For example {name: my-ca, kind: ClusterIssuer}. The issuer must fill in ca.crt.
+    issuerRef: {}
+    # More names for the certificate.
+    dnsNames: []
+  # Clients must present a certificate of the same CA.
+  clientCertAuth: true
+
+auth:
+  enabled: false
+  # A Secret with the key `root` and one key for each user, which hold the passwords.
+  existingSecret: ""
+  # For example {app: {roles: [app]}}. With `password: false`, a user is known only by its certificate.
+  users: {}
+  # For example {app: [{prefix: /app/, access: readwrite}, {key: version, access: read}]}.
+  roles: {}
+
+backup:
+  # s3://bucket/prefix, or file:///dir on a volume that all members share. Empty: no backup.
+  url: ""
+  retention: 168h
+  s3:
+    # Empty: AWS.
+    endpoint: ""
+    region: ""
+    # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Empty: the pod's own identity.
+    credentialsSecret: ""
+  # A Secret whose key `key` holds 64 hexadecimal digits. Empty: no encryption.
+  encryptionKeySecret: ""
+
+# Both need the Prometheus Operator.
+monitoring:
+  serviceMonitor: false
+  alerts: false
+  interval: 15s
+  # Labels by which your Prometheus selects both objects.
+  labels: {}
+
+# Kubernetes does not allow a change of these after the installation.
+storage:
+  size: 10Gi
+  # Empty: the default class.
+  className: ""
+
+# A member sizes its heap and its queues by the memory limit.
+resources:
+  requests: {cpu: 500m, memory: 1Gi}
+  limits: {memory: 1Gi}
+
+# `required` leaves a pod pending instead of placing it beside another member.
+spread:
+  zones: preferred
+  nodes: preferred
+
+# Lets a drain evict only one member at a time.
+disruptionBudget: true
+
+# Lets only members connect to the peer port.
+networkPolicy: true
+
+# The peer port and the domain cannot be changed after the installation.
+ports:
+  client: 2379
+  peer: 2380
+  metrics: 2381
+clusterDomain: cluster.local
+# $(POD_IP) restricts the ports to the pod's IPv4 address.
+listenAddress: 0.0.0.0
+
+serviceAccountAnnotations: {}
+podAnnotations: {}
+podLabels: {}
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+priorityClassName: ""
+nodeSelector: {}
+tolerations: []
+
+# More flags, for example [--auto-compaction-retention=1h].
+extraArgs: []
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []

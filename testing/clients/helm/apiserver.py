@@ -1,0 +1,126 @@
+"""A real kube-apiserver on loopback, with RBAC, and the certificates that the chart's test needs."""
+import http.client
+import json
+import os
+import ssl
+import subprocess
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+PATIENCE_SECONDS = int(os.environ.get("CHART_PATIENCE", "180"))
+
+
+class Failure(Exception):
+    pass
+
+
+def run(*command: object, stdin: str | None = None) -> str:
+    """The output of a command that has to succeed."""
+    words = [str(word) for word in command]
+    done = subprocess.run(words, input=stdin, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
+    if done.returncode != 0:
+        raise Failure(f"{' '.join(words)}\n{done.stdout}{done.stderr}")
+    return done.stdout
+
+
+def wait_for(what: str, condition: Callable[[], object]) -> None:
+    """A network error counts as "not yet"."""
+    end = time.monotonic() + PATIENCE_SECONDS
+    error = ""
+    while time.monotonic() < end:
+        try:
+            if condition():
+                return
+        except (OSError, http.client.HTTPException) as e:
+            error = f": {e!r}"
+        time.sleep(0.2)
+    raise Failure(f"timed out waiting until {what}{error}")
+
+
+def call(connection: http.client.HTTPConnection, path: str, token: str = "", body: object = None) -> bytes:
+    """A GET, or with a body a POST. Any status but 200 is an HTTPException."""
+    try:
+        connection.request("GET" if body is None else "POST", path, None if body is None else json.dumps(body),
+                           {"Authorization": token} if token else {})
+        response = connection.getresponse()
+        content = response.read()
+    except (OSError, http.client.HTTPException):
+        connection.close()
+        raise
+    if response.status != 200:
+        raise http.client.HTTPException(f"{response.status} {content.decode()}")
+    return content
+
+
+class Authority:
+    """A CA in a folder of its own."""
+
+    def __init__(self, folder: Path) -> None:
+        folder.mkdir()
+        self.folder = folder
+        self.file = folder / "ca.crt"
+        self.create("ca", "-subj", f"/CN={folder.name}", "-addext", "keyUsage=keyCertSign")
+
+    def create(self, name: str, *options: object) -> tuple[Path, Path]:
+        certificate, key = self.folder / f"{name}.crt", self.folder / f"{name}.key"
+        run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", 2,
+            "-out", certificate, "-keyout", key, *options)
+        return certificate, key
+
+    def issue(self, name: str, names: list[str]) -> tuple[Path, Path]:
+        """A certificate without a common name, and its key. `names` have the form DNS:host or IP:address."""
+        return self.create(name, "-subj", "/O=test", "-CA", self.file, "-CAkey", self.folder / "ca.key",
+                           "-addext", "basicConstraints=CA:FALSE", "-addext", "extendedKeyUsage=serverAuth,clientAuth",
+                           "-addext", "subjectAltName=" + ",".join(names))
+
+
+class ApiServer:
+    """Uses `port` and the next two. It sets KUBECONFIG, so that kubectl and helm reach no other cluster."""
+
+    def __init__(self, folder: Path, port: int) -> None:
+        self.port = port
+        self.ca = Authority(folder)
+        certificate, key = self.ca.issue("api", ["IP:127.0.0.1", "DNS:kubernetes.default.svc"])
+        self.context = ssl.create_default_context(cafile=self.ca.file)
+        (folder / "tokens").write_text("admin,admin,1,system:masters\n")
+        config = folder / "kubeconfig"
+        config.touch(0o600)
+        config.write_text(json.dumps({
+            "apiVersion": "v1", "kind": "Config", "current-context": "test",
+            "clusters": [{"name": "test", "cluster": {"server": f"https://127.0.0.1:{port}",
+                                                      "certificate-authority": str(self.ca.file)}}],
+            "users": [{"name": "test", "user": {"token": "admin"}}],
+            "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}]}))
+        os.environ.update(KUBECONFIG=str(config), KUBECACHEDIR=str(folder / "cache"))
+        store = f"http://127.0.0.1:{port + 1}"
+        commands = [
+            ["etcd", f"--data-dir={folder}/store", "--unsafe-no-fsync", f"--listen-client-urls={store}",
+             f"--advertise-client-urls={store}", f"--listen-peer-urls=http://127.0.0.1:{port + 2}"],
+            ["kube-apiserver", f"--etcd-servers={store}", "--bind-address=127.0.0.1", f"--secure-port={port}",
+             "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", "--authorization-mode=RBAC",
+             f"--token-auth-file={folder}/tokens", f"--tls-cert-file={certificate}", f"--tls-private-key-file={key}",
+             "--service-account-issuer=test", f"--service-account-key-file={certificate}",
+             f"--service-account-signing-key-file={key}", "--service-cluster-ip-range=10.0.0.0/24"]]
+        self.processes = []
+        for command in commands:
+            with (folder.parent / f"{command[0]}.log").open("w") as log:
+                self.processes.append(subprocess.Popen(command, stdout=log, stderr=log))
+
+    def raw(self, path: str) -> bytes:
+        if any(process.poll() is not None for process in self.processes):
+            raise Failure("the API server or its store has exited")
+        connection = http.client.HTTPSConnection("127.0.0.1", self.port, context=self.context, timeout=60)
+        try:
+            return call(connection, path, "Bearer admin")
+        finally:
+            connection.close()
+
+    def get(self, path: str) -> Any:
+        return json.loads(self.raw(path))
+
+    def close(self) -> None:
+        for process in self.processes:
+            process.kill()
+            process.wait()
