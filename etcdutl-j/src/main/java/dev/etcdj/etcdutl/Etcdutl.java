@@ -46,6 +46,9 @@ public final class Etcdutl {
       if (undecoded.isPresent()) {
         return fail(undecoded.get());
       }
+      if (command.getCommand() instanceof UtlCheck) {
+        UtlCheck.separateMemberFlags(rest);
+      }
       UtlCommandLine.parse(command, rest);
       if (!root.help && command.getCommand() instanceof UtlCommand action) {
         action.run(root);

@@ -20,7 +20,8 @@ import picocli.CommandLine.Option;
       UtlCommands.Migrate.class,
       UtlCommands.Snapshot.class,
       UtlCommands.PrintVersion.class,
-      UtlCommands.Refetch.class
+      UtlCommands.Refetch.class,
+      UtlCheck.class
     })
 final class UtlRoot {
   final PrintStream out;

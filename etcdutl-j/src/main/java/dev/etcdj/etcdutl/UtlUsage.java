@@ -11,6 +11,9 @@ import picocli.CommandLine.Model.OptionSpec;
 /// Prints picocli's model of a command in etcdutl's layout, which picocli's own help cannot
 /// produce.
 final class UtlUsage {
+  /// The commands that etcdutl lacks.
+  private static final List<String> ADDITIONAL = List.of("refetch", "check");
+
   private UtlUsage() {}
 
   static String of(CommandLine command) {
@@ -18,8 +21,7 @@ final class UtlUsage {
     String name = spec.qualifiedName();
     boolean group = !spec.subcommands().isEmpty();
     String synopsis = group ? "[command]" : spec.usageMessage().customSynopsis()[0];
-    // etcdutl has no refetch.
-    Predicate<CommandLine> additional = child -> child.getCommand() instanceof UtlCommands.Refetch;
+    Predicate<CommandLine> additional = child -> ADDITIONAL.contains(child.getCommandName());
     Predicate<OptionSpec> global = option -> option.inherited() && !option.usageHelp();
     return "Usage:\n  %s %s\n".formatted(name, synopsis)
         + section("Available Commands", commands(spec, additional.negate()))

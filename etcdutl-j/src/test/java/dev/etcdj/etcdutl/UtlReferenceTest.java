@@ -24,7 +24,7 @@ class UtlReferenceTest {
       <!-- Written by UtlReferenceTest from the program's help. -->
 
       `bin/etcdutl-j` works on backups and on the data directories of stopped members. It has the
-      commands, flags, exit codes and help texts of etcdutl 3.7, and `refetch` besides.
+      commands, flags, exit codes and help texts of etcdutl 3.7, and some additional commands.
       [divergence.md](divergence.md#the-command-line) lists the differences.
       """;
 
