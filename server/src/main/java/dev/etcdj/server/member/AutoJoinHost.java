@@ -121,6 +121,9 @@ final class AutoJoinHost implements AutoJoin.Host {
   /// Blocks until the member is removed, if the wanted size excludes it. The first step of a
   /// shutdown.
   void leaveIfUnwanted() {
+    if (poller.getState() == Thread.State.NEW) {
+      return; // The start has failed, so the member has no vote to give.
+    }
     CompletableFuture<Boolean> unwanted = new CompletableFuture<>();
     autoJoin.isUnwanted(unwanted::complete);
     if (!unwanted.completeOnTimeout(false, SIZE_TIMEOUT_SECONDS, TimeUnit.SECONDS).join()) {

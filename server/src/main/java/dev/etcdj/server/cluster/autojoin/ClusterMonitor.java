@@ -92,16 +92,19 @@ final class ClusterMonitor {
     if (hasLeader()) {
       leaderSeenNanos = now;
       if (host.takeRecoveryRequest()) {
-        LOG.warn("auto-join: ignored the request to recover the quorum, because there is a leader");
+        ignoreRecoveryRequest();
       }
     } else if (now - leaderSeenNanos > patienceNanos) {
-      if (!isLogEmpty() && host.takeRecoveryRequest()) {
-        restart(AutoJoin.Restart.AS_ONLY_MEMBER);
-      } else if (now - nextReportNanos >= 0) {
+      boolean recover = !isLogEmpty() && host.takeRecoveryRequest();
+      if (recover || now - nextReportNanos >= 0) {
         nextReportNanos = now + REPEAT_NANOS;
-        peers.askAll(this::report);
+        peers.askAll(round -> examine(round, recover));
       }
     }
+  }
+
+  private static void ignoreRecoveryRequest() {
+    LOG.warn("auto-join: ignored the request to recover the quorum, because there is a leader");
   }
 
   /// A founder that served alone would acknowledge writes that only one disk holds.
@@ -124,12 +127,13 @@ final class ClusterMonitor {
     return parts.membership().members().stream().filter(member -> !member.learner()).toList();
   }
 
-  private void report(Round round) {
-    if (restarting || hasLeader()) {
+  /// @param recover whether the operator has asked to recover the quorum
+  private void examine(Round round, boolean recover) {
+    if (restarting) {
       return;
     }
     boolean expected = false;
-    boolean otherHasLeader = false;
+    boolean leaderFound = hasLeader();
     String best = peers.name(peers.self());
     long bestCommitted = parts.raft().view().committed();
     List<String> empty = new ArrayList<>();
@@ -139,7 +143,7 @@ final class ClusterMonitor {
         empty.add(status.sender().name());
       } else if (cluster.id() == parts.membership().clusterId()) {
         expected |= cluster.memberAt(peers.self()) == parts.membership().self();
-        otherHasLeader |= cluster.leader() == status.id();
+        leaderFound |= cluster.leader() == status.id();
         if (cluster.committed() > bestCommitted) {
           best = status.sender().name();
           bestCommitted = cluster.committed();
@@ -147,11 +151,17 @@ final class ClusterMonitor {
       }
     }
     if (isLogEmpty()) {
-      if (!expected) {
+      if (!expected && !hasLeader()) {
         // It has promised nothing, and its data directory would keep a new cluster from forming.
         restart(AutoJoin.Restart.EMPTY);
       }
-    } else if (!otherHasLeader) {
+    } else if (leaderFound) {
+      if (recover) {
+        ignoreRecoveryRequest();
+      }
+    } else if (recover) {
+      restart(AutoJoin.Restart.AS_ONLY_MEMBER);
+    } else {
       LOG.atError()
           .addKeyValue("voters", voters().stream().map(Member::name).toList())
           .addKeyValue("empty", empty)
