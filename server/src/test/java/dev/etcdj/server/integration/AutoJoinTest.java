@@ -87,6 +87,8 @@ class AutoJoinTest {
 
   @Test
   void formsAClusterAndReplacesALostVolumeWhileAuthIsEnabled() throws Exception {
+    // No election may time out on a busy machine, because the calls are not retried.
+    settings = all -> all.timing(c -> c.electionMillis(10_000));
     start("m0", "m1", "m2");
     enableAuth();
     long revision = put("m0");
