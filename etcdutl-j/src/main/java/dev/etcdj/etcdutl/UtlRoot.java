@@ -21,6 +21,7 @@ import picocli.CommandLine.Option;
       UtlCommands.Snapshot.class,
       UtlCommands.PrintVersion.class,
       UtlCommands.Refetch.class,
+      UtlRecoverQuorum.class,
       UtlCheck.class
     })
 final class UtlRoot {
