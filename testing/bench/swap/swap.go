@@ -104,13 +104,20 @@ func (r *run) stage(name string, steps ...func() error) {
 	}
 	began := time.Now()
 	var problem string
-	for _, step := range steps {
-		if err := step(); err != nil {
-			r.failed, problem = true, err.Error()
-			break
-		}
+	if err := inOrder(steps...); err != nil {
+		r.failed, problem = true, err.Error()
 	}
 	r.Report(replay.Check{Name: fmt.Sprintf("%s (%.1f s)", name, time.Since(began).Seconds()), Problem: problem})
+}
+
+// inOrder stops at the first step that fails.
+func inOrder(steps ...func() error) error {
+	for _, step := range steps {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (r *run) setUp(ctx context.Context) error {
@@ -316,19 +323,7 @@ func (r *run) snapshots() {
 		}
 		follower, leader := r.voter(ours, nil), r.voter(!ours, nil)
 		r.stage(fmt.Sprintf("%v catches up by a snapshot from %v", follower, leader),
-			func() error { return r.lead(leader) },
-			func() error { return follower.stop(syscall.SIGKILL) },
-			func() error { return r.writeBurst(leader) },
-			func() error { return r.startAll([]*member{follower}, ours) },
-			func() error {
-				return r.eventually(func(ctx context.Context) error {
-					count, err := r.snapshotsReceived(ctx, follower)
-					if err == nil && count == 0 {
-						err = errors.New("it has received no snapshot")
-					}
-					return err
-				})
-			},
+			func() error { return r.forceSnapshot(leader, follower) },
 			// etcd 3.6 applies this change also to the v2 store that came with the snapshot.
 			func() error {
 				return r.eventually(func(ctx context.Context) error {
@@ -340,16 +335,38 @@ func (r *run) snapshots() {
 	}
 }
 
+// forceSnapshot may need several outages, because a leader keeps its whole log for 30 seconds after an earlier snapshot.
+func (r *run) forceSnapshot(leader, follower *member) error {
+	for began := time.Now(); time.Since(began) < patience; {
+		var received float64
+		err := inOrder(
+			func() error { return r.lead(leader) },
+			func() error { return follower.stop(syscall.SIGKILL) },
+			func() error { return r.writeBurst(leader) },
+			func() error { return r.startAll([]*member{follower}, follower.ours) },
+			func() error {
+				return r.eventually(func(ctx context.Context) (err error) {
+					received, err = r.snapshotsReceived(ctx, follower)
+					return err
+				})
+			})
+		if err != nil || received > 0 {
+			return err
+		}
+	}
+	return errors.New("it has received no snapshot")
+}
+
 // writeBurst writes more entries than a leader keeps for its followers.
 func (r *run) writeBurst(leader *member) error {
 	var writers errgroup.Group
 	writers.SetLimit(50)
 	for range 2*snapshotEntries + catchUpEntries {
 		writers.Go(func() error {
-			ctx, cancel := context.WithTimeout(context.Background(), patience)
-			defer cancel()
-			_, err := leader.admin.Put(ctx, "/swap/burst", "")
-			return err
+			return r.eventually(func(ctx context.Context) error {
+				_, err := leader.admin.Put(ctx, "/swap/burst", "")
+				return err
+			})
 		})
 	}
 	return writers.Wait()
