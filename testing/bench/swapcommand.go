@@ -19,7 +19,7 @@ func swapCommand(args []string) error {
 	flags := flag.NewFlagSet("testing/bench/run swap", flag.ExitOnError)
 	versions := flags.String("from", "3.7,3.6,3.5", "the `versions` of etcd, one run for each")
 	short := flags.Bool("short", false, "one leader for each mixed state, and no repeated stages")
-	writes := flags.Int("writes", 0, "writes of the load, 40 a second, that each leader must acknowledge (default 200, or 20 with --short)")
+	writes := flags.Int("writes", 0, "writes of the load, 20 a second, that each leader must acknowledge (default 100, or 10 with --short)")
 	server := flags.String("us", os.Getenv("ETCDJ_BENCH_US"), "`command` that starts etcd-j; a script must exec the JVM")
 	tool := flags.String("etcdutl-j", os.Getenv("ETCDJ_BENCH_TOOL"), "`command` that starts etcdutl-j")
 	apiServer := flags.String("apiserver", "kube-apiserver", "the kube-apiserver `program`; its checks are skipped if it is not found")
@@ -36,9 +36,9 @@ func swapCommand(args []string) error {
 	case *writes < 0:
 		return errors.New("--writes must be positive")
 	case *writes == 0 && *short:
-		*writes = 20
+		*writes = 10
 	case *writes == 0:
-		*writes = 200
+		*writes = 100
 	}
 	for version := range strings.SplitSeq(*versions, ",") {
 		if !slices.Contains([]string{"3.5", "3.6", "3.7"}, version) {

@@ -154,7 +154,9 @@ func (r *run) setUp(ctx context.Context) error {
 	if err := r.startAll([]*member{learner}, false); err != nil {
 		return err
 	}
-	r.load, err = replay.StartSteady(replay.Config{Size: replay.SmallSize(), Corpus: values, Endpoints: r.voterURLs(),
+	size := replay.SmallSize()
+	size.LeaseRate, size.NodeRate, size.PodRate, size.EventRate = 10, 1, 6, 3 // so that snapshots stay small
+	r.load, err = replay.StartSteady(replay.Config{Size: size, Corpus: values, Endpoints: r.voterURLs(),
 		TLS: r.TLS, User: loadUser, Password: password})
 	if err != nil {
 		return err
