@@ -25,7 +25,7 @@ import (
 
 const (
 	// patience is how long a step may take on a busy machine.
-	patience = 90 * time.Second
+	patience = 3 * time.Minute
 	// attemptLimit is short, because etcd members drop requests when the leader changes.
 	attemptLimit = 3 * time.Second
 )
