@@ -5,6 +5,7 @@ import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.server.durable.OfflineKeys;
 import dev.etcdj.server.durable.snapshot.FileDigest;
 import java.io.IOException;
 import java.io.InputStream;
@@ -86,7 +87,7 @@ public final class BackupFile implements AutoCloseable {
       throw new StorageException(
           file, -1, "a store with a bucket `key`", "buckets " + reader.buckets());
     }
-    return Keys.open(new FileBackend(reader));
+    return OfflineKeys.open(new FileBackend(reader));
   }
 
   @Override
