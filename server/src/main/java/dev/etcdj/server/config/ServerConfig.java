@@ -31,7 +31,47 @@ public record ServerConfig(
     FeaturesConfig features,
     LimitsConfig limits,
     TracingConfig tracing,
-    LogConfig logs) {
+    LogConfig logs,
+    BackupConfig backup) {
+
+  /// Settings without backup.
+  ///
+  /// @deprecated Use [#builder].
+  @Deprecated
+  public ServerConfig(
+      IdentityConfig identity,
+      ClusterConfig cluster,
+      TimingConfig timing,
+      StorageConfig storage,
+      CompactionConfig compaction,
+      CorruptionConfig corruption,
+      ListenConfig clients,
+      ListenConfig peers,
+      GrpcConfig grpc,
+      HttpConfig http,
+      AuthConfig auth,
+      FeaturesConfig features,
+      LimitsConfig limits,
+      TracingConfig tracing,
+      LogConfig logs) {
+    this(
+        identity,
+        cluster,
+        timing,
+        storage,
+        compaction,
+        corruption,
+        clients,
+        peers,
+        grpc,
+        http,
+        auth,
+        features,
+        limits,
+        tracing,
+        logs,
+        BackupConfig.OFF);
+  }
 
   /// Settings with etcd's defaults, to be changed group by group.
   public static Builder builder() {
@@ -55,7 +95,8 @@ public record ServerConfig(
         features,
         limits,
         tracing,
-        logs);
+        logs,
+        backup);
   }
 
   /// Collects settings; what contradicts itself or cannot be used is refused by [#build].
@@ -75,6 +116,7 @@ public record ServerConfig(
     private final LimitsConfig.Builder limits = new LimitsConfig.Builder();
     private final TracingConfig.Builder tracing = new TracingConfig.Builder();
     private final LogConfig.Builder logs = new LogConfig.Builder();
+    private final BackupConfig.Builder backup = new BackupConfig.Builder();
 
     private Builder() {}
 
@@ -153,6 +195,11 @@ public record ServerConfig(
       return this;
     }
 
+    public Builder backup(Consumer<BackupConfig.Builder> settings) {
+      settings.accept(backup);
+      return this;
+    }
+
     /// The settings of the log alone, for what is to be logged about the others.
     ///
     /// @throws ConfigException as [#build]
@@ -198,7 +245,8 @@ public record ServerConfig(
               gates,
               bounds,
               traces,
-              log);
+              log,
+              backup.build());
       all.cluster().autoJoin().requireConsistent(all);
       return all;
     }

@@ -149,6 +149,10 @@ public final class Metrics implements HealthCounts, AutoCloseable {
     return registry.families();
   }
 
+  public void add(BackupMetrics backup) {
+    backup.addTo(registry);
+  }
+
   public ServerMetrics server() {
     return server;
   }

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,8 @@ public final class ApplyLoop implements Agent {
   private final ArrayBlockingQueue<ApplyTask> tasks;
   private final Queue<Runnable> boundaryTasks = new ConcurrentLinkedQueue<>();
   private final List<LongConsumer> listeners = new CopyOnWriteArrayList<>();
+
+  private Consumer<Entry> entryListener = _ -> {};
 
   /// The task in hand, how many of its entries are applied, and the change that it waits for.
   @OwnedBy("apply-loop")
@@ -82,6 +85,13 @@ public final class ApplyLoop implements Agent {
   /// cheap and must not block.
   public void onApplied(LongConsumer listener) {
     listeners.add(listener);
+  }
+
+  /// Calls `listener` with each entry once it is applied, on the apply loop; after a restart also
+  /// with entries that the store held already. It must be cheap and must not block. Call this
+  /// before the loop runs.
+  public void onEntry(Consumer<Entry> listener) {
+    entryListener = listener;
   }
 
   /// Runs `task` on the apply loop between two entries: what it reads is the state as of exactly
@@ -140,6 +150,9 @@ public final class ApplyLoop implements Agent {
       }
       awaited = null;
       applier.finish(waiting.join());
+      if (current instanceof ApplyTask.Entries task) {
+        entryListener.accept(task.entries().get(next));
+      }
       next++;
       advanced();
       return true;
@@ -179,6 +192,7 @@ public final class ApplyLoop implements Agent {
         wait.whenComplete((_, _) -> wake.run());
         break;
       }
+      entryListener.accept(entries.get(next));
       next++;
     }
     advanced();

@@ -1,0 +1,79 @@
+package dev.etcdj.server.member;
+
+import dev.etcdj.proto.etcdserverpb.AlarmType;
+import dev.etcdj.server.cluster.backup.BackupSource;
+import dev.etcdj.server.cluster.raftnode.RaftHandle;
+import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.backup.TimelineClaim;
+import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.statemachine.state.LeaseStore;
+import java.io.IOException;
+import java.util.concurrent.CompletionException;
+
+/// Gives the backup what it needs from a running member.
+record MemberBackupSource(
+    ServerConfig config, RaftHandle raft, StateMachine machine, SnapshotTransfers snapshots)
+    implements BackupSource {
+
+  @Override
+  public RaftView view() {
+    return raft.view();
+  }
+
+  @Override
+  public long revision() {
+    return machine.state().revision();
+  }
+
+  @Override
+  public boolean isCorrupt() {
+    return machine.state().alarms().isActive(machine.membership().self(), AlarmType.CORRUPT);
+  }
+
+  @Override
+  public boolean endsBefore(long index) {
+    try {
+      machine.reads().ready().join();
+    } catch (CompletionException noQuorum) {
+      return false;
+    }
+    return machine.applier().appliedIndex() < index;
+  }
+
+  @Override
+  public long storeBytes() {
+    return machine.state().backend().sizeInUseBytes();
+  }
+
+  @Override
+  public long minLeaseSeconds() {
+    return LeaseStore.minTtlSeconds(config.timing().electionMillis());
+  }
+
+  /// The apply loop runs a boundary task that another one adds before it applies the next entry, so
+  /// the revision is the snapshot's.
+  @Override
+  public Taken snapshot() throws IOException {
+    try {
+      return machine
+          .applyLoop()
+          .atBoundary(
+              _ -> {
+                long revision = revision();
+                long nowMillis = System.currentTimeMillis();
+                return snapshots.open().thenApply(source -> new Taken(source, revision, nowMillis));
+              })
+          .join()
+          .join();
+    } catch (CompletionException e) {
+      throw new IOException("cannot take a snapshot: " + e.getCause(), e);
+    }
+  }
+
+  @Override
+  public void save(TimelineClaim claim) throws IOException {
+    claim.write(DataDir.of(config.storage()));
+  }
+}
