@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// one does. Each interval is twice as long as the one before, so that a store follows a change of
 /// its contents and spends ever less time on training.
 final class DictionaryTrainer {
-  /// The heap that the samples take, and the first interval of a store on disk.
-  static final int SAMPLES_BYTES = 2 << 20;
+  /// The heap that the samples take, and the first interval.
+  private static final int SAMPLES_BYTES = 2 << 20;
 
   private static final int MAX_SAMPLE_BYTES = 16 << 10;
   private static final long MAX_INTERVAL_BYTES = 4L << 30;
@@ -29,7 +29,7 @@ final class DictionaryTrainer {
   private static final int REOPENED_INTERVALS = 32;
 
   private final Dictionaries dictionaries;
-  private final int samplesBytes;
+
   private final List<byte[]> samples = new ArrayList<>();
   private long intervalBytes;
   private long seenBytes;
@@ -38,11 +38,11 @@ final class DictionaryTrainer {
   /// The newest dictionary, prepared for compression when it is first needed.
   private @Nullable ZstdDictCompress current;
 
-  /// @param samplesBytes how many bytes of samples one training takes
-  DictionaryTrainer(Dictionaries dictionaries, int samplesBytes) {
+  DictionaryTrainer(Dictionaries dictionaries) {
     this.dictionaries = dictionaries;
-    this.samplesBytes = samplesBytes;
-    this.intervalBytes = (long) samplesBytes * (dictionaries.count() == 0 ? 1 : REOPENED_INTERVALS);
+
+    this.intervalBytes =
+        (long) SAMPLES_BYTES * (dictionaries.count() == 0 ? 1 : REOPENED_INTERVALS);
   }
 
   /// The dictionary with the number [Dictionaries#count], or null without one.
@@ -60,7 +60,7 @@ final class DictionaryTrainer {
     }
     // A dictionary helps only with the beginning of a large value.
     int counted = Math.min(length, MAX_SAMPLE_BYTES);
-    if (sampledBytes * (intervalBytes / samplesBytes) <= seenBytes) {
+    if (sampledBytes * (intervalBytes / SAMPLES_BYTES) <= seenBytes) {
       samples.add(Arrays.copyOfRange(value, offset, offset + counted));
       sampledBytes += counted;
     }
@@ -80,7 +80,7 @@ final class DictionaryTrainer {
     for (int i = 0; i < samples.size(); i++) {
       (i % TEST_EVERY == 0 ? tests : training).add(samples.get(i));
     }
-    byte[] trained = ZstdLibrary.train(training, samplesBytes / SAMPLES_PER_DICTIONARY);
+    byte[] trained = ZstdLibrary.train(training, SAMPLES_BYTES / SAMPLES_PER_DICTIONARY);
     if (trained == null) {
       return;
     }

@@ -81,6 +81,7 @@ final class LmdbFile {
   private final Map<String, Dbi<ByteBuffer>> optional = new HashMap<>();
 
   private final Dictionaries dictionaries = new Dictionaries();
+  private final RecentValues recent = new RecentValues(RecentValues.DEFAULT_BYTES);
   private final Map<Bucket, Dbi<ByteBuffer>> dbis = new EnumMap<>(Bucket.class);
   private final ByteBuffer savedKey = direct(SAVED);
   private final int pageBytes;
@@ -371,6 +372,10 @@ final class LmdbFile {
 
   Dictionaries dictionaries() {
     return dictionaries;
+  }
+
+  RecentValues recent() {
+    return recent;
   }
 
   StoreFormat format() {

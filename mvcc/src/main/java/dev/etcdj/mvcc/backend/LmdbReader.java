@@ -123,8 +123,9 @@ final class LmdbReader implements Engine.Snapshot {
       return null;
     }
     if (isPacked(bucket)) {
-      packed.load(key, value);
-      return packed.value(txn, byte[]::new, _ -> {});
+      PackedRow header = packed.load(key, value);
+      byte[] recent = header == null ? null : lmdb.recent().find(key, header);
+      return recent != null ? recent : packed.value(txn, byte[]::new, _ -> {});
     }
     SplitValue split = split(bucket, key, value, _ -> {});
     return split != null ? split.copy() : checksum.copy(bucket, key, value);

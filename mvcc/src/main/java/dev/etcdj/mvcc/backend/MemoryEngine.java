@@ -17,9 +17,6 @@ class MemoryEngine implements Engine {
   /// What a pair costs beside its bytes, about what a B+tree takes.
   private static final int PAIR_BYTES = 16;
 
-  /// Small, so that a short simulation trains dictionaries.
-  private static final int SAMPLES_BYTES = 32 << 10;
-
   /// @param dictionaries null unless [Bucket#KEY] holds [PackedRow]s
   private record Content(
       @Nullable Tree[] trees, DurableState state, @Nullable Dictionaries dictionaries) {}
@@ -51,7 +48,7 @@ class MemoryEngine implements Engine {
     copy.content = content;
     copy.converts = converts;
     Dictionaries dictionaries = content.dictionaries;
-    copy.packer = dictionaries == null ? null : new RowPacker(dictionaries, true, SAMPLES_BYTES);
+    copy.packer = dictionaries == null ? null : new RowPacker(dictionaries, true);
     return copy;
   }
 
@@ -193,7 +190,7 @@ class MemoryEngine implements Engine {
   /// The same rows in format 3, with new dictionaries.
   private Content repacked(Content old) {
     Dictionaries dictionaries = new Dictionaries();
-    packer = new RowPacker(dictionaries, true, SAMPLES_BYTES);
+    packer = new RowPacker(dictionaries, true);
     @Nullable Tree[] trees = old.trees.clone();
     trees[Bucket.KEY.ordinal()] = null;
     long used = old.state.usedBytes();

@@ -18,8 +18,7 @@ final class PackedRowWriter {
 
   PackedRowWriter(LmdbFile lmdb) {
     this.lmdb = lmdb;
-    this.packer =
-        new RowPacker(lmdb.dictionaries(), lmdb.compresses(), DictionaryTrainer.SAMPLES_BYTES);
+    this.packer = new RowPacker(lmdb.dictionaries(), lmdb.compresses());
     this.existing = new PackedRowReader(lmdb);
     this.blobs = new Blobs(lmdb);
   }
@@ -38,6 +37,9 @@ final class PackedRowWriter {
       return packer.length();
     }
     savedBytes += header.savedBytes();
+    if (header.compressed()) {
+      lmdb.recent().add(key, header, value);
+    }
     if (!Blobs.takes(key, header)) {
       return packer.length();
     }

@@ -22,10 +22,9 @@ final class RowPacker {
   private int bodyOffset;
   private int bodyLength;
 
-  /// @param samplesBytes see [DictionaryTrainer]
-  RowPacker(Dictionaries dictionaries, boolean compresses, int samplesBytes) {
+  RowPacker(Dictionaries dictionaries, boolean compresses) {
     this.dictionaries = dictionaries;
-    this.trainer = compresses ? new DictionaryTrainer(dictionaries, samplesBytes) : null;
+    this.trainer = compresses ? new DictionaryTrainer(dictionaries) : null;
   }
 
   /// The last row that was packed, in its first [#length] bytes.

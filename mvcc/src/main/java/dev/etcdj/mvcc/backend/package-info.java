@@ -3,7 +3,8 @@
 /// Read in this order: [dev.etcdj.mvcc.backend.Backend], [dev.etcdj.mvcc.backend.WriteBatch],
 /// `BatchedBackend` (publish, freeze, commit), `Memtable` (what readers see before the disk has
 /// it), `MergedView` (memtables over the disk), `Engine`, then [dev.etcdj.mvcc.backend.LmdbBackend]
-/// with `LmdbEngine`, or [dev.etcdj.mvcc.backend.MemoryBackend].
+/// with `LmdbEngine`, or [dev.etcdj.mvcc.backend.MemoryBackend]. For the bytes of
+/// a row: `StoreFormat`, `PackedRow`, `RowPacker`, `Blobs`.
 ///
 /// ```
 /// batch.publish() → active memtable ──(freeze)──→ frozen memtable ──(doWork)──→ disk
@@ -17,7 +18,7 @@
 /// |------------|----------------------------|----------------------------------------------|
 /// | apply-loop | publishes write batches    | room, while two memtables are full           |
 /// | compaction | publishes write batches    | nothing: asks `hasRoom` first                |
-/// | backend    | `doWork`: freezes, commits | the disk; a lock, for one write batch        |
+/// | backend    | compresses and commits     | the disk; a lock, for one write batch        |
 /// | any        | `read`, sizes, `space`     | nothing                                      |
 ///
 /// Lock order: committing, then the memtables' lock. Listeners run and futures complete with the
