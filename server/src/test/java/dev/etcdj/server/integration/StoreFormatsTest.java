@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.AuthGrpc;
 import dev.etcdj.proto.etcdserverpb.AuthenticateRequest;
+import dev.etcdj.proto.etcdserverpb.DefragmentRequest;
 import dev.etcdj.proto.etcdserverpb.HashKVRequest;
 import dev.etcdj.proto.etcdserverpb.HashKVResponse;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
@@ -44,7 +45,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: a data directory of each released store format opens with all that it holds, takes a
-/// write, and opens again.
+/// write, opens again, and holds the same after a defragmentation has converted it.
 ///
 /// Method: directories that the releases wrote, by `testing/formats/make`. Each has a compacted
 /// history, leases, a raft snapshot, and writes that are in the WAL only; from format 2 on, users.
@@ -55,7 +56,7 @@ final class StoreFormatsTest {
   @TempDir Path folder;
 
   @ParameterizedTest
-  @ValueSource(strings = {"1", "2", "2.1"})
+  @ValueSource(strings = {"1", "2", "2.1", "3.0"})
   void opensWhole(String format) throws Exception {
     unpack("format-" + format + ".zip");
     assertEquals(format, storedFormat());
@@ -63,7 +64,8 @@ final class StoreFormatsTest {
     RangeResponse newest = expected("newest.pb");
     // It sorts after all other keys.
     ByteString added = ByteString.copyFromUtf8("written later");
-    for (int start = 0; start < 2; start++) {
+    // The second start finds the format as it was, and converts it.
+    for (int start = 0; start < 3; start++) {
       try (EtcdServer server = EtcdServer.builder().dataDir(folder.resolve("data")).start()) {
         assertEquals(newest.getHeader().getClusterId(), server.clusterId());
         assertEquals(newest.getHeader().getMemberId(), server.memberId());
@@ -86,6 +88,13 @@ final class StoreFormatsTest {
                   .getRevision();
           assertEquals(newest.getHeader().getRevision() + start + 1, revision);
           assertEquals(start + 1, range(root, 0).getLast().getVersion());
+          if (start == 1) {
+            assertEquals(format, storedFormat());
+            var _ =
+                MaintenanceGrpc.newBlockingStub(root)
+                    .defragment(DefragmentRequest.getDefaultInstance());
+            assertEquals("3.0", storedFormat());
+          }
         } finally {
           channel.shutdownNow();
         }
@@ -169,7 +178,7 @@ final class StoreFormatsTest {
   /// LMDB stores a small value right behind its key. Free pages may hold an earlier format.
   private String storedFormat() throws IOException {
     String file = Files.readString(folder.resolve("data/member/snap/db"), ISO_8859_1);
-    return Stream.of("2.1", "2", "1")
+    return Stream.of("3.0", "2.1", "2", "1")
         .filter(format -> file.contains("format" + format))
         .findFirst()
         .orElseThrow();
