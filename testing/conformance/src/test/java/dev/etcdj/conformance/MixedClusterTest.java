@@ -15,10 +15,12 @@ import dev.etcdj.proto.etcdserverpb.RangeResponse;
 import dev.etcdj.proto.etcdserverpb.StatusResponse;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -84,7 +86,48 @@ class MixedClusterTest {
       lead(turn % members.size());
       play(OPS / 2 / TURNS);
     }
+    compareCompressed(mix);
     System.out.println(mix + ": " + played + " operations in " + program + " programs");
+  }
+
+  /// Puts enough for a dictionary, and compares once our members have it compressed on disk.
+  private void compareCompressed(String mix) throws Exception {
+    Random random = new Random(1);
+    for (int i = 0; i < 170; i++) {
+      StringBuilder text = new StringBuilder();
+      while (text.length() < 16_000) {
+        new Random(random.nextInt(300)).longs(6).forEach(n -> text.append(Long.toHexString(n)));
+      }
+      PutRequest put =
+          PutRequest.newBuilder()
+              .setKey(ByteString.copyFromUtf8("large" + i))
+              .setValue(ByteString.copyFromUtf8(text.toString()))
+              .build();
+      Cluster.untilTaken(() -> Cluster.ask(members.getFirst(), Verb.PUT, put));
+    }
+    for (int i = 0; i < members.size(); i++) {
+      Target member = members.get(i);
+      if (mix.charAt(i) == 'O') {
+        Cluster.untilTaken(
+            () -> {
+              double logical = gauge(member, "etcdj_mvcc_db_logical_size_in_bytes");
+              assertTrue(
+                  logical > 2_700_000
+                      && logical > 2 * gauge(member, "etcd_mvcc_db_total_size_in_use_in_bytes"));
+            });
+      }
+    }
+    compare();
+  }
+
+  private static double gauge(Target member, String name) {
+    try {
+      String line =
+          metrics(member).filter(each -> each.startsWith(name + " ")).findFirst().orElseThrow();
+      return Double.parseDouble(line.substring(name.length() + 1));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private void join(char kind) throws Exception {
@@ -93,11 +136,14 @@ class MixedClusterTest {
   }
 
   private static boolean hasTakenASnapshot(Target member) throws IOException {
+    return metrics(member)
+        .anyMatch(line -> line.matches("etcd_network_snapshot_receive_success\\S* [1-9].*"));
+  }
+
+  private static Stream<String> metrics(Target member) throws IOException {
     URI metrics = URI.create("http://127.0.0.1:" + member.clientPort() + "/metrics");
     try (InputStream in = metrics.toURL().openStream()) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8)
-          .lines()
-          .anyMatch(line -> line.matches("etcd_network_snapshot_receive_success\\S* [1-9].*"));
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8).lines();
     }
   }
 

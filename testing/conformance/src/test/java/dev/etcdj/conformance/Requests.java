@@ -74,8 +74,9 @@ final class Requests {
     };
   }
 
+  /// The last one is long enough for our store to compress it.
   private ByteString value() {
-    return ByteString.copyFromUtf8(one(List.of("", "0", "1", "2", "v", "value")));
+    return ByteString.copyFromUtf8(one(List.of("", "0", "1", "2", "v", "value".repeat(100))));
   }
 
   long lease() {

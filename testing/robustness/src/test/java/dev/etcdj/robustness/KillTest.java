@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,10 @@ class KillTest {
   private static final int CLIENTS = 24;
   private static final long PAUSE_MILLIS = 20;
   private static final int WRITES_PER_ROUND = 100;
+
+  /// Makes a value one that is compressed, and too large to stay in its row.
+  private static final String PADDING =
+      new Random(1).longs(50).mapToObj(Long::toHexString).collect(Collectors.joining()).repeat(5);
 
   private final long seed = Long.getLong("seed", System.nanoTime());
 
@@ -47,7 +52,7 @@ class KillTest {
       cluster.start();
       long began = System.nanoTime();
       try (Follower follower = new Follower(cluster, history)) {
-        try (Writers _ = new Writers(cluster, history, CLIENTS, PAUSE_MILLIS, seed)) {
+        try (Writers _ = new Writers(cluster, history, CLIENTS, PAUSE_MILLIS, seed, PADDING)) {
           for (int round = 0; round < rounds; round++) {
             awaitWrites(history);
             Thread.sleep(random.nextInt(700));
@@ -74,6 +79,7 @@ class KillTest {
         follower.await(revision, Duration.ofSeconds(30));
         cluster.compareMembers(revision);
         assertEquals(history.state(), state(cluster));
+        assertTrue(cluster.storesCompressed(1));
       }
       history.check();
       assertTrue(history.acknowledgedCount() > rounds * 20, "hardly anything was written");

@@ -283,6 +283,19 @@ public final class ProcessCluster implements AutoCloseable {
     assertEquals(1, hashes.stream().distinct().count(), () -> "HashKV differs: " + hashes);
   }
 
+  /// Whether compression makes the store of member `i` smaller.
+  public boolean storesCompressed(int i) throws Exception {
+    String metrics = member(i).get("/metrics");
+    return gauge(metrics, "etcdj_mvcc_db_logical_size_in_bytes")
+        > 1.5 * gauge(metrics, "etcd_mvcc_db_total_size_in_use_in_bytes");
+  }
+
+  private static double gauge(String metrics, String name) {
+    String line =
+        metrics.lines().filter(each -> each.startsWith(name + " ")).findFirst().orElseThrow();
+    return Double.parseDouble(line.substring(name.length() + 1));
+  }
+
   @Override
   public void close() throws Exception {
     for (ManagedChannel channel : channels) {

@@ -18,10 +18,23 @@ final class Writers implements AutoCloseable {
   private final History history;
   private final List<Thread> threads = new ArrayList<>();
   private final AtomicLongArray longestPauseNanos;
+  private final String padding;
   private volatile boolean stopping;
 
   /// @param pauseMillis between two puts of one client
   Writers(ProcessCluster cluster, History history, int clients, long pauseMillis, long seed) {
+    this(cluster, history, clients, pauseMillis, seed, "");
+  }
+
+  /// @param padding is appended to every second value
+  Writers(
+      ProcessCluster cluster,
+      History history,
+      int clients,
+      long pauseMillis,
+      long seed,
+      String padding) {
+    this.padding = padding;
     this.cluster = cluster;
     this.history = history;
     this.longestPauseNanos = new AtomicLongArray(clients);
@@ -36,7 +49,7 @@ final class Writers implements AutoCloseable {
     long served = System.nanoTime();
     for (long n = 0; !stopping; n++) {
       String key = "key-" + random.nextInt(20);
-      String value = "client " + client + " put " + n;
+      String value = "client " + client + " put " + n + (n % 2 == 0 ? padding : "");
       List<Integer> voters = List.copyOf(cluster.voters());
       int member = voters.get(random.nextInt(voters.size()));
       try {

@@ -202,6 +202,7 @@ public final class Member {
                 .withCadence(
                     config.storage().backendBatchLimit(), config.storage().backendBatchNanos())
                 .withListener(new BackendOfLife(life)));
+    convertSometimes(backend);
     return MemberStorage.open(
         config,
         known ? null : cluster,
@@ -210,6 +211,21 @@ public final class Member {
         world.scenario().limits().raft().log().memoryBytes(),
         backend,
         new SnapshotInstall(backend, disk.snapshots(), () -> driveWhileInstalling(backend)));
+  }
+
+  /// A store begins in format 2, and every third start defragments it, which writes format 3. So a
+  /// cluster has members of both formats.
+  private void convertSometimes(MemoryBackend backend) {
+    boolean wasCompressed = backend.logicalSizeBytes() > backend.sizeInUseBytes();
+    if ((life + number) % 3 == 0) {
+      backend.convertOnDefragmentation();
+      backend.defragment();
+    }
+    if (wasCompressed) {
+      world.stats().compressedStarts++;
+    } else if (backend.logicalSizeBytes() > backend.sizeInUseBytes()) {
+      world.stats().conversions++;
+    }
   }
 
   /// The apply loop waits for the backend while it installs; a crash may come in between.

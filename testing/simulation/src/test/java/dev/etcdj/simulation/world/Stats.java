@@ -35,6 +35,8 @@ public final class Stats {
   public long refetches;
   public long endedStreams;
   public long removalsFirst;
+  public long conversions;
+  public long compressedStarts;
 
   /// Adds the counts of another run.
   public synchronized void add(Stats other) {
@@ -71,6 +73,8 @@ public final class Stats {
     refetches += other.refetches;
     endedStreams += other.endedStreams;
     removalsFirst += other.removalsFirst;
+    conversions += other.conversions;
+    compressedStarts += other.compressedStarts;
   }
 
   @Override
@@ -83,7 +87,8 @@ public final class Stats {
             + " and renewed %d, disk audits %d, histories undecided %d,"
             + " one-way cuts %d, transfers %d, clock jumps %d, installs cut %d, bits flipped %d,"
             + " disks that lied %d, starts from older data %d, refetches %d, streams ended %d,"
-            + " members removed before another was added %d")
+            + " members removed before another was added %d, stores converted %d,"
+            + " starts with compressed values %d")
         .formatted(
             steps,
             crashes,
@@ -117,6 +122,8 @@ public final class Stats {
             olderCopies,
             refetches,
             endedStreams,
-            removalsFirst);
+            removalsFirst,
+            conversions,
+            compressedStarts);
   }
 }
