@@ -6,9 +6,7 @@ import dev.etcdj.server.cluster.backup.BackupSnapshots;
 import dev.etcdj.server.cluster.backup.BackupSource;
 import dev.etcdj.server.cluster.backup.BackupUploader;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.MemberLog;
-import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.backup.Backup;
 import dev.etcdj.server.durable.backup.BackupEntry;
 import dev.etcdj.server.durable.backup.TimelineClaim;
@@ -50,21 +48,14 @@ final class ContinuousBackup implements AutoCloseable {
   /// Set by [#close], read by the thread.
   private volatile boolean isClosing;
 
-  /// What the member reads before it opens its storage, so that a bad setting ends the start.
-  record Opened(Backup backup, TimelineClaim claim) {
-    static Opened of(ServerConfig config) throws StartException {
-      try {
-        return new Opened(
-            Backup.open(config.backup()), TimelineClaim.read(DataDir.of(config.storage())));
-      } catch (IOException e) {
-        throw new StartException(String.valueOf(e.getMessage()), e);
-      }
-    }
-  }
-
   /// @param bufferBytes limit of the entries that wait for their upload
-  ContinuousBackup(ServerConfig config, Opened opened, BackupSource member, long bufferBytes) {
-    this.backup = opened.backup();
+  ContinuousBackup(
+      ServerConfig config,
+      Backup backup,
+      TimelineClaim claim,
+      BackupSource member,
+      long bufferBytes) {
+    this.backup = backup;
     this.member = member;
     this.buffer = new BackupBuffer(bufferBytes);
     this.snapshots =
@@ -80,7 +71,7 @@ final class ContinuousBackup implements AutoCloseable {
             member,
             buffer,
             snapshots,
-            opened.claim(),
+            claim,
             new BackupUploader.Seams(
                 System::nanoTime, InstantSource.system(), new SecureRandom()::nextLong));
   }

@@ -7,14 +7,20 @@ import dev.etcdj.server.cluster.raftnode.RaftView;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.backup.TimelineClaim;
+import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import dev.etcdj.server.member.replica.StateMachine;
 import dev.etcdj.server.statemachine.state.LeaseStore;
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 
 /// Gives the backup what it needs from a running member.
 record MemberBackupSource(
-    ServerConfig config, RaftHandle raft, StateMachine machine, SnapshotTransfers snapshots)
+    ServerConfig config,
+    RaftHandle raft,
+    StateMachine machine,
+    Supplier<CompletableFuture<SnapshotSource>> snapshots)
     implements BackupSource {
 
   @Override
@@ -63,7 +69,7 @@ record MemberBackupSource(
               _ -> {
                 long revision = revision();
                 long nowMillis = System.currentTimeMillis();
-                return snapshots.open().thenApply(source -> new Taken(source, revision, nowMillis));
+                return snapshots.get().thenApply(source -> new Taken(source, revision, nowMillis));
               })
           .join()
           .join();

@@ -44,6 +44,7 @@ public final class RunningMember implements AutoCloseable {
   private final LongSupplier nanoClock;
   private final MemberLifecycle lifecycle;
   private final MemberParts parts;
+  private final @Nullable ContinuousBackup backup;
   private final RaftLoop raft;
   private final StateMachine machine;
   private final @Nullable AutoJoinHost autoJoin;
@@ -106,12 +107,15 @@ public final class RunningMember implements AutoCloseable {
     MemberLifecycle lifecycle = new MemberLifecycle();
     AutoJoinStart joining =
         config.cluster().autoJoin().enabled() ? new AutoJoinStart(config, storage) : null;
+    StorageOpener opener = joining == null ? storage : joining;
+    BackupStart backing = config.backup().enabled() ? new BackupStart(config, opener) : null;
     MemberParts parts =
         new MemberParts(
-            config, tokens, memory, nanoClock, joining == null ? storage : joining, lifecycle);
+            config, tokens, memory, nanoClock, backing == null ? opener : backing, lifecycle);
+    ContinuousBackup backup = backing == null ? null : backing.attach(parts, memory);
     AutoJoinHost autoJoin =
         joining == null ? null : joining.host(config, parts, lifecycle, nanoClock);
-    RunningMember member = new RunningMember(config, nanoClock, lifecycle, parts, autoJoin);
+    RunningMember member = new RunningMember(config, nanoClock, lifecycle, parts, autoJoin, backup);
     try {
       member.begin(refetches);
       return member;
@@ -126,7 +130,9 @@ public final class RunningMember implements AutoCloseable {
       LongSupplier nanoClock,
       MemberLifecycle lifecycle,
       MemberParts parts,
-      @Nullable AutoJoinHost autoJoin) {
+      @Nullable AutoJoinHost autoJoin,
+      @Nullable ContinuousBackup backup) {
+    this.backup = backup;
     this.autoJoin = autoJoin;
     this.config = config;
     this.nanoClock = nanoClock;
@@ -183,6 +189,9 @@ public final class RunningMember implements AutoCloseable {
     if (config.corruption().autoRefetch()) {
       StoreChecks.autoRefetch(
           raft, machine, parts.transport::activeSince, refetched, lifecycle::fail);
+    }
+    if (backup != null) {
+      backup.start();
     }
     Runnable serve = watcher == null ? this::serveClients : () -> watcher.start(this::serveClients);
     if (autoJoin == null) {
@@ -277,6 +286,9 @@ public final class RunningMember implements AutoCloseable {
     }
     if (lifecycle.mayDrain()) {
       parts.clients.drain(DRAIN_NANOS);
+    }
+    if (backup != null) {
+      backup.close();
     }
     parts.replica.stop();
     parts.clients.close();

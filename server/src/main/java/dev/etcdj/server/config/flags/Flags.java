@@ -19,6 +19,7 @@ final class Flags {
           new Section("Monitoring", OperationFlags.MONITORING),
           new Section("Logging", OperationFlags.LOGGING),
           new Section("Maintenance", OperationFlags.UPKEEP),
+          new Section("Continuous backup", BackupFlags.ALL),
           new Section("Unsafe", OperationFlags.UNSAFE));
 
   static final Setting<String> CONFIG_FILE =

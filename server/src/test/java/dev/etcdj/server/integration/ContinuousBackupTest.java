@@ -1,0 +1,157 @@
+package dev.etcdj.server.integration;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.proto.etcdserverpb.AuthGrpc;
+import dev.etcdj.proto.etcdserverpb.AuthUserAddRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserListRequest;
+import dev.etcdj.proto.etcdserverpb.CompactionRequest;
+import dev.etcdj.proto.etcdserverpb.HashKVRequest;
+import dev.etcdj.proto.etcdserverpb.KVGrpc;
+import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseGrpc;
+import dev.etcdj.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.backup.Backup;
+import dev.etcdj.server.durable.backup.BackupPoint;
+import dev.etcdj.server.durable.backup.BackupRestore;
+import dev.etcdj.server.durable.backup.DirectoryStore;
+import dev.etcdj.server.durable.backup.RestoreTarget;
+import dev.etcdj.server.durable.backup.TimelineClaim;
+import dev.etcdj.server.embed.EtcdServer;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Guarantee: a member that stops leaves all its writes in the backup, and a member restored from
+/// it has the same keys, history, leases and users. `testing/bench/run disaster` tests S3 and
+/// kills.
+class ContinuousBackupTest {
+  private static final ByteString KEY = ByteString.copyFromUtf8("k");
+
+  @TempDir Path folder;
+
+  @Test
+  void aRestoredMemberEqualsTheOneThatStopped() throws Exception {
+    Path url = folder.resolve("backup");
+    Backup backup = new Backup(new DirectoryStore(url), null);
+    int hash;
+    try (Client first = start("first", url)) {
+      TestMember.await(() -> hasSnapshot(backup));
+      LeaseGrpc.newBlockingStub(first.channel)
+          .leaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build());
+      AuthGrpc.newBlockingStub(first.channel)
+          .userAdd(AuthUserAddRequest.newBuilder().setName("ann").setPassword("p").build());
+      for (int revision = 2; revision <= 9; revision++) {
+        ByteString value = ByteString.copyFromUtf8("v" + revision);
+        first.kv().put(PutRequest.newBuilder().setKey(KEY).setValue(value).setLease(7).build());
+      }
+      first.kv().compact(CompactionRequest.newBuilder().setRevision(4).build());
+      hash = first.hash();
+    }
+    BackupPoint newest = backup.newest().orElseThrow();
+    assertEquals(9, newest.revision());
+
+    new BackupRestore(backup, RestoreTarget.at(newest)).intoDataDir(config("second"), 0);
+    assertEquals(TimelineClaim.successor(claim("first").timelineId()), claim("second"));
+    try (Client second = start("second", url)) {
+      assertEquals(hash, second.hash());
+      assertEquals("v5", second.valueAt(5));
+      assertEquals(
+          List.of(KEY),
+          LeaseGrpc.newBlockingStub(second.channel)
+              .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build())
+              .getKeysList());
+      assertEquals(
+          List.of("ann"),
+          AuthGrpc.newBlockingStub(second.channel)
+              .userList(AuthUserListRequest.getDefaultInstance())
+              .getUsersList());
+    }
+
+    new BackupRestore(backup, new RestoreTarget(RestoreTarget.Unit.REVISION, 6, 0))
+        .intoDataDir(config("third"), 1_000);
+    try (Client third = start("third", folder.resolve("other"))) {
+      assertEquals("v6", third.valueAt(1_006));
+      assertTrue(
+          assertThrows(StatusRuntimeException.class, () -> third.valueAt(6))
+              .getMessage()
+              .contains("compacted"));
+    }
+  }
+
+  @Test
+  void aMemberServesAlthoughTheBackupCannotBeWritten() throws Exception {
+    Path file = Files.writeString(folder.resolve("file"), "");
+    try (Client member = start("member", file.resolve("backup"))) {
+      member.kv().put(PutRequest.newBuilder().setKey(KEY).setValue(KEY).build());
+      assertEquals("k", member.valueAt(2));
+      assertFalse(member.server.failure().isDone());
+    }
+  }
+
+  private static boolean hasSnapshot(Backup backup) {
+    try {
+      return backup.newest().isPresent();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private TimelineClaim claim(String dataDir) throws IOException {
+    return TimelineClaim.read(new DataDir(folder.resolve(dataDir)));
+  }
+
+  private ServerConfig config(String dataDir) throws Exception {
+    return ServerConfig.builder().storage(all -> all.dataDir(folder.resolve(dataDir))).build();
+  }
+
+  private Client start(String dataDir, Path url) throws Exception {
+    EtcdServer server =
+        EtcdServer.builder()
+            .dataDir(folder.resolve(dataDir))
+            .settings(all -> all.backup(backup -> backup.url(url.toUri().toString())))
+            .start();
+    return new Client(
+        server,
+        NettyChannelBuilder.forAddress(server.clientAddresses().getFirst()).usePlaintext().build());
+  }
+
+  private record Client(EtcdServer server, ManagedChannel channel) implements AutoCloseable {
+    KVGrpc.KVBlockingStub kv() {
+      return KVGrpc.newBlockingStub(channel);
+    }
+
+    String valueAt(long revision) {
+      RangeRequest get = RangeRequest.newBuilder().setKey(KEY).setRevision(revision).build();
+      return kv().range(get).getKvs(0).getValue().toStringUtf8();
+    }
+
+    int hash() {
+      return MaintenanceGrpc.newBlockingStub(channel)
+          .hashKV(HashKVRequest.getDefaultInstance())
+          .getHash();
+    }
+
+    @Override
+    public void close() {
+      channel.shutdownNow();
+      server.close();
+    }
+  }
+}
