@@ -22,7 +22,8 @@ import picocli.CommandLine.Option;
       UtlCommands.PrintVersion.class,
       UtlCommands.Refetch.class,
       UtlRecoverQuorum.class,
-      UtlCheck.class
+      UtlCheck.class,
+      UtlBackup.class
     })
 final class UtlRoot {
   final PrintStream out;

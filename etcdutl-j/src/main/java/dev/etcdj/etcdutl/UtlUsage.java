@@ -12,7 +12,8 @@ import picocli.CommandLine.Model.OptionSpec;
 /// produce.
 final class UtlUsage {
   /// The commands that etcdutl lacks.
-  private static final List<String> ADDITIONAL = List.of("refetch", "recover-quorum", "check");
+  private static final List<String> ADDITIONAL =
+      List.of("refetch", "recover-quorum", "check", "backup");
 
   private UtlUsage() {}
 
