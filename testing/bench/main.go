@@ -55,6 +55,8 @@ func run(args []string) error {
 			return largeCommand(args[1:])
 		case "swap":
 			return swapCommand(args[1:])
+		case "disaster":
+			return disasterCommand(args[1:])
 		case "corpus":
 			return corpusCommand(args[1:])
 		}
@@ -70,6 +72,7 @@ const usage = `usage: testing/bench/run replay [flags]     the load of a Kuberne
        testing/bench/run delivery [flags]   a short replay that checks delivery, not speed
        testing/bench/run large [flags]      the replay and maintenance on a store of many gigabytes
        testing/bench/run swap [flags]       swaps the members of an etcd cluster for etcd-j, and back
+       testing/bench/run disaster [flags]   kills all members, and restores them from the continuous backup
        testing/bench/run corpus [flags]     records the replay's values from a kube-apiserver
        testing/bench/run [flags]            the cases below
 

@@ -45,7 +45,7 @@ func parseReplay(command string, args []string) (*replayOptions, error) {
 	compactions := flags.Int("compactions", 3, "compactions during the measured seconds, at equal intervals")
 	behind := flags.Float64("behind", 0, "one more watch of pods begins this many `seconds` in the past")
 	drain := flags.Float64("drain", 30, "`seconds` after the load that a list may take, and then the watches")
-	memberFlags := flags.String("member-flags", "", "further flags for the members of each side")
+	memberFlags := flags.String("member-flags", "", "further flags for the members of each side; {cluster} becomes a new name for each cluster")
 	flags.Parse(args)
 
 	var err error
@@ -145,7 +145,11 @@ func replayCommand(args []string) error {
 func (o *replayOptions) play(side Side, members, nodes int) (p played, err error) {
 	config := o.config
 	config.Size = o.size(nodes)
-	side.Secure, side.Flags, side.Quota = o.tls, o.memberFlags, 64<<30
+	side.Secure, side.Flags, side.Quota = o.tls, nil, 64<<30
+	cluster := time.Now().Format("20060102-150405.000") // a backup URL serves one cluster only
+	for _, flag := range o.memberFlags {
+		side.Flags = append(side.Flags, strings.ReplaceAll(flag, "{cluster}", cluster))
+	}
 	// The generator stands for API servers that have CPUs of their own. The kernel shares CPU time by
 	// thread, so at equal priority busy members would keep it from reading its watches.
 	side.Command = slices.Concat([]string{"nice", "-n", strconv.Itoa(o.nice)}, side.Command)
