@@ -107,3 +107,13 @@ groups:
         expr: increase(etcdj_server_effects_different_total{job=~".*etcd.*"}[15m]) > 0
         labels: {severity: critical}
         annotations: {summary: "A log entry did something else on another member than on {{ $labels.instance }}, whose log names both."}
+      - alert: etcdjBackupOld
+        expr: min by (job) (etcdj_backup_age_seconds{job=~".*etcd.*"}) > 60
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "The newest state in the backup of {{ $labels.job }} is {{ $value }} s old."}
+      - alert: etcdjBackupRefused
+        expr: etcdj_backup_refused{job=~".*etcd.*"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "The backup URL of {{ $labels.instance }} belongs to another cluster."}
