@@ -9,6 +9,7 @@ import dev.etcdj.mvcc.hash.BackendHash;
 import dev.etcdj.mvcc.hash.StoreHash;
 import dev.etcdj.mvcc.index.IndexEntry;
 import dev.etcdj.mvcc.index.IndexRange;
+import dev.etcdj.mvcc.index.IndexView;
 import dev.etcdj.mvcc.index.KeyIndex;
 import dev.etcdj.mvcc.txn.OpResult;
 import dev.etcdj.mvcc.txn.RangeCost;
@@ -21,6 +22,7 @@ import dev.etcdj.proto.check.InvariantViolation;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.status.RpcError;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -120,6 +122,7 @@ public final class KvStore implements AutoCloseable {
         new Compactor(
             backend,
             () -> state.index(),
+            this::revision,
             new CompactionListener(),
             options.compactionBatchLimit(),
             options.compactionSleepNanos(),
@@ -344,6 +347,20 @@ public final class KvStore implements AutoCloseable {
     }
     state = now.withCompacted(revision);
     return compactor.schedule(revision, now.compacted(), batch);
+  }
+
+  /// Opens a view of the whole store for a long read, such as a backup. Apply loop only; the write
+  /// batches of all earlier entries are published.
+  public SlicedView openSlicedView() {
+    return new SlicedView(backend, state, this::indexUnlessClosed, compactor);
+  }
+
+  private IndexView indexUnlessClosed() {
+    if (closed) {
+      throw new StorageException(
+          Path.of("the store"), -1, "was closed or replaced by a snapshot while it was being read");
+    }
+    return state.index();
   }
 
   /// Completes when the physical work of all compactions so far is done (KV-105), or as [#compact]

@@ -190,6 +190,35 @@ class CompactionTest {
     assertTrue(unpaced.store.doWork());
   }
 
+  @Test
+  void whileClientsWriteSlicesPauseAndWaitForTheCommitOfTheirRemovals() {
+    StoreFixture busy = new StoreFixture(1_000, 0);
+    for (int i = 0; i < 8_000; i++) {
+      busy.put("key", "value");
+    }
+    busy.compact(7_000);
+    busy.sync();
+    busy.nanosPerLook = 1_000;
+    assertTrue(busy.store.doWork());
+    assertEquals(0, busy.store.nanosUntilDue(), "nobody writes");
+
+    busy.put("other", "value");
+    assertTrue(busy.store.doWork());
+    assertEquals(4, Math.round(busy.store.nanosUntilDue() / 1e6), "four times a slice of 1 ms");
+    busy.nanos += 20_000_000;
+    assertTrue(busy.store.doWork());
+    busy.nanos += 20_000_000;
+    assertFalse(busy.store.doWork(), "2,000 removals are not committed");
+    busy.sync();
+    busy.nanos += 20_000_000;
+    assertTrue(busy.store.doWork());
+
+    busy.compact(8_000);
+    busy.nanos += 20_000_000;
+    assertTrue(busy.store.doWork());
+    assertEquals(0, busy.store.nanosUntilDue(), "the next compaction waits");
+  }
+
   /// KV-114: what follows an unfinished compaction leaves no hash.
   @Test
   void onlyACompactionAfterAFinishedOneLeavesAHash() {

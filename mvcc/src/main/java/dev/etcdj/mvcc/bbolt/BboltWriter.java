@@ -35,7 +35,8 @@ public final class BboltWriter implements AutoCloseable {
   private final Path file;
   private final Sink sink;
   private final ByteBuffer out = ByteBuffer.allocate(BulkIo.SLICE_BYTES);
-  private final TreeBuilder root = new TreeBuilder(this::writePage);
+  private final boolean measures;
+  private final TreeBuilder root;
 
   private long nextPage = FREELIST_PAGE + 1;
 
@@ -77,11 +78,35 @@ public final class BboltWriter implements AutoCloseable {
 
   /// @param file is named in errors
   public BboltWriter(Path file, Sink sink) {
+    this(file, sink, false);
+  }
+
+  /// A writer for the first pass over a file that is to be streamed. It does not look at the bytes
+  /// of values, and gives `sink` only the slice at offset 0. [#bytes] tells the length of the file.
+  public static BboltWriter measuring(Path file, Sink sink) {
+    return new BboltWriter(file, sink, true);
+  }
+
+  /// Whether this writer is [#measuring].
+  public boolean measures() {
+    return measures;
+  }
+
+  /// The length of the file, after [#finish].
+  public long bytes() {
+    return nextPage * BboltFormat.PAGE_BYTES;
+  }
+
+  private BboltWriter(Path file, Sink sink, boolean measures) {
+    this.measures = measures;
+    this.root = new TreeBuilder(this::writePage, measures);
     this.file = file;
     this.sink = sink;
     ByteBuffer freelist = BboltFormat.buffer(BboltFormat.PAGE_BYTES);
     freelist.putLong(0, FREELIST_PAGE).putShort(8, (short) BboltFormat.FREELIST);
-    write(freelist);
+    if (!measures) {
+      write(freelist);
+    }
   }
 
   /// @throws StorageException when the file exists or cannot be made
@@ -105,7 +130,7 @@ public final class BboltWriter implements AutoCloseable {
       throw new InvariantViolation("bucket '" + name + "' is not above the one before");
     }
     endBucket();
-    bucket = new TreeBuilder(this::writePage);
+    bucket = new TreeBuilder(this::writePage, measures);
     bucketName = bytes;
     lastKeyBytes = 0;
   }
@@ -149,7 +174,9 @@ public final class BboltWriter implements AutoCloseable {
   public void finish() {
     endBucket();
     long rootPage = root.finish();
-    flush();
+    if (!measures) {
+      flush();
+    }
     position = 0;
     write(meta(0, rootPage));
     write(meta(1, rootPage));
@@ -185,7 +212,9 @@ public final class BboltWriter implements AutoCloseable {
     long id = nextPage;
     page.putLong(0, id);
     nextPage += page.remaining() / BboltFormat.PAGE_BYTES;
-    write(page);
+    if (!measures) {
+      write(page);
+    }
     return id;
   }
 

@@ -18,10 +18,14 @@ final class TreeBuilder {
   }
 
   private final PageSink sink;
-  private final PendingPage leaf = new PendingPage(BboltFormat.LEAF);
+  private final boolean measures;
+  private final PendingPage leaf;
   private final List<PendingPage> branches = new ArrayList<>();
 
-  TreeBuilder(PageSink sink) {
+  /// @param measures whether only the sizes of the pages matter, so that no value is copied
+  TreeBuilder(PageSink sink, boolean measures) {
+    this.measures = measures;
+    this.leaf = new PendingPage(BboltFormat.LEAF, measures);
     this.sink = sink;
   }
 
@@ -61,7 +65,7 @@ final class TreeBuilder {
     long id = sink.write(page.image(page.roundedBytes()));
     page.clear();
     if (level == branches.size()) {
-      branches.add(new PendingPage(BboltFormat.BRANCH));
+      branches.add(new PendingPage(BboltFormat.BRANCH, measures));
     }
     PendingPage above = branches.get(level);
     if (above.count >= 2 && !above.fits(first.length)) {
@@ -74,6 +78,7 @@ final class TreeBuilder {
   /// Elements and data of a page that is not full yet.
   private static final class PendingPage {
     final int kind;
+    final boolean measures;
     int count;
     int flushed;
     private ByteBuffer elements = BboltFormat.buffer(BboltFormat.PAGE_BYTES);
@@ -81,7 +86,8 @@ final class TreeBuilder {
     private ByteBuffer page = BboltFormat.buffer(BboltFormat.PAGE_BYTES);
     private int firstKeyBytes;
 
-    PendingPage(int kind) {
+    PendingPage(int kind, boolean measures) {
+      this.measures = measures;
       this.kind = kind;
     }
 
@@ -108,7 +114,12 @@ final class TreeBuilder {
       elements.putInt(flags).putInt(data.position()).putInt(key.remaining());
       elements.putInt(value.remaining());
       data = room(data, Math.addExact(key.remaining(), value.remaining()));
-      data.put(key.duplicate()).put(value.duplicate());
+      data.put(key.duplicate());
+      if (measures) {
+        data.position(data.position() + value.remaining());
+      } else {
+        data.put(value.duplicate());
+      }
       count++;
     }
 
@@ -129,6 +140,9 @@ final class TreeBuilder {
     /// Good until the next one is made.
     ByteBuffer image(int bytes) {
       page = room(page.clear(), bytes);
+      if (measures) {
+        return page.limit(bytes);
+      }
       int overflow = Math.max(0, bytes / BboltFormat.PAGE_BYTES - 1);
       page.putLong(0).putShort((short) kind).putShort((short) count).putInt(overflow);
       int positionField = kind == BboltFormat.LEAF ? 4 : 0;

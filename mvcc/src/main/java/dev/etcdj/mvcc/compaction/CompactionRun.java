@@ -5,7 +5,6 @@ import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.mvcc.hash.RowHash;
-import dev.etcdj.mvcc.index.IndexEntry;
 import dev.etcdj.mvcc.index.IndexView;
 import dev.etcdj.mvcc.schema.RevisionKey;
 import dev.etcdj.mvcc.schema.WireKeyValue;
@@ -15,27 +14,31 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/// One compaction's walk over the rows up to its revision C. What stays (KV-103): of each key the
-/// newest row up to C if it is a put; a tombstone if it is of C itself.
-///
-/// The index answers which row that is, in any state from the moment C was decided on: later
-/// changes do not alter what is newest up to C, and pruning keeps exactly that.
+/// One compaction's walk over the rows up to its revision. It removes all but the [KeptRows], and
+/// reads only the heads of rows, so its cost does not depend on the size of the values.
 @OwnedBy("compaction")
 final class CompactionRun {
   private final Backend backend;
   private final Compactor.Job job;
   private final RowHash hash = new RowHash();
-  private final IndexEntry entry = new IndexEntry();
+  private final CompactionPace pace;
+  private final KeptRows kept;
   private int removed;
   private byte[] from = RevisionKey.encode(0, 0, false);
 
-  CompactionRun(Backend backend, Compactor.Job job) {
+  CompactionRun(Backend backend, Compactor.Job job, CompactionPace pace) {
+    this.pace = pace;
     this.backend = backend;
     this.job = job;
+    this.kept = new KeptRows(job.revision());
   }
 
   Compactor.Job job() {
     return job;
+  }
+
+  CompactionPace pace() {
+    return pace;
   }
 
   /// Hash over the rows walked, as HashKV of C relative to the previous compaction.
@@ -57,17 +60,17 @@ final class CompactionRun {
     int[] rows = new int[1];
     boolean[] cutShort = new boolean[1];
     try (ReadView view = backend.read()) {
-      view.scanLent(
-          Bucket.KEY,
+      view.scanHeads(
           from,
           RevisionKey.encode(job.revision() + 1, 0, false),
-          (key, value, length) -> {
-            boolean stays = stays(index, key, WireKeyValue.parse(value, length).keyBytes());
+          (key, head) -> {
+            byte[] changed = WireKeyValue.parse(head.bytes(), head.length()).keyBytes();
+            boolean stays = kept.stays(index, key, changed);
             if (!stays) {
               gone.add(key);
             }
             if (isHashed(stays, key)) {
-              hash.add(key, value, length);
+              hash.add(key, head);
             }
             from = Arrays.copyOf(key, key.length + 1);
             cutShort[0] = ++rows[0] >= limit || !hasTime.getAsBoolean();
@@ -83,16 +86,6 @@ final class CompactionRun {
       batch.publish();
     }
     return cutShort[0];
-  }
-
-  private boolean stays(IndexView index, byte[] row, byte[] key) {
-    long main = RevisionKey.main(row);
-    if (RevisionKey.isTombstone(row)) {
-      return main == job.revision() && !index.find(key, job.revision(), entry);
-    }
-    return index.find(key, job.revision(), entry)
-        && entry.modMain() == main
-        && entry.modSub() == RevisionKey.sub(row);
   }
 
   /// KV-112 with R = C and the previous compacted revision.

@@ -4,7 +4,9 @@ import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.mvcc.index.IndexView;
 import dev.etcdj.proto.check.OwnedBy;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -12,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Removes superseded rows behind the compacted revision, one compaction at a time, a slice of rows
 /// per step. While the backend commits, slices are spaced out, so that removals do not fill the one
-/// memtable that writers have left. Otherwise only the configured pause lies between two slices.
+/// memtable that writers have left. [CompactionPace] and the configured pause slow it down further.
 ///
 /// At most one compaction waits behind the running one, and a later one replaces it: the later one
 /// removes all that the earlier would have, and only a compaction whose predecessor had finished
@@ -31,6 +33,7 @@ public final class Compactor {
 
   private final Backend backend;
   private final Supplier<IndexView> index;
+  private final LongSupplier storeRevision;
   private final Listener listener;
   private final int batchLimit;
   private final long sleepNanos;
@@ -38,6 +41,8 @@ public final class Compactor {
   private final Runnable wake;
 
   private final AtomicReference<@Nullable Job> waiting = new AtomicReference<>();
+
+  private final Set<Hold> holds = ConcurrentHashMap.newKeySet();
 
   /// Newest revision whose compaction is done, -1 for none. Written by the agent; read by the apply
   /// loop, which prunes the index up to it.
@@ -82,11 +87,34 @@ public final class Compactor {
   /// @param hashed whether the predecessor had finished, so that this one's hash means something
   record Job(long revision, long previous, boolean hashed, CompletableFuture<Void> done) {}
 
+  /// Keeps compactions above a revision from starting. Any thread.
+  public final class Hold {
+    private final long revision;
+
+    private Hold(long revision) {
+      this.revision = revision;
+    }
+
+    /// Whether a compaction waits that this hold keeps from starting.
+    public boolean delaysCompaction() {
+      Job next = waiting.get();
+      return next != null && next.revision > revision;
+    }
+
+    public void release() {
+      if (holds.remove(this)) {
+        wake.run();
+      }
+    }
+  }
+
   /// @param index the newest published index
+  /// @param storeRevision the current revision, by which the compactor sees that clients write
   /// @param finished revision of the newest finished compaction, -1 for none
   public Compactor(
       Backend backend,
       Supplier<IndexView> index,
+      LongSupplier storeRevision,
       Listener listener,
       int batchLimit,
       long sleepNanos,
@@ -95,6 +123,7 @@ public final class Compactor {
       long finished) {
     this.backend = backend;
     this.index = index;
+    this.storeRevision = storeRevision;
     this.listener = listener;
     this.batchLimit = batchLimit;
     this.sleepNanos = sleepNanos;
@@ -122,6 +151,39 @@ public final class Compactor {
   private void queue(Job job) {
     waiting.accumulateAndGet(job, Compactor::merge);
     wake.run();
+  }
+
+  /// Keeps every compaction that is scheduled from now on waiting until the hold is released. Apply
+  /// loop only.
+  ///
+  /// @param compacted the revision of the newest compaction that is scheduled, -1 for none
+  public Hold holdAfter(long compacted) {
+    Hold hold = new Hold(compacted);
+    holds.add(hold);
+    return hold;
+  }
+
+  /// The highest revision that the holds allow. Read the waiting job first: the holds that concern
+  /// it were added before it was queued.
+  private long allowedRevision() {
+    return holds.stream().mapToLong(hold -> hold.revision).min().orElse(Long.MAX_VALUE);
+  }
+
+  /// Takes the waiting job, or the part of it that the holds allow: holds that overlap each other
+  /// without end must not stop compaction for good.
+  private @Nullable Job takeNext() {
+    while (true) {
+      Job next = waiting.get();
+      long allowed = allowedRevision();
+      if (next != null && next.revision > allowed) {
+        return allowed > finished
+            ? new Job(allowed, finished, false, new CompletableFuture<>())
+            : null;
+      }
+      if (waiting.compareAndSet(next, null)) {
+        return next;
+      }
+    }
   }
 
   /// Goes on with a compaction that a crash interrupted. Before the agent runs.
@@ -177,12 +239,14 @@ public final class Compactor {
   public boolean doWork() {
     CompactionRun run = running;
     if (run == null) {
-      Job next = waiting.getAndSet(null);
+      Job next = takeNext();
       if (next == null) {
         return false;
       }
-      run = new CompactionRun(backend, next);
       runBeganNanos = nanoClock.getAsLong();
+      run =
+          new CompactionRun(
+              backend, next, new CompactionPace(backend, storeRevision, runBeganNanos));
       commitWaitEndNanos = runBeganNanos;
       running = run;
       listener.started(next.revision);
@@ -191,7 +255,10 @@ public final class Compactor {
     if (began - dueNanos < 0) {
       return false;
     }
-    if (!backend.hasRoom() || (backend.isCommitting() && began - commitWaitEndNanos < 0)) {
+    boolean throttled = run.pace().hasWriters(began) && waiting.get() == null;
+    if (!backend.hasRoom()
+        || (throttled && run.pace().awaitsCommit())
+        || (backend.isCommitting() && began - commitWaitEndNanos < 0)) {
       dueNanos = began + POLL_NANOS;
       return false;
     }
@@ -201,7 +268,8 @@ public final class Compactor {
     listener.sliced(now - began, run.removed());
     // The pause stands between two slices of one compaction (KV-104). The next compaction does not
     // wait for it: whether it leaves a hash depends on this one having finished.
-    dueNanos = more ? now + sleepNanos : now;
+    long pause = throttled ? run.pace().pauseNanosAfter(now - began, run.removed()) : 0;
+    dueNanos = more ? now + Math.max(sleepNanos, pause) : now;
     commitWaitEndNanos = now + MAX_COMMIT_WAIT_NANOS;
     if (!more) {
       finish(run);
@@ -212,7 +280,7 @@ public final class Compactor {
   /// Nanoseconds until [#doWork] has something to do, [Long#MAX_VALUE] for nothing at all. The
   /// agent's thread only.
   public long nanosUntilDue() {
-    if (running == null && waiting.get() == null) {
+    if (running == null && (waiting.get() == null || allowedRevision() <= finished)) {
       return Long.MAX_VALUE;
     }
     return Math.max(0, dueNanos - nanoClock.getAsLong());

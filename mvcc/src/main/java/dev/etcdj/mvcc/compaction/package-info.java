@@ -2,7 +2,7 @@
 /// fail. Here the rows go, in the background.
 ///
 /// Read in this order: [dev.etcdj.mvcc.compaction.CompactionMarks],
-/// [dev.etcdj.mvcc.compaction.Compactor], `CompactionRun`.
+/// [dev.etcdj.mvcc.compaction.Compactor], `CompactionRun`, `KeptRows`, `CompactionPace`.
 ///
 /// | thread     | owns                    | receives             | hands to                 |
 /// |------------|-------------------------|----------------------|--------------------------|

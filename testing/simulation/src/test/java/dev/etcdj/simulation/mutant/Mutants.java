@@ -93,9 +93,9 @@ final class Mutants {
               "revokeOverdue();"),
           Mutant.of(
               "compaction that removes a version still readable",
-              MVCC + "compaction/CompactionRun.java",
-              "return index.find(key, job.revision(), entry)",
-              "return index.find(key, job.revision() + 1, entry)"),
+              MVCC + "compaction/KeptRows.java",
+              "return index.find(key, revision, entry)",
+              "return index.find(key, revision + 1, entry)"),
           Mutant.of(
               "release a WAL segment too early",
               WAL + "Wal.java",
