@@ -195,7 +195,7 @@ final class MemberParts {
                 serviceLimits(config),
                 Defragmentations.of(config, machine, metrics, setServing, nanoClock),
                 Reconfiguration.of(config, raft, machine, transport, memberMetrics, nanoClock),
-                new BigReads.Limits(10_000, memory.maxResponseBytes()),
+                new BigReads.Limits(10_000, memory.maxResponseBytes(), memory.cachedStoreBytes()),
                 slowWork.bigReads(),
                 snapshots::open,
                 new WatchClock(metrics.storage(), nanoClock)));

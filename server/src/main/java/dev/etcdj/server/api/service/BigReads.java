@@ -1,5 +1,6 @@
 package dev.etcdj.server.api.service;
 
+import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.cluster.admission.RefusalReason;
@@ -20,7 +21,14 @@ import java.util.function.Consumer;
 /// Beyond `maxWaiting` a read is refused.
 public final class BigReads {
   /// @param maxResponseBytes the largest response; it has to fit into memory in one piece
-  public record Limits(int maxWaiting, long maxResponseBytes) {}
+  /// @param cachedStoreBytes a larger store may not be in the page cache, so that each value that a
+  ///     read touches may have to come from the disk
+  public record Limits(int maxWaiting, long maxResponseBytes, long cachedStoreBytes) {
+    /// For a store that is always in memory.
+    public Limits(int maxWaiting, long maxResponseBytes) {
+      this(maxWaiting, maxResponseBytes, Long.MAX_VALUE);
+    }
+  }
 
   /// Reads, and hands the response to `send`, which is done with it when it returns. May block in
   /// the store and may be run again. An [EtcdException] that it throws is the call's error.
@@ -37,6 +45,11 @@ public final class BigReads {
     this.limits = limits;
     this.memory = memory;
     this.executor = executor;
+  }
+
+  /// Whether reading the store's values may wait for the disk.
+  boolean mayBeCold(Backend store) {
+    return store.sizeInUseBytes() > limits.cachedStoreBytes();
   }
 
   /// Responds to `call` with what `read` builds, when its turn comes. From here on nothing else

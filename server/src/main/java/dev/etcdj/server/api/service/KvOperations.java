@@ -67,7 +67,7 @@ final class KvOperations {
     @Override
     void read(UnaryCall<RangeRequest> call, AuthInfo who) {
       RangeQuery query = Commands.query(call.request());
-      if (ReadSize.isSmall(context.stores().kv(), query)) {
+      if (ReadSize.isSmall(context.stores().kv(), query, context.mayBeCold())) {
         var result = context.stores().kv().range(query);
         Access.requireCurrent(who, context.stores());
         call.reply(new Replies.Range(context.headers().encode(result.revision()), result));
@@ -285,7 +285,8 @@ final class KvOperations {
     void read(UnaryCall<TxnRequest> call, AuthInfo who) {
       var txn = Commands.convert(call.request());
       KvStore kv = context.stores().kv();
-      if (ReadSize.isSmall(kv, txn.success()) && ReadSize.isSmall(kv, txn.failure())) {
+      boolean cold = context.mayBeCold();
+      if (ReadSize.isSmall(kv, txn.success(), cold) && ReadSize.isSmall(kv, txn.failure(), cold)) {
         call.reply(read(txn, who));
       } else {
         context.bigReads().submit(call, send -> readInPlace(txn, who, send));

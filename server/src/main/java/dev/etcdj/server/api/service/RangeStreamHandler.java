@@ -14,6 +14,7 @@ import dev.etcdj.server.statemachine.wire.KeyRanges;
 import dev.etcdj.server.statemachine.wire.Replies;
 import dev.etcdj.server.statemachine.wire.StoredKeyValue;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// One `RangeStream`: reads a chunk whenever the client has room for one, so nothing piles up and
@@ -29,6 +30,9 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
   private @Nullable RangeQuery query;
   private AuthInfo who = AuthInfo.NONE;
   private boolean queued;
+
+  /// Whether another thread is reading a chunk.
+  private boolean reading;
 
   // Set by the first chunk: what is read, what the last chunk tells, and where to go on.
   private boolean begun;
@@ -110,22 +114,44 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
   public void run() {
     queued = false;
     RangeQuery asked = query;
-    if (asked == null || from.isEmpty() || call.hasEnded() || !call.isReady()) {
+    if (asked == null || reading || from.isEmpty() || call.hasEnded() || !call.isReady()) {
+      return;
+    }
+    RangeQuery chunk = chunk(asked, Math.min(chunkKeys, left));
+    KvStore store = context.stores().kv();
+    Supplier<RangeResult> read = begun ? () -> store.rangeChunk(chunk) : () -> store.range(chunk);
+    if (context.mayBeCold()) {
+      reading = true;
+      Thread.ofVirtual().name("range-stream").start(() -> readOffLoop(asked, read));
+    } else {
+      send(asked, read);
+    }
+  }
+
+  /// The loop has other clients, and must not wait for the disk.
+  private void readOffLoop(RangeQuery asked, Supplier<RangeResult> read) {
+    try {
+      RangeResult result = read.get();
+      call.loop().execute(() -> send(asked, () -> result));
+    } catch (RuntimeException e) {
+      call.loop().execute(() -> CallErrors.thrown(call, operation.name(), e));
+    }
+  }
+
+  private void send(RangeQuery asked, Supplier<RangeResult> read) {
+    reading = false;
+    if (call.hasEnded()) {
       return;
     }
     try {
-      sendChunk(asked);
+      sendChunk(asked, read.get());
       onReady();
     } catch (RuntimeException e) {
       CallErrors.thrown(call, operation.name(), e);
     }
   }
 
-  private void sendChunk(RangeQuery asked) {
-    long keys = Math.min(chunkKeys, left);
-    RangeQuery chunk = chunk(asked, keys);
-    KvStore store = context.stores().kv();
-    RangeResult result = begun ? store.rangeChunk(chunk) : store.range(chunk);
+  private void sendChunk(RangeQuery asked, RangeResult result) {
     if (!begun) {
       begun = true;
       // An older revision stays as asked, the current one is pinned (KV-57).

@@ -17,31 +17,38 @@ final class ReadSize {
   /// And so is one whose values are about this long together.
   private static final long SMALL_BYTES = 2 << 20;
 
+  /// In a store that may be cold, each key can cost the loop a read from the disk.
+  private static final int SMALL_COLD_KEYS = 8;
+
   private ReadSize() {}
 
   /// Whether the read touches few keys for sure.
-  static boolean isSmall(KvStore kv, RangeQuery query) {
-    return query.rangeEnd().isEmpty() || share(kv, query) <= 1;
+  ///
+  /// @param cold see [BigReads#mayBeCold]
+  static boolean isSmall(KvStore kv, RangeQuery query, boolean cold) {
+    return query.rangeEnd().isEmpty() || share(kv, query, cold) <= 1;
   }
 
   /// Whether the ranges of a transaction's branch do so together.
-  static boolean isSmall(KvStore kv, List<TxnOp> ops) {
+  static boolean isSmall(KvStore kv, List<TxnOp> ops, boolean cold) {
     double shares = 0;
     for (TxnOp op : ops) {
       if (op instanceof TxnOp.Range range) {
-        shares += share(kv, range.query());
+        shares += share(kv, range.query(), cold);
       }
     }
     return shares <= 1;
   }
 
   /// The read's part of what an event loop may do, by the limit that it comes closest to.
-  private static double share(KvStore kv, RangeQuery query) {
+  private static double share(KvStore kv, RangeQuery query, boolean cold) {
     RangeCost cost = kv.estimate(query);
     double keys = cost.keys();
     double bytes = query.keysOnly() ? 0 : keys * kv.bytesPerVersion();
     return Math.max(
-        Math.max(keys / SMALL_RANGE_KEYS, (double) cost.countedKeys() / COUNTED_KEYS),
+        Math.max(
+            keys / (cold ? SMALL_COLD_KEYS : SMALL_RANGE_KEYS),
+            (double) cost.countedKeys() / COUNTED_KEYS),
         bytes / SMALL_BYTES);
   }
 }

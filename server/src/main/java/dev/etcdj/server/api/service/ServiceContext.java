@@ -78,6 +78,11 @@ public record ServiceContext(
     return consensus.changes();
   }
 
+  /// See [BigReads#mayBeCold].
+  boolean mayBeCold() {
+    return bigReads.mayBeCold(stores().backend());
+  }
+
   ReplicatedState stores() {
     return state.stores();
   }

@@ -66,6 +66,12 @@ public final class MemoryBudget {
     return MemoryShare.LARGE_READS.uncappedBytes(heapBytes, directBytes);
   }
 
+  /// A store up to this size is taken to be in the page cache. A memory limit leaves the cache
+  /// between a fifth of the heap's size and all of it, and a reboot leaves it empty.
+  public long cachedStoreBytes() {
+    return Math.min(heapBytes / 2, 1L << 30);
+  }
+
   /// A member does not start on a store whose index is larger. Between its share and this size it
   /// starts with NOSPACE, so that an operator can delete keys.
   public long maxIndexBytes() {

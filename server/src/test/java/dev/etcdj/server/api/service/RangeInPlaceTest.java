@@ -160,8 +160,17 @@ class RangeInPlaceTest {
   void manySmallRangesMakeABigTransaction() {
     put(300, 100, new Random(8));
     TxnOp page = new TxnOp.Range(query(100));
-    assertTrue(ReadSize.isSmall(store, List.of(page, page)));
-    assertFalse(ReadSize.isSmall(store, Collections.nCopies(20, page)));
+    assertTrue(ReadSize.isSmall(store, List.of(page, page), false));
+    assertFalse(ReadSize.isSmall(store, Collections.nCopies(20, page), false));
+  }
+
+  @Test
+  void anEventLoopReadsOnlyAFewValuesOfAStoreThatMayBeCold() {
+    put(300, 100, new Random(8));
+    assertTrue(ReadSize.isSmall(store, query(100), false));
+    assertFalse(ReadSize.isSmall(store, query(100), true));
+    assertTrue(ReadSize.isSmall(store, query(1), true));
+    assertTrue(ReadSize.isSmall(store, query(0).withCountOnly(true), true));
   }
 
   @Test

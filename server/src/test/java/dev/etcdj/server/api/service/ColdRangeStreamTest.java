@@ -1,0 +1,145 @@
+package dev.etcdj.server.api.service;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.proto.etcdserverpb.RangeStreamResponse;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.statemachine.wire.WireMessage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// Guarantee: the chunks of a RangeStream over a store that may be cold are read off the event
+/// loop, and arrive complete and in order. Method: the real handler; the test's thread is the loop.
+@Timeout(30)
+class ColdRangeStreamTest implements StreamTransport, CallOrigin, CallExecutor {
+  private final Thread loop = Thread.currentThread();
+  private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
+  private final AtomicInteger resultsFromOtherThreads = new AtomicInteger();
+  private final List<byte[]> chunks = new ArrayList<>();
+  private boolean ended;
+
+  @Test
+  void chunksAreReadOffTheLoop() throws Exception {
+    ServiceFixture fixture = new ServiceFixture();
+    List<ByteString> keys = new ArrayList<>();
+    for (int i = 100; i < 200; i++) {
+      keys.add(ByteString.copyFromUtf8("k" + i));
+      PutRequest put = PutRequest.newBuilder().setKey(keys.getLast()).build();
+      fixture.commit(InternalRaftRequest.newBuilder().setPut(put).build());
+    }
+    var operation = new KvOperations.RangeStream(cold(fixture));
+    var call = new StreamLifecycle<>(fixture.pipeline(), operation, this, this);
+    call.start();
+    call.onRequest(
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("k"))
+            .setRangeEnd(ByteString.copyFromUtf8("l"))
+            .setSerializable(true)
+            .build());
+    call.onHalfClose();
+    while (!ended) {
+      tasks.take().run();
+      call.onReady();
+    }
+
+    List<ByteString> received = new ArrayList<>();
+    for (byte[] chunk : chunks) {
+      var kvs = RangeStreamResponse.parseFrom(chunk).getRangeResponse().getKvsList();
+      kvs.forEach(kv -> received.add(kv.getKey()));
+    }
+    assertEquals(keys, received);
+    assertEquals(chunks.size(), resultsFromOtherThreads.get());
+  }
+
+  private static ServiceContext cold(ServiceFixture fixture) {
+    ServiceContext base = fixture.context;
+    var limits = new BigReads.Limits(100, 1 << 30, -1);
+    return new ServiceContext(
+        base.limits(),
+        base.state(),
+        base.consensus(),
+        base.leases(),
+        base.watches(),
+        base.timers(),
+        base.headers(),
+        new BigReads(limits, fixture.admission.largeReads(), Runnable::run),
+        base.admission(),
+        base.snapshots(),
+        base.watchTimes());
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    if (Thread.currentThread().equals(loop)) {
+      task.run();
+    } else {
+      resultsFromOtherThreads.incrementAndGet();
+      tasks.add(task);
+    }
+  }
+
+  @Override
+  public void enqueue(Runnable task) {
+    tasks.add(task);
+  }
+
+  @Override
+  public void enqueueBackground(Runnable task) {
+    tasks.add(task);
+  }
+
+  @Override
+  public void send(WireMessage message) {
+    chunks.add(message.toByteArray());
+  }
+
+  @Override
+  public void sendStatus(@Nullable EtcdException error) {
+    assertNull(error);
+    ended = true;
+  }
+
+  @Override
+  public void request(int count) {}
+
+  @Override
+  public boolean isReady() {
+    return true;
+  }
+
+  @Override
+  public Caller caller() {
+    return Caller.ANONYMOUS;
+  }
+
+  @Override
+  public boolean requiresLeader() {
+    return false;
+  }
+
+  @Override
+  public byte @Nullable [] clientApiVersion() {
+    return null;
+  }
+
+  @Override
+  public Object connection() {
+    return this;
+  }
+
+  @Override
+  public CallExecutor loop() {
+    return this;
+  }
+}
