@@ -248,7 +248,11 @@ func (r *largeRun) recordMemory() {
 
 func (r *largeRun) load(ctx context.Context) (err error) {
 	bytes := int64(r.gb * gigabyte)
-	if err := r.needDisk(bytes + bytes/4); err != nil {
+	need := bytes + bytes/4
+	if r.cluster.Side.Name == us {
+		need = bytes / 2
+	}
+	if err := r.needDisk(need); err != nil {
 		return err
 	}
 	config := replay.Config{Size: replay.SizeOf(r.nodes), Endpoints: []string{r.member.ClientURL}, Drain: 30 * time.Second}

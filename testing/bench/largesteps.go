@@ -60,17 +60,23 @@ func (r *largeRun) play(ctx context.Context, work func() error) (replay.Played, 
 // timeUnderLoad records how long the work takes beside the replay, and what it does to the writes.
 func (r *largeRun) timeUnderLoad(ctx context.Context, work func() error) (time.Duration, error) {
 	var during replay.Period
+	var cpu time.Duration
 	played, err := r.play(ctx, func() error {
 		time.Sleep(time.Second) // the clients connect
+		before, err1 := r.cluster.Usage()
 		during.From = time.Now()
-		defer func() { during.To = time.Now() }()
-		return work()
+		err2 := work()
+		during.To = time.Now()
+		after, err3 := r.cluster.Usage()
+		cpu = after.CPU - before.CPU
+		return errors.Join(err1, err2, err3)
 	})
 	if err != nil {
 		return 0, err
 	}
 	latency, took := played.Latency(during), during.To.Sub(during.From)
 	r.record("time, s", took.Seconds())
+	r.record("server CPU with that of the replay, s", cpu.Seconds())
 	r.record("write p99, ms", millisOrNever(latency, latency.P99))
 	r.record("longest write, ms", millisOrNever(latency, latency.Max))
 	return took, nil
