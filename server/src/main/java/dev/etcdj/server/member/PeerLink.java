@@ -44,6 +44,11 @@ record PeerLink(Supplier<Replica> replica, SnapshotTransfers snapshots, Runnable
   }
 
   @Override
+  public CompletableFuture<SnapshotSource> openPackedSnapshot() {
+    return snapshots.openPacked();
+  }
+
+  @Override
   public void removedFromCluster() {
     onRemoved.run();
   }

@@ -23,11 +23,22 @@ record SnapshotTransfers(
 
   /// Opens a snapshot of the applied state, for a follower or a backup.
   CompletableFuture<SnapshotSource> open() {
+    return timed(() -> taker.get().takeToSend(folder, SnapshotTransfers::startWalk));
+  }
+
+  /// Opens one with compressed values, for a follower that runs etcd-j.
+  CompletableFuture<SnapshotSource> openPacked() {
+    return timed(() -> taker.get().takeToSendPacked(folder, SnapshotTransfers::startWalk));
+  }
+
+  private CompletableFuture<SnapshotSource> timed(
+      Supplier<CompletableFuture<SnapshotSource>> take) {
     long began = nanoClock.getAsLong();
-    return taker
-        .get()
-        .takeToSend(folder, task -> Thread.ofPlatform().daemon().name("snapshot-out").start(task))
-        .whenComplete((_, _) -> metrics.snapshotTaken(nanoClock.getAsLong() - began));
+    return take.get().whenComplete((_, _) -> metrics.snapshotTaken(nanoClock.getAsLong() - began));
+  }
+
+  private static void startWalk(Runnable walk) {
+    Thread.ofPlatform().daemon().name("snapshot-out").start(walk);
   }
 
   /// Makes a file for the entries that follow a snapshot.

@@ -10,6 +10,7 @@ import dev.etcdj.server.cluster.admission.MaintenanceTask;
 import dev.etcdj.server.cluster.read.ReadCallback;
 import dev.etcdj.server.config.ByteSizes;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
+import dev.etcdj.server.statemachine.space.StoreSpace;
 import dev.etcdj.server.statemachine.wire.WireMessage;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// A virtual thread reads the file and is [#CHUNKS_AHEAD] messages ahead of the caller at most. A
 /// caller that takes nothing for [#STALL_NANOS], or up to twice as long, loses the call: the rest
-/// of its file waits on this member's disk, and only a few backups run at once.
+/// of its file may wait on this member's disk, and only a few backups run at once.
 final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallback {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotHandler.class);
   private static final long STALL_NANOS = TimeUnit.MINUTES.toNanos(5);
@@ -137,6 +138,7 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
           .addKeyValue("total-bytes", source.bytes())
           .addKeyValue("size", ByteSizes.format(source.bytes()))
           .log("sending database snapshot to client");
+      warnIfAboveQuota(source.bytes());
       source.writeTo(chunks);
       chunks.finish();
       LOG.atInfo()
@@ -150,6 +152,19 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
       }
     } finally {
       context.admission().end(MaintenanceTask.BACKUP);
+    }
+  }
+
+  /// The quota counts compressed bytes here, and the bytes of the backup in etcd.
+  private void warnIfAboveQuota(long bytes) {
+    long configured = context.limits().quotaConfiguredBytes();
+    long quota = configured == 0 ? StoreSpace.DEFAULT_QUOTA_BYTES : configured;
+    if (quota > 0 && bytes > quota) {
+      LOG.atWarn()
+          .addKeyValue("total-bytes", bytes)
+          .addKeyValue("quota-backend-bytes", quota)
+          .addKeyValue("remedy", "raise --quota-backend-bytes on an etcd that restores this backup")
+          .log("the backup would exceed the quota in etcd, which does not compress values");
     }
   }
 

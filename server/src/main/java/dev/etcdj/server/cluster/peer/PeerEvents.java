@@ -35,6 +35,11 @@ public interface PeerEvents {
   /// The applied state, to be sent in place of a raft snapshot message.
   CompletableFuture<SnapshotSource> openSnapshot();
 
+  /// The same for a member of etcd-j, which takes it in any format that this member can write.
+  default CompletableFuture<SnapshotSource> openPackedSnapshot() {
+    return openSnapshot();
+  }
+
   /// The cluster has removed this member: a peer said so.
   void removedFromCluster();
 }

@@ -28,6 +28,10 @@ final class RaftRoutes {
   private static final String STREAMS = "/raft/stream/";
   private static final String WRONG_RECIPIENT = "cannot process message to mismatch member";
 
+  /// Takes snapshots in etcd-j's own format; a GET answers 204 to say so. etcd does not check what
+  /// it is sent, so that format has a path of its own, which etcd answers with 404.
+  static final String PACKED_SNAPSHOT = "/raft/packed-snapshot/1";
+
   private final PeerContext context;
   private final Membership membership;
   private final HttpPeerTransport transport;
@@ -43,6 +47,11 @@ final class RaftRoutes {
   void addTo(Router router) {
     router.add("POST", "/raft", new Route.Streamed(this::openMessage));
     router.add("POST", "/raft/snapshot", new Route.Streamed(this::openSnapshot));
+    router.add("POST", PACKED_SNAPSHOT, new Route.Streamed(this::openSnapshot));
+    router.add(
+        "GET",
+        PACKED_SNAPSHOT,
+        new Route.Buffered(1 << 10, _ -> CompletableFuture.completedFuture(HttpReply.empty(204))));
     router.add("GET", STREAMS, new Route.Streamed(this::openStream));
     router.add("*", "/raft/probing", new Route.Buffered(64 << 10, this::probe));
   }

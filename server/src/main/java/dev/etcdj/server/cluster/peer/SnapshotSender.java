@@ -10,6 +10,7 @@ import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultHttpRequest;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /// Sends the applied state to a peer in place of raft's snapshot message, on one thread per
 /// transfer, and reports to raft how it ended. At most [#MAX_IN_FLIGHT] at a time (LIM-50); one
@@ -28,8 +30,13 @@ import org.slf4j.LoggerFactory;
 final class SnapshotSender {
   static final int MAX_IN_FLIGHT = 16;
   private static final Logger log = LoggerFactory.getLogger(SnapshotSender.class);
-  // The receiver makes everything durable before it answers.
+  private static final long PROBE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /// The receiver reads everything again and makes it durable before it answers. It has this long,
+  /// and a second for each [#BYTES_PER_ANSWER_SECOND].
   private static final long ANSWER_TIMEOUT_SECONDS = 600;
+
+  private static final long BYTES_PER_ANSWER_SECOND = 10_000_000;
 
   private final PeerContext context;
   private final AtomicInteger inFlight = new AtomicInteger();
@@ -47,15 +54,31 @@ final class SnapshotSender {
       context.events().snapshotSent(peer.id(), true);
       return;
     }
-    context
-        .events()
-        .openSnapshot()
+    takesPacked(peer)
+        .thenCompose(
+            packed ->
+                packed ? context.events().openPackedSnapshot() : context.events().openSnapshot())
         .whenComplete(
             (source, failure) ->
                 Thread.ofPlatform()
                     .daemon()
                     .name("peer-snapshot-send")
                     .start(() -> run(peer, message, source, failure)));
+  }
+
+  /// A peer that does not answer gets bbolt, which every peer takes.
+  private CompletableFuture<Boolean> takesPacked(RemotePeer peer) {
+    return context
+        .client()
+        .call(
+            peer.urls().current(),
+            "GET",
+            RaftRoutes.PACKED_SNAPSHOT,
+            new byte[0],
+            context.identity()::describe,
+            PROBE_TIMEOUT_NANOS,
+            64 << 10)
+        .handle((response, failure) -> failure == null && response.status() == 204);
   }
 
   private void run(
@@ -96,11 +119,12 @@ final class SnapshotSender {
   private boolean transfer(
       RemotePeer peer, URI url, Message.InstallSnapshot message, SnapshotSource source)
       throws IOException, ExecutionException, TimeoutException, InterruptedException {
-    log.atInfo()
-        .addKeyValue("snapshot-index", source.metadata().index())
-        .addKeyValue("remote-peer-id", Long.toHexString(peer.id()))
-        .addKeyValue("bytes", source.bytes())
-        .addKeyValue("size", ByteSizes.format(source.bytes()))
+    boolean packed = source.bytes() == SnapshotSource.UNKNOWN_BYTES;
+    LoggingEventBuilder line =
+        log.atInfo()
+            .addKeyValue("snapshot-index", source.metadata().index())
+            .addKeyValue("remote-peer-id", Long.toHexString(peer.id()));
+    (packed ? line.addKeyValue("packed", true) : withSize(line, source.bytes()))
         .log("sending database snapshot");
     ByteBuf envelope = Unpooled.buffer(1024);
     MessageEncoder.writePrefixed(
@@ -108,10 +132,17 @@ final class SnapshotSender {
             message.from(), message.to(), message.term(), source.metadata()),
         envelope);
     DefaultHttpRequest head =
-        new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, "/raft/snapshot");
+        new DefaultHttpRequest(
+            HttpVersion.HTTP_1_1,
+            HttpMethod.POST,
+            packed ? RaftRoutes.PACKED_SNAPSHOT : "/raft/snapshot");
     head.headers().set(HttpHeaderNames.HOST, Dialer.hostHeader(url));
     head.headers().set(HttpHeaderNames.CONTENT_TYPE, "application/octet-stream");
-    head.headers().set(HttpHeaderNames.CONTENT_LENGTH, envelope.readableBytes() + source.bytes());
+    if (packed) {
+      HttpUtil.setTransferEncodingChunked(head, true);
+    } else {
+      HttpUtil.setContentLength(head, envelope.readableBytes() + source.bytes());
+    }
     head.headers().set(HttpHeaderNames.CONNECTION, "close");
     context.identity().describe(head.headers());
 
@@ -130,17 +161,18 @@ final class SnapshotSender {
             .get();
     try {
       CompletableFuture<PeerClient.Response> answer = connection.send(head, 64 << 10, false);
-      writeBody(channel, gate, envelope, source, answer);
-      PeerClient.Response response = answer.get(ANSWER_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      long bytes = writeBody(channel, gate, envelope, source, answer);
+      long timeoutSeconds = ANSWER_TIMEOUT_SECONDS + bytes / BYTES_PER_ANSWER_SECOND;
+      PeerClient.Response response = answer.get(timeoutSeconds, TimeUnit.SECONDS);
       int status = response.status();
       if (RaftRoutes.saysRemoved(response)) {
         peer.removedByPeer();
       }
-      log.atInfo()
-          .addKeyValue("snapshot-index", source.metadata().index())
-          .addKeyValue("remote-peer-id", Long.toHexString(peer.id()))
-          .addKeyValue("bytes", source.bytes())
-          .addKeyValue("size", ByteSizes.format(source.bytes()))
+      withSize(
+              log.atInfo()
+                  .addKeyValue("snapshot-index", source.metadata().index())
+                  .addKeyValue("remote-peer-id", Long.toHexString(peer.id())),
+              bytes)
           .addKeyValue("status", status)
           .log(status == 204 ? "sent database snapshot" : "database snapshot was refused");
       return status == 204;
@@ -149,7 +181,12 @@ final class SnapshotSender {
     }
   }
 
-  private void writeBody(
+  private static LoggingEventBuilder withSize(LoggingEventBuilder line, long bytes) {
+    return line.addKeyValue("bytes", bytes).addKeyValue("size", ByteSizes.format(bytes));
+  }
+
+  /// @return the bytes of the snapshot that were sent
+  private long writeBody(
       Channel channel,
       ChannelOutputStream.Gate gate,
       ByteBuf envelope,
@@ -157,10 +194,11 @@ final class SnapshotSender {
       CompletableFuture<PeerClient.Response> answer)
       throws IOException {
     channel.write(new DefaultHttpContent(envelope));
-    try (ChannelOutputStream out = new ChannelOutputStream(channel, gate)) {
+    ChannelOutputStream out = new ChannelOutputStream(channel, gate);
+    try (out) {
       source.writeTo(out);
       out.flush();
-      if (out.written() != source.bytes()) {
+      if (source.bytes() != SnapshotSource.UNKNOWN_BYTES && out.written() != source.bytes()) {
         throw new IOException(
             "snapshot holds " + out.written() + " bytes instead of " + source.bytes());
       }
@@ -171,5 +209,6 @@ final class SnapshotSender {
         throw broken;
       }
     }
+    return out.written();
   }
 }

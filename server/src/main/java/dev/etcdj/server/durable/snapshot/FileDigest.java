@@ -28,19 +28,23 @@ public final class FileDigest {
   /// @throws EOFException when there are fewer
   public static byte[] of(InputStream in, long length, BboltReader.Listener step)
       throws IOException {
-    try {
-      MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
-      byte[] buffer = new byte[BUFFER_BYTES];
-      for (long left = length; left > 0; ) {
-        int read = in.read(buffer, 0, (int) Math.min(left, buffer.length));
-        if (read < 0) {
-          throw new EOFException("the file became shorter while it was read");
-        }
-        sha256.update(buffer, 0, read);
-        step.read(length - left, read);
-        left -= read;
+    MessageDigest sha256 = sha256();
+    byte[] buffer = new byte[BUFFER_BYTES];
+    for (long left = length; left > 0; ) {
+      int read = in.read(buffer, 0, (int) Math.min(left, buffer.length));
+      if (read < 0) {
+        throw new EOFException("the file became shorter while it was read");
       }
-      return sha256.digest();
+      sha256.update(buffer, 0, read);
+      step.read(length - left, read);
+      left -= read;
+    }
+    return sha256.digest();
+  }
+
+  static MessageDigest sha256() {
+    try {
+      return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every JVM has SHA-256", e);
     }

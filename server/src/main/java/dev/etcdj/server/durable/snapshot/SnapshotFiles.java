@@ -1,22 +1,28 @@
 package dev.etcdj.server.durable.snapshot;
 
 import dev.etcdj.mvcc.backend.Bucket;
+import dev.etcdj.mvcc.backend.BulkIo;
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.proto.check.StorageException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.security.MessageDigest;
 import java.util.function.LongSupplier;
 
-/// The snapshots that a member received, as files: `<index>.snap.db`, bbolt files with a digest
-/// behind them.
+/// The snapshots that a member received, as files: `<index>.snap.db`, in bbolt or in the
+/// [PackedFormat], with a digest behind them.
 public final class SnapshotFiles implements SnapshotStore {
   private static final String SUFFIX = ".snap.db";
+
+  /// Received between two syncs. Gigabytes of unsynced pages would stall the syncs of the WAL.
+  private static final long SYNC_BYTES = 4 << 20;
 
   private final Path folder;
 
@@ -32,11 +38,31 @@ public final class SnapshotFiles implements SnapshotStore {
   public long receive(long index, InputStream contents, LongSupplier nanoClock) throws IOException {
     Path temporary = Files.createTempFile(folder, "tmp", SUFFIX);
     try {
-      Files.copy(contents, temporary, StandardCopyOption.REPLACE_EXISTING);
-      return keep(index, temporary, nanoClock);
+      byte[] digest = copy(contents, temporary);
+      requireStore(index, temporary);
+      Files.write(temporary, digest, StandardOpenOption.APPEND);
+      return moveIntoPlace(index, temporary, nanoClock);
     } finally {
       Files.deleteIfExists(temporary);
     }
+  }
+
+  /// @return the digest of the contents
+  private static byte[] copy(InputStream contents, Path to) throws IOException {
+    MessageDigest digest = FileDigest.sha256();
+    byte[] part = new byte[BulkIo.SLICE_BYTES];
+    try (FileChannel channel = FileChannel.open(to, StandardOpenOption.WRITE)) {
+      for (int bytes; (bytes = contents.readNBytes(part, 0, part.length)) > 0; ) {
+        digest.update(part, 0, bytes);
+        for (ByteBuffer rest = ByteBuffer.wrap(part, 0, bytes); rest.hasRemaining(); ) {
+          channel.write(rest);
+        }
+        if (channel.position() % SYNC_BYTES == 0) {
+          channel.force(false);
+        }
+      }
+    }
+    return digest.digest();
   }
 
   /// Makes `file`, which lies in the same folder, the snapshot `index`, durably.
@@ -46,6 +72,10 @@ public final class SnapshotFiles implements SnapshotStore {
   public long keep(long index, Path file, LongSupplier nanoClock) throws IOException {
     requireStore(index, file);
     FileDigest.append(file);
+    return moveIntoPlace(index, file, nanoClock);
+  }
+
+  private long moveIntoPlace(long index, Path file, LongSupplier nanoClock) throws IOException {
     long began = nanoClock.getAsLong();
     sync(file);
     long synced = nanoClock.getAsLong();
@@ -63,7 +93,13 @@ public final class SnapshotFiles implements SnapshotStore {
   public Contents open(long index, Runnable step) {
     Path file = file(index);
     FileDigest.check(file, step);
-    return new FileContents(BboltReader.open(file));
+    return contents(file);
+  }
+
+  private Contents contents(Path file) {
+    return PackedContents.isPacked(file)
+        ? new PackedContents(file, folder)
+        : new FileContents(BboltReader.open(file));
   }
 
   /// What an open file says.
@@ -73,20 +109,21 @@ public final class SnapshotFiles implements SnapshotStore {
 
   /// Reads all of it. Once raft hears of the snapshot the member depends on it, and the store that
   /// it replaces is gone: what cannot be installed must be refused now.
-  private static void requireStore(long index, Path file) throws IOException {
-    try (BboltReader reader = BboltReader.open(file)) {
-      if (!reader.buckets().contains(Bucket.KEY.text())) {
+  private void requireStore(long index, Path file) throws IOException {
+    try (Contents contents = contents(file)) {
+      if (contents instanceof FileContents(BboltReader reader)
+          && !reader.buckets().contains(Bucket.KEY.text())) {
         throw new IOException(file + ": expected a bucket `key`, found " + reader.buckets());
       }
-      long contained = StoreReplacement.consistentIndex(contents(reader));
+      long contained = StoreReplacement.consistentIndex(contents);
       if (contained > index) {
         throw new IOException(
             file + ": expected entries up to " + index + ", found those up to " + contained);
       }
       for (Bucket bucket : Bucket.values()) {
-        BboltReader.Cursor rows = reader.cursor(bucket.text());
+        Rows rows = contents.rows(bucket);
         while (rows.next()) {
-          // The reader checks each page that it comes to.
+          // The reader checks each page or record that it comes to.
         }
       }
     } catch (StorageException e) {

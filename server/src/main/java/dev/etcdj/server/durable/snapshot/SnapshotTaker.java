@@ -11,8 +11,8 @@ import java.util.concurrent.Executor;
 
 /// The one source of snapshots, whoever wants one: a peer that is behind, a backup. Any thread.
 public final class SnapshotTaker {
-  /// How long a receiver that stands still may keep a view of the store open.
-  private static final long PATIENCE_NANOS = 1_000_000_000L;
+  /// How long a receiver that stands still may hold up a compaction.
+  private static final long PATIENCE_NANOS = 3_000_000_000L;
 
   private final ApplyLoop applyLoop;
   private final ReplicatedState state;
@@ -22,7 +22,8 @@ public final class SnapshotTaker {
     this.state = state;
   }
 
-  /// Takes the state between two entries. Costs next to nothing; whoever gets it closes its view.
+  /// Takes the state between two entries. Costs next to nothing; whoever gets it closes its view,
+  /// because later compactions wait for that.
   public CompletableFuture<AppliedSnapshot> take() {
     return applyLoop.atBoundary(
         point ->
@@ -32,7 +33,7 @@ public final class SnapshotTaker {
                     point.term(),
                     ClusterMembership.confState(state.membership().members()),
                     Bytes.wrap(state.membership().v2Store())),
-                state.backend().read()));
+                state.kv().openSlicedView()));
   }
 
   /// Takes the state to be sent once. What a slow receiver has not taken waits in `folder`.
@@ -42,5 +43,12 @@ public final class SnapshotTaker {
     return take()
         .thenApplyAsync(
             taken -> StreamedSnapshot.begin(folder, taken, PATIENCE_NANOS, writer), writer);
+  }
+
+  /// As [#takeToSend], for a member of etcd-j: the values stay compressed.
+  public CompletableFuture<SnapshotSource> takeToSendPacked(Path folder, Executor writer) {
+    return take()
+        .thenApplyAsync(
+            taken -> PackedSnapshot.begin(folder, taken, PATIENCE_NANOS, writer), writer);
   }
 }

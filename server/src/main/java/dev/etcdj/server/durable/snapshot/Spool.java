@@ -5,24 +5,29 @@ import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.etcdj.mvcc.SlicedView;
 import dev.etcdj.mvcc.backend.BulkIo;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Carries bytes from one thread to another without making the writer wait long. They go through a
 /// ring in memory while the reader keeps up, and through a file without a name once it has not.
 ///
-/// The writer waits for `patienceNanos` at a time at most, and in all for that and a second for
-/// each 20 MB.
+/// While it holds up a compaction, the writer waits for `patienceNanos` at a time at most, and in
+/// all for that and a second for each 20 MB. Otherwise the reader sets the pace.
 final class Spool {
-  private static final int RING_BYTES = 2 * BulkIo.SLICE_BYTES;
+  private static final int RING_BYTES = 4 * BulkIo.SLICE_BYTES;
+  private static final int READ_BYTES = 128 << 10;
+  private static final long POLL_NANOS = 100_000_000;
   private static final long NANOS_PER_BYTE = 50;
 
   /// What the file leaves of its disk: the member needs it for two segments of its log.
@@ -31,6 +36,7 @@ final class Spool {
   private final Path path;
   private final LongSupplier freeBytes;
   private final long patienceNanos;
+  private final BooleanSupplier isUrgent;
   private final byte[] ring = new byte[RING_BYTES];
 
   /// Guards all that follows. Never held while the file is used.
@@ -50,14 +56,26 @@ final class Spool {
   private @Nullable FileChannel file;
 
   private @Nullable IOException ended;
+  private boolean complete;
 
   /// @param path where the file is made, if one is needed
   /// @param freeBytes of the disk there
-  Spool(Path path, LongSupplier freeBytes, long patienceNanos) {
+  /// @param isUrgent whether the writer's waiting holds up something else
+  Spool(Path path, LongSupplier freeBytes, long patienceNanos, BooleanSupplier isUrgent) {
+    this.isUrgent = isUrgent;
     this.path = path;
     this.freeBytes = freeBytes;
     this.patienceNanos = patienceNanos;
     this.patienceLeftNanos = patienceNanos;
+  }
+
+  /// For the walk over `taken`. Its file, if it needs one, is in `folder`.
+  static Spool of(Path folder, AppliedSnapshot taken, long patienceNanos) {
+    return new Spool(
+        StoreSnapshot.fileIn(folder, taken.metadata(), taken.view()),
+        () -> usableBytes(folder),
+        patienceNanos,
+        taken.view() instanceof SlicedView sliced ? sliced::delaysCompaction : () -> true);
   }
 
   /// A file system without a size, such as ramfs, reports 0 free bytes but is never full.
@@ -104,10 +122,13 @@ final class Spool {
       requireOpen();
       patienceLeftNanos = Math.min(patienceNanos, patienceLeftNanos + bytes * NANOS_PER_BYTE);
       while (inRing + bytes - taken > RING_BYTES) {
-        if (patienceLeftNanos <= 0) {
+        if (!isUrgent.getAsBoolean()) {
+          var _ = changed.awaitNanos(POLL_NANOS);
+        } else if (patienceLeftNanos > 0) {
+          patienceLeftNanos = changed.awaitNanos(patienceLeftNanos);
+        } else {
           return false;
         }
-        patienceLeftNanos = changed.awaitNanos(patienceLeftNanos);
         requireOpen();
       }
       int at = (int) (inRing % RING_BYTES);
@@ -123,9 +144,28 @@ final class Spool {
     }
   }
 
-  /// Waits for the next bytes. The reader has to know how many there are in all.
+  /// The writer has written everything.
+  void complete() {
+    lock.lock();
+    try {
+      complete = true;
+      changed.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /// Reads everything up to [#complete].
+  void transferTo(OutputStream out) throws IOException {
+    byte[] part = new byte[READ_BYTES];
+    for (int bytes = read(part); bytes >= 0; bytes = read(part)) {
+      out.write(part, 0, bytes);
+    }
+  }
+
+  /// Waits for the next bytes.
   ///
-  /// @return how many were put at the beginning of `into`
+  /// @return how many were put at the beginning of `into`; -1 after the last
   /// @throws IOException when the file cannot be read, or after [#end]
   int read(byte[] into) throws IOException {
     FileChannel from;
@@ -133,10 +173,13 @@ final class Spool {
     int bytes;
     lock.lock();
     try {
-      while (taken == written && ended == null) {
+      while (taken == written && ended == null && !complete) {
         changed.awaitUninterruptibly();
       }
       requireOpen();
+      if (taken == written) {
+        return -1;
+      }
       from = taken < inRing ? null : file;
       if (from == null) {
         return readRing(into);

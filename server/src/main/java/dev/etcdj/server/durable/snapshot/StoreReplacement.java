@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /// Replaces everything in a store by the contents of a snapshot.
 ///
@@ -113,16 +114,16 @@ public final class StoreReplacement {
   private void clear(Bucket bucket) {
     List<byte[]> keys = new ArrayList<>();
     do {
+      // Goes on after the last key: the deletions that are not yet committed need no second look.
+      byte[] from = keys.isEmpty() ? new byte[0] : keys.getLast();
       keys.clear();
       try (ReadView view = backend.read()) {
-        view.scan(
-            bucket,
-            new byte[0],
-            null,
-            (key, _) -> {
-              keys.add(key);
-              return keys.size() < UNIT_OPERATIONS;
-            });
+        Predicate<byte[]> collect = key -> keys.add(key) && keys.size() < UNIT_OPERATIONS;
+        if (bucket == Bucket.KEY) {
+          view.scanHeads(from, null, (key, _) -> collect.test(key));
+        } else {
+          view.scan(bucket, from, null, (key, _) -> collect.test(key));
+        }
       }
       keys.forEach(key -> unit.delete(bucket, key));
       publish();

@@ -15,6 +15,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.function.BiConsumer;
 
 /// The store as of one applied entry, written into a bbolt file that is deleted when it was sent.
 public final class StoreSnapshot implements SnapshotSource {
@@ -51,10 +52,10 @@ public final class StoreSnapshot implements SnapshotSource {
     try (writer) {
       for (Bucket bucket : Bucket.values()) {
         writer.bucket(bucket.text());
-        if (bucket == Bucket.AUTH_USERS || bucket == Bucket.AUTH_ROLES) {
-          NamedRows.forEach(view, bucket, (name, row) -> writer.put(name.toByteArray(), row));
-        } else if (bucket == Bucket.META) {
-          Meta.forEach(view, writer::put);
+        if (bucket != Bucket.KEY) {
+          forEachRow(view, bucket, writer::put);
+        } else if (writer.measures()) {
+          measureKeys(view, writer);
         } else {
           view.scanLent(
               bucket,
@@ -67,6 +68,39 @@ public final class StoreSnapshot implements SnapshotSource {
         }
       }
       writer.finish();
+    }
+  }
+
+  /// Gives the writer the length of each row, which needs no value from the disk.
+  private static void measureKeys(ReadView view, BboltWriter writer) {
+    ByteBuffer[] blank = {ByteBuffer.allocate(0)};
+    view.scanHeads(
+        new byte[0],
+        null,
+        (key, head) -> {
+          if (blank[0].capacity() < head.valueLength()) {
+            blank[0] = ByteBuffer.allocate(head.valueLength());
+          }
+          writer.put(ByteBuffer.wrap(key), blank[0].limit(head.valueLength()));
+          return true;
+        });
+  }
+
+  /// The rows of a bucket as etcd stores them, in key order.
+  static void forEachRow(ReadView view, Bucket bucket, BiConsumer<byte[], byte[]> row) {
+    if (bucket == Bucket.AUTH_USERS || bucket == Bucket.AUTH_ROLES) {
+      NamedRows.forEach(view, bucket, (name, value) -> row.accept(name.toByteArray(), value));
+    } else if (bucket == Bucket.META) {
+      Meta.forEach(view, row);
+    } else {
+      view.scan(
+          bucket,
+          new byte[0],
+          null,
+          (key, value) -> {
+            row.accept(key, value);
+            return true;
+          });
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.etcdj.server.durable.snapshot;
 
-import dev.etcdj.mvcc.backend.BulkIo;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.bbolt.BboltWriter;
 import dev.etcdj.proto.check.StorageException;
@@ -15,10 +14,9 @@ import java.util.concurrent.Executor;
 /// written to the disk would hold up the syncs of the log (bench case `snapshot`), so that happens
 /// only for a receiver that does not keep up ([Spool]).
 ///
-/// The store is walked twice, because the file begins with what is known only at its end.
+/// The store is walked twice, because the file begins with what is known only at its end. The
+/// first walk reads no values.
 final class StreamedSnapshot implements SnapshotSource {
-  private static final int READ_BYTES = 128 << 10;
-
   private final Snapshot metadata;
   private final Outline outline;
   private final Spool spool;
@@ -39,9 +37,8 @@ final class StreamedSnapshot implements SnapshotSource {
     ReadView view = taken.view();
     Path file = StoreSnapshot.fileIn(folder, taken.metadata(), view);
     try {
-      Outline outline = new Outline();
-      StoreSnapshot.copy(view, new BboltWriter(file, outline));
-      Spool spool = new Spool(file, () -> Spool.usableBytes(folder), patienceNanos);
+      Outline outline = Outline.of(view, file);
+      Spool spool = Spool.of(folder, taken, patienceNanos);
       var snapshot = new StreamedSnapshot(taken.metadata(), outline, spool);
       maker.execute(() -> snapshot.make(view, file));
       return snapshot;
@@ -51,25 +48,30 @@ final class StreamedSnapshot implements SnapshotSource {
     }
   }
 
-  /// Keeps of a file its head and its length.
-  private static final class Outline implements BboltWriter.Sink {
+  /// The first two pages of a file, and its length.
+  private static final class Outline {
     private byte[] head = {};
     private long bytes;
 
-    @Override
-    public void write(ByteBuffer slice, long offset) {
-      bytes += slice.remaining();
-      if (offset == 0) {
-        head = new byte[slice.remaining()];
-        slice.get(head);
-      }
-      BulkIo.endSlice();
+    static Outline of(ReadView view, Path file) {
+      Outline outline = new Outline();
+      BboltWriter writer =
+          BboltWriter.measuring(
+              file,
+              (slice, _) -> {
+                outline.head = new byte[slice.remaining()];
+                slice.get(outline.head);
+              });
+      StoreSnapshot.copy(view, writer);
+      outline.bytes = writer.bytes();
+      return outline;
     }
   }
 
   private void make(ReadView view, Path file) {
     try (view) {
       StoreSnapshot.copy(view, new BboltWriter(file, this::passOn));
+      spool.complete();
     } catch (RuntimeException | Error failure) {
       spool.end(new IOException(failure.getMessage(), failure));
     }
@@ -95,12 +97,7 @@ final class StreamedSnapshot implements SnapshotSource {
   @Override
   public void writeTo(OutputStream out) throws IOException {
     out.write(outline.head);
-    byte[] part = new byte[READ_BYTES];
-    for (long left = outline.bytes - outline.head.length; left > 0; ) {
-      int read = spool.read(part);
-      out.write(part, 0, read);
-      left -= read;
-    }
+    spool.transferTo(out);
   }
 
   @Override

@@ -117,6 +117,7 @@ class EtcdPeerInteropTest {
 
   private static void snapshots(TestMember us, EtcdPeer them) throws Exception {
     us.snapshotBytes = 5_000_001;
+    us.packedBytes = 1_000; // etcd must not get these
     us.transport.send(List.of(new Message.InstallSnapshot(US, THEM, 6, Snapshot.EMPTY)));
     them.expect(
         "SNAPSHOT term=6 index=77 snapterm=5 voters=[1 2 3] bytes=5000001 sha256="

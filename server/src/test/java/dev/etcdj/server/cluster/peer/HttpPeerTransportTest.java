@@ -152,6 +152,20 @@ class HttpPeerTransportTest {
   }
 
   @Test
+  void aMemberOfEtcdJGetsThePackedSnapshotWhoseLengthIsNotAnnounced() throws Exception {
+    try (TestMember a = new TestMember(1);
+        TestMember b = new TestMember(2)) {
+      connect(a, b);
+      a.packedBytes = 3_000_001;
+      a.transport.send(List.of(new Message.InstallSnapshot(1, 2, 6, Snapshot.EMPTY)));
+      assertEquals(true, a.snapshotsSent.poll(20, TimeUnit.SECONDS));
+      assertEquals(
+          "77 3000001 " + new TestMember.TestSnapshot(3_000_001, -1).digest(),
+          b.snapshotsReceived.poll());
+    }
+  }
+
+  @Test
   void aSnapshotThatCannotBeStoredOrIsCutShortIsReportedAndNotStepped() throws Exception {
     try (TestMember a = new TestMember(1);
         TestMember b = new TestMember(2)) {

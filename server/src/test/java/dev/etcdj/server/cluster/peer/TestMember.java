@@ -55,6 +55,10 @@ final class TestMember implements PeerEvents, AutoCloseable {
   volatile boolean busy;
   volatile long snapshotBytes = 1 << 20;
   volatile long announcedBytes = -1;
+
+  /// The length of the snapshot for a member of etcd-j; 0 if it gets the same as etcd.
+  volatile long packedBytes;
+
   volatile boolean failToStore;
 
   TestMember(long id) {
@@ -167,6 +171,14 @@ final class TestMember implements PeerEvents, AutoCloseable {
   }
 
   @Override
+  public CompletableFuture<SnapshotSource> openPackedSnapshot() {
+    return packedBytes == 0
+        ? openSnapshot()
+        : CompletableFuture.completedFuture(
+            new TestSnapshot(packedBytes, TestSnapshot.UNANNOUNCED));
+  }
+
+  @Override
   public void removedFromCluster() {
     removedCalls.incrementAndGet();
   }
@@ -180,6 +192,7 @@ final class TestMember implements PeerEvents, AutoCloseable {
 
   /// Reproducible contents of any length.
   record TestSnapshot(long length, long announced) implements SnapshotSource {
+    static final long UNANNOUNCED = -2;
     static final Snapshot METADATA =
         new Snapshot(77, 5, ConfState.ofVoters(List.of(1L, 2L, 3L)), Bytes.EMPTY);
 
@@ -190,6 +203,9 @@ final class TestMember implements PeerEvents, AutoCloseable {
 
     @Override
     public long bytes() {
+      if (announced == UNANNOUNCED) {
+        return UNKNOWN_BYTES;
+      }
       return announced < 0 ? length : announced;
     }
 
