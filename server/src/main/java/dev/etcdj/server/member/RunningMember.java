@@ -12,6 +12,8 @@ import dev.etcdj.server.config.Urls;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.RefetchMark;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.durable.convert.DirectoryExport;
+import dev.etcdj.server.durable.convert.DirectoryImport;
 import dev.etcdj.server.member.replica.Replica;
 import dev.etcdj.server.member.replica.StateMachine;
 import dev.etcdj.server.membership.MemberIds;
@@ -60,7 +62,7 @@ public final class RunningMember implements AutoCloseable {
   @Deprecated
   public record Seams(LongSupplier nanoClock, StorageOpener storage) {
     /// The JVM's clock, and the disk at [ServerConfig#storage].
-    public static final Seams REAL = new Seams(SYSTEM_CLOCK, MemberStorage::open);
+    public static final Seams REAL = new Seams(SYSTEM_CLOCK, DirectoryImport::open);
   }
 
   /// Opens a member's WAL and store.
@@ -312,5 +314,9 @@ public final class RunningMember implements AutoCloseable {
         .addKeyValue("name", config.identity().name())
         .addKeyValue("data-dir", config.storage().dataDir())
         .log("closed etcd server");
+    String downgradeTarget = machine.state().downgrade().target();
+    if (downgradeTarget != null && !lifecycle.hasFailed()) {
+      DirectoryExport.forDowngrade(config.storage(), downgradeTarget);
+    }
   }
 }
