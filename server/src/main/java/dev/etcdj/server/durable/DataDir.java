@@ -84,8 +84,12 @@ public record DataDir(Path root, Path wal) {
   public void requireOwnStore(ServerConfig config) throws StartException {
     if (BboltReader.isBbolt(db())) {
       throw new StartException(
-          "\"%s\" is the data directory of an etcd member, and it was not converted"
-              .formatted(config.storage().dataDir()));
+          "\"%s\" is the data directory of an etcd member, and %s"
+              .formatted(
+                  root,
+                  config.storage().convertDataDir()
+                      ? "it was not converted"
+                      : "--convert-data-dir=false forbids its conversion"));
     }
   }
 

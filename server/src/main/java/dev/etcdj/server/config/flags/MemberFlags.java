@@ -38,6 +38,13 @@ final class MemberFlags {
               "Path to a dedicated WAL directory; empty: the WAL is in --data-dir.",
               (all, v) -> all.storage(c -> c.walDir(v.isEmpty() ? null : Path.of(v)))),
           Setting.of(
+              "convert-data-dir",
+              BOOL,
+              "true",
+              "Convert a data directory of etcd's at the start, and convert it back at a shutdown"
+                  + " during a downgrade.",
+              (all, v) -> all.storage(c -> c.convertDataDir(v))),
+          Setting.of(
               "snapshot-count",
               LONG_COUNT,
               "10000",

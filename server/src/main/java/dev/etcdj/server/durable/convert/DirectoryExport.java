@@ -72,7 +72,7 @@ public final class DirectoryExport {
   /// @throws StorageException if the conversion fails
   public static void forDowngrade(StorageConfig config, String target) {
     DataDir dir = DataDir.of(config);
-    if (!Files.exists(dir.db())) {
+    if (!config.convertDataDir() || !Files.exists(dir.db())) {
       return;
     }
     StorageVersion version = StorageVersion.parse(target);

@@ -59,7 +59,7 @@ public final class DirectoryImport {
       ServerConfig config, BackendOptions options, long logBytes, MemberStorage.Joining peers)
       throws StartException {
     DataDir dir = DataDir.of(config.storage());
-    if (!BboltReader.isBbolt(dir.db())) {
+    if (!config.storage().convertDataDir() || !BboltReader.isBbolt(dir.db())) {
       return MemberStorage.open(config, options, logBytes, peers);
     }
     // The lock is kept until the member holds the WAL. An etcd that started in between would run on
@@ -131,7 +131,10 @@ public final class DirectoryImport {
     new RealFileStore().createDirectories(folder);
     Wakeup wakeup = new Wakeup();
     BackendOptions options = BackendOptions.of(nanoClock, wakeup).withBatchBytes(BATCH_BYTES);
-    LmdbOptions lmdb = StoreMap.forFile(etcd.file()).withUnsafeNoFsync(true);
+    LmdbOptions lmdb =
+        StoreMap.forFile(etcd.file())
+            .withUnsafeNoFsync(true)
+            .withCompression(config.storage().compressValues());
     try (Backend backend = LmdbBackend.open(folder, lmdb, options);
         // The next use of the backend throws whatever ended a commit.
         AgentThreads threads = new AgentThreads(_ -> {});

@@ -72,6 +72,9 @@ public record DirectoryReport(
       inUse = lock == null;
     }
     List<String> refusals = new ArrayList<>();
+    if (!config.storage().convertDataDir()) {
+      refusals.add("--convert-data-dir=false forbids its conversion");
+    }
     String version = null;
     List<Member> members = List.of();
     boolean needsWholeCluster = false;
