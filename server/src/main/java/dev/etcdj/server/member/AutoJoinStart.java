@@ -10,6 +10,7 @@ import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.RunningCluster;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.durable.backup.FoundingRestore;
 import dev.etcdj.server.member.RunningMember.StorageOpener;
 import dev.etcdj.server.membership.MemberIds;
 import java.io.IOException;
@@ -23,6 +24,7 @@ import org.slf4j.LoggerFactory;
 /// until the member may join or form a cluster. Runs on the starting thread.
 final class AutoJoinStart implements StorageOpener {
   private static final Logger LOG = LoggerFactory.getLogger(AutoJoinStart.class);
+  private static final long RESTORE_RETRY_NANOS = 5_000_000_000L;
 
   private final StorageOpener opener;
   private final AutoJoinFiles files;
@@ -48,6 +50,12 @@ final class AutoJoinStart implements StorageOpener {
       empty.listen();
       Decision decision = empty.decide(0);
       files.beginJoining();
+      while (decision instanceof Decision.Form form && !tryRestore(founding(config, form))) {
+        // Members with data may appear while the object store is down, so all are asked again.
+        files.clear();
+        decision = empty.decide(RESTORE_RETRY_NANOS);
+        files.beginJoining();
+      }
       if (decision instanceof Decision.Join join) {
         LOG.atInfo()
             .addKeyValue("cluster-id", MemberIds.hex(join.clusterId()))
@@ -60,6 +68,18 @@ final class AutoJoinStart implements StorageOpener {
       return decision;
     } catch (IOException e) {
       throw new StartException("auto-join cannot start: " + e, e);
+    }
+  }
+
+  private static boolean tryRestore(ServerConfig founding) throws StartException {
+    try {
+      FoundingRestore.run(founding);
+      return true;
+    } catch (IOException e) {
+      LOG.atError()
+          .addKeyValue("error", e.getMessage())
+          .log("auto-join: cannot read the backup, so no cluster forms yet");
+      return false;
     }
   }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -22,11 +23,15 @@ import dev.etcdj.proto.etcdserverpb.RangeResponse;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;
 import dev.etcdj.server.durable.AutoJoinFiles;
+import dev.etcdj.server.durable.backup.Backup;
+import dev.etcdj.server.durable.backup.FoundingRestore;
 import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.server.member.RestartRequiredException;
 import dev.etcdj.testkit.FreePorts;
 import dev.etcdj.testkit.TestAuthority;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.NettyChannelBuilder;
 import java.net.URI;
@@ -36,6 +41,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -151,6 +157,44 @@ class AutoJoinTest {
     assertTrue(put("m1") > revision);
   }
 
+  @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
+  void restoresTheBackupWhenAllVolumesAreLostAndWaitsWhileItIsUnreachable() throws Exception {
+    Path backup = Files.createDirectory(folder.resolve("backup"));
+    settings = all -> all.backup(c -> c.url(backup.toUri().toString()));
+    start("m0", "m1", "m2");
+    long revision = put("m0");
+    long lostCluster = member("m0").clusterId();
+    try (Backup reader = Backup.open(config("m0").backup())) {
+      while (reader.newest().filter(point -> point.revision() == revision).isEmpty()) {
+        Thread.sleep(100);
+      }
+    }
+    for (String name : peers.keySet()) {
+      loseVolume(name);
+    }
+
+    Path unmounted = Files.move(backup, folder.resolve("unmounted"));
+    List<Future<EtcdServer>> empty = peers.keySet().stream().map(this::begin).toList();
+    Thread.sleep(3_000);
+    assertFalse(Files.exists(folder.resolve("m0/member")));
+    Files.move(unmounted, backup);
+    for (Future<EtcdServer> each : empty) {
+      assertNotEquals(lostCluster, each.get().clusterId());
+    }
+
+    RangeRequest history = RangeRequest.newBuilder().setKey(KEY).setRevision(revision).build();
+    for (String name : peers.keySet()) {
+      assertEquals(revision, get(name).getKvs(0).getModRevision());
+      assertEquals(revision + FoundingRestore.REVISION_BUMP, get(name).getHeader().getRevision());
+      StatusRuntimeException compacted =
+          assertThrows(
+              StatusRuntimeException.class,
+              () -> call(name, c -> KVGrpc.newBlockingStub(c).range(history)));
+      assertEquals(Status.Code.OUT_OF_RANGE, compacted.getStatus().getCode());
+    }
+  }
+
   private ServerConfig config(String name) throws Exception {
     URI any = URI.create("https://127.0.0.1:0");
     Consumer<TlsConfig.Builder> mutual =
@@ -180,7 +224,7 @@ class AutoJoinTest {
   }
 
   private EtcdServer member(String name) {
-    return java.util.Objects.requireNonNull(members.get(name));
+    return Objects.requireNonNull(members.get(name));
   }
 
   private Future<EtcdServer> begin(String name) {
