@@ -65,7 +65,13 @@ class DocumentationTest {
       unknown.addAll(find(name, text));
     }
     for (String reference :
-        List.of("configuration.md", "metrics.md", "etcdctl-j.md", "etcdutl-j.md", "../bin/image")) {
+        List.of(
+            "configuration.md",
+            "metrics.md",
+            "etcdctl-j.md",
+            "etcdutl-j.md",
+            "../bin/image",
+            "../server/src/main/java/dev/etcdj/server/config/flags/GatewayFlags.java")) {
       unknown.removeAll(find(name, Files.readString(DOCS.resolve(reference))));
     }
     assertEquals(Set.of(), unknown);

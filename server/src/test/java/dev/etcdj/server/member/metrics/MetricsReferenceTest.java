@@ -31,6 +31,7 @@ class MetricsReferenceTest {
         [divergence.md](divergence.md#data) for those that measure something else here.
       - A metric with labels appears with its first sample.
       - `grpc_server_handling_seconds` needs `--metrics=extensive`.
+      - `etcdj_backup_*` need `--backup-url`.
       - `etcd_grpc_proxy_*` and `etcd_debugging_store_*` stay 0: there is no proxy and no v2 store.
       - Micrometer's `jvm_*` for memory, threads and garbage collection are exported, too. They
         depend on the JVM and are not listed.
@@ -40,6 +41,7 @@ class MetricsReferenceTest {
   void thePageIsUpToDate() throws IOException {
     Metrics.About about = new Metrics.About(1, "", "", () -> "", Map.of(), true);
     try (Metrics metrics = new Metrics(about, () -> 0)) {
+      metrics.add(new BackupMetrics(() -> 0, () -> false, () -> false, () -> 0, () -> 0, () -> 0));
       String page = page(metrics.families());
       if (Boolean.getBoolean("rewrite")) {
         Files.writeString(PAGE, page);
