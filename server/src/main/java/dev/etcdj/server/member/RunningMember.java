@@ -79,6 +79,12 @@ public final class RunningMember implements AutoCloseable {
         throws StartException;
   }
 
+  /// @deprecated Use `EtcdServer.builder()`.
+  @Deprecated
+  public static RunningMember start(ServerConfig config, Seams seams) throws StartException {
+    return start(config, seams.nanoClock(), seams.storage());
+  }
+
   /// Starts a member. Returns once its threads run; clients are served when [#ready] says so. With
   /// auto-join, an empty member first waits until it may join or form a cluster.
   ///
