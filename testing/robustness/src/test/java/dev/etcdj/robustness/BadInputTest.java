@@ -301,9 +301,9 @@ class BadInputTest {
     restartHolds(3);
   }
 
-  /// Of an etcd member's directory the log could be read, and cut where it is torn.
+  /// A damaged directory of etcd is not converted, and its WAL is not cut.
   @Test
-  void theDataDirectoryOfAnEtcdMember() throws Exception {
+  void aDamagedDataDirectoryOfEtcd() throws Exception {
     Path snap = Files.createDirectories(folder.resolve("data/member/snap"));
     Path wal = Files.createDirectories(folder.resolve("data/member/wal"));
     ByteBuffer store = ByteBuffer.allocate(8192).order(ByteOrder.LITTLE_ENDIAN);
@@ -314,7 +314,8 @@ class BadInputTest {
     String before = contents(folder.resolve("data"));
     Ended ended = run(memberArguments(), List.of());
     assertEquals(1, ended.exit());
-    assertTrue(ended.reason().contains("bin/etcdutl-j snapshot restore "), ended.output());
+    assertTrue(ended.reason().contains("cannot convert etcd's data directory"), ended.output());
+    assertTrue(ended.reason().contains("0.wal at byte 0: expected a checksum"), ended.output());
     assertEquals(before, contents(folder.resolve("data")));
   }
 
