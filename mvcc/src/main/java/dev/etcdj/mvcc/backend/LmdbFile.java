@@ -19,12 +19,14 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.lmdbjava.Cursor;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.DbiFlags;
 import org.lmdbjava.Env;
@@ -124,6 +126,7 @@ final class LmdbFile {
         set(txn, FORMAT, StoreFormat.V3.text().getBytes(ISO_8859_1));
       }
       format = readFormat(txn);
+      requireKnownDatabases(txn);
       for (Bucket bucket : Bucket.values()) {
         dbis.put(bucket, create(txn, bucket.text()));
       }
@@ -295,6 +298,22 @@ final class LmdbFile {
         "was written in format '"
             + found
             + "', by a newer version: this one knows formats 1, 2, 2.1 and 3.0");
+  }
+
+  /// The names have no checksum. A database with a damaged name would be created again, empty.
+  private void requireKnownDatabases(Txn<ByteBuffer> txn) {
+    Set<String> known = new HashSet<>(List.of(OWN, PIECES, BLOBS, DictionaryRows.DATABASE));
+    for (Bucket bucket : Bucket.values()) {
+      known.add(bucket.text());
+    }
+    try (Cursor<ByteBuffer> names = main.openCursor(txn)) {
+      for (boolean found = names.first(); found; found = names.next()) {
+        byte[] name = copy(names.key());
+        if (!known.contains(new String(name, ISO_8859_1))) {
+          throw damaged("database " + HexFormat.of().formatHex(name), "has an unknown name");
+        }
+      }
+    }
   }
 
   /// Changes a row of our own.

@@ -369,6 +369,21 @@ final class PackedStoreTest {
     assertRows();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"key", "lease", "blobs", "dictionaries"})
+  void aFlippedBitInTheNameOfADatabaseIsFoundAtTheStart(String name) throws IOException {
+    putPhrases(1);
+    backend.close();
+    String all = Files.readString(folder.resolve("db"), ISO_8859_1);
+    // A node of LMDB has the length of its key, 2 bytes, just before the key.
+    String node = (char) name.length() + "\0" + name;
+    for (int at = all.indexOf(node); at >= 0; at = all.indexOf(node, at + 1)) {
+      flip(at + node.length() - 1, 0);
+    }
+    String said = assertThrows(StorageException.class, this::open).getMessage();
+    assertTrue(said.contains("is damaged: database"), said);
+  }
+
   /// A commit that is repeated must write the dictionary that its first attempt trained.
   @Test
   void aDictionaryOutlivesACommitThatIsAborted() {
