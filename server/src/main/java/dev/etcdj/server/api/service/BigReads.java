@@ -39,6 +39,7 @@ public final class BigReads {
   private final Limits limits;
   private final ResponseMemory memory;
   private final Executor executor;
+  private final ColdChunkReads coldChunks = new ColdChunkReads();
 
   /// @param executor its threads may block in the store; at most four reads are given to it at once
   public BigReads(Limits limits, ResponseMemory memory, Executor executor) {
@@ -50,6 +51,10 @@ public final class BigReads {
   /// Whether reading the store's values may wait for the disk.
   boolean mayBeCold(Backend store) {
     return store.sizeInUseBytes() > limits.cachedStoreBytes();
+  }
+
+  ColdChunkReads coldChunks() {
+    return coldChunks;
   }
 
   /// Responds to `call` with what `read` builds, when its turn comes. From here on nothing else

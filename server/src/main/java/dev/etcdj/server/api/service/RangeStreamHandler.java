@@ -122,7 +122,7 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
     Supplier<RangeResult> read = begun ? () -> store.rangeChunk(chunk) : () -> store.range(chunk);
     if (context.mayBeCold()) {
       reading = true;
-      Thread.ofVirtual().name("range-stream").start(() -> readOffLoop(asked, read));
+      context.bigReads().coldChunks().submit(() -> readOffLoop(asked, read));
     } else {
       send(asked, read);
     }
@@ -132,10 +132,22 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
   private void readOffLoop(RangeQuery asked, Supplier<RangeResult> read) {
     try {
       RangeResult result = read.get();
-      call.loop().execute(() -> send(asked, () -> result));
+      finishOnLoop(() -> send(asked, () -> result));
     } catch (RuntimeException e) {
-      call.loop().execute(() -> CallErrors.thrown(call, operation.name(), e));
+      finishOnLoop(() -> CallErrors.thrown(call, operation.name(), e));
     }
+  }
+
+  private void finishOnLoop(Runnable step) {
+    call.loop()
+        .execute(
+            () -> {
+              try {
+                step.run();
+              } finally {
+                context.bigReads().coldChunks().done();
+              }
+            });
   }
 
   private void send(RangeQuery asked, Supplier<RangeResult> read) {

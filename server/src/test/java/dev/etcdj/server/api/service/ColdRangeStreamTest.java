@@ -2,6 +2,7 @@ package dev.etcdj.server.api.service;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
@@ -60,6 +61,33 @@ class ColdRangeStreamTest implements StreamTransport, CallOrigin, CallExecutor {
     }
     assertEquals(keys, received);
     assertEquals(chunks.size(), resultsFromOtherThreads.get());
+  }
+
+  /// The loop is busy, so no chunk is sent.
+  @Test
+  void onlyAFewChunksWaitOnTheHeap() throws Exception {
+    ServiceFixture fixture = new ServiceFixture();
+    var operation = new KvOperations.RangeStream(cold(fixture));
+    RangeRequest request =
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("k"))
+            .setSerializable(true)
+            .build();
+    int streams = 3 * ColdChunkReads.MAX_CHUNKS;
+    for (int i = 0; i < streams; i++) {
+      var call = new StreamLifecycle<>(fixture.pipeline(), operation, this, this);
+      call.start();
+      call.onRequest(request);
+      call.onHalfClose();
+    }
+    for (int i = 0; i < streams; i++) {
+      tasks.take().run();
+    }
+    while (chunks.size() < streams) {
+      Runnable next = tasks.take();
+      assertTrue(resultsFromOtherThreads.get() <= chunks.size() + ColdChunkReads.MAX_CHUNKS);
+      next.run();
+    }
   }
 
   private static ServiceContext cold(ServiceFixture fixture) {
