@@ -22,6 +22,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 /// <root>/member/snap/db                 the store
 /// <root>/member/snap/<index>.snap.db    a leader's snapshot that is to replace the store
 /// <root>/member/snap/watermarks         how far the other members were, see [Watermarks]
+/// <root>/member/snap/damaged            the store was found damaged, see `DamageMark`
 /// <root>/member/snap/tmp*               leftovers, deleted at start
 /// ```
 ///

@@ -98,10 +98,16 @@ public record MemberStorage(
           StoreMap.forMember(dir.db(), config.limits().quotaBackendBytes())
               .withUnsafeNoFsync(config.storage().unsafeNoFsync())
               .withCompression(config.storage().compressValues());
-      LmdbBackend backend = LmdbBackend.open(dir.snap(), lmdb, backendOptions);
+      DamageMark damage = new DamageMark(dir);
+      LmdbBackend backend =
+          LmdbBackend.open(
+              dir.snap(),
+              lmdb,
+              backendOptions.withListener(damage.writingBefore(backendOptions.listener())));
       SnapshotInstall install =
           new SnapshotInstall(backend, new SnapshotFiles(dir.snap()), () -> {});
       try {
+        damage.verifyIfMarked(backend);
         new Defragmentation(
                 backend, dir.db(), backendOptions.nanoClock(), Defragmentation.Listener.NONE)
             .runIfWorthwhile(config.storage().defragThresholdBytes());

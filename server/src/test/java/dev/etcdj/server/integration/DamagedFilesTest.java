@@ -1,6 +1,7 @@
 package dev.etcdj.server.integration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -500,6 +501,38 @@ class DamagedFilesTest {
           failure.getMessage().contains("/db: is damaged: bucket key"), failure.getMessage());
       channel.shutdownNow();
     }
+  }
+
+  /// A start does not read a large value, so it has to know that the member has found damage.
+  @Test
+  void aMemberThatEndedOnALargeValueDoesNotStartAgain() throws Exception {
+    Path dataDir = copy(Data.RUNNING);
+    ServerConfig here = config(dataDir, config.identity().peerUrls().getFirst());
+    ByteString key = ByteString.copyFromUtf8("large");
+    byte[] noise = new byte[1_000];
+    new Random(SEED).nextBytes(noise);
+    ByteString value = ByteString.copyFromUtf8("large-value").concat(ByteString.copyFrom(noise));
+    PutRequest put = PutRequest.newBuilder().setKey(key).setValue(value).build();
+    run(here, channel -> assertFalse(KVGrpc.newBlockingStub(channel).put(put).hasPrevKv()));
+    Path db = new DataDir(dataDir).db();
+    byte[] intact = Files.readAllBytes(db);
+    turnBitOf("large", dataDir);
+    RangeRequest get = RangeRequest.newBuilder().setKey(key).build();
+    run(
+        here,
+        channel ->
+            assertThrows(
+                StatusRuntimeException.class, () -> KVGrpc.newBlockingStub(channel).range(get)));
+
+    String said = assertThrows(StartException.class, () -> EtcdServer.start(here)).getMessage();
+    assertTrue(said.contains("/db: is damaged: bucket key") && said.contains("refetch"), said);
+
+    Files.write(db, intact);
+    run(
+        here,
+        channel ->
+            assertEquals(value, KVGrpc.newBlockingStub(channel).range(get).getKvs(0).getValue()));
+    assertFalse(Files.exists(db.resolveSibling("damaged")));
   }
 
   /// Turns a bit in the value that begins with `text`, wherever the store has it.
