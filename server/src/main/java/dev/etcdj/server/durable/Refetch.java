@@ -2,7 +2,6 @@ package dev.etcdj.server.durable;
 
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.LmdbBackend;
-import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.HardState;
 import dev.etcdj.raft.log.Snapshot;
@@ -121,10 +120,10 @@ final class Refetch {
     return urls.stream().distinct().filter(url -> !own.contains(url)).toList();
   }
 
-  private static List<Member> members(Path copy) {
+  private List<Member> members(Path copy) {
     List<Member> members = new ArrayList<>();
-    try (BboltReader reader = BboltReader.open(copy)) {
-      SnapshotStore.Rows rows = SnapshotFiles.contents(reader).rows(Bucket.MEMBERS);
+    try (SnapshotStore.Contents contents = new SnapshotFiles(dir.snap()).contents(copy)) {
+      SnapshotStore.Rows rows = contents.rows(Bucket.MEMBERS);
       while (rows.next()) {
         members.add(MemberJson.decode(rows.value()));
       }

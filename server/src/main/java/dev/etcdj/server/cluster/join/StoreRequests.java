@@ -58,7 +58,7 @@ record StoreRequests(PeerClient client) implements RunningCluster {
 
   private Copy copyFrom(String url, long clusterId, OutputStream out)
       throws RequestFailed, IOException, StartException {
-    ByteBuffer copy = ask(url, COPY_NANOS, StoreRoute.OPEN, clusterId);
+    ByteBuffer copy = ask(url, COPY_NANOS, StoreRoute.OPEN, clusterId, StoreRoute.PACKED);
     long id = copy.getLong();
     long bytes = copy.getLong();
     long cluster = copy.getLong();

@@ -28,9 +28,12 @@ import java.util.SequencedMap;
 ///
 /// ```
 /// request: 0, cluster or 0                → term
-///          1, cluster or 0                → copy, its bytes, cluster, index, term
+///          1, cluster or 0, optionally 1  → copy, its bytes, cluster, index, term
 ///          2, cluster, copy, offset       → contents from there on, 1 MiB at most
 /// ```
+///
+/// A copy is a bbolt file, or has the packed format if the request ends with that 1. Release 0.1.0
+/// ignores the 1, so the receiver tells the format by the first bytes.
 ///
 /// A copy is deleted one to two minutes after its last read. A new copy replaces those that were
 /// read completely and, at [#MAX_COPIES], the least recently read one.
@@ -39,6 +42,7 @@ public final class StoreRoute {
   static final int TERM = 0;
   static final int OPEN = 1;
   static final int READ = 2;
+  static final int PACKED = 1;
   static final int PART_BYTES = 1 << 20;
   private static final long KEEP_NANOS = 60_000_000_000L;
 
@@ -101,7 +105,7 @@ public final class StoreRoute {
     } else if (kind == TERM) {
       answer.done(200, numbers(raft.view().term()));
     } else if (kind == OPEN) {
-      open(answer);
+      open(request.remaining() >= Long.BYTES && request.getLong() == PACKED, answer);
     } else if (request.remaining() == 2 * Long.BYTES) {
       long id = request.getLong();
       long offset = request.getLong();
@@ -117,7 +121,7 @@ public final class StoreRoute {
 
   /// Proposes a request without effect first. Once it is applied, this member has applied all
   /// earlier entries, including any CORRUPT alarm for itself.
-  private void open(PeerCalls.Answer answer) {
+  private void open(boolean packed, PeerCalls.Answer answer) {
     var _ =
         proposer.propose(
             InternalRaftRequest.ALARM_FIELD_NUMBER,
@@ -128,7 +132,7 @@ public final class StoreRoute {
               } else if (isCorrupt()) {
                 refuse(answer, "it is corrupt itself");
               } else {
-                copy(answer);
+                copy(packed, answer);
               }
             });
   }
@@ -137,14 +141,14 @@ public final class StoreRoute {
     return state.alarms().isActive(state.membership().self(), AlarmType.CORRUPT);
   }
 
-  private void copy(PeerCalls.Answer answer) {
+  private void copy(boolean packed, PeerCalls.Answer answer) {
     var _ =
         snapshots
             .take()
             .thenApplyAsync(
                 taken -> {
                   evict();
-                  return StoreSnapshot.write(folder, taken.metadata(), taken.view());
+                  return StoreSnapshot.writeForPeer(folder, taken, state.backend(), packed);
                 },
                 task -> Thread.ofVirtual().name("store-for-peer").start(task))
             .whenComplete(

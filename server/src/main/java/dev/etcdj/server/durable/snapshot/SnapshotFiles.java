@@ -96,7 +96,8 @@ public final class SnapshotFiles implements SnapshotStore {
     return contents(file);
   }
 
-  private Contents contents(Path file) {
+  /// Opens a file in either format, without checking its digest.
+  public Contents contents(Path file) {
     return PackedContents.isPacked(file)
         ? new PackedContents(file, folder)
         : new FileContents(BboltReader.open(file));

@@ -1,5 +1,6 @@
 package dev.etcdj.server.durable.snapshot;
 
+import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.BulkIo;
 import dev.etcdj.mvcc.backend.ReadView;
@@ -8,6 +9,8 @@ import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.mvcc.schema.NamedRows;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.Snapshot;
+import java.io.BufferedOutputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -17,7 +20,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.function.BiConsumer;
 
-/// The store as of one applied entry, written into a bbolt file that is deleted when it was sent.
+/// The store as of one applied entry, written into a file that is deleted when it was sent.
 public final class StoreSnapshot implements SnapshotSource {
   private final Snapshot metadata;
   private final Path file;
@@ -27,7 +30,7 @@ public final class StoreSnapshot implements SnapshotSource {
     this.file = file;
   }
 
-  /// Writes what `view` shows, then closes it. Blocks for as long as the store is large.
+  /// Writes what `view` shows as bbolt, then closes it. Blocks for as long as the store is large.
   ///
   /// @throws StorageException when the file cannot be written
   public static StoreSnapshot write(Path folder, Snapshot metadata, ReadView view) {
@@ -39,6 +42,56 @@ public final class StoreSnapshot implements SnapshotSource {
       delete(file);
       throw e;
     }
+  }
+
+  /// Writes a copy for another member, then closes the view. Blocks as [#write] does.
+  ///
+  /// @param packed whether that member reads the [PackedFormat]. A bbolt file is not compressed, so
+  ///     it can be many times as large as the store
+  /// @throws StorageException when the file would fill the disk, or cannot be written
+  public static StoreSnapshot writeForPeer(
+      Path folder, AppliedSnapshot taken, Backend store, boolean packed) {
+    try (ReadView view = taken.view()) {
+      long needed =
+          Spool.SPARED_BYTES + (packed ? store.sizeInUseBytes() : store.logicalSizeBytes());
+      long usable = Spool.usableBytes(folder);
+      if (usable < needed) {
+        throw new StorageException(
+            folder,
+            -1,
+            "has no room for a copy of the store: %d bytes free, %d needed"
+                .formatted(usable, needed));
+      }
+      return packed
+          ? writePacked(folder, taken.metadata(), view)
+          : write(folder, taken.metadata(), view);
+    }
+  }
+
+  private static StoreSnapshot writePacked(Path folder, Snapshot metadata, ReadView view) {
+    Path file = fileIn(folder, metadata, view);
+    // Each slice is synced, because gigabytes of unsynced pages would stall the syncs of the WAL.
+    try (OutputStream out =
+        new BufferedOutputStream(
+            new FilterOutputStream(
+                Files.newOutputStream(
+                    file, StandardOpenOption.CREATE_NEW, StandardOpenOption.DSYNC)) {
+              @Override
+              public void write(byte[] slice, int from, int length) throws IOException {
+                this.out.write(slice, from, length);
+                BulkIo.endSlice();
+              }
+            },
+            BulkIo.SLICE_BYTES)) {
+      PackedFormat.write(view, out);
+    } catch (IOException e) {
+      delete(file);
+      throw new StorageException(file, -1, "cannot be written: " + e.getMessage(), e);
+    } catch (RuntimeException e) {
+      delete(file);
+      throw e;
+    }
+    return new StoreSnapshot(metadata, file);
   }
 
   /// A name that a start removes.

@@ -1,6 +1,7 @@
 package dev.etcdj.server.durable.snapshot;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -20,12 +21,15 @@ import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.mvcc.schema.NamedRows;
 import dev.etcdj.mvcc.txn.TxnOp;
+import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Snapshot;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Random;
@@ -123,6 +127,34 @@ class PackedSnapshotTest {
   private byte[] packed() throws IOException {
     var taken = new AppliedSnapshot(STATE, store.openSlicedView());
     return bytesOf(PackedSnapshot.begin(folder, taken, 0, maker));
+  }
+
+  @Test
+  void aCopyForAPeerIsPackedIfThePeerReadsThat() throws IOException {
+    put(60);
+    assertArrayEquals(packed(), bytesOf(copyForPeer(backend, true)));
+    assertArrayEquals(bbolt(backend), bytesOf(copyForPeer(backend, false)));
+  }
+
+  /// Only the sizes are made up: no test can fill a disk.
+  @Test
+  void aCopyThatWouldFillTheDiskIsRefused() throws IOException {
+    InvocationHandler sizes =
+        (_, method, _) -> method.getName().equals("logicalSizeBytes") ? 1L << 60 : 1L << 10;
+    Backend compressed =
+        (Backend)
+            Proxy.newProxyInstance(
+                Backend.class.getClassLoader(), new Class<?>[] {Backend.class}, sizes);
+    String said =
+        assertThrows(StorageException.class, () -> copyForPeer(compressed, false)).getMessage();
+    assertTrue(said.contains("has no room for a copy of the store"), said);
+    assertEquals(0, backend.openViews());
+    assertArrayEquals(packed(), bytesOf(copyForPeer(compressed, true)));
+  }
+
+  private StoreSnapshot copyForPeer(Backend sizes, boolean packed) {
+    var taken = new AppliedSnapshot(STATE, store.openSlicedView());
+    return StoreSnapshot.writeForPeer(folder, taken, sizes, packed);
   }
 
   private void receive(byte[] packed) throws IOException {
