@@ -34,15 +34,24 @@ record EtcdDirectory(Path file, BboltReader reader, StoreRows rows, StorageVersi
   /// @throws StartException with the reason why the directory cannot be converted
   /// @throws StorageException if a file is damaged
   static EtcdDirectory read(DataDir dir, long walSegmentBytes) throws StartException, IOException {
-    FileStore files = new RealFileStore();
-    WalContents log =
-        Wal.exists(files, dir.wal())
-            ? Wal.read(files, dir.wal(), walSegmentBytes, EtcdDirectory::changesMembership)
-            : null;
-    Path file = newestStore(dir, log == null ? 0 : log.snapshot().index());
+    Path file = dir.db();
     BboltReader reader = BboltReader.open(file);
     try {
+      // The store comes first. While etcd runs, it would overtake a WAL that was read before it.
       StoreRows rows = StoreRows.of(reader);
+      List.of(Bucket.META, Bucket.CLUSTER, Bucket.MEMBERS).forEach(rows::edit);
+      FileStore files = new RealFileStore();
+      WalContents log =
+          Wal.exists(files, dir.wal())
+              ? Wal.read(files, dir.wal(), walSegmentBytes, EtcdDirectory::changesMembership)
+              : null;
+      if (log != null && rows.consistentIndex() < log.snapshot().index()) {
+        file = receivedStore(dir, log.snapshot().index());
+        BboltReader outdated = reader;
+        reader = BboltReader.open(file);
+        outdated.close();
+        rows = StoreRows.of(reader);
+      }
       StorageVersion version = version(rows);
       if (rows.consistentIndex() == 0) {
         clearUnused(reader, rows, dir);
@@ -69,16 +78,13 @@ record EtcdDirectory(Path file, BboltReader reader, StoreRows rows, StorageVersi
   }
 
   /// etcd logs a leader's snapshot before it renames that file to `db`.
-  private static Path newestStore(DataDir dir, long snapshotIndex) {
+  private static Path receivedStore(DataDir dir, long snapshotIndex) {
     Path received = dir.snap().resolve("%016x.snap.db".formatted(snapshotIndex));
-    try (BboltReader store = BboltReader.open(dir.db())) {
-      boolean behind = StoreRows.of(store).consistentIndex() < snapshotIndex;
-      if (behind && !Files.exists(received)) {
-        throw new StorageException(
-            received, -1, "is missing, and the store is older than the WAL's last snapshot");
-      }
-      return behind ? received : dir.db();
+    if (!Files.exists(received)) {
+      throw new StorageException(
+          received, -1, "is missing, and the store is older than the WAL's last snapshot");
     }
+    return received;
   }
 
   private static StorageVersion version(StoreRows rows) throws StartException {
