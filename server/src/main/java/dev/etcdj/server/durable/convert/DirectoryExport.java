@@ -12,6 +12,7 @@ import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.mvcc.bbolt.BboltWriter;
 import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.leasepb.Lease;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.server.config.StorageConfig;
 import dev.etcdj.server.durable.DataDir;
@@ -37,6 +38,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -134,22 +136,35 @@ public final class DirectoryExport {
                   .finish(log.snapshot().index(), log.snapshot().term());
         }
         try (ReadView view = backend.read()) {
-          convert(StoreRows.of(view), log);
+          StoreRows rows = StoreRows.of(view);
+          clearLeaseCheckpoints(rows);
+          convert(rows, log);
         }
         ConversionFiles.removeUnused(dir, "{db-lock,db-owner,watermarks}");
       }
     }
   }
 
+  /// With its default feature gates etcd never resets a checkpoint. Each keepalive would then
+  /// renew the lease only by the remaining TTL, and it could expire under a client that renews it.
+  private static void clearLeaseCheckpoints(StoreRows rows) throws IOException {
+    for (Map.Entry<byte[], byte[]> row : rows.edit(Bucket.LEASE).entrySet()) {
+      Lease lease = Lease.parseFrom(row.getValue());
+      row.setValue(lease.toBuilder().clearRemainingTTL().build().toByteArray());
+    }
+  }
+
   /// etcd 3.7 needs no `.snap` file, so its conversion works without `--wal-dir`, as etcdutl's
-  /// does.
-  private @Nullable WalRecovery openWal(Backend backend) throws StartException {
+  /// does. A received snapshot is the exception: only the WAL tells whether it replaces the store,
+  /// and etcd may not be able to read it.
+  private @Nullable WalRecovery openWal(Backend backend) throws StartException, IOException {
     if (Wal.exists(files, dir.wal())) {
       try (ReadView view = backend.read()) {
         return Wal.open(files, dir.wal(), walConfig, Meta.consistentIndex(view), 0);
       }
     }
-    if (!target.equals(StorageVersion.NEWEST) || !dir.equals(new DataDir(dir.root()))) {
+    boolean received = files.list(dir.snap()).stream().anyMatch(name -> name.endsWith(".snap.db"));
+    if (received || !target.equals(StorageVersion.NEWEST) || !dir.equals(new DataDir(dir.root()))) {
       throw new StartException("failed to open wal: " + dir.wal() + " holds none: check --wal-dir");
     }
     LOG.atWarn()

@@ -16,6 +16,7 @@ import dev.etcdj.mvcc.schema.RevisionKey;
 import dev.etcdj.mvcc.schema.RowKeys;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.leasepb.Lease;
 import dev.etcdj.proto.membershippb.ClusterVersionSetRequest;
 import dev.etcdj.proto.mvccpb.KeyValue;
 import dev.etcdj.raft.confchange.ConfChange;
@@ -225,7 +226,7 @@ class ConversionTest {
     put(Bucket.META, "scheduledCompactRev", RevisionKey.encode(8, 0, false));
     put(Bucket.META, "finishedCompactRev", RevisionKey.encode(3, 0, false));
     put(Bucket.ALARM, "alarm", new byte[0]);
-    put(Bucket.LEASE, "lease-id", new byte[] {8, 7, 16, 60, 24, 30});
+    put(Bucket.LEASE, "lease-id", new byte[] {8, 7, 16, 60});
     put(Bucket.AUTH_USERS, "a name longer than a key of LMDB".repeat(20), new byte[] {1});
     put(Bucket.MEMBERS_REMOVED, "ff", "removed".getBytes(UTF_8));
     put(member(2, true));
@@ -239,6 +240,42 @@ class ConversionTest {
     assertEquals(DirectoryReport.Owner.ETCD_J, DirectoryReport.of(config()).owner());
     migrate(StorageVersion.NEWEST, false);
     assertArrayEquals(original, Files.readAllBytes(dir().db()));
+  }
+
+  @Test
+  void etcdGetsLeasesWithoutTheirCheckpoints() throws Exception {
+    Lease lease = Lease.newBuilder().setID(7).setTTL(3600).setRemainingTTL(5).build();
+    rows.get(Bucket.LEASE).put(RowKeys.lease(7), lease.toByteArray());
+    writeDirectory();
+    assertEquals(lease, Lease.parseFrom(start(ConversionTest::leaseRow)));
+
+    migrate(V3_6, false);
+    try (BboltReader reader = BboltReader.open(dir().db())) {
+      assertEquals(
+          Lease.newBuilder().setID(7).setTTL(3600).build(),
+          Lease.parseFrom(leaseRow(StoreRows.of(reader))));
+    }
+  }
+
+  private static byte[] leaseRow(StoreRows store) {
+    return store.edit(Bucket.LEASE).firstEntry().getValue();
+  }
+
+  @Test
+  void aReceivedSnapshotIsNotLeftToEtcdWithoutTheWal() throws Exception {
+    writeDirectory();
+    assertEquals(10, start(StoreRows::consistentIndex));
+    Files.move(dir().wal(), root.resolve("elsewhere"));
+    Path received = dir().snap().resolve("0000000000000014.snap.db");
+    writeStore(received);
+    String said =
+        assertThrows(StartException.class, () -> migrate(StorageVersion.NEWEST, false))
+            .getMessage();
+    assertTrue(said.endsWith("check --wal-dir"), said);
+
+    Files.delete(received);
+    migrate(StorageVersion.NEWEST, false);
+    assertTrue(BboltReader.isBbolt(dir().db()));
   }
 
   @Test
