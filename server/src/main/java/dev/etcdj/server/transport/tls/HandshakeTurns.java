@@ -5,6 +5,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.FastThreadLocal;
 import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 
@@ -13,10 +14,15 @@ import java.util.concurrent.TimeUnit;
 /// an event loop handles all that have come in before it turns to any other connection again. Here
 /// they wait in line, and after a millisecond of them the other sockets have their turn.
 ///
+/// Handshakes must also finish on a loop that is busy: a peer cannot open its stream otherwise. So
+/// their turn lasts as long as the other sockets' turn did, and a handshake that has begun goes
+/// before those that have not. Otherwise all of them would time out, and be tried again.
+///
 /// Stands before the TLS handler until the handshake is over. While it waits, nothing more is read
 /// from its connection.
 final class HandshakeTurns extends ChannelDuplexHandler {
-  private static final long NANOS_PER_TURN = 1_000_000;
+  private static final long MIN_TURN_NANOS = 1_000_000;
+  private static final long MAX_TURN_NANOS = 100_000_000;
 
   private static final FastThreadLocal<Line> LINES =
       new FastThreadLocal<>() {
@@ -27,17 +33,23 @@ final class HandshakeTurns extends ChannelDuplexHandler {
       };
 
   private final Queue<Object> held = new ArrayDeque<>();
+  private boolean begun;
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     Line line = LINES.get();
     if (held.isEmpty() && line.isFree()) {
+      begun = true;
       line.spend(ctx, () -> ctx.fireChannelRead(message));
       return;
     }
     if (held.isEmpty()) {
       ctx.channel().config().setAutoRead(false);
-      line.waiting.add(() -> goOn(ctx));
+      if (begun) {
+        line.waiting.addFirst(() -> goOn(ctx));
+      } else {
+        line.waiting.addLast(() -> goOn(ctx));
+      }
     }
     held.add(message);
   }
@@ -46,6 +58,7 @@ final class HandshakeTurns extends ChannelDuplexHandler {
     if (held.isEmpty()) {
       return;
     }
+    begun = true;
     // The handshake may end, and this handler go, on the way.
     for (Object next = held.poll(); next != null; next = held.poll()) {
       ctx.fireChannelRead(next);
@@ -89,25 +102,29 @@ final class HandshakeTurns extends ChannelDuplexHandler {
 
   /// The handshakes of one event loop.
   private static final class Line {
-    final Queue<Runnable> waiting = new ArrayDeque<>();
+    final Deque<Runnable> waiting = new ArrayDeque<>();
     private long spentNanos;
+    private long turnNanos = MIN_TURN_NANOS;
 
     boolean isFree() {
-      return spentNanos < NANOS_PER_TURN;
+      return spentNanos < turnNanos;
     }
 
     void spend(ChannelHandlerContext ctx, Runnable step) {
       long began = ctx.executor().ticker().nanoTime();
       step.run();
       boolean wasFree = isFree();
-      spentNanos += ctx.executor().ticker().nanoTime() - began;
+      long ended = ctx.executor().ticker().nanoTime();
+      spentNanos += ended - began;
       if (wasFree && !isFree()) {
         // A task that is due comes after the sockets, one that is executed before them.
-        ctx.executor().schedule(() -> nextTurn(ctx), 1, TimeUnit.NANOSECONDS);
+        ctx.executor().schedule(() -> nextTurn(ctx, ended), 1, TimeUnit.NANOSECONDS);
       }
     }
 
-    private void nextTurn(ChannelHandlerContext ctx) {
+    private void nextTurn(ChannelHandlerContext ctx, long lastTurnEnded) {
+      long othersNanos = ctx.executor().ticker().nanoTime() - lastTurnEnded;
+      turnNanos = Math.clamp(othersNanos, MIN_TURN_NANOS, MAX_TURN_NANOS);
       spentNanos = 0;
       while (isFree() && !waiting.isEmpty()) {
         spend(ctx, waiting.remove());
