@@ -60,7 +60,9 @@ final class AutoJoinHost implements AutoJoin.Host {
     this.autoJoin = new AutoJoin(config, used, size, data, this);
     autoJoin.addPeerRoutes(parts.peerServer::answer);
     lifecycle.failOnRemovalWith(
-        () -> new RestartRequiredException("the cluster has removed this member", false));
+        () ->
+            new RestartRequiredException(
+                "the cluster has removed this member", AutoJoin.Restart.EMPTY));
   }
 
   /// @return completed when the member may serve clients
@@ -109,13 +111,13 @@ final class AutoJoinHost implements AutoJoin.Host {
 
   @Override
   public void restart(AutoJoin.Restart how) {
-    lifecycle.fail(
+    String reason =
         switch (how) {
-          case EMPTY ->
-              new RestartRequiredException("no cluster expects this member any more", false);
-          case AS_ONLY_MEMBER ->
-              new RestartRequiredException("the operator has asked to recover the quorum", true);
-        });
+          case EMPTY -> "no cluster expects this member any more";
+          case WITH_DATA -> "the first member runs in another cluster";
+          case AS_ONLY_MEMBER -> "the operator has asked to recover the quorum";
+        };
+    lifecycle.fail(new RestartRequiredException(reason, how));
   }
 
   /// Blocks until the member is removed, if the wanted size excludes it. The first step of a
@@ -148,7 +150,7 @@ final class AutoJoinHost implements AutoJoin.Host {
     poller.interrupt();
     if (lifecycle.hasFailed()
         && lifecycle.failure().join() instanceof RestartRequiredException restart
-        && !restart.asOnlyMember()) {
+        && restart.how() == AutoJoin.Restart.EMPTY) {
       try {
         LOG.atInfo()
             .addKeyValue("path", files.setAside(clusterId))

@@ -1,27 +1,29 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.server.cluster.autojoin.AutoJoin;
 import dev.etcdj.server.config.ServerConfig;
 
 /// A member with `--auto-join` has stopped on purpose. Its owner closes it and starts it again.
 public final class RestartRequiredException extends IllegalStateException {
   private static final long serialVersionUID = 1L;
 
-  private final boolean asOnlyMember;
+  private final AutoJoin.Restart how;
 
-  RestartRequiredException(String reason, boolean asOnlyMember) {
+  RestartRequiredException(String reason, AutoJoin.Restart how) {
     super(reason);
-    this.asOnlyMember = asOnlyMember;
+    this.how = how;
   }
 
-  /// Whether the member keeps its data and recovers a lost quorum. Otherwise it restarts empty.
-  boolean asOnlyMember() {
-    return asOnlyMember;
+  AutoJoin.Restart how() {
+    return how;
   }
 
   /// The settings for the next start only.
   ///
   /// @param usual the settings that the operator has given
   public ServerConfig nextConfig(ServerConfig usual) {
-    return asOnlyMember ? usual.withCluster(usual.cluster().forcingNew()) : usual;
+    return how == AutoJoin.Restart.AS_ONLY_MEMBER
+        ? usual.withCluster(usual.cluster().forcingNew())
+        : usual;
   }
 }

@@ -60,6 +60,8 @@ public final class AutoJoin {
   public enum Restart {
     /// Without its data.
     EMPTY,
+    /// As it is, which closes its client ports until [Host#mayServe] is called again.
+    WITH_DATA,
     /// As with `--force-new-cluster`, because the operator has asked for it.
     AS_ONLY_MEMBER
   }

@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
 final class ClusterMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterMonitor.class);
   private static final long REPEAT_NANOS = 10_000_000_000L;
+  private static final long RETRY_NANOS = 1_000_000_000L;
 
   /// After so many election timeouts without a leader, an election is not merely slow.
   private static final int PATIENCE_ELECTIONS = 5;
@@ -27,6 +28,10 @@ final class ClusterMonitor {
   private final AutoJoin.DataState data;
   private final Path dataDir;
   private final long patienceNanos;
+
+  /// How often the founder has responded for another cluster since it last did for this one. Its
+  /// silence does not reset this, because it may only be restarting.
+  private long disagreements;
 
   private boolean founderAgrees;
   private boolean serving;
@@ -58,26 +63,38 @@ final class ClusterMonitor {
     }
   }
 
-  /// Only the founder forms clusters, so if it runs in another one, that one is the newer.
+  /// Only the founder forms clusters, so if it runs in another one, that one is the newer. The
+  /// member keeps asking, because the founder may be unreachable when this member starts.
   private void askFounder() {
     peers.ask(
         List.of(JoinPeers.FOUNDER),
         round -> {
           Status founder = round.statuses().get(JoinPeers.FOUNDER);
           ClusterView cluster = founder == null ? null : founder.cluster();
-          if (cluster == null || cluster.id() == parts.membership().clusterId()) {
-            founderAgrees = true;
-            return;
+          boolean agrees = cluster != null && cluster.id() == parts.membership().clusterId();
+          if (agrees) {
+            disagreements = 0;
+          } else if (cluster != null) {
+            founderDisagrees(cluster);
           }
-          LOG.atError()
-              .addKeyValue("cluster-id", MemberIds.hex(parts.membership().clusterId()))
-              .addKeyValue("first-member", peers.name(JoinPeers.FOUNDER))
-              .addKeyValue("first-member-cluster-id", MemberIds.hex(cluster.id()))
-              .log(
-                  "auto-join: the first member belongs to another cluster, so this member serves no"
-                      + " clients; delete the data directories of the cluster that you do not want");
-          var _ = parts.timers().after(REPEAT_NANOS, this::askFounder);
+          founderAgrees = disagreements == 0;
+          var _ = parts.timers().after(agrees ? REPEAT_NANOS : RETRY_NANOS, this::askFounder);
         });
+  }
+
+  private void founderDisagrees(ClusterView other) {
+    if (!serving && disagreements++ % (REPEAT_NANOS / RETRY_NANOS) == 0) {
+      LOG.atError()
+          .addKeyValue("cluster-id", MemberIds.hex(parts.membership().clusterId()))
+          .addKeyValue("first-member", peers.name(JoinPeers.FOUNDER))
+          .addKeyValue("first-member-cluster-id", MemberIds.hex(other.id()))
+          .log(
+              "auto-join: the first member belongs to another cluster, so this member serves no"
+                  + " clients; delete the data directories of the cluster that you do not want");
+    } else if (serving && other.leader() != 0 && !restarting) {
+      // A founder without a leader may run on an old volume, and must not stop a working cluster.
+      restart(AutoJoin.Restart.WITH_DATA);
+    }
   }
 
   void check(int size) {

@@ -346,6 +346,8 @@ final class Pod implements AutoJoin.Host {
           if (how == AutoJoin.Restart.AS_ONLY_MEMBER) {
             end();
             run(config.withCluster(config.cluster().existing().forcingNew()), null);
+          } else if (how == AutoJoin.Restart.WITH_DATA) {
+            crash();
           } else {
             exists = !terminating;
             loseVolume();
