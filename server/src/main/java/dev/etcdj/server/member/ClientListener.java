@@ -32,6 +32,7 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -60,6 +61,9 @@ final class ClientListener implements AutoCloseable {
   private @Nullable ClientPort port;
   private boolean closed;
 
+  // Read by health checks on the event loops.
+  private volatile boolean withheld;
+
   ClientListener(
       ServerConfig config,
       Tls tls,
@@ -86,8 +90,9 @@ final class ClientListener implements AutoCloseable {
     this.memory = pipeline.admission().requests();
     this.router =
         new Router(new WebAccess(config.http().corsOrigins(), config.http().hostWhitelist()));
+    this.withheld = config.cluster().autoJoin().enabled() || config.auth().file() != null;
     HealthEndpoints health =
-        new HealthEndpoints(new Health(status, List.of(peerLoops, loops)), metrics);
+        new HealthEndpoints(new Health(status, List.of(peerLoops, loops), () -> withheld), metrics);
     Route scrape = metrics.route(task -> Thread.ofVirtual().name("scrape").start(task));
     for (Router each : List.of(router, metricsRouter)) {
       health.addTo(each);
@@ -146,6 +151,7 @@ final class ClientListener implements AutoCloseable {
                 config.features().has(Feature.GRPC_FAST_PATH)),
             new ClientPort.Limits(connections, config.limits().maxRequestBytes(), config.grpc()));
     port = opened;
+    withheld = false;
     for (int i = 0; i < points.size(); i++) {
       tell(points.get(i), alone ? "grpc+http" : "grpc", opened.addresses().get(i));
     }
@@ -224,7 +230,13 @@ final class ClientListener implements AutoCloseable {
     loops.close();
   }
 
-  private record Health(StatusReporter status, List<EventLoops> loops) implements HealthProbe {
+  private record Health(StatusReporter status, List<EventLoops> loops, BooleanSupplier withheld)
+      implements HealthProbe {
+    @Override
+    public boolean withholdsClientPorts() {
+      return withheld.getAsBoolean();
+    }
+
     @Override
     public @Nullable String stalledLoop() {
       for (EventLoops each : loops) {

@@ -26,6 +26,10 @@ public final class HealthEndpoints {
   /// Fails while an event loop is stalled. Like [#DISK_SPACE], it is listed only when it fails.
   private static final String EVENT_LOOPS = "event_loops";
 
+  /// Fails until a member with `--auto-join` or `--auth-file` has opened its client ports. It is
+  /// listed only when it fails.
+  private static final String CLIENT_PORTS = "client_ports";
+
   /// A check's outcome: null when it passed, else why not.
   private interface Check extends Supplier<CompletableFuture<@Nullable String>> {}
 
@@ -45,6 +49,7 @@ public final class HealthEndpoints {
     live.put("serializable_read", () -> read(false));
     addChecks(router, "livez", live);
     SequencedMap<String, Check> ready = new TreeMap<>(live);
+    ready.put(CLIENT_PORTS, this::clientPorts);
     ready.put("data_corruption", this::corruption);
     ready.put(DISK_SPACE, this::diskSpace);
     ready.put("linearizable_read", () -> read(true));
@@ -119,10 +124,12 @@ public final class HealthEndpoints {
       String endpoint, SequencedMap<String, Check> checks, HttpCall call) {
     boolean hasRoom = probe.shortage() == null;
     boolean loopsRun = probe.stalledLoop() == null;
+    boolean portsOpen = !probe.withholdsClientPorts();
     List<String> names =
         checks.keySet().stream()
             .filter(name -> !(hasRoom && name.equals(DISK_SPACE)))
             .filter(name -> !(loopsRun && name.equals(EVENT_LOOPS)))
+            .filter(name -> !(portsOpen && name.equals(CLIENT_PORTS)))
             .toList();
     List<CompletableFuture<@Nullable String>> outcomes = new ArrayList<>();
     for (String name : names) {
@@ -158,6 +165,11 @@ public final class HealthEndpoints {
     }
     // The error form with status 200: the text it adds a newline to is "ok".
     return HttpReply.error(200, verbose ? lines + "ok" : "ok");
+  }
+
+  private CompletableFuture<@Nullable String> clientPorts() {
+    return CompletableFuture.completedFuture(
+        probe.withholdsClientPorts() ? "the client ports are not open" : null);
   }
 
   private CompletableFuture<@Nullable String> corruption() {

@@ -17,6 +17,11 @@ public interface HealthProbe {
     return null;
   }
 
+  /// Whether the member keeps its client ports closed although it may have a leader.
+  default boolean withholdsClientPorts() {
+    return false;
+  }
+
   /// Whether a leader is known.
   boolean hasLeader();
 
