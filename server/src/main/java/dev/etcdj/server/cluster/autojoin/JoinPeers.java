@@ -21,6 +21,9 @@ final class JoinPeers {
   /// The index of the only member that may form a cluster.
   static final int FOUNDER = 0;
 
+  /// The problem of a peer that may not run at all.
+  static final String SILENT = "does not respond";
+
   private static final long STATUS_TIMEOUT_NANOS = 2_000_000_000L;
 
   private final List<String> names;
@@ -114,7 +117,7 @@ final class JoinPeers {
   private void record(Round round, int index, int code, byte[] body) {
     Status status = code == 200 ? JoinMessages.decode(body, Status.class) : null;
     if (status == null) {
-      round.problems().put(index, code == 0 ? "does not respond" : "runs without --auto-join");
+      round.problems().put(index, code == 0 ? SILENT : "runs without --auto-join");
     } else if (!status.sender().equals(sender(index))) {
       round.problems().put(index, "has another --name, --initial-cluster-token or first member");
     } else {

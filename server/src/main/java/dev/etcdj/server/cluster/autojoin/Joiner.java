@@ -179,8 +179,16 @@ public final class Joiner {
         missing.add(peers.name(index) + " " + round.problems().get(index));
       }
     }
+    // A peer beyond the wanted size need not run. If it does, it must say that it is empty.
+    List<String> unknown =
+        round.problems().entrySet().stream()
+            .filter(problem -> !problem.getValue().equals(JoinPeers.SILENT))
+            .map(problem -> peers.name(problem.getKey()) + " " + problem.getValue())
+            .toList();
     if (!missing.isEmpty()) {
       pause("a new cluster needs all wanted members, but " + String.join(", ", missing));
+    } else if (!unknown.isEmpty()) {
+      pause("a listed peer may have data: " + String.join(", ", unknown));
     } else if (empty.equals(previous)) {
       decided.accept(new Decision.Form(MemberIds.hex(newId())));
     } else {
