@@ -55,7 +55,13 @@ public final class AutoJoinFiles {
       endJoining();
     }
     dir.requireRestoreFinished();
-    Files.deleteIfExists(recovery);
+  }
+
+  /// A learner that cannot store anything would keep other members from joining, so this comes
+  /// before the member asks to join. Only after [#clear].
+  public void requireWritable() throws IOException {
+    beginJoining();
+    endJoining();
   }
 
   /// Must be durable before anything of the new member is.

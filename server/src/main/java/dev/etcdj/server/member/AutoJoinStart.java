@@ -40,13 +40,29 @@ final class AutoJoinStart implements StorageOpener {
     this.opener = opener;
     this.files = new AutoJoinFiles(config.storage().dataDir());
     this.size = WantedSizeReader.of(config.cluster());
+    discardRecoveryRequest(files);
     this.decision = files.hasData() ? null : awaitDecision(config, files, size);
+  }
+
+  /// A request to a stopped member may be of any age. If this member then started before the
+  /// others, it would split off from a healthy cluster.
+  private static void discardRecoveryRequest(AutoJoinFiles files) throws StartException {
+    try {
+      if (files.takeRecoveryRequest()) {
+        LOG.warn(
+            "auto-join: ignored the request to recover the quorum, because it was made before this"
+                + " member started");
+      }
+    } catch (IOException e) {
+      throw new StartException("auto-join cannot start: " + e, e);
+    }
   }
 
   private static Decision awaitDecision(ServerConfig config, AutoJoinFiles files, WantedSize size)
       throws StartException {
     try (EmptyMember empty = new EmptyMember(config, size)) {
       files.clear();
+      files.requireWritable();
       empty.listen();
       Decision decision = empty.decide(0);
       files.beginJoining();
