@@ -7,6 +7,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,15 +36,36 @@ public final class FoundingRestore {
     }
     try (Backup backup = Backup.open(config.backup())) {
       Optional<BackupPoint> newest = backup.newest();
-      if (newest.isPresent()) {
-        LOG.atInfo()
-            .addKeyValue("backup-url", url)
-            .addKeyValue("revision", newest.get().revision())
-            .log("auto-join: restoring the backup");
-        var _ =
-            new BackupRestore(backup, RestoreTarget.at(newest.get()))
-                .intoDataDir(config, REVISION_BUMP);
+      LogHeader head = backup.newestHeader();
+      if (newest.isEmpty()) {
+        requireNoWrites(backup, head, url);
+        return;
       }
+      LOG.atInfo()
+          .addKeyValue("backup-url", url)
+          .addKeyValue("revision", newest.get().revision())
+          .log("auto-join: restoring the backup");
+      // After a gap or a restore, the log runs ahead until the next snapshot is complete.
+      long ahead = head == null ? 0 : Math.max(0, head.end().revision() - newest.get().revision());
+      if (ahead > 0) {
+        LOG.atWarn()
+            .addKeyValue("lost-revisions", ahead)
+            .log("auto-join: the backup has newer writes, but no snapshot leads to them");
+      }
+      var _ =
+          new BackupRestore(backup, RestoreTarget.at(newest.get()))
+              .intoDataDir(config, ahead + REVISION_BUMP);
+    }
+  }
+
+  /// Only the operator may decide that an empty cluster replaces one that had keys.
+  private static void requireNoWrites(Backup backup, @Nullable LogHeader head, URI url)
+      throws IOException {
+    if (head == null ? !backup.logSequences(0).isEmpty() : head.end().revision() > 1) {
+      throw new IOException(
+          url
+              + " holds the log of a cluster but no snapshot; to start an empty cluster, delete its"
+              + " objects or use another --backup-url");
     }
   }
 }
