@@ -20,11 +20,15 @@ import dev.etcdj.proto.etcdserverpb.MemberListRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
+import dev.etcdj.server.cluster.autojoin.JoinMessages;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;
 import dev.etcdj.server.durable.AutoJoinFiles;
+import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.backup.Backup;
+import dev.etcdj.server.durable.backup.BackupPoint;
 import dev.etcdj.server.durable.backup.FoundingRestore;
+import dev.etcdj.server.durable.backup.LogHeader;
 import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.server.member.RestartRequiredException;
 import dev.etcdj.testkit.FreePorts;
@@ -34,7 +38,15 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import java.io.IOException;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -107,6 +119,8 @@ class AutoJoinTest {
     assertEquals(member("m1").clusterId(), member("m0").clusterId());
     assertEquals(revision, get("m0").getKvs(0).getModRevision());
     assertEquals(List.of("m0", "m1", "m2"), voters("m0"));
+    assertEquals(400, askToJoin("m1", true));
+    assertThrows(IOException.class, () -> askToJoin("m1", false));
   }
 
   @Test
@@ -192,6 +206,136 @@ class AutoJoinTest {
               StatusRuntimeException.class,
               () -> call(name, c -> KVGrpc.newBlockingStub(c).range(history)));
       assertEquals(Status.Code.OUT_OF_RANGE, compacted.getStatus().getCode());
+    }
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
+  void theBumpedRevisionIsAboveLogObjectsThatNoSnapshotLeadsTo() throws Exception {
+    Path backup = Files.createDirectory(folder.resolve("backup"));
+    settings = all -> all.backup(c -> c.url(backup.toUri().toString()));
+    setSize(1);
+    start("m0");
+    long revision = put("m0");
+    long seen = revision + FoundingRestore.REVISION_BUMP + 7;
+    try (Backup objects = Backup.open(config("m0").backup())) {
+      while (objects.newest().filter(point -> point.revision() == revision).isEmpty()) {
+        Thread.sleep(100);
+      }
+      loseVolume("m0");
+      // A restored cluster was lost before it had uploaded a snapshot.
+      appendHeader(objects, objects.logSequences(0).getLast() + 1, seen);
+    }
+    start("m0");
+    assertEquals(revision, get("m0").getKvs(0).getModRevision());
+    assertEquals(seen + FoundingRestore.REVISION_BUMP, get("m0").getHeader().getRevision());
+  }
+
+  @Test
+  void aBackupWithWritesButNoSnapshotIsNotTakenForAnEmptyOne() throws Exception {
+    Path backup = Files.createDirectory(folder.resolve("backup"));
+    settings = all -> all.backup(c -> c.url(backup.toUri().toString()));
+    ServerConfig config = config("m0");
+    try (Backup objects = Backup.open(config.backup())) {
+      appendHeader(objects, 1, 1);
+      FoundingRestore.run(config);
+      assertFalse(Files.exists(folder.resolve("m0/member")));
+      appendHeader(objects, 2, 2);
+    }
+    IOException refusal = assertThrows(IOException.class, () -> FoundingRestore.run(config));
+    assertTrue(String.valueOf(refusal.getMessage()).contains("no snapshot"), refusal::toString);
+  }
+
+  private static void appendHeader(Backup backup, long sequence, long revision) throws IOException {
+    BackupPoint end = new BackupPoint(2, 9, revision, 0);
+    LogHeader header = new LogHeader(sequence, 2, 1, 10, 10, end, 0, LogHeader.Fingerprint.NONE);
+    assertTrue(backup.append(header, List.of()));
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
+  void anOldClusterStopsServingWhenItReachesTheFounderOfANewOne() throws Exception {
+    int port = FreePorts.next();
+    start("m0", "m1", "m2");
+    long old = member("m1").clusterId();
+    member("m1").close();
+    member("m2").close();
+    loseVolume("m0");
+    setSize(1);
+    start("m0");
+    member("m0").close();
+    setSize(3);
+    start("m1", "m2");
+
+    start("m0");
+    var restart = assertInstanceOf(RestartRequiredException.class, member("m1").failure().get());
+    assertInstanceOf(RestartRequiredException.class, member("m2").failure().get());
+    member("m1").close();
+    member("m2").close();
+    members.put("m2", EtcdServer.start(config("m2")));
+    URI probes = URI.create("http://127.0.0.1:" + port);
+    settings = all -> all.http(c -> c.metricsUrls(List.of(probes)));
+    members.put("m1", EtcdServer.start(restart.nextConfig(config("m1"))));
+
+    // The old cluster keeps its data and its quorum, but a Service must not send clients to it.
+    while (status(probes.resolve("/readyz/linearizable_read")) != 200) {
+      Thread.sleep(100);
+    }
+    member("m0").close();
+    Thread.sleep(2_000);
+    assertEquals(old, member("m1").clusterId());
+    assertEquals(List.of(), member("m1").clientAddresses());
+    assertEquals(503, status(probes.resolve("/readyz")));
+    assertEquals(200, status(probes.resolve("/livez")));
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
+  void aRequestToRecoverThatWasMadeToAStoppedMemberIsDiscarded() throws Exception {
+    start("m0", "m1", "m2");
+    members.values().forEach(EtcdServer::close);
+    new AutoJoinFiles(folder.resolve("m2")).requestRecovery();
+
+    Future<EtcdServer> first = begin("m2");
+    Thread.sleep(8_000);
+    assertFalse(first.isDone() || member("m2").failure().isDone());
+    start("m0", "m1");
+    first.get();
+    assertEquals(List.of("m0", "m1", "m2"), voters("m2"));
+  }
+
+  @Test
+  void aMemberThatCannotWriteItsDirectoryFailsBeforeItAsksToJoin() throws Exception {
+    Files.createSymbolicLink(folder.resolve("m1"), folder.resolve("absent/volume"));
+    assertThrows(StartException.class, () -> EtcdServer.start(config("m1")));
+  }
+
+  /// The status of a GET request.
+  private static int status(URI url) throws Exception {
+    try (HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+      return client
+          .send(HttpRequest.newBuilder(url).build(), BodyHandlers.discarding())
+          .statusCode();
+    }
+  }
+
+  /// The status of a request to join with an empty body.
+  private int askToJoin(String name, boolean withCertificate) throws Exception {
+    SslContextBuilder tls =
+        SslContextBuilder.forClient()
+            .sslProvider(SslProvider.JDK)
+            .trustManager(folder.resolve("ca.pem").toFile());
+    if (withCertificate) {
+      tls.keyManager(folder.resolve("c.pem").toFile(), folder.resolve("c.key").toFile());
+    }
+    URI url = Objects.requireNonNull(peers.get(name)).getFirst().resolve(JoinMessages.JOIN_PATH);
+    HttpRequest request = HttpRequest.newBuilder(url).POST(BodyPublishers.noBody()).build();
+    try (HttpClient client =
+        HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .sslContext(((JdkSslContext) tls.build()).context())
+            .build()) {
+      return client.send(request, BodyHandlers.discarding()).statusCode();
     }
   }
 
