@@ -6,6 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.proto.etcdserverpb.CompactionRequest;
@@ -38,6 +42,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /// Guarantees what a backup holds and how it comes (MAINT-15..18), and that leadership goes where
 /// the caller says (CLUS-105..107). Method: real members and real calls.
@@ -54,7 +59,15 @@ class MaintenanceCallsTest {
                 identity ->
                     identity.advertiseClientUrls(List.of(URI.create("http://127.0.0.1:2379"))))
             .storage(storage -> storage.dataDir(folder.resolve("m")))
+            // Above the compressed size of the values, and below the size of their backup.
+            .limits(limits -> limits.quotaBackendBytes(800_000))
             .build();
+    Logger logger =
+        (Logger) LoggerFactory.getLogger("dev.etcdj.server.api.service.SnapshotHandler");
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    logger.addAppender(log);
+    logger.setLevel(Level.WARN);
     try (EtcdServer server = EtcdServer.start(config)) {
       server.ready().get(20, TimeUnit.SECONDS);
       ManagedChannel channel =
@@ -78,7 +91,13 @@ class MaintenanceCallsTest {
       check(messages);
       assertTrue(
           metrics(server).contains("\netcd_disk_backend_snapshot_duration_seconds_count 1\n"));
+    } finally {
+      logger.detachAppender(log);
+      logger.setLevel(null);
     }
+    assertEquals(
+        List.of("the backup would exceed the quota in etcd, which does not compress values"),
+        log.list.stream().map(ILoggingEvent::getMessage).toList());
     try (var left = Files.list(folder.resolve("m/member/snap"))) {
       assertFalse(left.anyMatch(file -> file.getFileName().toString().startsWith("tmp")));
     }
