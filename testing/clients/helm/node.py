@@ -43,6 +43,9 @@ class Pod:
         api, namespace = self.node.api, self.node.namespace
         fields = {"metadata.name": self.name, "status.podIP": self.address}
         variables = {"KUBERNETES_SERVICE_PORT": str(api.port)}
+        for source in self.container.get("envFrom", []):
+            data = api.get(f"/api/v1/namespaces/{namespace}/secrets/{source['secretRef']['name']}")["data"]
+            variables |= {name: base64.b64decode(value).decode() for name, value in data.items()}
         for entry in self.container["env"]:
             variables[entry["name"]] = (fields[entry["valueFrom"]["fieldRef"]["fieldPath"]] if "valueFrom" in entry
                                         else expand(entry["value"], variables))

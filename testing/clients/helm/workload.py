@@ -32,8 +32,9 @@ class Session:
 
 
 class Writer:
-    def __init__(self, node: Node, tls: ssl.SSLContext | None, user: tuple[str, str] | None) -> None:
-        self.node, self.tls, self.user = node, tls, user
+    def __init__(self, node: Node, tls: ssl.SSLContext | None, user: tuple[str, str] | None,
+                 prefix: str = "/app/") -> None:
+        self.node, self.tls, self.user, self.prefix = node, tls, user, prefix
         self.acknowledged: dict[str, int] = {}  # the revision of each key, which is written once
         self.longest_pause = 0.0
         self.stopped = threading.Event()
@@ -48,7 +49,7 @@ class Writer:
                 return
             if not (pods := self.node.ready_pods()):
                 continue
-            pod, key = pods[number % len(pods)], encode(f"/app/{number}")
+            pod, key = pods[number % len(pods)], encode(f"{self.prefix}{number}")
             try:
                 sessions[pod] = sessions.get(pod) or Session(pod, self.tls, self.user)
                 self.acknowledged[key] = int(sessions[pod].post("kv/put", key=key, value=key)["header"]["revision"])
