@@ -128,7 +128,9 @@ public final class RunningMember implements AutoCloseable {
       member.begin(refetches);
       return member;
     } catch (StartException e) {
-      member.close();
+      // A failed start converts nothing: the data may be what was refused.
+      var _ = lifecycle.markClosed();
+      member.shutDown();
       throw e;
     }
   }
@@ -277,6 +279,14 @@ public final class RunningMember implements AutoCloseable {
     if (!lifecycle.markClosed()) {
       return;
     }
+    shutDown();
+    String downgradeTarget = machine.state().downgrade().target();
+    if (downgradeTarget != null && !lifecycle.hasFailed()) {
+      DirectoryExport.forDowngrade(config.storage(), downgradeTarget);
+    }
+  }
+
+  private void shutDown() {
     LOG.atInfo()
         .addKeyValue("name", config.identity().name())
         .addKeyValue("data-dir", config.storage().dataDir())
@@ -320,9 +330,5 @@ public final class RunningMember implements AutoCloseable {
         .addKeyValue("name", config.identity().name())
         .addKeyValue("data-dir", config.storage().dataDir())
         .log("closed etcd server");
-    String downgradeTarget = machine.state().downgrade().target();
-    if (downgradeTarget != null && !lifecycle.hasFailed()) {
-      DirectoryExport.forDowngrade(config.storage(), downgradeTarget);
-    }
   }
 }

@@ -1,8 +1,12 @@
 package dev.etcdj.server.member;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.proto.etcdserverpb.ClusterGrpc;
 import dev.etcdj.proto.etcdserverpb.DowngradeRequest;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
@@ -13,7 +17,9 @@ import dev.etcdj.server.cluster.peer.PeerTimeouts;
 import dev.etcdj.server.cluster.version.VersionMonitor;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;
-import dev.etcdj.server.durable.MemberStorage;
+import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.durable.convert.DirectoryImport;
 import dev.etcdj.server.integration.TestMember;
 import dev.etcdj.server.member.replica.Replica;
 import dev.etcdj.server.transport.http.EventLoops;
@@ -36,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: a downgrade ends by itself when all members run its version, and no sooner
-/// (RAFT-165).
+/// (RAFT-165). Until then, a member that stops converts its store for etcd.
 ///
 /// Method: only a leader of the older version can end it, so a real member gets a second monitor
 /// that takes itself for one. Its learner does nothing but tell a version.
@@ -48,8 +54,7 @@ class DowngradeEndTest {
   void theLastMemberToGoDownEndsIt(@TempDir Path folder) throws Exception {
     HttpServer learner = startLearner();
     EventLoops loops = new EventLoops("older-leader", 1);
-    try (RunningMember member =
-        RunningMember.start(config(folder), RunningMember.SYSTEM_CLOCK, MemberStorage::open)) {
+    try (RunningMember member = start(settings(folder).build())) {
       Replica replica = member.parts().replica;
       member.ready().get(20, TimeUnit.SECONDS);
       TestMember.await(() -> "3.7.0".equals(replica.machine().membership().clusterVersion()));
@@ -67,6 +72,30 @@ class DowngradeEndTest {
       loops.close();
       learner.stop(0);
     }
+  }
+
+  @Test
+  void aStopConvertsTheStoreButAFailedStartDoesNot(@TempDir Path folder) throws Exception {
+    ServerConfig.Builder settings = settings(folder);
+    HttpServer learner = startLearner();
+    try (RunningMember member = start(settings.build())) {
+      member.ready().get(20, TimeUnit.SECONDS);
+      Replica replica = member.parts().replica;
+      TestMember.await(() -> "3.7.0".equals(replica.machine().membership().clusterVersion()));
+      beginDowngrade(member, learner);
+    } finally {
+      learner.stop(0);
+    }
+    Path store = new DataDir(folder).db();
+    assertTrue(BboltReader.isBbolt(store));
+
+    ServerConfig refused = settings.auth(auth -> auth.file(folder.resolve("missing"))).build();
+    assertThrows(StartException.class, () -> start(refused));
+    assertFalse(BboltReader.isBbolt(store));
+  }
+
+  private static RunningMember start(ServerConfig config) throws StartException {
+    return RunningMember.start(config, RunningMember.SYSTEM_CLOCK, DirectoryImport::open);
   }
 
   private HttpServer startLearner() throws IOException {
@@ -88,7 +117,7 @@ class DowngradeEndTest {
     return server;
   }
 
-  private static ServerConfig config(Path folder) throws Exception {
+  private static ServerConfig.Builder settings(Path folder) throws Exception {
     List<URI> any = List.of(URI.create("http://127.0.0.1:0"));
     List<URI> own = List.of(URI.create("http://127.0.0.1:" + FreePorts.next()));
     return ServerConfig.builder()
@@ -96,8 +125,7 @@ class DowngradeEndTest {
         .cluster(cluster -> cluster.initialMembers(new LinkedHashMap<>(Map.of("m", own))))
         .storage(storage -> storage.dataDir(folder))
         .clients(clients -> clients.urls(any))
-        .peers(peers -> peers.urls(own))
-        .build();
+        .peers(peers -> peers.urls(own));
   }
 
   private static void beginDowngrade(RunningMember member, HttpServer learner) {
