@@ -17,12 +17,13 @@ public final class FreePorts {
   private FreePorts() {}
 
   /// A port that nobody listens on and nobody else here was given, below those that the system
-  /// gives to outgoing connections: one of them could take it before the server does.
+  /// gives to outgoing connections: one of them could take it before the server does. It is also
+  /// below the fixed ports of the test scripts, which may run at the same time.
   ///
   /// @throws BindException when none was found
   public static int next() throws IOException {
     for (int attempt = 0; ; attempt++) {
-      int port = ThreadLocalRandom.current().nextInt(20_000, 32_768);
+      int port = ThreadLocalRandom.current().nextInt(11_000, 23_000);
       if (!GIVEN.add(port)) {
         continue;
       }
