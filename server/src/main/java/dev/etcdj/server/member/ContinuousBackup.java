@@ -63,6 +63,7 @@ final class ContinuousBackup implements AutoCloseable {
             backup,
             member,
             config.backup().retentionNanos(),
+            buffer.partBytes(),
             task -> Thread.ofPlatform().daemon().name("backup-task").start(task),
             System::nanoTime);
     this.uploader =

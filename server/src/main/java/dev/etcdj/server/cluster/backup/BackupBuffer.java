@@ -20,6 +20,8 @@ public final class BackupBuffer {
   /// The objects that hold an entry.
   private static final int OVERHEAD_BYTES = 100;
 
+  private static final int MAX_OBJECT_BYTES = 4 << 20;
+
   private final long maxBytes;
 
   /// Invariant: contiguous by index.
@@ -31,6 +33,17 @@ public final class BackupBuffer {
 
   public BackupBuffer(long maxBytes) {
     this.maxBytes = maxBytes;
+  }
+
+  /// The limit of the entries in one log object. An upload holds about five copies of them.
+  int logObjectBytes() {
+    return Math.clamp(maxBytes / 8, 1, MAX_OBJECT_BYTES);
+  }
+
+  /// The size of a snapshot's parts. An upload holds up to fifteen copies of one: three parts are
+  /// in flight, and the HTTP client buffers each again.
+  public int partBytes() {
+    return Math.clamp(maxBytes / 20, 1, MAX_OBJECT_BYTES);
   }
 
   /// Adds an entry that was applied. It ignores one that it has had.
@@ -96,9 +109,12 @@ public final class BackupBuffer {
     List<BackupEntry> after(long index, long maxBytes) {
       List<BackupEntry> taken = new ArrayList<>();
       long bytes = 0;
-      for (long next = index + 1; has(next) && bytes < maxBytes; next++) {
-        taken.add(get(next));
+      for (long next = index + 1; has(next); next++) {
         bytes += get(next).bytes();
+        if (bytes > maxBytes && !taken.isEmpty()) {
+          break;
+        }
+        taken.add(get(next));
       }
       return taken;
     }

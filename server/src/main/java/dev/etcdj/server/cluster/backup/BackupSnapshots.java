@@ -34,6 +34,7 @@ public final class BackupSnapshots {
   private final Backup backup;
   private final BackupSource member;
   private final long retentionMillis;
+  private final int partBytes;
   private final Executor tasks;
   private final LongSupplier nanoClock;
   private final LongAdder failures = new LongAdder();
@@ -49,11 +50,13 @@ public final class BackupSnapshots {
       Backup backup,
       BackupSource member,
       long retentionNanos,
+      int partBytes,
       Executor tasks,
       LongSupplier nanoClock) {
     this.backup = backup;
     this.member = member;
     this.retentionMillis = TimeUnit.NANOSECONDS.toMillis(retentionNanos);
+    this.partBytes = partBytes;
     this.tasks = tasks;
     this.nanoClock = nanoClock;
   }
@@ -99,7 +102,7 @@ public final class BackupSnapshots {
 
   private BackupPoint upload(LogHeader after) throws IOException {
     BackupSource.Taken taken = member.snapshot();
-    try (PartUpload parts = backup.uploadParts(after.sequence());
+    try (PartUpload parts = backup.uploadParts(after.sequence(), partBytes);
         SnapshotSource source = taken.source()) {
       BackupPoint point =
           new BackupPoint(

@@ -41,8 +41,6 @@ public final class BackupUploader {
   /// After this many collisions in a row a member waits for the interval before it tries again.
   private static final int MAX_COLLISIONS = 4;
 
-  private static final long MAX_OBJECT_BYTES = 4 << 20;
-
   /// What an entry adds to a replay besides its size.
   private static final long REPLAY_BYTES_PER_ENTRY = 256;
 
@@ -147,7 +145,7 @@ public final class BackupUploader {
               restart(log, last.timelineId(), last.end().timeline(), nowMillis), List.of(), log);
     }
     confirm(last);
-    List<BackupEntry> entries = log.after(last.end().index(), MAX_OBJECT_BYTES);
+    List<BackupEntry> entries = log.after(last.end().index(), buffer.logObjectBytes());
     boolean isDue = entries.isEmpty() ? isHeartbeatDue(last) : flush || isTurn(0, false);
     if (entries.isEmpty()) {
       caughtUpNanos = now();

@@ -254,8 +254,8 @@ public final class Backup implements AutoCloseable {
   }
 
   /// Returns the stream that uploads the parts of the snapshot `sequence`.
-  public PartUpload uploadParts(long sequence) {
-    return new PartUpload(this, sequence);
+  public PartUpload uploadParts(long sequence, int partBytes) {
+    return new PartUpload(this, sequence, partBytes);
   }
 
   byte[] sealPart(long sequence, long number, byte[] plain, int length) {

@@ -8,22 +8,22 @@ import java.util.zip.CRC32C;
 /// flight, whatever the size of the snapshot; a write blocks while the store is behind. For one
 /// thread.
 public final class PartUpload extends OutputStream {
-  private static final int PART_BYTES = 4 << 20;
   private static final int PARALLEL_PARTS = 3;
 
   private final Backup backup;
   private final long sequence;
   private final Transfers<String> transfers = new Transfers<>(PARALLEL_PARTS);
   private final CRC32C checksum = new CRC32C();
-  private final byte[] part = new byte[PART_BYTES];
+  private final byte[] part;
   private int filled;
   private long parts;
   private long bytes;
   private boolean isFinished;
 
-  PartUpload(Backup backup, long sequence) {
+  PartUpload(Backup backup, long sequence, int partBytes) {
     this.backup = backup;
     this.sequence = sequence;
+    this.part = new byte[partBytes];
   }
 
   @Override
@@ -34,11 +34,11 @@ public final class PartUpload extends OutputStream {
   @Override
   public void write(byte[] from, int offset, int length) throws IOException {
     for (int done = 0; done < length; ) {
-      int count = Math.min(length - done, PART_BYTES - filled);
+      int count = Math.min(length - done, part.length - filled);
       System.arraycopy(from, offset + done, part, filled, count);
       filled += count;
       done += count;
-      if (filled == PART_BYTES) {
+      if (filled == part.length) {
         send();
       }
     }

@@ -98,6 +98,19 @@ class BackupUploaderTest {
   }
 
   @Test
+  void aMemberWithLittleMemoryUploadsSmallObjects() throws IOException {
+    Node leader = new Node(1, "a".repeat(1_000)).leads();
+    leader.snapshotBytes = 200_000;
+    run(1, leader);
+    leader.apply(50);
+    run(1, leader);
+    assertEquals(List.of("1:1-52"), ranges());
+    // A part has 5,000 bytes, and a log object has twelve entries.
+    assertEquals(40, objects.subMap("parts/", "parts0").size());
+    assertEquals(1 + 5, objects.subMap("log/", "log0").size());
+  }
+
+  @Test
   void aNewClusterNeverTakesABackupThatHoldsData() throws IOException {
     run(3, new Node(1, "a").leads());
     Node other = new Node(1, "b").leads();
@@ -241,6 +254,7 @@ class BackupUploaderTest {
     TimelineClaim claim;
     String history;
     long applied;
+    int snapshotBytes = 1;
     boolean isLeader;
     boolean isCutOff;
     boolean losesResponses;
@@ -261,7 +275,7 @@ class BackupUploaderTest {
               () -> nowMillis * 1_000_000, () -> Instant.ofEpochMilli(nowMillis), random::nextLong);
       long retention = TimeUnit.MILLISECONDS.toNanos(RETENTION_MILLIS);
       var snapshots =
-          new BackupSnapshots(backup, this, retention, Runnable::run, seams.nanoClock());
+          new BackupSnapshots(backup, this, retention, buffer.partBytes(), Runnable::run, seams.nanoClock());
       this.uploader = new BackupUploader(backup, this, buffer, snapshots, claim, seams);
     }
 
@@ -315,8 +329,8 @@ class BackupUploaderTest {
         throw new IOException("no snapshot");
       }
       ConfState members = new ConfState(List.of(id), List.of(), List.of(), List.of(), false);
-      return new Taken(
-          new OneByte(new Snapshot(applied, 1, members, Bytes.EMPTY)), applied, nowMillis);
+      Snapshot metadata = new Snapshot(applied, 1, members, Bytes.EMPTY);
+      return new Taken(new Noise(metadata, snapshotBytes), applied, nowMillis);
     }
 
     @Override
@@ -367,15 +381,12 @@ class BackupUploaderTest {
     public void close() {}
   }
 
-  private record OneByte(Snapshot metadata) implements SnapshotSource {
-    @Override
-    public long bytes() {
-      return 1;
-    }
-
+  private record Noise(Snapshot metadata, long bytes) implements SnapshotSource {
     @Override
     public void writeTo(OutputStream out) throws IOException {
-      out.write(7);
+      byte[] all = new byte[(int) bytes];
+      new Random(1).nextBytes(all);
+      out.write(all);
     }
 
     @Override
