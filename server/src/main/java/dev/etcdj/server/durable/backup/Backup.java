@@ -142,7 +142,7 @@ public final class Backup implements AutoCloseable {
   }
 
   private List<Long> sequences(String folder, long after) throws IOException {
-    return store.list(folder, after == 0 ? "" : digits(after)).stream()
+    return store.list(folder, after == 0 ? "" : digits(after), Integer.MAX_VALUE).stream()
         .filter(name -> name.matches("0[0-9]{15}"))
         .map(Long::parseLong)
         .toList();

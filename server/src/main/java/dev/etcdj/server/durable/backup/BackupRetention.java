@@ -1,13 +1,13 @@
 package dev.etcdj.server.durable.backup;
 
 import java.io.IOException;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.LongStream;
 
 /// Deletes the objects that only states before a given time need.
 public final class BackupRetention {
+  /// A week's log has 600,000 objects, whose names would not fit into a small member's heap.
+  private static final int PAGE_NAMES = 2_000;
+
   private BackupRetention() {}
 
   /// Keeps the newest complete snapshot from before `cutoffMillis`, and everything after it. If
@@ -17,28 +17,46 @@ public final class BackupRetention {
     // A clock that was once behind must not expire the snapshots before that time.
     List<SnapshotManifest> old =
         snapshots.stream().takeWhile(one -> one.point().timeMillis() <= cutoffMillis).toList();
-    if (old.isEmpty()) {
-      return;
-    }
-    Set<String> parts = new HashSet<>();
-    backup.store().list(Backup.PARTS, "").forEach(name -> parts.add(Backup.PARTS + "/" + name));
     for (SnapshotManifest base : old.reversed()) {
-      if (LongStream.range(0, base.contents().parts())
-          .allMatch(number -> parts.contains(Backup.partName(base.sequence(), number)))) {
-        deleteBefore(backup.store(), Backup.digits(base.sequence()));
+      if (isComplete(backup, base)) {
+        deleteBefore(backup, Backup.digits(base.sequence()));
         return;
       }
     }
   }
 
+  private static boolean isComplete(Backup backup, SnapshotManifest snapshot) throws IOException {
+    long found = 0;
+    String after = Backup.digits(snapshot.sequence());
+    String before = Backup.digits(snapshot.sequence() + 1);
+    for (List<String> page = page(backup, Backup.PARTS, after, before);
+        !page.isEmpty();
+        page = page(backup, Backup.PARTS, page.getLast(), before)) {
+      found += page.stream().filter(name -> name.matches("[0-9]{16}-[0-9]{8}")).count();
+    }
+    return found == snapshot.contents().parts();
+  }
+
   /// Manifests go first, so that no snapshot is listed that cannot be restored.
-  private static void deleteBefore(ObjectStore store, String firstKept) throws IOException {
+  private static void deleteBefore(Backup backup, String firstKept) throws IOException {
     for (String folder : List.of(Backup.SNAPSHOTS, Backup.PARTS, Backup.LOG)) {
-      for (String name : store.list(folder, "")) {
-        if (name.matches("[0-9]{16}([-.].*)?") && name.compareTo(firstKept) < 0) {
-          store.delete(folder + "/" + name);
+      for (List<String> page = page(backup, folder, "", firstKept);
+          !page.isEmpty();
+          page = page(backup, folder, page.getLast(), firstKept)) {
+        for (String name : page) {
+          if (name.matches("[0-9]{16}([-.].*)?")) {
+            backup.store().delete(folder + "/" + name);
+          }
         }
       }
     }
+  }
+
+  /// Returns the first names between `after` and `before`.
+  private static List<String> page(Backup backup, String folder, String after, String before)
+      throws IOException {
+    return backup.store().list(folder, after, PAGE_NAMES).stream()
+        .filter(name -> name.compareTo(before) < 0)
+        .toList();
   }
 }

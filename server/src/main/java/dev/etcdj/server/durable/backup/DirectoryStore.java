@@ -14,7 +14,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -91,12 +93,19 @@ public final class DirectoryStore implements ObjectStore {
   }
 
   @Override
-  public List<String> list(String folder, String after) throws IOException {
+  public List<String> list(String folder, String after, int limit) throws IOException {
     try (Stream<Path> all = Files.list(root.resolve(folder))) {
-      return all.map(path -> path.getFileName().toString())
+      NavigableSet<String> first = new TreeSet<>();
+      all.map(path -> path.getFileName().toString())
           .filter(name -> name.compareTo(after) > 0)
-          .sorted()
-          .toList();
+          .forEach(
+              name -> {
+                first.add(name);
+                if (first.size() > limit) {
+                  first.removeLast();
+                }
+              });
+      return List.copyOf(first);
     } catch (NoSuchFileException e) {
       return List.of();
     } catch (UncheckedIOException e) {

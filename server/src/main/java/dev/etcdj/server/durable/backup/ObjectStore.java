@@ -18,8 +18,9 @@ public interface ObjectStore extends AutoCloseable {
   /// Returns at most the first `maxBytes` of the object, or null if there is none.
   byte @Nullable [] get(String name, int maxBytes) throws IOException;
 
-  /// Returns the names in `folder` that sort after `after`, ascending and without the folder.
-  List<String> list(String folder, String after) throws IOException;
+  /// Returns the first `limit` names in `folder` that sort after `after`, ascending and without
+  /// the folder.
+  List<String> list(String folder, String after, int limit) throws IOException;
 
   /// Deletes the object if it exists.
   void delete(String name) throws IOException;

@@ -139,18 +139,21 @@ final class S3Store implements ObjectStore {
   }
 
   @Override
-  public List<String> list(String folder, String after) throws IOException {
+  public List<String> list(String folder, String after, int limit) throws IOException {
     String start = prefix + folder + "/";
     return call(
         "list " + folder,
         s3 -> {
           List<String> names = new ArrayList<>();
-          s3.listObjectsV2Paginator(
+          s3
+              .listObjectsV2Paginator(
                   list ->
                       list.bucket(bucket)
                           .prefix(start)
                           .startAfter(after.isEmpty() ? null : start + after))
               .contents()
+              .stream()
+              .limit(limit)
               .forEach(object -> names.add(object.key().substring(start.length())));
           names.sort(null);
           return names;

@@ -15,6 +15,7 @@ import dev.etcdj.server.cluster.raftnode.RaftView;
 import dev.etcdj.server.durable.backup.Backup;
 import dev.etcdj.server.durable.backup.BackupEntry;
 import dev.etcdj.server.durable.backup.BackupPoint;
+import dev.etcdj.server.durable.backup.BackupRetention;
 import dev.etcdj.server.durable.backup.BackupVerification;
 import dev.etcdj.server.durable.backup.ObjectStore;
 import dev.etcdj.server.durable.backup.TimelineClaim;
@@ -188,6 +189,34 @@ class BackupUploaderTest {
   }
 
   @Test
+  void retentionNeverListsTheWholeLog() throws IOException {
+    Node leader = new Node(1, "a").leads();
+    for (int object = 0; object < 3_000; object++) {
+      leader.apply(1);
+      assertFalse(leader.uploader.step(false));
+    }
+    nowMillis += RETENTION_MILLIS - 2_000;
+    run(1, leader);
+    Node other = new Node(2, "a");
+    BackupRetention.expire(other.backup, nowMillis);
+    assertEquals(1, objects.subMap("log/", "log0").size());
+    assertEquals(List.of("1:3001-3001"), ranges());
+    assertEquals(2_000, other.mostListed);
+  }
+
+  @Test
+  void retentionKeepsTheSnapshotBeforeOneThatLacksAPart() throws IOException {
+    Node leader = new Node(1, "a").leads();
+    run(1, leader);
+    nowMillis += RETENTION_MILLIS / 2;
+    run(1, leader);
+    assertEquals(List.of("1:1-2", "1:2-2"), ranges());
+    objects.remove("parts/0000000000000002-00000000");
+    BackupRetention.expire(leader.backup, nowMillis);
+    assertEquals(1, verify().ranges().getFirst().snapshot().sequence());
+  }
+
+  @Test
   void retentionKeepsTheOnlySnapshot() throws IOException {
     Node leader = new Node(1, "a").leads();
     run(1, leader);
@@ -255,6 +284,7 @@ class BackupUploaderTest {
     String history;
     long applied;
     int snapshotBytes = 1;
+    int mostListed;
     boolean isLeader;
     boolean isCutOff;
     boolean losesResponses;
@@ -359,10 +389,14 @@ class BackupUploaderTest {
     }
 
     @Override
-    public List<String> list(String folder, String after) throws IOException {
-      return reach().subMap(folder + "/" + after, false, folder + "0", false).keySet().stream()
-          .map(name -> name.substring(folder.length() + 1))
-          .toList();
+    public List<String> list(String folder, String after, int limit) throws IOException {
+      List<String> names =
+          reach().subMap(folder + "/" + after, false, folder + "0", false).keySet().stream()
+              .map(name -> name.substring(folder.length() + 1))
+              .limit(limit)
+              .toList();
+      mostListed = Math.max(mostListed, names.size());
+      return names;
     }
 
     @Override
