@@ -18,13 +18,19 @@ import dev.etcdj.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.raft.log.Entry;
+import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.backup.Backup;
+import dev.etcdj.server.durable.backup.BackupEntry;
 import dev.etcdj.server.durable.backup.BackupPoint;
 import dev.etcdj.server.durable.backup.BackupRestore;
 import dev.etcdj.server.durable.backup.DirectoryStore;
+import dev.etcdj.server.durable.backup.LogHeader;
 import dev.etcdj.server.durable.backup.RestoreTarget;
+import dev.etcdj.server.durable.backup.SnapshotManifest;
 import dev.etcdj.server.durable.backup.TimelineClaim;
 import dev.etcdj.server.embed.EtcdServer;
 import io.grpc.ManagedChannel;
@@ -93,6 +99,60 @@ class ContinuousBackupTest {
               .getMessage()
               .contains("compacted"));
     }
+  }
+
+  @Test
+  void aRestoreByTimeSkipsNoEntryWhenClocksDiffer() throws Exception {
+    Backup backup = stoppedMembersBackup();
+    LogHeader head = backup.lastIntactHeader(backup.logSequences(0));
+    long time = head.end().timeMillis();
+    LogHeader next = appendEmptyEntry(backup, head, time + 10, time + 1);
+    appendEmptyEntry(backup, next, time + 2, time + 20);
+
+    RestoreTarget target = new RestoreTarget(RestoreTarget.Unit.TIME_MILLIS, time + 5, 0);
+    BackupPoint restored = new BackupRestore(backup, target).intoSnapshotFile(folder.resolve("db"));
+    assertEquals(head.end().index(), restored.index());
+  }
+
+  @Test
+  void aRestoreDoesNotNeedTheKeyOfOlderSnapshots() throws Exception {
+    Backup backup = stoppedMembersBackup();
+    Path key = Files.writeString(folder.resolve("key"), "0".repeat(64));
+    SnapshotManifest newest = backup.newestSnapshot(_ -> {});
+    new Backup(new DirectoryStore(folder.resolve("backup")), key)
+        .publish(new SnapshotManifest(0, newest.point(), 0, 0, newest.contents()));
+
+    BackupPoint point = backup.newest().orElseThrow();
+    BackupRestore restore = new BackupRestore(backup, RestoreTarget.at(point));
+    assertEquals(2, restore.intoSnapshotFile(folder.resolve("db")).revision());
+  }
+
+  private Backup stoppedMembersBackup() throws Exception {
+    Backup backup = new Backup(new DirectoryStore(folder.resolve("backup")), null);
+    try (Client member = start("member", folder.resolve("backup"))) {
+      member.kv().put(PutRequest.newBuilder().setKey(KEY).build());
+      TestMember.await(() -> hasSnapshot(backup));
+    }
+    return backup;
+  }
+
+  private static LogHeader appendEmptyEntry(
+      Backup backup, LogHeader last, long entryMillis, long headerMillis) throws IOException {
+    long index = last.end().index() + 1;
+    BackupPoint end = new BackupPoint(1, index, last.end().revision(), headerMillis);
+    LogHeader next =
+        new LogHeader(
+            last.sequence() + 1,
+            last.timelineId(),
+            1,
+            last.runStart(),
+            index,
+            end,
+            0,
+            last.fingerprint());
+    Entry entry = new Entry(9, index, EntryType.NORMAL, Bytes.EMPTY);
+    assertTrue(backup.append(next, List.of(new BackupEntry(entry, end.revision(), entryMillis))));
+    return next;
   }
 
   @Test

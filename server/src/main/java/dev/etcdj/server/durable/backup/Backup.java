@@ -15,6 +15,8 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// The objects under one backup URL. Thread-safe.
 ///
@@ -24,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// parts/<sequence>-<number>  a part of that snapshot
 /// ```
 public final class Backup implements AutoCloseable {
+  private static final Logger LOGGER = LoggerFactory.getLogger(Backup.class);
+
   static final String LOG = "log";
   static final String SNAPSHOTS = "snapshots";
   static final String PARTS = "parts";
@@ -86,7 +90,29 @@ public final class Backup implements AutoCloseable {
     if (!damage.isEmpty() && (log.isEmpty() || !header(log.getLast()).follows(snapshot))) {
       throw damage.getFirst();
     }
-    return Optional.of(end(snapshot, log));
+    BackupPoint end = end(snapshot, log);
+    unreachableEnd()
+        .ifPresent(
+            lost ->
+                LOGGER
+                    .atWarn()
+                    .addKeyValue("end-of-log", lost.toString())
+                    .addKeyValue("restorable", end.toString())
+                    .log("no snapshot leads to the end of the backup's log"));
+    return Optional.of(end);
+  }
+
+  /// Returns the end of the log if the newest snapshot does not lead there: a gap or a new timeline
+  /// lies between them, and the snapshot behind it is missing.
+  Optional<BackupPoint> unreachableEnd() throws IOException {
+    LogHeader head = newestHeader();
+    SnapshotManifest snapshot = newestSnapshot(_ -> {});
+    return head == null
+            || snapshot == null
+            || head.sequence() <= snapshot.sequence()
+            || head.follows(snapshot)
+        ? Optional.empty()
+        : Optional.of(head.end());
   }
 
   /// Reads the log behind the newest intact manifest, and returns the last state that it leads to.
@@ -223,7 +249,7 @@ public final class Backup implements AutoCloseable {
   /// Returns the intact manifests, oldest first.
   List<SnapshotManifest> snapshots(Consumer<DamagedObjectException> damage) throws IOException {
     List<SnapshotManifest> found = new ArrayList<>();
-    for (long sequence : sequences(SNAPSHOTS, 0)) {
+    for (long sequence : snapshotSequences()) {
       try {
         found.add(manifest(sequence));
       } catch (DamagedObjectException e) {
@@ -238,7 +264,7 @@ public final class Backup implements AutoCloseable {
   /// @param damage is told of each newer one
   public @Nullable SnapshotManifest newestSnapshot(Consumer<DamagedObjectException> damage)
       throws IOException {
-    for (long sequence : sequences(SNAPSHOTS, 0).reversed()) {
+    for (long sequence : snapshotSequences().reversed()) {
       try {
         return manifest(sequence);
       } catch (DamagedObjectException e) {
@@ -248,7 +274,11 @@ public final class Backup implements AutoCloseable {
     return null;
   }
 
-  private SnapshotManifest manifest(long sequence) throws IOException {
+  List<Long> snapshotSequences() throws IOException {
+    return sequences(SNAPSHOTS, 0);
+  }
+
+  SnapshotManifest manifest(long sequence) throws IOException {
     String name = name(SNAPSHOTS, sequence);
     return SnapshotManifest.decode(sequence, envelope.open(name, 0, read(name)));
   }

@@ -166,12 +166,25 @@ public final class BackupRestore {
 
   /// Downloads the newest intact snapshot from which a replay can lead to the target.
   private SnapshotManifest download(Path file) throws IOException {
-    List<SnapshotManifest> all = backup.snapshots(this::passOver);
-    List<SnapshotManifest> usable = all.reversed().stream().filter(target::mayStartFrom).toList();
-    for (SnapshotManifest snapshot : usable) {
-      if (snapshot.point().timeline() != usable.getFirst().point().timeline()) {
+    SnapshotManifest oldest = null;
+    long timeline = 0;
+    // Older manifests are read only when needed: their key may be gone.
+    for (long sequence : backup.snapshotSequences().reversed()) {
+      SnapshotManifest snapshot;
+      try {
+        snapshot = backup.manifest(sequence);
+      } catch (DamagedObjectException e) {
+        passOver(e);
+        continue;
+      }
+      oldest = snapshot;
+      if (!target.mayStartFrom(snapshot)) {
+        continue;
+      }
+      if (timeline != 0 && snapshot.point().timeline() != timeline) {
         break;
       }
+      timeline = snapshot.point().timeline();
       long total = snapshot.contents().bytes();
       try (OutputStream out = Files.newOutputStream(file)) {
         backup.download(
@@ -182,9 +195,9 @@ public final class BackupRestore {
       }
     }
     throw unreachable(
-        all.isEmpty() || !usable.isEmpty()
+        oldest == null || timeline != 0
             ? "the backup has no intact snapshot that leads there"
-            : "no snapshot leads there; the oldest one is at " + all.getFirst().point());
+            : "no snapshot leads there; the oldest one is at " + oldest.point());
   }
 
   private void passOver(DamagedObjectException problem) {
@@ -206,7 +219,9 @@ public final class BackupRestore {
         }
         for (BackupEntry entry : entries) {
           if (target.stopsBefore(entry, replay.reached())) {
-            break;
+            // Later entries may have earlier times, because members' clocks differ.
+            replay.finish();
+            return replay.reached();
           }
           replay.apply(entry);
         }

@@ -42,6 +42,14 @@ public record BackupVerification(List<Backup.Range> ranges, List<String> problem
         ranges.add(new Backup.Range(snapshot, walk.end()));
       }
     }
+    backup
+        .unreachableEnd()
+        .ifPresent(
+            end ->
+                problems.add(
+                    "the log goes on to "
+                        + end
+                        + ", but the snapshot that leads there is missing or still being uploaded"));
     return new BackupVerification(List.copyOf(ranges), List.copyOf(problems));
   }
 }

@@ -112,6 +112,18 @@ class BackupUploaderTest {
   }
 
   @Test
+  void aLogThatNoSnapshotLeadsToIsReported() throws IOException {
+    Node old = new Node(1, "a").leads();
+    run(3, old);
+    run(20, new Node(1, "b", TimelineClaim.successor(old.claim.timelineId())).leads());
+    objects.remove("snapshots/0000000000000004");
+    assertEquals(3, newest().revision());
+    List<String> problems = verify().problems();
+    assertEquals(1, problems.size());
+    assertTrue(problems.getFirst().startsWith("the log goes on to revision 20 of timeline 2"));
+  }
+
+  @Test
   void aNewClusterNeverTakesABackupThatHoldsData() throws IOException {
     run(3, new Node(1, "a").leads());
     Node other = new Node(1, "b").leads();
@@ -305,7 +317,8 @@ class BackupUploaderTest {
               () -> nowMillis * 1_000_000, () -> Instant.ofEpochMilli(nowMillis), random::nextLong);
       long retention = TimeUnit.MILLISECONDS.toNanos(RETENTION_MILLIS);
       var snapshots =
-          new BackupSnapshots(backup, this, retention, buffer.partBytes(), Runnable::run, seams.nanoClock());
+          new BackupSnapshots(
+              backup, this, retention, buffer.partBytes(), Runnable::run, seams.nanoClock());
       this.uploader = new BackupUploader(backup, this, buffer, snapshots, claim, seams);
     }
 
