@@ -17,6 +17,8 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
@@ -44,6 +46,9 @@ final class ContinuousBackup implements AutoCloseable {
   private final BackupUploader uploader;
   private final LongAdder failures = new LongAdder();
   private final Thread thread = Thread.ofPlatform().daemon().name("backup").unstarted(this::run);
+  private final ExecutorService tasks =
+      Executors.newThreadPerTaskExecutor(
+          Thread.ofPlatform().daemon().name("backup-task").factory());
 
   /// Set by [#close], read by the thread.
   private volatile boolean isClosing;
@@ -64,7 +69,7 @@ final class ContinuousBackup implements AutoCloseable {
             member,
             config.backup().retentionNanos(),
             buffer.partBytes(),
-            task -> Thread.ofPlatform().daemon().name("backup-task").start(task),
+            tasks,
             System::nanoTime);
     this.uploader =
         new BackupUploader(
@@ -91,7 +96,7 @@ final class ContinuousBackup implements AutoCloseable {
     applyLoop.onEntry(entry -> add(entry, member.revision()));
   }
 
-  private void add(Entry entry, long revision) {
+  void add(Entry entry, long revision) {
     buffer.add(new BackupEntry(entry, revision, System.currentTimeMillis()));
   }
 
@@ -156,17 +161,24 @@ final class ContinuousBackup implements AutoCloseable {
   }
 
   /// Uploads the last entries, and gives up at the deadline. Call it while the agents still run.
+  /// A thread that waits for the store then sends no further request, and ends with that one.
   @Override
   public void close() {
+    close(FLUSH_DEADLINE);
+  }
+
+  void close(Duration deadline) {
     isClosing = true;
     LockSupport.unpark(thread);
     try {
-      if (thread.isAlive() && !thread.join(FLUSH_DEADLINE)) {
+      if (thread.isAlive() && !thread.join(deadline)) {
         LOG.warn("stopping before the last upload to the backup has finished");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    backup.abort();
     thread.interrupt();
+    var _ = tasks.shutdownNow();
   }
 }

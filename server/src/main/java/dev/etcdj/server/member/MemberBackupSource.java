@@ -11,8 +11,9 @@ import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import dev.etcdj.server.member.replica.StateMachine;
 import dev.etcdj.server.statemachine.state.LeaseStore;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 
 /// Gives the backup what it needs from a running member.
@@ -41,8 +42,11 @@ record MemberBackupSource(
   @Override
   public boolean endsBefore(long index) {
     try {
-      machine.reads().ready().join();
-    } catch (CompletionException noQuorum) {
+      machine.reads().ready().get();
+    } catch (ExecutionException noQuorum) {
+      return false;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
       return false;
     }
     return machine.applier().appliedIndex() < index;
@@ -62,24 +66,35 @@ record MemberBackupSource(
   /// the revision is the snapshot's.
   @Override
   public Taken snapshot() throws IOException {
+    CompletableFuture<Taken> taken =
+        machine
+            .applyLoop()
+            .atBoundary(
+                _ -> {
+                  long revision = revision();
+                  long nowMillis = System.currentTimeMillis();
+                  return snapshots
+                      .get()
+                      .thenApply(source -> new Taken(source, revision, nowMillis));
+                })
+            .thenCompose(opened -> opened);
     try {
-      return machine
-          .applyLoop()
-          .atBoundary(
-              _ -> {
-                long revision = revision();
-                long nowMillis = System.currentTimeMillis();
-                return snapshots.get().thenApply(source -> new Taken(source, revision, nowMillis));
-              })
-          .join()
-          .join();
-    } catch (CompletionException e) {
+      return taken.get();
+    } catch (InterruptedException e) {
+      var _ = taken.thenAccept(late -> late.source().close());
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("the member has stopped");
+    } catch (ExecutionException e) {
       throw new IOException("cannot take a snapshot: " + e.getCause(), e);
     }
   }
 
   @Override
   public void save(TimelineClaim claim) throws IOException {
+    if (Thread.currentThread().isInterrupted()) {
+      // The data directory may have another owner by now.
+      throw new InterruptedIOException("the member has stopped");
+    }
     claim.write(DataDir.of(config.storage()));
   }
 }

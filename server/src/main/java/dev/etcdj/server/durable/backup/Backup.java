@@ -2,6 +2,7 @@ package dev.etcdj.server.durable.backup;
 
 import dev.etcdj.server.config.BackupConfig;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -40,6 +41,9 @@ public final class Backup implements AutoCloseable {
   private final ObjectStore store;
   private final Envelope envelope;
   private final LongAdder uploadedBytes = new LongAdder();
+
+  /// Read by every thread that sends a request.
+  private volatile boolean isAborted;
 
   /// A log object.
   record LogObject(LogHeader header, List<BackupEntry> entries) {}
@@ -168,7 +172,7 @@ public final class Backup implements AutoCloseable {
   }
 
   private List<Long> sequences(String folder, long after) throws IOException {
-    return store.list(folder, after == 0 ? "" : digits(after), Integer.MAX_VALUE).stream()
+    return store().list(folder, after == 0 ? "" : digits(after), Integer.MAX_VALUE).stream()
         .filter(name -> name.matches("0[0-9]{15}"))
         .map(Long::parseLong)
         .toList();
@@ -177,7 +181,7 @@ public final class Backup implements AutoCloseable {
   /// Returns null if there is no such object.
   public @Nullable LogHeader findHeader(long sequence) throws IOException {
     String name = name(LOG, sequence);
-    byte[] bytes = store.get(name, HEADER_BYTES);
+    byte[] bytes = store().get(name, HEADER_BYTES);
     return bytes == null
         ? null
         : LogHeader.decode(sequence, envelope.open(name, 0, ByteBuffer.wrap(bytes)));
@@ -231,7 +235,7 @@ public final class Backup implements AutoCloseable {
     byte[] second = seal(name, 1, BackupEntry.encode(entries));
     byte[] object = Arrays.copyOf(first, first.length + second.length);
     System.arraycopy(second, 0, object, first.length, second.length);
-    boolean created = store.create(name, object);
+    boolean created = store().create(name, object);
     uploadedBytes.add(object.length);
     return created;
   }
@@ -239,8 +243,8 @@ public final class Backup implements AutoCloseable {
   /// Refuses a store that ignores `If-None-Match`, in which two writers would overwrite each other.
   public void requireConditionalWrites() throws IOException {
     byte[] text = {'\n'};
-    boolean isFirst = store.create("write-check", text);
-    if (isFirst && store.create("write-check", text)) {
+    boolean isFirst = store().create("write-check", text);
+    if (isFirst && store().create("write-check", text)) {
       throw new IOException(
           "the object store overwrites objects in spite of If-None-Match, which a backup needs");
     }
@@ -293,7 +297,7 @@ public final class Backup implements AutoCloseable {
   }
 
   void put(String name, byte[] object) throws IOException {
-    store.put(name, object);
+    store().put(name, object);
     uploadedBytes.add(object.length);
   }
 
@@ -336,7 +340,10 @@ public final class Backup implements AutoCloseable {
     return uploadedBytes.sum();
   }
 
-  ObjectStore store() {
+  ObjectStore store() throws IOException {
+    if (isAborted) {
+      throw new InterruptedIOException("the backup was closed");
+    }
     return store;
   }
 
@@ -345,7 +352,7 @@ public final class Backup implements AutoCloseable {
   }
 
   private ByteBuffer read(String name) throws IOException {
-    byte[] bytes = store.get(name, Integer.MAX_VALUE);
+    byte[] bytes = store().get(name, Integer.MAX_VALUE);
     if (bytes == null) {
       throw DamagedObjectException.missing(name);
     }
@@ -366,8 +373,14 @@ public final class Backup implements AutoCloseable {
     return "0".repeat(16 - text.length()) + text;
   }
 
+  /// Makes all later requests to the store fail. Unlike [#close], it never blocks.
+  public void abort() {
+    isAborted = true;
+  }
+
   @Override
   public void close() {
+    abort();
     store.close();
   }
 }

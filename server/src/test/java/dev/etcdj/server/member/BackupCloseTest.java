@@ -1,0 +1,94 @@
+package dev.etcdj.server.member;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.etcdj.raft.Role;
+import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.raft.log.Entry;
+import dev.etcdj.raft.log.EntryType;
+import dev.etcdj.server.cluster.backup.BackupSource;
+import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.backup.Backup;
+import dev.etcdj.server.durable.backup.DirectoryStore;
+import dev.etcdj.server.durable.backup.TimelineClaim;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Guarantee: the threads of a backup end when its member closes, and send no further request.
+/// Method: a member whose snapshot never comes, as after a failure of the apply loop.
+class BackupCloseTest {
+  @Test
+  void aSnapshotThatIsUnfinishedAtTheDeadlineEnds(@TempDir Path folder) throws Exception {
+    Backup backup = new Backup(new DirectoryStore(folder), null);
+    StuckMember member = new StuckMember();
+    ContinuousBackup running =
+        new ContinuousBackup(
+            ServerConfig.builder().build(), backup, TimelineClaim.NONE, member, 1 << 20);
+    running.add(new Entry(1, 1, EntryType.NORMAL, Bytes.wrap(new byte[1])), 1);
+    running.start();
+    Thread task = member.caller.get(30, TimeUnit.SECONDS);
+
+    running.close(Duration.ZERO);
+    assertTrue(task.join(Duration.ofSeconds(30)));
+    assertEquals(
+        "the backup was closed", assertThrows(IOException.class, backup::newest).getMessage());
+  }
+
+  private static final class StuckMember implements BackupSource {
+    final CompletableFuture<Thread> caller = new CompletableFuture<>();
+
+    @Override
+    public Taken snapshot() throws IOException {
+      caller.complete(Thread.currentThread());
+      try {
+        new CountDownLatch(1).await();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+      throw new InterruptedIOException();
+    }
+
+    @Override
+    public RaftView view() {
+      return new RaftView(1, 1, Role.LEADER, 1, 1, 1);
+    }
+
+    @Override
+    public long revision() {
+      return 1;
+    }
+
+    @Override
+    public boolean isCorrupt() {
+      return false;
+    }
+
+    @Override
+    public boolean endsBefore(long index) {
+      return false;
+    }
+
+    @Override
+    public long storeBytes() {
+      return 0;
+    }
+
+    @Override
+    public long minLeaseSeconds() {
+      return 2;
+    }
+
+    @Override
+    public void save(TimelineClaim claim) {}
+  }
+}
