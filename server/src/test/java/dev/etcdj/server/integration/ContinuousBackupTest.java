@@ -105,7 +105,8 @@ class ContinuousBackupTest {
   void aRestoreByTimeSkipsNoEntryWhenClocksDiffer() throws Exception {
     Backup backup = stoppedMembersBackup();
     LogHeader head = backup.lastIntactHeader(backup.logSequences(0));
-    long time = head.end().timeMillis();
+    // An hour ahead, because the snapshot may be newer than the last log object.
+    long time = head.end().timeMillis() + 3_600_000;
     LogHeader next = appendEmptyEntry(backup, head, time + 10, time + 1);
     appendEmptyEntry(backup, next, time + 2, time + 20);
 
