@@ -1,5 +1,6 @@
 package dev.etcdj.proto.check;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -12,9 +13,15 @@ public final class StorageException extends RuntimeException {
   private final long offset;
 
   public StorageException(Path file, long offset, String what, @Nullable Throwable cause) {
-    super(file + (offset < 0 ? "" : " at byte " + offset) + ": " + what, cause);
+    super(file + (offset < 0 ? "" : " at byte " + offset) + ": " + withReason(what, cause), cause);
     this.file = file;
     this.offset = offset;
+  }
+
+  /// Operators see only the message, so it includes the system's reason, such as a full disk.
+  private static String withReason(String what, @Nullable Throwable cause) {
+    String reason = cause instanceof IOException ? cause.getMessage() : null;
+    return reason == null || what.contains(reason) ? what : what + ": " + reason;
   }
 
   public StorageException(Path file, long offset, String what) {
