@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads history for streams that asked for it, one bounded chunk per step, which all streams that
 /// need it share. A stream asks for one place at a time and only while its client reads, so a
-/// client that does not read causes no work.
+/// client that does not read causes no work. While no stream waits, the next chunk of a stream that
+/// is sending is read ahead.
 @OwnedBy("watch-sync")
 final class HistoryLoader {
   /// Previous values looked up per step. Requests beyond that wait for the next step.
@@ -58,7 +59,7 @@ final class HistoryLoader {
     requests.drainTo(waiting);
     HistoryRequest oldest = oldest();
     if (oldest == null) {
-      return false;
+      return readAhead();
     }
     long from = oldest.from();
     // In the order in which the stream will look: it looks at the recent events first, and must
@@ -90,6 +91,24 @@ final class HistoryLoader {
       return Long.MAX_VALUE;
     }
     return cache.isShortOfRoom() ? HistoryCache.CLAIM_NANOS / 10 : 0;
+  }
+
+  private boolean readAhead() {
+    HistoryRequest request = requests.takeReadAhead();
+    if (request == null) {
+      return false;
+    }
+    long from = request.from();
+    if (from <= group.last()
+        && group.recent.get(from) == null
+        && cache.find(from) == null
+        && cache.makeRoom(nanoClock.getAsLong())) {
+      HistoryChunk chunk = load(from);
+      if (chunk != null && request.forPrevious() != null) {
+        resolve(request.forPrevious(), from, chunk);
+      }
+    }
+    return true;
   }
 
   private @Nullable HistoryRequest oldest() {

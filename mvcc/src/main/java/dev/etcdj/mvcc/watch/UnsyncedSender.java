@@ -27,6 +27,7 @@ final class UnsyncedSender {
   private boolean asked;
 
   private boolean yielded;
+  private long readAheadFrom;
 
   /// How many of `unsynced` are following watchers.
   private int following;
@@ -106,6 +107,7 @@ final class UnsyncedSender {
       HistoryChunk chunk = hub.cache.find(watcher.next);
       found = chunk != null;
       if (chunk != null) {
+        readAheadOnce(watcher, chunk.through + 1);
         gather(watcher, batch, chunk);
       }
     }
@@ -166,8 +168,19 @@ final class UnsyncedSender {
     unsynced.addFirst(watcher);
     following += watcher.following ? 1 : 0;
     asked = true;
-    EventFilter forPrevious = watcher.prevKv ? watcher.filter : null;
-    hub.requests.ask(new HistoryRequest(inbox, watcher.next, forPrevious));
+    hub.requests.ask(request(watcher, watcher.next));
+  }
+
+  /// Lets watch-sync read the next chunk while this one is sent.
+  private void readAheadOnce(StoreWatcher watcher, long from) {
+    if (readAheadFrom != from) {
+      readAheadFrom = from;
+      hub.requests.readAhead(request(watcher, from));
+    }
+  }
+
+  private HistoryRequest request(StoreWatcher watcher, long from) {
+    return new HistoryRequest(inbox, from, watcher.prevKv ? watcher.filter : null);
   }
 
   private void release(HistoryGrant grant) {

@@ -2,6 +2,7 @@ package dev.etcdj.mvcc.watch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -68,6 +69,29 @@ final class LargeEventsTest {
     client.readAll();
     assertEquals(200, small.hub.sentEvents());
     assertEquals(200, small.store.lookups);
+  }
+
+  @Test
+  void oneChunkIsReadAheadOfAStreamThatSends() {
+    Rig small = new Rig(Rig.options(4, 2 << 20, 1000), new ListHistory());
+    for (int i = 0; i < 200; i++) {
+      small.write("pod=" + POD);
+    }
+    Rig.Client client = small.client();
+    client.stream.create(Rig.everything().from(2).prevKv(true).spec());
+    client.read();
+    assertTrue(small.hub.doWork());
+    assertFalse(small.hub.doWork(), "the stream has not begun with its chunk");
+
+    assertInstanceOf(WatchMessage.Events.class, client.stream.poll());
+    assertTrue(small.hub.doWork());
+    assertFalse(small.hub.doWork());
+    assertEquals(2, small.store.scans);
+
+    client.read();
+    assertTrue(small.hub.sentEvents() > 7, "the second chunk was sent without a wait");
+    client.readAll();
+    assertEquals(200, small.hub.sentEvents());
   }
 
   @Test
