@@ -40,6 +40,9 @@ public final class Admission {
   /// This many proposals may be pending, however long each takes to apply.
   private static final int MIN_PENDING = 8;
 
+  /// Without an overload this many writes may be pending, however small the heap is.
+  private static final int MIN_WRITE_SLOTS = 1024;
+
   /// @param openCalls calls on all connections together
   /// @param requestBytes see [RequestMemory]
   /// @param parsedRequestBytes heap for JSON bodies and for parsed transactions of many operations
@@ -100,7 +103,7 @@ public final class Admission {
     // A flood of writes must not fill the shared slots, or it would take those of light clients
     // too.
     // Beside the pending writes, as many again may hold a slot while their responses are sent.
-    int slots = Math.max(WriteLimit.MINIMUM, limits.openCalls() / 4);
+    int slots = Math.max(MIN_WRITE_SLOTS, limits.openCalls() / 4);
     this.writeLimit =
         new WriteLimit(Math.min(load.capacity() - load.capacity() / RESERVED_PART, slots));
     this.watchThrottle = new WatchThrottle(watchBacklogNanos, clock);
@@ -234,7 +237,7 @@ public final class Admission {
 
   /// Adapts the limits and ends waits. Every [#SWEEP_NANOS], on the timers' thread.
   public void sweep() {
-    writeLimit.update(load.appliedIndex(), load.oldestWaitNanos());
+    writeLimit.update(load.appliedProposals(), load.oldestWaitNanos());
     responses.sweep();
     largeReads.sweep();
   }

@@ -11,7 +11,8 @@ public interface ProposalLoad {
   /// How long the oldest pending proposal has waited; 0 if there is none. Visits all of them.
   long oldestWaitNanos();
 
-  long appliedIndex();
+  /// How many of this member's own proposals have been applied.
+  long appliedProposals();
 
   /// The number of committed entries that wait for apply.
   long unappliedEntries();

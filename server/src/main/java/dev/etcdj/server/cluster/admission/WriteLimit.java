@@ -5,14 +5,15 @@ import dev.etcdj.proto.check.OwnedBy;
 /// Adapts the number of proposals that may be pending before writes are refused, so that an
 /// overload shows as refusals and not as a queue that grows.
 ///
-/// Normally the limit is what the cluster has shown that it applies in a second, and at least a
-/// [#BURST]. When proposals have waited for more than half a second in two sweeps, the limit drops
-/// to what the cluster applies in half a second, until the wait is short again. While nothing is
-/// applied, as during an election, the limit does not drop.
+/// Normally the limit is as many of this member's proposals as were applied in a second, and at
+/// least a [#BURST]. When proposals have waited for more than half a second in two sweeps, it drops
+/// to those of half a second. Once the wait is short again it rises by a quarter in each sweep: the
+/// clients that were refused would fill a higher limit at once. While nothing is applied, as during
+/// an election, the limit does not drop.
 @OwnedBy("timers")
 final class WriteLimit {
   /// This many pending writes are never refused, however slow the disk is.
-  static final int MINIMUM = 1024;
+  static final int MINIMUM = 128;
 
   /// This many writes at once are accepted while there is no overload.
   static final int BURST = 8192;
@@ -23,7 +24,7 @@ final class WriteLimit {
   private static final int SLOW_SWEEPS = 2;
 
   private final int capacity;
-  private long appliedIndex;
+  private long appliedTotal;
   private long appliedPerSweep;
   private int slowSweeps;
 
@@ -43,8 +44,8 @@ final class WriteLimit {
 
   /// Takes the state at a sweep.
   void update(long nowApplied, long oldestWaitNanos) {
-    long applied = nowApplied - appliedIndex;
-    appliedIndex = nowApplied;
+    long applied = nowApplied - appliedTotal;
+    appliedTotal = nowApplied;
     if (applied > 0) {
       // The rate shows the cluster's capacity only while proposals wait. Even then the estimate
       // falls slowly, because a single sweep may include a pause.
@@ -58,7 +59,7 @@ final class WriteLimit {
     }
     maxPending =
         slowSweeps < SLOW_SWEEPS
-            ? appliedIn(SECOND_NANOS, BURST)
+            ? Math.min(appliedIn(SECOND_NANOS, BURST), maxPending + maxPending / 4)
             : appliedIn(LONG_WAIT_NANOS, MINIMUM);
   }
 

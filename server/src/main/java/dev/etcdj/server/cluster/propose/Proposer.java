@@ -260,8 +260,8 @@ public final class Proposer implements ProposalLoad {
   }
 
   @Override
-  public long appliedIndex() {
-    return appliedIndex.getAsLong();
+  public long appliedProposals() {
+    return waiters.finished();
   }
 
   @Override

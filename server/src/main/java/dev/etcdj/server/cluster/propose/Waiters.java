@@ -3,6 +3,7 @@ package dev.etcdj.server.cluster.propose;
 import dev.etcdj.server.statemachine.apply.LocalProposals;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,7 @@ public final class Waiters implements LocalProposals {
   private final AtomicIntegerArray taken;
 
   private final AtomicInteger count = new AtomicInteger();
+  private final AtomicLong finished = new AtomicLong();
   private final int mask;
   private final ApplyPace pace = new ApplyPace();
 
@@ -57,7 +59,16 @@ public final class Waiters implements LocalProposals {
   @Override
   public @Nullable Proposal take(long id) {
     Proposal proposal = slots.get(slot(id));
-    return proposal != null && proposal.id == id && remove(proposal) ? proposal : null;
+    if (proposal == null || proposal.id != id || !remove(proposal)) {
+      return null;
+    }
+    finished.incrementAndGet();
+    return proposal;
+  }
+
+  /// The number of proposals that [#take] has returned.
+  long finished() {
+    return finished.get();
   }
 
   @Override

@@ -28,7 +28,7 @@ class AdmissionTest {
   private static final class Load implements ProposalLoad {
     int pending;
     long oldestWaitNanos;
-    long appliedIndex;
+    long appliedProposals;
     long unappliedEntries;
     long applyNanosPerEntry;
     double raftQueueUsage;
@@ -49,8 +49,8 @@ class AdmissionTest {
     }
 
     @Override
-    public long appliedIndex() {
-      return appliedIndex;
+    public long appliedProposals() {
+      return appliedProposals;
     }
 
     @Override
@@ -198,7 +198,7 @@ class AdmissionTest {
   }
 
   private void sweep(long applied, long oldestWaitMillis) {
-    load.appliedIndex += applied;
+    load.appliedProposals += applied;
     load.oldestWaitNanos = oldestWaitMillis * MILLI;
     admission.sweep();
   }
@@ -227,6 +227,10 @@ class AdmissionTest {
     }
     assertWriteLimit(WriteLimit.MINIMUM);
     sweep(1, 100);
+    assertWriteLimit(160);
+    for (int i = 0; i < 18; i++) {
+      sweep(1, 100);
+    }
     assertWriteLimit(WriteLimit.BURST);
   }
 
