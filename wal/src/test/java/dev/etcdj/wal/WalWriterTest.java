@@ -341,7 +341,7 @@ class WalWriterTest {
     assertTrue(
         line.matches(
             ".*cannot be followed by another segment: "
-                + "the disk of /wal is full: \\d+ bytes free, 32768 needed"),
+                + "the disk of /wal is full: \\d+ bytes free, 32768 needed: No space.*"),
         line);
     assertEquals(index, done.size());
     files.crash(new Survival.Nothing());
