@@ -315,7 +315,7 @@ class BadInputTest {
     Ended ended = run(memberArguments(), List.of());
     assertEquals(1, ended.exit());
     assertTrue(ended.reason().contains("cannot convert etcd's data directory"), ended.output());
-    assertTrue(ended.reason().contains("0.wal at byte 0: expected a checksum"), ended.output());
+    assertTrue(ended.reason().contains("db at byte 0: expected a bbolt meta page"), ended.output());
     assertEquals(before, contents(folder.resolve("data")));
   }
 
