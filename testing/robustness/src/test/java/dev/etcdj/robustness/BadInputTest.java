@@ -41,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// Method: a real process for each case; where data is damaged on purpose, the undamaged rest must
 /// still be there once the damage is undone.
+@Slow
 class BadInputTest {
   @TempDir Path folder;
   private int port;

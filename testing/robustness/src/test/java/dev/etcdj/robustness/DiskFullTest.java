@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// acknowledged.
 ///
 /// Method: real processes on small file systems of their own, filled and freed under them.
+@Slow
 class DiskFullTest {
   private static final Duration START = Duration.ofSeconds(120);
   private static final Duration SOON = Duration.ofSeconds(20);

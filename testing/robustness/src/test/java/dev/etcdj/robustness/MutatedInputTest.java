@@ -54,6 +54,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.CONCURRENT)
+@Slow
 class MutatedInputTest {
   private static final int SECONDS = Integer.getInteger("seconds", 2);
   private static final long SEED = Long.getLong("seed", 1);

@@ -6,7 +6,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/// Takes half a minute or more, and so runs only with `-Dslow`, as in `.ci/run`.
+/// Is too long for the quick tests, and so runs only with `-Dslow`, as in `.ci/run`.
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @EnabledIfSystemProperty(

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// Method: a member with 128 MiB of heap and 64 MiB for buffers is sent more than that by one
 /// client and by forty at once, is killed, and starts again.
+@Slow
 class SmallMemoryTest {
   private static final int VALUE_BYTES = 1_000_000;
 

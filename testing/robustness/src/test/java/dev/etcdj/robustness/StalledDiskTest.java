@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// hands leadership over, and goes on as a follower once its disk answers.
 ///
 /// Method: three member processes; strace holds up each fdatasync of the leader. Needs strace.
+@Slow
 class StalledDiskTest {
   private static final String STALL_MICROS = "8000000";
   private static final String HANDED_OVER = "leadership was handed over";
