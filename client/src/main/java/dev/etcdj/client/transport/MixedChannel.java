@@ -11,6 +11,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.SynchronizationContext;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,12 +23,14 @@ import org.jspecify.annotations.Nullable;
 /// Sends each call to the next of several channels that is connected. A gRPC channel has one type
 /// of socket, so a list with both TCP endpoints and Unix domain sockets needs two.
 ///
-/// While no channel is connected, a call waits here until its deadline or its cancellation.
+/// While no channel is connected, a call waits here until its deadline or its cancellation. It
+/// never waits in a channel: if the chosen one loses its connection first, the call fails with
+/// UNAVAILABLE before it is sent, and its next attempt may use another.
 /// Thread: safe.
 final class MixedChannel extends Channel {
   private final List<ManagedChannel> channels;
   private final AtomicInteger next = new AtomicInteger();
-  private final Set<CompletableFuture<Channel>> waiting = ConcurrentHashMap.newKeySet();
+  private final Set<CompletableFuture<Optional<Channel>>> waiting = ConcurrentHashMap.newKeySet();
 
   MixedChannel(List<ManagedChannel> channels) {
     this.channels = channels;
@@ -51,30 +54,33 @@ final class MixedChannel extends Channel {
   public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
     Channel ready = pick();
     if (ready != null) {
-      return ready.newCall(method, options);
+      return ready.newCall(method, options.withoutWaitForReady());
     }
-    CompletableFuture<Channel> assigned = new CompletableFuture<>();
-    WaitingCall<Q, R> call = new WaitingCall<>(() -> assigned.complete(channels.getFirst()));
+    // Completes empty at the deadline or the cancellation, which any channel can report.
+    CompletableFuture<Optional<Channel>> assigned = new CompletableFuture<>();
+    WaitingCall<Q, R> call = new WaitingCall<>(() -> assigned.complete(Optional.empty()));
     waiting.add(assigned);
     assigned.thenAccept(
         channel -> {
           waiting.remove(assigned);
-          call.sendTo(channel.newCall(method, options));
+          call.sendTo(
+              channel.isPresent()
+                  ? channel.get().newCall(method, options.withoutWaitForReady())
+                  : channels.getFirst().newCall(method, options));
         });
     Deadline deadline = options.getDeadline();
     if (deadline != null) {
-      // Any channel can report that the deadline has passed.
       assigned.completeOnTimeout(
-          channels.getFirst(), deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS);
+          Optional.empty(), deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS);
     }
     assign(assigned); // a channel may have connected since the first look
     return call;
   }
 
-  private void assign(CompletableFuture<Channel> call) {
+  private void assign(CompletableFuture<Optional<Channel>> call) {
     Channel ready = pick();
     if (ready != null) {
-      call.complete(ready);
+      call.complete(Optional.of(ready));
     }
   }
 
