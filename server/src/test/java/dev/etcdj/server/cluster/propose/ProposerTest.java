@@ -118,6 +118,19 @@ class ProposerTest {
   }
 
   @Test
+  void countsOnlyItsProposalsThatWereApplied() {
+    long before = machine.proposer.appliedProposals();
+    var _ = put();
+    assertEquals(before, machine.proposer.appliedProposals());
+    machine.run();
+    assertEquals(before + 1, machine.proposer.appliedProposals());
+    machine.raft.accept = false;
+    var _ = put();
+    machine.run();
+    assertEquals(before + 1, machine.proposer.appliedProposals());
+  }
+
+  @Test
   void reportsItsLoad() {
     machine.raft.hold = true;
     var _ = put();
