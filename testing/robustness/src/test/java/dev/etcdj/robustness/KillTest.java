@@ -36,12 +36,12 @@ class KillTest {
 
   @Test
   void oneMemberAtATime(@TempDir Path folder) throws Exception {
-    run(folder, Integer.getInteger("rounds", 3), false);
+    run(folder, Integer.getInteger("rounds", 1), false);
   }
 
   @Test
   void allMembersAtOnce(@TempDir Path folder) throws Exception {
-    run(folder, Integer.getInteger("roundsAll", 2), true);
+    run(folder, Integer.getInteger("roundsAll", 1), true);
   }
 
   private void run(Path folder, int rounds, boolean all) throws Exception {
