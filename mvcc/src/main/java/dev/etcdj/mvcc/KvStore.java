@@ -75,13 +75,15 @@ public final class KvStore implements AutoCloseable {
   /// @param nanoClock monotonic
   /// @param wake tells the runner of [#doWork] that there is work
   /// @param mostIndexBytes memory for keys and their changes, beyond which a store is not opened
+  /// @param maxResultBytes the key-values that one write may return
   public record Options(
       int compactionBatchLimit,
       long compactionSleepNanos,
       LongSupplier nanoClock,
       Runnable wake,
       StoreMetrics metrics,
-      long mostIndexBytes) {
+      long mostIndexBytes,
+      long maxResultBytes) {
     /// For a store that nobody measures, of any size.
     public Options(
         int compactionBatchLimit,
@@ -94,6 +96,7 @@ public final class KvStore implements AutoCloseable {
           nanoClock,
           wake,
           StoreMetrics.NONE,
+          Long.MAX_VALUE,
           Long.MAX_VALUE);
     }
   }
@@ -323,7 +326,8 @@ public final class KvStore implements AutoCloseable {
     if (beginPrune()) {
       var _ = pruneStep();
     }
-    StoreWrite write = new StoreWrite(this, state, index, backend, leases);
+    StoreWrite write =
+        new StoreWrite(this, state, index, backend, leases, options.maxResultBytes());
     open = write;
     return write;
   }

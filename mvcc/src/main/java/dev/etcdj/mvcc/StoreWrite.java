@@ -33,6 +33,7 @@ final class StoreWrite implements WriteTxn, ReadTxn {
   private final Backend backend;
   private final LeaseAttachments leases;
   private final WriteBatch batch;
+  private final ResultReader results;
 
   /// The change with sub revision i is at i.
   private final List<StoreEvent> events = new ArrayList<>(1);
@@ -41,13 +42,19 @@ final class StoreWrite implements WriteTxn, ReadTxn {
   private boolean ended;
 
   StoreWrite(
-      KvStore store, StoreState before, KeyIndex index, Backend backend, LeaseAttachments leases) {
+      KvStore store,
+      StoreState before,
+      KeyIndex index,
+      Backend backend,
+      LeaseAttachments leases,
+      long maxResultBytes) {
     this.store = store;
     this.before = before;
     this.index = index;
     this.backend = backend;
     this.leases = leases;
     this.batch = backend.begin();
+    this.results = new ResultReader(this, maxResultBytes);
   }
 
   @Override
@@ -88,6 +95,11 @@ final class StoreWrite implements WriteTxn, ReadTxn {
   @Override
   public long revision() {
     return events.isEmpty() ? before.revision() : newMain();
+  }
+
+  @Override
+  public boolean isResultTooLarge() {
+    return results.isExceeded();
   }
 
   boolean hasChanged() {
@@ -146,7 +158,7 @@ final class StoreWrite implements WriteTxn, ReadTxn {
     for (TxnOp op : plan.ops()) {
       responses.add(
           switch (op) {
-            case TxnOp.Range range -> new OpResult.Range(RangeReader.read(this, range.query()));
+            case TxnOp.Range range -> new OpResult.Range(results.range(range.query()));
             case TxnOp.Put put -> execute(put);
             case TxnOp.DeleteRange delete -> execute(delete);
             case TxnOp.Nested ignored -> execute(plan.nested().get(child++));
@@ -158,15 +170,17 @@ final class StoreWrite implements WriteTxn, ReadTxn {
   private OpResult.Put execute(TxnOp.Put put) {
     byte[] key = put.key().toByteArray();
     KeyIndex.Put change = index.put(key, newMain(), events.size());
-    byte[] previous = null;
+    byte[] previous =
+        put.prevKv() && !change.created()
+            ? results.value(change.previousMain(), change.previousSub())
+            : null;
     ByteString value = put.value();
     long lease = put.lease();
-    if ((put.prevKv() || put.ignoreValue() || put.ignoreLease()) && !change.created()) {
-      previous = value(change.previousMain(), change.previousSub());
-      WireKeyValue stored =
-          put.ignoreValue() || put.ignoreLease() ? WireKeyValue.parse(previous) : null;
-      value = stored != null && put.ignoreValue() ? stored.value() : value;
-      lease = stored != null && put.ignoreLease() ? stored.lease() : lease;
+    if ((put.ignoreValue() || put.ignoreLease()) && !change.created()) {
+      // Not through `results`: the new state depends on it.
+      WireKeyValue stored = WireKeyValue.parse(value(change.previousMain(), change.previousSub()));
+      value = put.ignoreValue() ? stored.value() : value;
+      lease = put.ignoreLease() ? stored.lease() : lease;
     }
     byte[] raw =
         WireKeyValue.encode(key, change.create(), newMain(), change.version(), value, lease);
@@ -175,7 +189,7 @@ final class StoreWrite implements WriteTxn, ReadTxn {
       leases.attach(put.key(), lease);
     }
     record(put.key(), false, change.created(), raw);
-    return new OpResult.Put(revision(), put.prevKv() ? previous : null);
+    return new OpResult.Put(revision(), previous);
   }
 
   private OpResult.DeleteRange execute(TxnOp.DeleteRange delete) {
@@ -189,7 +203,7 @@ final class StoreWrite implements WriteTxn, ReadTxn {
             entry -> {
               keys.add(entry.key());
               if (delete.prevKv()) {
-                previous.add(value(entry.modMain(), entry.modSub()));
+                previous.add(results.value(entry.modMain(), entry.modSub()));
               }
               return true;
             });

@@ -29,6 +29,10 @@ public interface WriteTxn {
   /// Revision of the last commit before this write, or the new one once something changed.
   long revision();
 
+  /// Whether the results so far lack key-values, because those exceed
+  /// [KvStore.Options#maxResultBytes]. The changes are complete all the same.
+  boolean isResultTooLarge();
+
   /// Publishes the write batch, then the new revision to readers, then the events to the sink.
   ///
   /// @return the write batch's position

@@ -255,7 +255,8 @@ class CompactionTest {
             fixture.backend,
             fixture.leases,
             (revision, changes) -> {},
-            new KvStore.Options(10, 0, () -> fixture.nanos, () -> {}, metrics, Long.MAX_VALUE));
+            new KvStore.Options(
+                10, 0, () -> fixture.nanos, () -> {}, metrics, Long.MAX_VALUE, Long.MAX_VALUE));
     fixture.compact(50);
     fixture.store.doWork();
     fixture.compact(60);

@@ -24,6 +24,10 @@ final class StoreFixture {
   KvStore store;
   final List<List<StoreEvent>> events = new ArrayList<>();
   final int batchLimit;
+
+  /// Takes effect at the next restart.
+  long maxResultBytes = Long.MAX_VALUE;
+
   private final long sleepNanos;
 
   StoreFixture() {
@@ -58,7 +62,14 @@ final class StoreFixture {
               }
               events.add(List.copyOf(changes));
             },
-            new KvStore.Options(batchLimit, sleepNanos, () -> nanos += nanosPerLook, () -> {}));
+            new KvStore.Options(
+                batchLimit,
+                sleepNanos,
+                () -> nanos += nanosPerLook,
+                () -> {},
+                StoreMetrics.NONE,
+                Long.MAX_VALUE,
+                maxResultBytes));
   }
 
   /// Ends without a commit and opens what was durable; with `random` maybe more than that.

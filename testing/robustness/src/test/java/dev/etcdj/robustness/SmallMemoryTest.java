@@ -3,9 +3,11 @@ package dev.etcdj.robustness;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
@@ -80,6 +82,32 @@ class SmallMemoryTest {
       put(channel, "after", VALUE_BYTES);
       assertEquals(3, count(channel, "alone"));
       assertTrue(count(channel, "crowd") >= taken);
+    }
+  }
+
+  @Test
+  void deletionThatReturnsMoreThanTheHeapIsAppliedAndSaysSo(@TempDir Path folder) throws Exception {
+    try (ProcessCluster cluster = new ProcessCluster(folder, 1)) {
+      cluster.member(0).jvmOptions("-Xmx128m", "-XX:MaxDirectMemorySize=64m");
+      cluster.start();
+      ManagedChannel channel = cluster.channel(0);
+      for (int i = 0; i < 150; i++) {
+        put(channel, "old" + i, VALUE_BYTES);
+      }
+      DeleteRangeRequest all =
+          DeleteRangeRequest.newBuilder()
+              .setKey(ByteString.copyFromUtf8("old"))
+              .setRangeEnd(ByteString.copyFromUtf8("ole"))
+              .setPrevKv(true)
+              .build();
+      Status status =
+          assertThrows(
+                  StatusRuntimeException.class,
+                  () -> KVGrpc.newBlockingStub(channel).deleteRange(all))
+              .getStatus();
+      assertEquals(Status.Code.RESOURCE_EXHAUSTED, status.getCode());
+      assertTrue(status.getDescription().contains("applied at revision 152"), status::toString);
+      assertEquals(0, count(channel, "old"));
     }
   }
 

@@ -66,6 +66,11 @@ public final class MemoryBudget {
     return MemoryShare.LARGE_READS.uncappedBytes(heapBytes, directBytes);
   }
 
+  /// The most key-values that one write may return. They are in the heap all at once.
+  public long maxWriteResultBytes() {
+    return heapBytes / 3;
+  }
+
   /// A store up to this size is taken to be in the page cache. A memory limit leaves the cache
   /// between a fifth of the heap's size and all of it, and a reboot leaves it empty.
   public long cachedStoreBytes() {

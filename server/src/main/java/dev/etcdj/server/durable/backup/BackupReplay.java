@@ -1,6 +1,7 @@
 package dev.etcdj.server.durable.backup;
 
 import dev.etcdj.mvcc.KvStore;
+import dev.etcdj.mvcc.StoreMetrics;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
@@ -38,7 +39,16 @@ final class BackupReplay implements AutoCloseable {
     this.reached = snapshot.point();
     Wakeup wakeup = new Wakeup();
     LeaseStore leases = new LeaseStore(snapshot.minLeaseSeconds());
-    KvStore.Options options = new KvStore.Options(COMPACTION_BATCH, 0, System::nanoTime, wakeup);
+    long resultBytes = 0; // nobody reads the results
+    KvStore.Options options =
+        new KvStore.Options(
+            COMPACTION_BATCH,
+            0,
+            System::nanoTime,
+            wakeup,
+            StoreMetrics.NONE,
+            Long.MAX_VALUE,
+            resultBytes);
     this.state =
         new ReplicatedState(
             backend,

@@ -36,7 +36,7 @@ public record Limits(
     long logBytes = budget.bytes(MemoryShare.RAFT_LOG);
     return new Limits(
         new Queues(4096, budget.bytes(MemoryShare.PROPOSALS), WAL_APPENDS, 64),
-        new Requests(budget.pendingProposals(), 1 << 16),
+        new Requests(budget.pendingProposals(), 1 << 16, budget.maxWriteResultBytes()),
         new Raft(
             new Log(100, logBytes, CHECKPOINT_BYTES),
             APPEND_BYTES,
@@ -66,7 +66,8 @@ public record Limits(
   ///
   /// @param proposals that wait for their entry; a power of two
   /// @param reads linearizable reads that wait
-  public record Requests(int proposals, int reads) {}
+  /// @param resultBytes the key-values that one write may return
+  public record Requests(int proposals, int reads, long resultBytes) {}
 
   /// Of consensus.
   ///

@@ -275,7 +275,8 @@ public final class Replica implements AutoCloseable {
             seams.nanoClock(),
             wakeups.compaction(),
             listener.storeMetrics(),
-            limits.index().mostBytes()));
+            limits.index().mostBytes(),
+            limits.requests().resultBytes()));
   }
 
   private RaftLoop raftLoop(long self) {

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /// What came of a command: the same on every member, except that only the proposer looks.
 public sealed interface ApplyResult {
-  /// Nothing was changed, or the change was made over the quota (KV-122).
+  /// Nothing was changed. Or the change was made, but over the quota (KV-122) or with a result that
+  /// is too large for this member.
   record Refused(EtcdException error) implements ApplyResult {}
 
   /// A put, delete or transaction was executed.

@@ -139,9 +139,21 @@ public final class Executor {
       txn.abandon();
       return refused(e, index, term);
     }
+    ApplyResult outcome =
+        txn.isResultTooLarge() ? resultTooLarge(txn.revision()) : new ApplyResult.Executed(result);
     stamp(txn.batch(), index, term);
     txn.commit();
-    return new ApplyResult.Executed(result);
+    return outcome;
+  }
+
+  /// etcd uses the same code when the response to an applied write is too large to send.
+  private static ApplyResult resultTooLarge(long revision) {
+    return new ApplyResult.Refused(
+        new EtcdException(
+            RpcError.Code.RESOURCE_EXHAUSTED,
+            "etcdserver: the request was applied at revision "
+                + revision
+                + ", but the key-values that it returns exceed the member's memory"));
   }
 
   private ApplyResult read(Command.Range range, long index, long term) {

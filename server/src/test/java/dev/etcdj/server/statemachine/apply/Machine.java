@@ -167,7 +167,7 @@ public final class Machine {
     Limits usual = Limits.within(new MemoryBudget(ProcessMemory.ofThisProcess()));
     return new Limits(
         new Limits.Queues(4096, 1 << 26, 1024, 10_000),
-        new Limits.Requests(1 << 11, 1_000),
+        new Limits.Requests(1 << 11, 1_000, Long.MAX_VALUE),
         usual.raft(),
         usual.watch(),
         new Limits.Index(INDEX_BYTES, Long.MAX_VALUE),

@@ -51,10 +51,8 @@ final class Mutants {
           Mutant.of(
               "consistent_index in another transaction than its data",
               SERVER + "statemachine/state/Executor.java",
-              "    stamp(txn.batch(), index, term);\n    txn.commit();\n"
-                  + "    return new ApplyResult.Executed(result);",
-              "    txn.commit();\n    moveIndex(index, term);\n"
-                  + "    return new ApplyResult.Executed(result);"),
+              "    stamp(txn.batch(), index, term);\n    txn.commit();\n" + "    return outcome;",
+              "    txn.commit();\n    moveIndex(index, term);\n" + "    return outcome;"),
           Mutant.of(
               "commit an entry of an earlier term by counting",
               RAFT + "Leadership.java",

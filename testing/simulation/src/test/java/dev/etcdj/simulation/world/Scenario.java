@@ -95,7 +95,7 @@ public record Scenario(
     return new Limits(
         new Limits.Queues(
             tight ? 16 : 128, tight ? 2_048 : 1 << 20, tight ? 4 : 64, tight ? 2 : 32),
-        new Limits.Requests(tight ? 32 : 128, tight ? 16 : 128),
+        new Limits.Requests(tight ? 32 : 128, tight ? 16 : 128, Long.MAX_VALUE),
         new Limits.Raft(
             new Limits.Log(
                 cutsOften ? 1 + random.nextInt(10) : 100,

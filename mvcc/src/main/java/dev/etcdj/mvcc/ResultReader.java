@@ -1,0 +1,63 @@
+package dev.etcdj.mvcc;
+
+import dev.etcdj.mvcc.index.IndexView;
+import dev.etcdj.mvcc.txn.RangeQuery;
+import dev.etcdj.mvcc.txn.RangeResult;
+import dev.etcdj.proto.check.OwnedBy;
+import java.util.List;
+
+/// Reads the key-values that one write returns, up to a limit in bytes. Every member applies the
+/// write, and does so again after a restart, so a result that exceeded the heap would stop the
+/// cluster for good. Beyond the limit nothing is read, and the result must not be used.
+@OwnedBy("apply-loop")
+final class ResultReader implements ReadTxn {
+  private static final byte[] NOT_READ = {};
+
+  private final ReadTxn from;
+  private long bytesLeft;
+
+  ResultReader(ReadTxn from, long maxBytes) {
+    this.from = from;
+    this.bytesLeft = maxBytes;
+  }
+
+  boolean isExceeded() {
+    return bytesLeft < 0;
+  }
+
+  RangeResult range(RangeQuery query) {
+    if (isExceeded()) {
+      return new RangeResult(revision(), List.of(), 0, false);
+    }
+    RangeResult result = RangeReader.read(this, query);
+    if (query.keysOnly()) {
+      result.kvs().forEach(key -> bytesLeft -= key.length);
+    }
+    return result;
+  }
+
+  @Override
+  public byte[] value(long main, int sub) {
+    if (isExceeded()) {
+      return NOT_READ;
+    }
+    byte[] value = from.value(main, sub);
+    bytesLeft -= value.length;
+    return value;
+  }
+
+  @Override
+  public IndexView index() {
+    return from.index();
+  }
+
+  @Override
+  public long revision() {
+    return from.revision();
+  }
+
+  @Override
+  public long compacted() {
+    return from.compacted();
+  }
+}
