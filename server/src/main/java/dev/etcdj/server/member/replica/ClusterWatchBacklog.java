@@ -7,6 +7,7 @@ import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
 import java.nio.ByteBuffer;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
@@ -20,8 +21,12 @@ public final class ClusterWatchBacklog {
   /// Where members receive reports.
   public static final String PATH = "/members/watch-backlog";
 
-  /// A report counts for this long, and its call times out after as long, which bounds the calls.
-  static final long REPORT_NANOS = 5 * Admission.SWEEP_NANOS / 2;
+  /// A report counts for this long.
+  static final long REPORT_NANOS = 5 * Admission.SWEEP_NANOS;
+
+  /// A call that times out loses its connection, and an overloaded member has no CPU to spare for
+  /// TLS handshakes. So a report gets much time, and only one is in flight to each member.
+  private static final long CALL_TIMEOUT_NANOS = 10_000_000_000L;
 
   private static final int LASTING_SWEEPS = 2;
   private static final int REPORT_BYTES = 3 * Long.BYTES;
@@ -35,6 +40,9 @@ public final class ClusterWatchBacklog {
 
   /// The last report of each member that has a backlog.
   private final Map<Long, Report> reports = new ConcurrentHashMap<>();
+
+  /// The members that have not responded to their last report yet.
+  private final Set<Long> inFlight = ConcurrentHashMap.newKeySet();
 
   @OwnedBy("timers")
   private int backloggedSweeps;
@@ -80,8 +88,10 @@ public final class ClusterWatchBacklog {
             .putLong(backlogNanos)
             .array();
     for (Member member : membership.members()) {
-      if (member.id() != membership.self() && !member.learner()) {
-        peers.post(member.peerUrls().getFirst(), PATH, body, REPORT_NANOS, (_, _) -> {});
+      long id = member.id();
+      if (id != membership.self() && !member.learner() && inFlight.add(id)) {
+        String url = member.peerUrls().getFirst();
+        peers.post(url, PATH, body, CALL_TIMEOUT_NANOS, (_, _) -> inFlight.remove(id));
       }
     }
   }

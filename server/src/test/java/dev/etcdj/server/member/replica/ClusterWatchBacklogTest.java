@@ -55,7 +55,14 @@ class ClusterWatchBacklogTest {
   }
 
   private ClusterWatchBacklog sender(long clusterId, long id) {
-    PeerCalls toSecond = (_, _, body, _, _) -> second.serve(body, (code, _) -> statuses.add(code));
+    PeerCalls toSecond =
+        (_, _, body, _, answer) ->
+            second.serve(
+                body,
+                (code, response) -> {
+                  statuses.add(code);
+                  answer.done(code, response);
+                });
     return new ClusterWatchBacklog(
         () -> firstBacklog, new Members(clusterId, id), toSecond, () -> nanos);
   }
@@ -86,11 +93,25 @@ class ClusterWatchBacklogTest {
     firstBacklog = BACKLOG;
     sweep(first);
     sweep(first);
-    sweep(second);
+    nanos += ClusterWatchBacklog.REPORT_NANOS - Admission.SWEEP_NANOS;
     sweep(second);
     assertEquals(BACKLOG, second.nanos());
     sweep(second);
     assertEquals(0, second.nanos());
+  }
+
+  @Test
+  void aSlowMemberGetsOneReportAtATime() {
+    List<PeerCalls.Answer> calls = new ArrayList<>();
+    PeerCalls slow = (_, _, _, _, answer) -> calls.add(answer);
+    var sender = new ClusterWatchBacklog(() -> BACKLOG, new Members(7, 1), slow, () -> nanos);
+    for (int i = 0; i < 10; i++) {
+      sweep(sender);
+    }
+    assertEquals(1, calls.size());
+    calls.getFirst().done(0, new byte[0]);
+    sweep(sender);
+    assertEquals(2, calls.size());
   }
 
   @Test
