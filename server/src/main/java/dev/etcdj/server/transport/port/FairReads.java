@@ -28,6 +28,11 @@ final class FairReads extends ChannelDuplexHandler {
   private static final int PREFACE_BYTES = 24;
   private static final int HEAD_BYTES = 9;
   private static final int FRAMES_PER_PIECE = 32;
+
+  /// Long frames end a piece too. A watch that is behind sends a limited amount per turn of the
+  /// loop, so a turn that read megabytes of requests would starve it.
+  static final int BYTES_PER_PIECE = 32 << 10;
+
   private static final long NANOS_PER_TURN = 1_000_000;
   private static final long GOODBYE_MILLIS = 1_000;
 
@@ -47,6 +52,7 @@ final class FairReads extends ChannelDuplexHandler {
   private int flags;
 
   private int framesLeft = FRAMES_PER_PIECE;
+  private int bytesLeft = BYTES_PER_PIECE;
   private boolean turnTimed;
   private long turnBegan;
 
@@ -87,6 +93,7 @@ final class FairReads extends ChannelDuplexHandler {
     do {
       int end = pieceEnd(ctx, bytes);
       more = end < bytes.writerIndex();
+      bytesLeft -= end - bytes.readerIndex();
       if (more) {
         lend(ctx, bytes, end);
       } else {
@@ -99,8 +106,9 @@ final class FairReads extends ChannelDuplexHandler {
         end(ctx);
         return;
       }
-      if (framesLeft == 0) {
+      if (framesLeft == 0 || bytesLeft <= 0) {
         framesLeft = FRAMES_PER_PIECE;
+        bytesLeft = BYTES_PER_PIECE;
         if (turnIsOver()) {
           if (more) {
             waiting.addFirst(bytes);

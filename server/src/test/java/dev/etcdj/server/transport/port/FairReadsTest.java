@@ -117,6 +117,18 @@ class FairReadsTest {
   }
 
   @Test
+  void aFewLongFramesEndATurn() {
+    channel.writeInbound(Unpooled.wrappedBuffer(traffic(new Random(1), 0)));
+    int length = FairReads.BYTES_PER_PIECE / 2;
+    for (int i = 0; i < 20; i++) {
+      ByteBuf frame = Unpooled.buffer().writeMedium(length).writeByte(Http2FrameTypes.DATA);
+      channel.pipeline().fireChannelRead(frame.writeByte(0).writeInt(1).writeZero(length));
+    }
+    assertEquals(4, handedOn.size() / length, "one piece starts the clock, and one exceeds it");
+    channel.close();
+  }
+
+  @Test
   void whoDoesNotReadIsNotRead() {
     channel.writeInbound(Unpooled.wrappedBuffer(traffic(new Random(1), 10)));
     assertTrue(channel.config().isAutoRead());
