@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads history for streams that asked for it, one bounded chunk per step, which all streams that
 /// need it share. A stream asks for one place at a time and only while its client reads, so a
-/// client that does not read causes no work. While no stream waits, the next chunk of a stream that
-/// is sending is read ahead.
+/// client that does not read causes no work. While no stream waits, the next chunks of a stream
+/// that is sending are read ahead.
 @OwnedBy("watch-sync")
 final class HistoryLoader {
   /// Previous values looked up per step. Requests beyond that wait for the next step.
@@ -20,6 +20,10 @@ final class HistoryLoader {
   /// A stream and watch-sync take turns, and on a busy machine each turn first waits for a CPU. So
   /// the size of a chunk limits how fast a watcher of large values catches up.
   private static final int MAX_CHUNK_BYTES = 4 << 20;
+
+  /// With only one, watch-sync would stand still twice for each chunk: until the stream gets a CPU,
+  /// and until it gets one again itself.
+  static final int CHUNKS_AHEAD = 3;
 
   private final SyncedGroup group;
   private final HistorySource history;
@@ -34,6 +38,11 @@ final class HistoryLoader {
 
   /// Oldest first.
   private final Deque<HistoryRequest> waiting = new ArrayDeque<>();
+
+  /// What to read ahead next.
+  private @Nullable HistoryRequest ahead;
+
+  private int chunksAheadLeft;
 
   HistoryLoader(
       SyncedGroup group,
@@ -87,28 +96,45 @@ final class HistoryLoader {
   /// Nanoseconds until [#doWork] can do something.
   long nanosUntilDue() {
     assert owner.isCurrent() : owner;
-    if (waiting.isEmpty() && requests.isEmpty()) {
+    if (waiting.isEmpty() && requests.isEmpty() && ahead == null) {
       return Long.MAX_VALUE;
     }
     return cache.isShortOfRoom() ? HistoryCache.CLAIM_NANOS / 10 : 0;
   }
 
+  /// Goes one chunk further ahead of the stream that asked last.
   private boolean readAhead() {
-    HistoryRequest request = requests.takeReadAhead();
+    HistoryRequest latest = requests.takeReadAhead();
+    if (latest != null) {
+      ahead = latest;
+      chunksAheadLeft = CHUNKS_AHEAD;
+    }
+    HistoryRequest request = ahead;
     if (request == null) {
       return false;
     }
+    HistoryChunk chunk = findOrLoad(request);
+    ahead =
+        chunk == null || --chunksAheadLeft == 0
+            ? null
+            : new HistoryRequest(request.inbox(), chunk.through + 1, request.forPrevious());
+    return true;
+  }
+
+  /// @return null if the place is among the recent events or compacted, or if there is no room
+  private @Nullable HistoryChunk findOrLoad(HistoryRequest request) {
     long from = request.from();
-    if (from <= group.last()
-        && group.recent.get(from) == null
-        && cache.find(from) == null
-        && cache.makeRoom(nanoClock.getAsLong())) {
-      HistoryChunk chunk = load(from);
+    if (from > group.last() || group.recent.get(from) != null) {
+      return null;
+    }
+    HistoryChunk chunk = cache.find(from);
+    if (chunk == null && cache.makeRoom(nanoClock.getAsLong())) {
+      chunk = load(from);
       if (chunk != null && request.forPrevious() != null) {
         resolve(request.forPrevious(), from, chunk);
       }
     }
-    return true;
+    return chunk;
   }
 
   private @Nullable HistoryRequest oldest() {

@@ -72,7 +72,7 @@ final class LargeEventsTest {
   }
 
   @Test
-  void oneChunkIsReadAheadOfAStreamThatSends() {
+  void threeChunksAreReadAheadOfAStreamThatSends() {
     Rig small = new Rig(Rig.options(4, 2 << 20, 1000), new ListHistory());
     for (int i = 0; i < 200; i++) {
       small.write("pod=" + POD);
@@ -84,12 +84,14 @@ final class LargeEventsTest {
     assertFalse(small.hub.doWork(), "the stream has not begun with its chunk");
 
     assertInstanceOf(WatchMessage.Events.class, client.stream.poll());
-    assertTrue(small.hub.doWork());
+    for (int i = 0; i < HistoryLoader.CHUNKS_AHEAD; i++) {
+      assertTrue(small.hub.doWork());
+    }
     assertFalse(small.hub.doWork());
-    assertEquals(2, small.store.scans);
+    assertEquals(4, small.store.scans);
 
     client.read();
-    assertTrue(small.hub.sentEvents() > 7, "the second chunk was sent without a wait");
+    assertTrue(small.hub.sentEvents() > 21, "the fourth chunk was sent without a wait");
     client.readAll();
     assertEquals(200, small.hub.sentEvents());
   }
