@@ -8,25 +8,33 @@ import java.util.List;
 
 /// Reads the key-values that one write returns, up to a limit in bytes. Every member applies the
 /// write, and does so again after a restart, so a result that exceeded the heap would stop the
-/// cluster for good. Beyond the limit nothing is read, and the result must not be used.
+/// cluster for good. Once the limit is exceeded nothing more is read, so one value of any size
+/// fits.
 @OwnedBy("apply-loop")
 final class ResultReader implements ReadTxn {
   private static final byte[] NOT_READ = {};
 
   private final ReadTxn from;
   private long bytesLeft;
+  private boolean incomplete;
 
   ResultReader(ReadTxn from, long maxBytes) {
     this.from = from;
     this.bytesLeft = maxBytes;
   }
 
-  boolean isExceeded() {
-    return bytesLeft < 0;
+  /// Whether something was not read, so that the result must not be used.
+  boolean isIncomplete() {
+    return incomplete;
+  }
+
+  private boolean skipsNextRead() {
+    incomplete |= bytesLeft < 0;
+    return incomplete;
   }
 
   RangeResult range(RangeQuery query) {
-    if (isExceeded()) {
+    if (skipsNextRead()) {
       return new RangeResult(revision(), List.of(), 0, false);
     }
     RangeResult result = RangeReader.read(this, query);
@@ -38,7 +46,7 @@ final class ResultReader implements ReadTxn {
 
   @Override
   public byte[] value(long main, int sub) {
-    if (isExceeded()) {
+    if (skipsNextRead()) {
       return NOT_READ;
     }
     byte[] value = from.value(main, sub);

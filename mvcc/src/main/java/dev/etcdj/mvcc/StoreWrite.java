@@ -99,7 +99,7 @@ final class StoreWrite implements WriteTxn, ReadTxn {
 
   @Override
   public boolean isResultTooLarge() {
-    return results.isExceeded();
+    return results.isIncomplete();
   }
 
   boolean hasChanged() {

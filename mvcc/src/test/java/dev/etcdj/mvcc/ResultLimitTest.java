@@ -33,12 +33,12 @@ class ResultLimitTest {
   }
 
   @Test
-  void resultWithinTheLimitIsComplete() {
+  void resultIsCompleteIfOnlyItsLastValueExceedsTheLimit() {
     WriteTxn write = fixture.store.beginWrite();
-    var result = write.deleteRange(new TxnOp.DeleteRange(bytes("k0"), bytes("k2"), true));
+    var result = write.deleteRange(new TxnOp.DeleteRange(bytes("k0"), bytes("k3"), true));
     assertFalse(write.isResultTooLarge());
     write.commit();
-    assertEquals(2, valuesIn(result.prevKvs()));
+    assertEquals(3, valuesIn(result.prevKvs()));
   }
 
   @Test

@@ -105,7 +105,7 @@ class SmallMemoryTest {
                   StatusRuntimeException.class,
                   () -> KVGrpc.newBlockingStub(channel).deleteRange(all))
               .getStatus();
-      assertEquals(Status.Code.RESOURCE_EXHAUSTED, status.getCode());
+      assertEquals(Status.Code.INTERNAL, status.getCode());
       assertTrue(status.getDescription().contains("applied at revision 152"), status::toString);
       assertEquals(0, count(channel, "old"));
     }

@@ -146,11 +146,11 @@ public final class Executor {
     return outcome;
   }
 
-  /// etcd uses the same code when the response to an applied write is too large to send.
+  /// Not RESOURCE_EXHAUSTED, which clients take for a refusal that they may retry.
   private static ApplyResult resultTooLarge(long revision) {
     return new ApplyResult.Refused(
         new EtcdException(
-            RpcError.Code.RESOURCE_EXHAUSTED,
+            RpcError.Code.INTERNAL,
             "etcdserver: the request was applied at revision "
                 + revision
                 + ", but the key-values that it returns exceed the member's memory"));
