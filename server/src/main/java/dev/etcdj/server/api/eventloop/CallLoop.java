@@ -1,7 +1,6 @@
 package dev.etcdj.server.api.eventloop;
 
 import dev.etcdj.server.api.service.CallExecutor;
-import dev.etcdj.server.transport.call.BackgroundSlice;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.FastThreadLocal;
 import io.netty.util.concurrent.ScheduledFuture;
@@ -36,7 +35,7 @@ public final class CallLoop implements CallExecutor, Runnable {
 
   // Background tasks run in slices, and the loop looks at its sockets between two slices. A slice
   // lasts half as long as the loop spent on other work before it, within these bounds.
-  private static final long MIN_SLICE_NANOS = NANOS_PER_TURN;
+  private static final long MIN_SLICE_NANOS = 200_000;
   private static final long MAX_SLICE_NANOS = MOST_NANOS_PER_TURN / 2;
 
   private static final FastThreadLocal<CallLoop> CURRENT =
@@ -61,11 +60,12 @@ public final class CallLoop implements CallExecutor, Runnable {
   private final Runnable continueSlice = this::runBackground;
   private boolean backgroundScheduled;
   private long sliceRequestedNanos;
-  private final BackgroundSlice slice = BackgroundSlice.current();
+  private long sliceEndNanos;
 
   private CallLoop(@Nullable EventExecutor executor) {
     this.executor = executor;
     this.clock = executor == null ? Ticker.systemTicker() : executor.ticker();
+    this.sliceEndNanos = clock.nanoTime();
   }
 
   /// The loop of the current thread.
@@ -190,7 +190,7 @@ public final class CallLoop implements CallExecutor, Runnable {
     }
     backgroundScheduled = true;
     long now = clock.nanoTime();
-    if (slice.isRunning(now)) {
+    if (now - sliceEndNanos < 0) {
       // Behind the flushes that the tasks have caused, so that the slice pays for those too.
       executor.execute(continueSlice);
     } else {
@@ -202,7 +202,7 @@ public final class CallLoop implements CallExecutor, Runnable {
   private void beginSlice() {
     long now = clock.nanoTime();
     long waited = now - sliceRequestedNanos;
-    slice.begin(now, Math.clamp(waited / 2, MIN_SLICE_NANOS, MAX_SLICE_NANOS));
+    sliceEndNanos = now + Math.clamp(waited / 2, MIN_SLICE_NANOS, MAX_SLICE_NANOS);
     runBackground();
   }
 
@@ -211,7 +211,7 @@ public final class CallLoop implements CallExecutor, Runnable {
     try {
       for (int waiting = background.size(); waiting > 0; waiting--) {
         runSafely(background.remove());
-        if (!slice.isRunning(clock.nanoTime())) {
+        if (clock.nanoTime() - sliceEndNanos >= 0) {
           break;
         }
       }

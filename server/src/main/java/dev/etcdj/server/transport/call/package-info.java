@@ -2,8 +2,7 @@
 ///
 /// Read in this order: [dev.etcdj.server.transport.call.ConnectionAttributes] (what a call knows
 /// about its connection), [dev.etcdj.server.transport.call.RequestBudget] (the memory limit that
-/// the port checks before it reads a request), [dev.etcdj.server.transport.call.Statuses],
-/// [dev.etcdj.server.transport.call.BackgroundSlice].
+/// the port checks before it reads a request), [dev.etcdj.server.transport.call.Statuses].
 ///
 /// The package starts no threads. Its callers run on a connection's event loop.
 @NullMarked

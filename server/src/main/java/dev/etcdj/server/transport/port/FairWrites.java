@@ -1,6 +1,5 @@
 package dev.etcdj.server.transport.port;
 
-import dev.etcdj.server.transport.call.BackgroundSlice;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
 import java.util.concurrent.TimeUnit;
@@ -9,9 +8,8 @@ import java.util.concurrent.TimeUnit;
 /// socket takes it, and a client that reads a long answer quickly would keep the loop for its whole
 /// window (bench case `lists`).
 ///
-/// At the bound the channel counts as full until the loop has looked at its other sockets. The
-/// bound does not apply during a [BackgroundSlice], which has a time limit instead: on a loop with
-/// long turns, a watch could not use its share. One per connection, on its event loop.
+/// At the bound the channel counts as full until the loop has looked at its other sockets. One per
+/// connection, on its event loop.
 final class FairWrites {
   static final int TURN_BYTES = 512 << 10;
 
@@ -28,9 +26,6 @@ final class FairWrites {
       return;
     }
     turnBytes = 0;
-    if (BackgroundSlice.current().isRunning(channel.eventLoop().ticker().nanoTime())) {
-      return;
-    }
     buffer.setUserDefinedWritability(REASON, false);
     // A plain task would still run in this turn.
     var _ =

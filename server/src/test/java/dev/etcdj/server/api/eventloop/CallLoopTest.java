@@ -125,11 +125,11 @@ final class CallLoopTest {
     for (int turn = 1; turn <= 10; turn++) {
       clock.advance(1, TimeUnit.NANOSECONDS);
       loop.runNow();
-      assertEquals(10 * turn, done[0], "an idle loop runs a slice in every turn");
+      assertEquals(2 * turn, done[0], "an idle loop runs a slice in every turn");
     }
     clock.advance(10, TimeUnit.MILLISECONDS);
     loop.runNow();
-    assertEquals(100 + 50, done[0], "10 ms of other work are followed by a slice of 5 ms");
+    assertEquals(20 + 50, done[0], "10 ms of other work are followed by a slice of 5 ms");
     shutDown(loop, clock);
   }
 

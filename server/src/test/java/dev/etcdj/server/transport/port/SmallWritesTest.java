@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.etcdj.server.transport.call.BackgroundSlice;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -53,20 +52,6 @@ final class SmallWritesTest {
   /// HTTP/2 asks the channel for room before each frame. Here the socket takes everything.
   @Test
   void aLongAnswerWaitsForTheNextTurn() {
-    assertEquals(List.of(true, false, true, false), roomAtFourLongWrites());
-  }
-
-  @Test
-  void aLongResponseDoesNotWaitDuringABackgroundSlice() {
-    BackgroundSlice.current().begin(channel.eventLoop().ticker().nanoTime(), Long.MAX_VALUE);
-    try {
-      assertEquals(List.of(true, true, true, true), roomAtFourLongWrites());
-    } finally {
-      BackgroundSlice.current().begin(0, 0);
-    }
-  }
-
-  private List<Boolean> roomAtFourLongWrites() {
     channel.config().setWriteBufferHighWaterMark(Integer.MAX_VALUE);
     List<Boolean> room = new ArrayList<>();
     channel
@@ -83,9 +68,9 @@ final class SmallWritesTest {
       channel.write(bytes(1, FairWrites.TURN_BYTES / 2));
       channel.runPendingTasks();
     }
+    assertEquals(List.of(true, false, true, false), room);
     assertTrue(channel.isWritable());
     channel.finishAndReleaseAll();
-    return room;
   }
 
   @Test
