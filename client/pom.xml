@@ -45,5 +45,10 @@
       <version>${opentelemetry.version}</version>
       <optional>true</optional>
     </dependency>
+    <dependency>
+      <groupId>dev.etcdj</groupId>
+      <artifactId>etcd-j-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

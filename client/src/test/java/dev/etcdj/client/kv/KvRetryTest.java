@@ -18,11 +18,9 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.testkit.FreePorts;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -156,7 +154,7 @@ class KvRetryTest {
           }
         });
     ClientConfig nobody =
-        ClientConfig.to("127.0.0.1:" + freePort()).withCallTimeout(Duration.ofMillis(50));
+        ClientConfig.to("127.0.0.1:" + FreePorts.next()).withCallTimeout(Duration.ofMillis(50));
     for (ClientConfig config : List.of(nobody, nobody.withUser("u", "p"))) {
       try (Client client = Client.open(config)) {
         assertEquals(
@@ -169,7 +167,7 @@ class KvRetryTest {
 
   @Test
   void changeWaitsForAMemberToComeUp() throws Exception {
-    int port = freePort();
+    int port = FreePorts.next();
     try (Client client = Client.open(ClientConfig.to("127.0.0.1:" + port))) {
       CompletableFuture<PutResponse> put = client.kv().put(KEY, KEY);
       assertFalse(put.isDone());
@@ -201,7 +199,7 @@ class KvRetryTest {
   @Test
   void unreachableEndsWithTheDeadline() throws Exception {
     ClientConfig config =
-        ClientConfig.to("127.0.0.1:" + freePort()).withCallTimeout(Duration.ofMillis(300));
+        ClientConfig.to("127.0.0.1:" + FreePorts.next()).withCallTimeout(Duration.ofMillis(300));
     try (Client client = Client.open(config)) {
       EtcdException error = failure(client.kv().get(KEY));
       assertEquals(RpcError.Code.DEADLINE_EXCEEDED, error.code());
@@ -220,12 +218,6 @@ class KvRetryTest {
       assertEquals(RpcError.Code.RESOURCE_EXHAUSTED, error.code());
       assertEquals("trying to send message larger than max (17 vs. 8)", error.text());
       assertEquals(0, member.requests.get());
-    }
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
     }
   }
 

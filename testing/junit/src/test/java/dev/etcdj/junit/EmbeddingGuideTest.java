@@ -11,8 +11,8 @@ import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.embed.EtcdCluster;
 import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.server.embed.MovableClock;
+import dev.etcdj.testkit.FreePorts;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,15 +78,9 @@ class EmbeddingGuideTest {
     }
   }
 
-  private static int freePort() throws IOException {
-    try (ServerSocket any = new ServerSocket(0)) {
-      return any.getLocalPort();
-    }
-  }
-
   @Test
   void onDisk(@TempDir Path folder) throws Exception {
-    int port = freePort();
+    int port = FreePorts.next();
     EtcdServer server =
         EtcdServer.builder()
             .dataDir(folder)
@@ -99,7 +93,7 @@ class EmbeddingGuideTest {
 
   @Test
   void bySettingsAlone(@TempDir Path folder) throws Exception {
-    String url = "http://127.0.0.1:" + freePort();
+    String url = "http://127.0.0.1:" + FreePorts.next();
     ServerConfig config =
         ServerConfig.builder()
             .identity(identity -> identity.advertiseClientUrls(List.of(URI.create(url))))

@@ -15,7 +15,7 @@ import dev.etcdj.client.watch.Watcher;
 import dev.etcdj.server.embed.EtcdCluster;
 import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.server.embed.MovableClock;
-import java.net.ServerSocket;
+import dev.etcdj.testkit.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -64,11 +64,8 @@ abstract class ServerUnderTest {
               .startCluster(1);
       endpoint = embedded.endpoints().getFirst();
     } else {
-      try (ServerSocket clients = new ServerSocket(0);
-          ServerSocket peers = new ServerSocket(0)) {
-        endpoint = "http://127.0.0.1:" + clients.getLocalPort();
-        peerUrl = "http://127.0.0.1:" + peers.getLocalPort();
-      }
+      endpoint = "http://127.0.0.1:" + FreePorts.next();
+      peerUrl = "http://127.0.0.1:" + FreePorts.next();
       launch(300);
     }
     config = ClientConfig.to(endpoint).withCallTimeout(Duration.ofSeconds(60));
