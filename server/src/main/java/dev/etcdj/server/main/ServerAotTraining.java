@@ -9,6 +9,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.List;
 import java.util.stream.Stream;
 
 /// Runs a member under a short load over real sockets, and then a cluster whose leaders end, so
@@ -33,9 +34,11 @@ final class ServerAotTraining {
   }
 
   private static void train(Path folder) throws Exception {
-    String client = "http://127.0.0.1:" + freePort();
-    String secure = "https://127.0.0.1:" + freePort();
-    String peer = "http://127.0.0.1:" + freePort();
+    // They stay bound until the member starts, so that the system gives them to no other socket.
+    List<ServerSocket> ports = List.of(bindAnyPort(), bindAnyPort(), bindAnyPort());
+    String client = "http://127.0.0.1:" + ports.get(0).getLocalPort();
+    String secure = "https://127.0.0.1:" + ports.get(1).getLocalPort();
+    String peer = "http://127.0.0.1:" + ports.get(2).getLocalPort();
     String[] arguments = {
       "--data-dir=" + folder.resolve("data"),
       "--listen-client-urls=" + client + "," + secure,
@@ -53,6 +56,9 @@ final class ServerAotTraining {
               Stream.concat(
                   Stream.of(folder.toString(), client, secure), cluster.endpoints().stream()));
       var _ = clients.inputReader().lines().anyMatch(TrainingLoad.CERTIFIED::equals);
+      for (ServerSocket port : ports) {
+        port.close();
+      }
       // The whole way from the command line on. A member that fails ends the process.
       Thread.ofPlatform().daemon().start(() -> Main.main(arguments));
       if (clients.inputReader().lines().noneMatch(TrainingLoad.LOADED::equals)) {
@@ -79,9 +85,7 @@ final class ServerAotTraining {
         .start();
   }
 
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
+  private static ServerSocket bindAnyPort() throws IOException {
+    return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
   }
 }
