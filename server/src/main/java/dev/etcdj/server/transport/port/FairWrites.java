@@ -11,12 +11,21 @@ import java.util.concurrent.TimeUnit;
 /// At the bound the channel counts as full until the loop has looked at its other sockets. One per
 /// connection, on its event loop.
 final class FairWrites {
-  static final int TURN_BYTES = 512 << 10;
+  static final int TURN_BYTES = 1 << 20;
 
   /// Our place among the reasons for which Netty calls a channel full.
   private static final int REASON = 1;
 
   private long turnBytes;
+
+  /// Lets the bytes of a turn reach the socket in one write. HTTP/2 flushes at the channel's high
+  /// water mark, and at Netty's 64 KiB each flush costs a system call and wakes the client.
+  ///
+  /// These bytes would otherwise wait in the flow controller, so they take no further memory. The
+  /// low water mark is Netty's, because [FairReads#UNREAD_BYTES] counts from it.
+  static void configure(Channel channel) {
+    channel.config().setWriteBufferHighWaterMark(TURN_BYTES);
+  }
 
   /// Counts what is written to `channel`.
   void wrote(Channel channel, int bytes) {

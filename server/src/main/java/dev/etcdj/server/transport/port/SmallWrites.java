@@ -25,6 +25,11 @@ final class SmallWrites extends ChannelOutboundHandlerAdapter {
   private List<ChannelPromise> promises = new ArrayList<>();
 
   @Override
+  public void handlerAdded(ChannelHandlerContext ctx) {
+    FairWrites.configure(ctx.channel());
+  }
+
+  @Override
   public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
     if (!(message instanceof ByteBuf bytes) || bytes.readableBytes() > SMALL_BYTES) {
       passOn(ctx);

@@ -73,6 +73,19 @@ final class SmallWritesTest {
     channel.finishAndReleaseAll();
   }
 
+  /// HTTP/2 flushes as soon as the channel has no room.
+  @Test
+  void framesOfOneTurnNeedNoFlushBetweenThem() {
+    int frameBytes = 16 << 10;
+    int written = 0;
+    while (channel.isWritable()) {
+      channel.write(bytes(1, frameBytes));
+      written += frameBytes;
+    }
+    assertEquals(1 << 20, written);
+    channel.finishAndReleaseAll();
+  }
+
   @Test
   void whatIsLargePassesInItsPlace() {
     ByteBuf large = bytes(2, SmallWrites.SMALL_BYTES + 1);
