@@ -207,7 +207,12 @@ final class WatchHandler
   public void onReady() {
     stream.clientReady();
     releaseBudget();
-    wake();
+    if (stream.isBehind()) {
+      // Through wake(), the turn would miss the next slice and wait for one more poll.
+      queueBackgroundTurn();
+    } else {
+      wake();
+    }
   }
 
   /// Sends one turn of messages if the client has room.

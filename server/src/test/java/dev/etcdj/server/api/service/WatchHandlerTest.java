@@ -59,11 +59,16 @@ final class WatchHandlerTest {
     int limitBytes;
     long queuedBytes;
     long readPauses;
+    int backgroundTasks;
     boolean hasTimers;
 
     Client() {
+      this(0);
+    }
+
+    Client(long startRevision) {
       call.start();
-      var create = WatchCreateRequest.newBuilder().setKey(KEY);
+      var create = WatchCreateRequest.newBuilder().setKey(KEY).setStartRevision(startRevision);
       call.onRequest(WatchRequest.newBuilder().setCreateRequest(create).build());
       queuedBytes = 0;
     }
@@ -138,6 +143,7 @@ final class WatchHandlerTest {
 
     @Override
     public void enqueueBackground(Runnable task) {
+      backgroundTasks++;
       tasks.add(task);
     }
 
@@ -209,6 +215,27 @@ final class WatchHandlerTest {
     clients.subList(0, 499).forEach(client -> client.call.complete());
     last.read();
     assertTrue(last.queuedBytes > ownBytes, "the budget is back");
+  }
+
+  @Test
+  void aStreamThatIsBehindQueuesItsBackgroundTurnAsSoonAsTheClientHasRoom() {
+    for (int i = 0; i < 100; i++) {
+      write(20 * VALUE_BYTES);
+    }
+    Client client = new Client(1);
+    var _ = hub.doWork();
+    runTasks();
+    assertTrue(client.queuedBytes >= client.limitBytes, "the client is full");
+    var _ = hub.doWork();
+    client.backgroundTasks = 0;
+
+    client.queuedBytes = 0;
+    client.call.onReady();
+    assertEquals(1, client.backgroundTasks);
+    assertEquals(0, client.queuedBytes, "nothing is sent in the middle of a flush");
+
+    runTasks();
+    assertTrue(client.queuedBytes > VALUE_BYTES);
   }
 
   @Test
