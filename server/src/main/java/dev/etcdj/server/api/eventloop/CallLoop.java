@@ -1,6 +1,7 @@
 package dev.etcdj.server.api.eventloop;
 
 import dev.etcdj.server.api.service.CallExecutor;
+import dev.etcdj.server.transport.call.BackgroundSlice;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.FastThreadLocal;
 import io.netty.util.concurrent.ScheduledFuture;
@@ -33,11 +34,6 @@ public final class CallLoop implements CallExecutor, Runnable {
   private static final long MOST_NANOS_PER_TURN = 100_000_000;
   private static final int TASKS_PER_CLOCK_READING = 4;
 
-  // Background tasks run in slices, and the loop looks at its sockets between two slices. A slice
-  // lasts half as long as the loop spent on other work before it, within these bounds.
-  private static final long MIN_SLICE_NANOS = 200_000;
-  private static final long MAX_SLICE_NANOS = MOST_NANOS_PER_TURN / 2;
-
   private static final FastThreadLocal<CallLoop> CURRENT =
       new FastThreadLocal<>() {
         @Override
@@ -59,13 +55,11 @@ public final class CallLoop implements CallExecutor, Runnable {
   private final Runnable beginSlice = this::beginSlice;
   private final Runnable continueSlice = this::runBackground;
   private boolean backgroundScheduled;
-  private long sliceRequestedNanos;
-  private long sliceEndNanos;
+  private final BackgroundSlice slice = BackgroundSlice.current();
 
   private CallLoop(@Nullable EventExecutor executor) {
     this.executor = executor;
     this.clock = executor == null ? Ticker.systemTicker() : executor.ticker();
-    this.sliceEndNanos = clock.nanoTime();
   }
 
   /// The loop of the current thread.
@@ -189,20 +183,17 @@ public final class CallLoop implements CallExecutor, Runnable {
       return;
     }
     backgroundScheduled = true;
-    long now = clock.nanoTime();
-    if (now - sliceEndNanos < 0) {
+    if (slice.isRunning()) {
       // Behind the flushes that the tasks have caused, so that the slice pays for those too.
       executor.execute(continueSlice);
     } else {
-      sliceRequestedNanos = now;
+      slice.request();
       executor.schedule(beginSlice, 1, TimeUnit.NANOSECONDS);
     }
   }
 
   private void beginSlice() {
-    long now = clock.nanoTime();
-    long waited = now - sliceRequestedNanos;
-    sliceEndNanos = now + Math.clamp(waited / 2, MIN_SLICE_NANOS, MAX_SLICE_NANOS);
+    slice.begin();
     runBackground();
   }
 
@@ -211,7 +202,7 @@ public final class CallLoop implements CallExecutor, Runnable {
     try {
       for (int waiting = background.size(); waiting > 0; waiting--) {
         runSafely(background.remove());
-        if (clock.nanoTime() - sliceEndNanos >= 0) {
+        if (!slice.isRunning()) {
           break;
         }
       }

@@ -1,5 +1,6 @@
 package dev.etcdj.server.transport.port;
 
+import dev.etcdj.server.transport.call.BackgroundSlice;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
 import java.util.concurrent.TimeUnit;
@@ -8,7 +9,8 @@ import java.util.concurrent.TimeUnit;
 /// socket takes it, and a client that reads a long answer quickly would keep the loop for its whole
 /// window (bench case `lists`).
 ///
-/// At the bound the channel counts as full until the loop has looked at its other sockets. One per
+/// At the bound the channel counts as full until the loop has looked at its other sockets. During a
+/// [BackgroundSlice] writing goes on, because a pause would forfeit the rest of the slice. One per
 /// connection, on its event loop.
 final class FairWrites {
   static final int TURN_BYTES = 1 << 20;
@@ -35,6 +37,9 @@ final class FairWrites {
       return;
     }
     turnBytes = 0;
+    if (BackgroundSlice.current().isRunning()) {
+      return;
+    }
     buffer.setUserDefinedWritability(REASON, false);
     // A plain task would still run in this turn.
     var _ =

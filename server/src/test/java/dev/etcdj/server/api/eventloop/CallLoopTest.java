@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: no call keeps a loop from the rest of its work. Method: a real event loop, told what
@@ -23,6 +24,12 @@ final class CallLoopTest {
 
   private final MultiThreadIoEventLoopGroup group =
       new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+
+  /// A test that ran on this thread before may have left a slice with another clock.
+  @BeforeEach
+  void forgetOtherLoops() {
+    FastThreadLocal.removeAll();
+  }
 
   @AfterEach
   void stop() {
