@@ -166,8 +166,8 @@ public final class CallLoop implements CallExecutor, Runnable {
     executor.schedule(() -> executor.execute(() -> runSafely(task)), 1, TimeUnit.NANOSECONDS);
   }
 
-  /// Runs `task` as background work, which gets all the time that the loop has left, and a third of
-  /// a busy loop. On the loop only. Bounded by the calls: each has one task here at most.
+  /// Runs `task` as background work, which gets all the time that the loop has left, and half of a
+  /// busy loop. On the loop only. Bounded by the calls: each has one task here at most.
   @Override
   public void enqueueBackground(Runnable task) {
     if (executor == null) {

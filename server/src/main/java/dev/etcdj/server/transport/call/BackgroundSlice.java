@@ -9,7 +9,7 @@ import io.netty.util.internal.ThreadExecutorMap;
 /// The time between two polls that an event loop gives to background work, such as a watch that
 /// catches up. The calls use it to make messages, and the port uses it to write them.
 ///
-/// A slice lasts half as long as the loop spent on other work before it, within bounds.
+/// A slice lasts as long as the loop spent on other work before it, within bounds.
 @OwnedBy("event-loop")
 public final class BackgroundSlice {
   private static final long MIN_NANOS = 200_000;
@@ -46,7 +46,7 @@ public final class BackgroundSlice {
   /// Starts the slice that was requested.
   public void begin() {
     long now = clock.nanoTime();
-    endNanos = now + Math.clamp((now - requestedNanos) / 2, MIN_NANOS, MAX_NANOS);
+    endNanos = now + Math.clamp(now - requestedNanos, MIN_NANOS, MAX_NANOS);
   }
 
   /// Whether a slice has begun and has time left.

@@ -109,7 +109,7 @@ final class CallLoopTest {
   }
 
   @Test
-  void backgroundTasksGetAllOfAnIdleLoopAndAThirdOfABusyOne() {
+  void backgroundTasksGetAllOfAnIdleLoopAndHalfOfABusyOne() {
     MockTicker clock = Ticker.newMockTicker();
     ManualIoEventLoop loop =
         new ManualIoEventLoop(null, Thread.currentThread(), NioIoHandler.newFactory(), clock);
@@ -136,7 +136,7 @@ final class CallLoopTest {
     }
     clock.advance(10, TimeUnit.MILLISECONDS);
     loop.runNow();
-    assertEquals(20 + 50, done[0], "10 ms of other work are followed by a slice of 5 ms");
+    assertEquals(20 + 100, done[0], "10 ms of other work are followed by a slice of 10 ms");
     shutDown(loop, clock);
   }
 

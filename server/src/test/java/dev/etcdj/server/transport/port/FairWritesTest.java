@@ -49,7 +49,7 @@ final class FairWritesTest {
         () -> {
           BackgroundSlice slice = BackgroundSlice.current();
           slice.request();
-          clock.advance(20, TimeUnit.MILLISECONDS);
+          clock.advance(10, TimeUnit.MILLISECONDS);
           slice.begin();
           for (int i = 0; i < 3; i++) {
             clock.advance(4, TimeUnit.MILLISECONDS);
