@@ -237,7 +237,9 @@ public final class Admission {
 
   /// Adapts the limits and ends waits. Every [#SWEEP_NANOS], on the timers' thread.
   public void sweep() {
-    writeLimit.update(load.appliedProposals(), load.oldestWaitNanos());
+    long applied = load.appliedProposals();
+    writeLimit.update(applied, load.oldestWaitNanos());
+    watchThrottle.sweep(applied);
     responses.sweep();
     largeReads.sweep();
   }

@@ -11,9 +11,11 @@ import java.util.function.LongSupplier;
 /// slow down before a watcher that reads falls behind.
 ///
 /// Delayed writes resume in their order, in batches that double for as long as the backlog stays
-/// short: all at once they would cause the next backlog. After [#MAX_DELAY_NANOS] the write of a
-/// light client goes on and any other is refused. Beyond [#MAX_DELAYED] only light clients are
-/// queued, and the limit on open calls bounds those.
+/// short: all at once they would cause the next backlog. After a long backlog, the writes of busy
+/// clients also keep to a [WriteRate].
+///
+/// After [#MAX_DELAY_NANOS] the write of a light client goes on and any other is refused. Beyond
+/// [#MAX_DELAYED] only light clients are queued, and the limit on open calls bounds those.
 ///
 /// Thread-safe.
 final class WatchThrottle {
@@ -24,6 +26,9 @@ final class WatchThrottle {
   static final long POLL_NANOS = 2_000_000L;
   static final int FIRST_BATCH = 32;
 
+  /// Writes that wait for the rate resume together, so that they share Raft messages and an fsync.
+  static final long RATE_POLL_NANOS = 20_000_000L;
+
   /// Further writes are refused at once, except those of light clients. A longer queue resumes as
   /// one burst that causes the next backlog, and its calls fill the clients' own limits.
   static final int MAX_DELAYED = 256;
@@ -32,6 +37,7 @@ final class WatchThrottle {
 
   private final LongSupplier backlogNanos;
   private final Admission.Clock clock;
+  private final WriteRate rate;
 
   @GuardedBy("this")
   private final Map<Waiter, Delayed> queue = new LinkedHashMap<>();
@@ -49,12 +55,13 @@ final class WatchThrottle {
   WatchThrottle(LongSupplier backlogNanos, Admission.Clock clock) {
     this.backlogNanos = backlogNanos;
     this.clock = clock;
+    this.rate = new WriteRate(clock.nanos());
   }
 
   /// @return true if the write may go on now; else `waiter` is called later
   /// @throws dev.etcdj.proto.status.EtcdException `too many requests`
   boolean pass(Waiter waiter, boolean lightClient) {
-    if (!polling && !isBacklogged()) {
+    if (!isBacklogged() && mayBegin(lightClient)) {
       return true;
     }
     boolean first;
@@ -78,6 +85,11 @@ final class WatchThrottle {
     queue.remove(waiter);
   }
 
+  /// Adapts the rate. Every [Admission#SWEEP_NANOS].
+  void sweep(long appliedProposals) {
+    rate.update(appliedProposals, backlogNanos.getAsLong());
+  }
+
   synchronized long delayedTotal() {
     return delayedTotal;
   }
@@ -86,16 +98,24 @@ final class WatchThrottle {
     return backlogNanos.getAsLong() > Admission.MAX_WATCH_BACKLOG_NANOS;
   }
 
+  /// A light client does not queue behind the writes that wait for the rate.
+  private boolean mayBegin(boolean lightClient) {
+    return lightClient ? !polling || rate.isLimited() : !polling && rate.tryAcquire();
+  }
+
   private void poll() {
     boolean backlogged = isBacklogged();
     long now = clock.nanos().getAsLong();
     List<Waiter> resumed = new ArrayList<>();
     List<Waiter> refused = new ArrayList<>();
     boolean again;
+    boolean rateLimited = false;
     synchronized (this) {
       for (var writes = queue.entrySet().iterator(); writes.hasNext(); writes.remove()) {
         Map.Entry<Waiter, Delayed> write = writes.next();
-        if (!backlogged && resumed.size() < batch) {
+        boolean inBatch = !backlogged && resumed.size() < batch;
+        rateLimited = inBatch && !write.getValue().lightClient() && !rate.tryAcquire();
+        if (inBatch && !rateLimited) {
           resumed.add(write.getKey());
         } else if (now - write.getValue().sinceNanos() >= MAX_DELAY_NANOS) {
           (write.getValue().lightClient() ? resumed : refused).add(write.getKey());
@@ -105,12 +125,12 @@ final class WatchThrottle {
       }
       again = !queue.isEmpty();
       polling = again;
-      batch = backlogged || !again ? FIRST_BATCH : 2 * batch;
+      batch = backlogged || rateLimited || !again ? FIRST_BATCH : 2 * batch;
     }
     resumed.forEach(Waiter::granted);
     refused.forEach(waiter -> waiter.failed(RefusalReason.WATCH_BACKLOG.exception()));
     if (again) {
-      clock.scheduler().after(POLL_NANOS, this::poll);
+      clock.scheduler().after(rateLimited ? RATE_POLL_NANOS : POLL_NANOS, this::poll);
     }
   }
 }

@@ -3,8 +3,8 @@
 /// Read in this order: [dev.etcdj.server.cluster.admission.Admission] (all decisions),
 /// [dev.etcdj.server.cluster.admission.Permit] (what one call holds),
 /// [dev.etcdj.server.cluster.admission.RefusalReason]; then the limiters: `OpenCalls`,
-/// [dev.etcdj.server.cluster.admission.RequestMemory], `WriteLimit`, `WatchThrottle` and
-/// [dev.etcdj.server.cluster.admission.ResponseMemory].
+/// [dev.etcdj.server.cluster.admission.RequestMemory], `WriteLimit`, `WatchThrottle` with
+/// `WriteRate`, and [dev.etcdj.server.cluster.admission.ResponseMemory].
 ///
 /// | thread        | does                                                        | may block on |
 /// |---------------|-------------------------------------------------------------|--------------|

@@ -296,6 +296,27 @@ class AdmissionTest {
   }
 
   @Test
+  void afterALongBacklogOnlyBusyClientsKeepToARate() {
+    // Nothing was applied, so the rate is the lowest: one write in 50 ms.
+    backlogNanos = WriteRate.LONG_BACKLOG_NANOS + 1;
+    admission.sweep();
+    backlogNanos = 0;
+    List.of("a", "b", "c", "d", "e", "f").forEach(name -> write(name, RequestClass.WRITE, busy));
+    write("light", RequestClass.WRITE, new ConnectionCalls());
+    polls.remove().run();
+    assertEquals(List.of("light"), outcomes);
+
+    nanos += 100 * MILLI;
+    polls.remove().run();
+    assertEquals(List.of("light", "a", "b"), outcomes);
+
+    nanos += 150 * MILLI;
+    polls.remove().run();
+    assertEquals(List.of("light", "a", "b", "c", "d", "e", "f watch_backlog"), outcomes);
+    assertEquals(0, polls.size());
+  }
+
+  @Test
   void aFullQueueOfDelayedWritesRefusesBusyClientsAtOnce() {
     backlogNanos = Admission.MAX_WATCH_BACKLOG_NANOS + 1;
     for (int i = 0; i < WatchThrottle.MAX_DELAYED; i++) {
