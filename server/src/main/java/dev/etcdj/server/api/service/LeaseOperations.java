@@ -45,6 +45,11 @@ final class LeaseOperations {
     }
 
     @Override
+    boolean mayCauseEvents() {
+      return false;
+    }
+
+    @Override
     public Permission permission(LeaseGrantRequest request) {
       return Permission.ANY_USER;
     }

@@ -110,7 +110,7 @@ public final class Pipeline {
     AuthInfo who = access.authenticate(call, call);
     if (who != null
         && access.authorise(who, operation, request, call)
-        && admission.awaitWatchers(call.permit(), call)
+        && (!operation.mayCauseEvents() || admission.awaitWatchers(call.permit(), call))
         && call.reserveResponse()) {
       operation.propose(context.proposer(), call, who);
     }

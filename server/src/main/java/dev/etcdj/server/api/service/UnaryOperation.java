@@ -55,6 +55,11 @@ public abstract non-sealed class UnaryOperation<Q extends MessageLite> extends O
     return false;
   }
 
+  /// Whether a proposal can cause watch events. One that cannot does not wait for watchers.
+  boolean mayCauseEvents() {
+    return true;
+  }
+
   /// Throws what is wrong with the request.
   public void validate(Q request) {}
 

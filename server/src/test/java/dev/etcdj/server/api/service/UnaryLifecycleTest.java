@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.txn.RangeQuery;
 import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
@@ -178,6 +179,17 @@ class UnaryLifecycleTest {
     member.machine.run();
     assertTrue(exists("a"));
     assertNotNull(write.response);
+  }
+
+  @Test
+  void aLeaseIsGrantedWhileWatchersAreBehind() {
+    member.watchBacklogNanos = Machine.SECOND;
+    LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(1).setTTL(60).build();
+    TestClient.Exchange grant =
+        new TestClient(pipeline).call(new LeaseOperations.Grant(member.context), request);
+    member.machine.run();
+    assertNotNull(grant.response);
+    assertEquals(0, member.admission.delayedTotal());
   }
 
   /// A lock without a lease writes twice: it grants a lease and then puts its key.
