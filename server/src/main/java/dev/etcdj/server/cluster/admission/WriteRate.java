@@ -8,13 +8,17 @@ import java.util.function.LongSupplier;
 /// longer one before their first event is late.
 ///
 /// The limit is a token bucket whose rate changes much like TCP's congestion window. It begins
-/// below the recent rate of writes and falls while a long backlog lasts. Without a backlog it
+/// below the recent rate of writes and falls while there is a backlog. Without a backlog it
 /// rises, slowly at first, and ends after [#RECOVERY_SWEEPS].
 ///
 /// Thread-safe.
 final class WriteRate {
-  /// A longer backlog lowers the rate. [WatchThrottle]'s delay is enough for a shorter one.
-  static final long LONG_BACKLOG_NANOS = 250_000_000L;
+  /// A longer backlog starts the limit. [WatchThrottle]'s delay is enough for a shorter one, and
+  /// refuses fewer writes.
+  static final long LONG_BACKLOG_NANOS = 1_000_000_000L;
+
+  /// Once there is a limit, a longer backlog lowers it.
+  static final long DECREASE_BACKLOG_NANOS = 250_000_000L;
 
   /// The limit ends after this many sweeps without a backlog.
   static final int RECOVERY_SWEEPS = 50;
@@ -25,7 +29,7 @@ final class WriteRate {
   private static final double MIN_WRITES_PER_SWEEP = 4;
   private static final double DECREASE = 0.7;
 
-  /// When a backlog begins, the rate is at most this part of the recent rate of applied writes.
+  /// After a decrease, the rate is at most this part of the recent rate of applied writes.
   private static final double PART_OF_APPLIED = 0.9;
 
   /// The n-th sweep without a backlog raises the rate by n times this part.
@@ -90,12 +94,17 @@ final class WriteRate {
   ///
   /// @param nowApplied how many of this member's own proposals have been applied
   synchronized void update(long nowApplied, long backlogNanos) {
-    appliedPerSweep += SMOOTHING * (nowApplied - appliedTotal - appliedPerSweep);
+    boolean delayed = backlogNanos > Admission.MAX_WATCH_BACKLOG_NANOS;
+    // While writes are delayed, the number that is applied says nothing about the capacity.
+    if (!delayed) {
+      appliedPerSweep += SMOOTHING * (nowApplied - appliedTotal - appliedPerSweep);
+    }
     appliedTotal = nowApplied;
     sweepsUntilDecrease = Math.max(0, sweepsUntilDecrease - 1);
-    if (backlogNanos > LONG_BACKLOG_NANOS && sweepsUntilDecrease == 0) {
+    long tolerated = limited ? DECREASE_BACKLOG_NANOS : LONG_BACKLOG_NANOS;
+    if (backlogNanos > tolerated && sweepsUntilDecrease == 0) {
       decrease();
-    } else if (limited && backlogNanos <= Admission.MAX_WATCH_BACKLOG_NANOS) {
+    } else if (limited && !delayed) {
       sweepsWithoutBacklog++;
       writesPerSweep *= 1 + INCREASE * sweepsWithoutBacklog;
       limited = sweepsWithoutBacklog < RECOVERY_SWEEPS;
@@ -105,10 +114,7 @@ final class WriteRate {
   @GuardedBy("this")
   private void decrease() {
     double rate = limited ? DECREASE * writesPerSweep : Double.MAX_VALUE;
-    // Later in a backlog, the applied writes are few because they are delayed.
-    if (!limited || sweepsWithoutBacklog > 0) {
-      rate = Math.min(rate, PART_OF_APPLIED * appliedPerSweep);
-    }
+    rate = Math.min(rate, PART_OF_APPLIED * appliedPerSweep);
     writesPerSweep = Math.max(rate, MIN_WRITES_PER_SWEEP);
     tokens = 0;
     refilledNanos = nanoClock.getAsLong();

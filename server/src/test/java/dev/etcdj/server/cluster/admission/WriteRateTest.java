@@ -37,7 +37,8 @@ class WriteRateTest {
   /// Leaves a rate of 900 writes per sweep.
   private void beginBacklog() {
     sweeps(100, 1_000, 0);
-    sweeps(1, 1_000, LONG);
+    sweeps(4, 0, WriteRate.LONG_BACKLOG_NANOS);
+    sweeps(1, 0, LONG);
   }
 
   @Test
@@ -59,7 +60,7 @@ class WriteRateTest {
     beginBacklog();
     sweeps(2, 0, LONG);
     assertWritesPerSweep(900);
-    sweeps(1, 0, LONG);
+    sweeps(1, 0, WriteRate.DECREASE_BACKLOG_NANOS + 1);
     assertWritesPerSweep(630);
     sweeps(100, 0, LONG);
     assertEquals(4, admittedAfter(Admission.SWEEP_NANOS));
