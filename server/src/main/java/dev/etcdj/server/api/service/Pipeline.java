@@ -33,7 +33,8 @@ public final class Pipeline {
       Authenticator authenticator) {
     this.context = context;
     this.operations = Operations.of(context, status, credentials, this);
-    this.preconditions = new Preconditions(context.membership(), context.raft());
+    this.preconditions =
+        new Preconditions(context.membership(), context.raft(), context.proposer());
     this.admission = context.admission();
     this.access = new Access(authenticator, context.stores());
     var _ =

@@ -2,6 +2,7 @@ package dev.etcdj.server.api.service;
 
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.cluster.propose.Proposer;
 import dev.etcdj.server.cluster.raftnode.RaftHandle;
 import dev.etcdj.server.membership.Membership;
 import java.nio.ByteBuffer;
@@ -13,10 +14,12 @@ import org.jspecify.annotations.Nullable;
 final class Preconditions {
   private final Membership membership;
   private final RaftHandle raft;
+  private final Proposer proposer;
 
-  Preconditions(Membership membership, RaftHandle raft) {
+  Preconditions(Membership membership, RaftHandle raft, Proposer proposer) {
     this.membership = membership;
     this.raft = raft;
+    this.proposer = proposer;
   }
 
   /// Why the call is refused, or null.
@@ -28,7 +31,15 @@ final class Preconditions {
     if (version != null && !isUtf8(version)) {
       return RpcError.INVALID_CLIENT_API_VERSION.exception();
     }
-    return call.requiresLeader() && !raft.view().hasLeader() ? CallErrors.noLeader() : null;
+    return call.requiresLeader() && !hasLeaderFor(operation) ? CallErrors.noLeader() : null;
+  }
+
+  /// A follower forgets its leader as soon as the leader's process exits, which is also when the
+  /// leader's clients reconnect. etcd's Go client gives up a watch that is refused with NoLeader,
+  /// so streams are accepted for the election timeout in which etcd would still know the leader.
+  private boolean hasLeaderFor(Operation<?> operation) {
+    return raft.view().hasLeader()
+        || (operation instanceof StreamOperation<?> && proposer.knewLeaderRecently());
   }
 
   /// Whether this member is a learner.

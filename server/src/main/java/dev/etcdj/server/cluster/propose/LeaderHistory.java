@@ -14,6 +14,7 @@ public final class LeaderHistory {
   private volatile long becameLeaderNanos = NEVER;
   private volatile long leaderlessSinceNanos;
   private volatile boolean leaderless = true;
+  private volatile boolean hasHadLeader;
 
   public LeaderHistory(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
@@ -30,6 +31,14 @@ public final class LeaderHistory {
       leaderlessSinceNanos = nanoClock.getAsLong();
     }
     leaderless = !view.hasLeader();
+    if (view.hasLeader()) {
+      hasHadLeader = true;
+    }
+  }
+
+  /// Whether a leader was known at some time in the last `windowNanos`.
+  boolean knewLeaderWithin(long windowNanos) {
+    return hasHadLeader && !leaderlessSince(nanoClock.getAsLong() - windowNanos);
   }
 
   /// Whether no leader was known from `startNanos` until now.

@@ -201,6 +201,11 @@ public final class Proposer implements ProposalLoad {
         });
   }
 
+  /// Whether this member knew a leader within the last election timeout. Any thread.
+  public boolean knewLeaderRecently() {
+    return history.knewLeaderWithin(limits.electionTimeoutNanos());
+  }
+
   private RpcError timeoutOf(long startNanos) {
     if (history.leaderlessSince(startNanos)) {
       return RpcError.CONTEXT_DEADLINE_EXCEEDED;

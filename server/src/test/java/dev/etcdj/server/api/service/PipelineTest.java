@@ -17,9 +17,11 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RequestHeader;
 import dev.etcdj.proto.etcdserverpb.RequestOp;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
+import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.cluster.admission.RefusalReason;
 import dev.etcdj.server.cluster.read.ReadCallback;
+import dev.etcdj.server.statemachine.apply.Machine;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -169,6 +171,32 @@ class PipelineTest {
             .build());
     assertNotNull(client().call(range, get("b")).response);
     assertEquals(List.of(), stages);
+  }
+
+  /// The clients of a leader that was killed reconnect during the election.
+  @Test
+  void aStreamThatRequiresALeaderIsAcceptedForOneElectionTimeoutWithoutOne() {
+    member.raft.follow(0, 2);
+    assertEquals(List.of(RpcError.NO_LEADER.text()), errorsOfWatchThatRequiresLeader());
+
+    member.raft.follow(7, 2);
+    member.machine.history.changed(member.raft.view());
+    member.raft.follow(0, 2);
+    member.machine.history.changed(member.raft.view());
+    member.machine.advance(Machine.SECOND - 1);
+    assertEquals(List.of(), errorsOfWatchThatRequiresLeader());
+
+    member.machine.advance(1);
+    assertEquals(List.of(RpcError.NO_LEADER.text()), errorsOfWatchThatRequiresLeader());
+  }
+
+  private List<String> errorsOfWatchThatRequiresLeader() {
+    var call = new RecordingCall<>(this, WatchRequest.getDefaultInstance(), new ArrayList<>());
+    call.requiresLeader = true;
+    Operation<?> watch = pipeline.operations().named("etcdserverpb.Watch/Watch");
+    assertNotNull(watch);
+    assertEquals(pipeline.checkPreconditions(watch, call), call.errors.isEmpty());
+    return call.errors;
   }
 
   @Test
