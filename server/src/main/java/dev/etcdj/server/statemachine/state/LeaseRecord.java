@@ -1,20 +1,11 @@
 package dev.etcdj.server.statemachine.state;
 
-import com.google.protobuf.ByteString;
-import java.util.Arrays;
-import java.util.Map;
-import java.util.TreeMap;
-
 /// One lease as the log has made it: the same on every member.
 public final class LeaseRecord {
   private final long id;
   private final long ttlSeconds;
   // Written by the apply loop, read by whoever renews it.
   private volatile long remainingTtlSeconds;
-
-  /// Keys on it, in order, so that a revoke need not sort while all writes wait. The lock of its
-  /// [LeaseStore] guards them. Each value wraps its key.
-  final Map<byte[], ByteString> keys = new TreeMap<>(Arrays::compareUnsigned);
 
   LeaseRecord(long id, long ttlSeconds, long remainingTtlSeconds) {
     this.id = id;

@@ -3,17 +3,14 @@ package dev.etcdj.server.statemachine.state;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.etcdj.mvcc.LeaseAttachments;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.mvcc.schema.RowKeys;
 import dev.etcdj.proto.check.InvariantViolation;
-import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.statemachine.auth.LeaseKeys;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,9 +31,8 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
   @GuardedBy("this")
   private final Map<Long, LeaseRecord> leases = new HashMap<>();
 
-  /// Its keys are copies, so that no entry's whole data is kept by a key in it.
-  @OwnedBy("apply-loop")
-  private final Map<ByteString, LeaseRecord> leaseByKey = new HashMap<>();
+  @GuardedBy("this")
+  private AttachedKeys attached = new AttachedKeys();
 
   /// Whether a revoke has detached keys and not yet committed their deletion.
   @GuardedBy("this")
@@ -80,7 +76,7 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     synchronized (this) {
       leases.clear();
       leases.putAll(loaded);
-      leaseByKey.clear();
+      attached = new AttachedKeys();
     }
     listener.replaced();
   }
@@ -96,33 +92,13 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
   // ---- changed by apply -------------------------------------------------------------------------
 
   @Override
-  public void attach(ByteString key, long lease) {
-    if (lease == 0 && leaseByKey.isEmpty()) {
-      return;
-    }
-    synchronized (this) {
-      LeaseRecord before = leaseByKey.get(key);
-      LeaseRecord after = lease == 0 ? null : leases.get(lease);
-      if (before == after) {
-        return;
-      }
-      byte[] copy = key.toByteArray();
-      if (before != null) {
-        before.keys.remove(copy);
-        leaseByKey.remove(key);
-      }
-      if (after != null) {
-        ByteString own = UnsafeByteOperations.unsafeWrap(copy);
-        after.keys.put(copy, own);
-        leaseByKey.put(own, after);
-      }
-    }
+  public synchronized void attach(ByteString key, long lease) {
+    attached.attach(key, lease != 0 && exists(lease) ? lease : 0);
   }
 
   @Override
-  public long leaseOf(ByteString key) {
-    LeaseRecord lease = leaseByKey.get(key);
-    return lease == null ? 0 : lease.id();
+  public synchronized long leaseOf(ByteString key) {
+    return attached.leaseOf(key);
   }
 
   /// Makes a lease and writes its record. Apply loop only.
@@ -149,13 +125,10 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
   /// @return them in byte order, the order their deletion takes (LEASE-32), or null when there is
   ///     no such lease
   public synchronized @Nullable List<ByteString> detachKeys(long id) {
-    LeaseRecord lease = leases.get(id);
-    if (lease == null) {
+    if (!exists(id)) {
       return null;
     }
-    List<ByteString> keys = new ArrayList<>(lease.keys.values());
-    lease.keys.clear();
-    keys.forEach(leaseByKey::remove);
+    List<ByteString> keys = attached.detachAll(id);
     deletingKeys = !keys.isEmpty();
     return keys;
   }
@@ -214,8 +187,7 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
   /// Keys on a lease in byte order; none when there is no such lease. Any thread.
   @Override
   public synchronized List<ByteString> keys(long id) {
-    LeaseRecord lease = leases.get(id);
-    return lease == null ? List.of() : List.copyOf(lease.keys.values());
+    return attached.keysOf(id);
   }
 
   /// All leases in no order. Any thread.

@@ -1,0 +1,82 @@
+package dev.etcdj.server.statemachine.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.ByteString;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// The keys of leases behave like a sorted map from key to lease, while the blocks that hold them
+/// split and disappear. `-Dseed=` replays a failure.
+class AttachedKeysTest {
+  private static final long SEED = Long.getLong("seed", 1);
+  private static final long[] LEASES = {1, 2, 256, -1, Long.MIN_VALUE, Long.MAX_VALUE};
+
+  private final AttachedKeys attached = new AttachedKeys();
+  private final Map<ByteString, Long> model =
+      new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+  private final Random random = new Random(SEED);
+
+  @ParameterizedTest
+  @ValueSource(ints = {8, 100, 10_000})
+  void matchesASortedMap(int maxKeyBytes) {
+    List<ByteString> keys = Stream.generate(() -> randomKey(maxKeyBytes)).limit(1_500).toList();
+    for (int round = 0; round < 12; round++) {
+      for (int i = 0; i < keys.size(); i++) {
+        ByteString key = keys.get(random.nextInt(keys.size()));
+        long lease = random.nextInt(5) == 0 ? 0 : LEASES[random.nextInt(LEASES.length)];
+        attached.attach(key, lease);
+        model.put(key, lease);
+      }
+      assertMatches(keys);
+      for (long lease : LEASES) {
+        if (round % 4 == 3 || random.nextInt(3) == 0) {
+          List<ByteString> expected = modelKeysOf(lease);
+          assertEquals(expected, attached.detachAll(lease), "seed " + SEED);
+          expected.forEach(model::remove);
+          assertMatches(keys);
+        }
+      }
+    }
+  }
+
+  @Test
+  void aKeyDoesNotMatchALongerKey() {
+    attached.attach(ByteString.copyFromUtf8("ab"), 7);
+
+    assertEquals(0, attached.leaseOf(ByteString.copyFromUtf8("a")));
+    assertEquals(7, attached.leaseOf(ByteString.copyFromUtf8("ab")));
+    assertEquals(0, attached.leaseOf(ByteString.copyFromUtf8("ab\0")));
+  }
+
+  private void assertMatches(List<ByteString> keys) {
+    for (ByteString key : keys) {
+      assertEquals(model.getOrDefault(key, 0L), attached.leaseOf(key), "seed " + SEED);
+    }
+    for (long lease : LEASES) {
+      assertEquals(modelKeysOf(lease), attached.keysOf(lease), "seed " + SEED);
+    }
+  }
+
+  private List<ByteString> modelKeysOf(long lease) {
+    return model.entrySet().stream()
+        .filter(entry -> entry.getValue() == lease)
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /// Uses three byte values, so that short keys are often prefixes of each other.
+  private ByteString randomKey(int maxBytes) {
+    byte[] key = new byte[1 + random.nextInt(maxBytes)];
+    for (int i = 0; i < key.length; i++) {
+      key[i] = (byte) (random.nextInt(3) - 1);
+    }
+    return ByteString.copyFrom(key);
+  }
+}
