@@ -44,7 +44,8 @@ public final class RangeView implements AutoCloseable {
     return kvs.length(at);
   }
 
-  /// Wire-form `mvccpb.KeyValue` `at`, mostly in place: read only, and only until [#close].
+  /// Wire-form `mvccpb.KeyValue` `at`, mostly in place: read only, and only until the next call or
+  /// [#close].
   public ByteBuffer keyValue(int at) {
     if (reading.isClosed()) {
       throw new IllegalStateException("range is closed");

@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.GetOp;
@@ -123,12 +124,10 @@ final class LmdbReader implements Engine.Snapshot {
       return null;
     }
     if (isPacked(bucket)) {
-      PackedRow header = packed.load(key, value);
-      byte[] recent = header == null ? null : lmdb.recent().find(key, header);
-      return recent != null ? recent : packed.value(txn, byte[]::new, _ -> {});
+      return unpack(key, value, byte[]::new);
     }
     SplitValue split = split(bucket, key, value, _ -> {});
-    return split != null ? split.copy() : checksum.copy(bucket, key, value);
+    return split != null ? split.read(byte[]::new) : checksum.copy(bucket, key, value);
   }
 
   /// Nothing in the map changes under a transaction that is open, so addresses stay good.
@@ -155,8 +154,16 @@ final class LmdbReader implements Engine.Snapshot {
     if (packed.load(key, row) == null) {
       into.addDirect(row.slice(row.position() + 1, packed.valueLength()));
     } else {
-      into.add(() -> Objects.requireNonNull(get(Bucket.KEY, key)), packed.valueLength());
+      into.add(
+          buffers -> unpack(key, Objects.requireNonNull(lend(Bucket.KEY, key)), buffers),
+          packed.valueLength());
     }
+  }
+
+  private byte[] unpack(byte[] key, ByteBuffer row, IntFunction<byte[]> buffers) {
+    PackedRow header = packed.load(key, row);
+    byte[] recent = header == null ? null : lmdb.recent().find(key, header);
+    return recent != null ? recent : packed.value(txn, buffers, _ -> {});
   }
 
   private boolean isPacked(Bucket bucket) {
@@ -272,7 +279,7 @@ final class LmdbReader implements Engine.Snapshot {
       ByteBuffer lent = cursor.val();
       SplitValue split = split(bucket, at, lent, walkedPiece);
       if (split != null) {
-        return split.copy();
+        return split.read(byte[]::new);
       }
       byte[] value = checksum.copy(bucket, at, lent);
       walked.read(lent);

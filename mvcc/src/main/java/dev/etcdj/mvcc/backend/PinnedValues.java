@@ -3,6 +3,7 @@ package dev.etcdj.mvcc.backend;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /// A list of values that are left where they are: in the map of the file, or in a memtable. Takes
@@ -26,6 +27,9 @@ public final class PinnedValues {
   /// Arrays and [Deferred] values. Null until there is one; as long as the two above from then on.
   private @Nullable Object @Nullable [] others;
 
+  /// Holds one [Deferred] value at a time, so that a list does not allocate its size on the heap.
+  private byte[] buffer = {};
+
   @SuppressWarnings("restricted") // whoever may load LMDB may do this
   private static MemorySegment memory() {
     return MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
@@ -38,7 +42,9 @@ public final class PinnedValues {
 
   /// A value that is not in one place as it is, so that it is put together when it is asked for.
   interface Deferred {
-    byte[] copy();
+    /// @param buffers returns an array of at least the given length
+    /// @return a read-only array that begins with the value
+    byte[] read(IntFunction<byte[]> buffers);
   }
 
   void add(Deferred value, int length) {
@@ -81,14 +87,21 @@ public final class PinnedValues {
     return lengths[at];
   }
 
-  /// Value `at`, in place unless it is split or compressed: read only.
+  /// Value `at`, in place unless it is split or compressed: read only, until the next call.
   public ByteBuffer get(int at) {
     Object other = others == null ? null : others[at];
     if (other instanceof Deferred deferred) {
-      return ByteBuffer.wrap(deferred.copy());
+      return ByteBuffer.wrap(deferred.read(this::buffer), 0, lengths[at]);
     }
     return other instanceof byte[] array
         ? ByteBuffer.wrap(array)
         : MEMORY.asSlice(addresses[at], lengths[at]).asByteBuffer();
+  }
+
+  private byte[] buffer(int length) {
+    if (buffer.length < length) {
+      buffer = new byte[length];
+    }
+    return buffer;
   }
 }

@@ -2,6 +2,7 @@ package dev.etcdj.mvcc.backend;
 
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.function.IntFunction;
 
 /// A value whose pieces are left where they lie in the map. Readable for as long as the transaction
 /// that found them is open.
@@ -22,8 +23,8 @@ final class SplitValue implements PinnedValues.Deferred {
   }
 
   @Override
-  public byte[] copy() {
-    byte[] value = new byte[length];
+  public byte[] read(IntFunction<byte[]> buffers) {
+    byte[] value = buffers.apply(length);
     copyTo(value);
     return value;
   }
