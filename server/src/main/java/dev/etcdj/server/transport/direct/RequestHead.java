@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerMethodDefinition;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -29,21 +30,23 @@ record RequestHead(ServerMethodDefinition<?, ?> method, Http2Headers headers, Me
     boolean isGrpc = false;
 
     for (Map.Entry<CharSequence, CharSequence> header : headers) {
-      AsciiString name = AsciiString.of(header.getKey());
+      String name = header.getKey().toString();
       AsciiString value = AsciiString.of(header.getValue());
       bytes += name.length() + value.length();
-      switch (name.toString()) {
+      switch (name) {
         case ":path", ":method", ":scheme", ":authority", "te" -> {}
+        // Clients send these with every call, and no handler reads them.
+        case "user-agent", "grpc-accept-encoding" -> {}
         case "content-type" -> isGrpc = GRPC.equals(value);
         // The port has removed a timeout unless it is malformed.
         case "grpc-timeout", "grpc-encoding", "connection", "host" -> {
           return null;
         }
         default -> {
-          if (name.toString().endsWith(Metadata.BINARY_HEADER_SUFFIX)) {
+          if (name.endsWith(Metadata.BINARY_HEADER_SUFFIX)) {
             return null;
           }
-          pairs[filled++] = name.toByteArray();
+          pairs[filled++] = name.getBytes(StandardCharsets.ISO_8859_1);
           pairs[filled++] = value.toByteArray();
         }
       }
