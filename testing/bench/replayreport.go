@@ -162,6 +162,9 @@ func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string]
 		if slices.ContainsFunc(runs[side.Name], func(p played) bool { return p.ListOutlastedLoad }) {
 			fmt.Fprintf(w, "The list on %s outlasted the load, so its end and the catch-up ran without writes.\n\n", side.Name)
 		}
+		if slices.ContainsFunc(runs[side.Name], func(p played) bool { return p.StartBacklogInLag }) {
+			fmt.Fprintf(w, "The restarted API server had not caught up with %s when the load ended, so its backlog counts as lag.\n\n", side.Name)
+		}
 	}
 }
 

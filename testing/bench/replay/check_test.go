@@ -211,5 +211,12 @@ func TestCatchUp(t *testing.T) {
 		if from != c.lagsFrom || r.LateCatchUp != c.took {
 			t.Errorf("caught up at event %d after %v, want %d and %v", from, r.LateCatchUp, c.lagsFrom, c.took)
 		}
+		if r.StartBacklogInLag {
+			t.Error("the late watcher counts as a started API server")
+		}
+		r.noteCatchUp(&history{owner: "API server 1", backlogEnd: 2, opened: time.Second, events: c.events}, steady)
+		if want := c.lagsFrom == 0; r.StartBacklogInLag != want {
+			t.Errorf("StartBacklogInLag is %v, want %v", r.StartBacklogInLag, want)
+		}
 	}
 }

@@ -101,6 +101,8 @@ type Result struct {
 	// StartCatchUp and LateCatchUp are the times that a watch of pods from the past took to catch
 	// up, or else to receive its last event. They are 0 when the watch has ended or got no event.
 	StartCatchUp, LateCatchUp time.Duration
+	// StartBacklogInLag is true when a watch of the started API server was still behind at the last write.
+	StartBacklogInLag bool
 }
 
 // EndedWatches is the number of watches that the server has ended.
@@ -149,6 +151,9 @@ func (r *Result) noteCatchUp(h, steady *history) int {
 	at := h.events[len(h.events)-1]
 	if ok {
 		at = h.events[index]
+	}
+	if !ok && h.owner != lateWatcher {
+		r.StartBacklogInLag = true
 	}
 	if h.owner == lateWatcher {
 		r.LateCatchUp = at.arrived - h.opened
