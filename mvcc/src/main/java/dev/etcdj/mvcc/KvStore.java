@@ -466,15 +466,20 @@ public final class KvStore implements AutoCloseable {
 
   /// Wire-form value of `key` at `revision`, or null (also when compacted): prev_kv of watch
   /// events. Any thread.
-  public byte @Nullable [] valueAt(ByteString key, long revision) {
+  public byte @Nullable [] valueAt(ByteString key, long revision, CachedValues cache) {
+    byte[] bytes = key.toByteArray();
     Found found =
         read(
             txn -> {
               IndexEntry entry = new IndexEntry();
               boolean exists =
-                  revision >= txn.compacted()
-                      && txn.index().find(key.toByteArray(), revision, entry);
-              return new Found(exists ? txn.value(entry.modMain(), entry.modSub()) : null);
+                  revision >= txn.compacted() && txn.index().find(bytes, revision, entry);
+              if (!exists) {
+                return new Found(null);
+              }
+              byte[] cached = cache.find(bytes, entry.modMain(), entry.modSub());
+              return new Found(
+                  cached != null ? cached : txn.value(entry.modMain(), entry.modSub()));
             });
     return found.value;
   }

@@ -190,7 +190,7 @@ class StoreModelTest {
     Row seen = model.state(at == 0 ? model.revision : at).get(key);
     assertArrayEquals(
         seen == null ? null : seen.wire(),
-        fixture.store.valueAt(key, at == 0 ? model.revision : at));
+        fixture.store.valueAt(key, at == 0 ? model.revision : at, (_, _, _) -> null));
   }
 
   private void compareRange(ByteString key, ByteString end, long at, int limit) {

@@ -1,6 +1,7 @@
 package dev.etcdj.mvcc.watch;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.mvcc.CachedValues;
 import dev.etcdj.mvcc.StoreEvent;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,10 +14,15 @@ import org.jspecify.annotations.Nullable;
 /// replaced. Thread-safe.
 final class HistorySource implements WatchEvent.Values {
   private final ReadWriteLock use = new ReentrantReadWriteLock();
+  private final CachedValues cached;
 
   /// Written under the exclusive lock. Volatile for the streams, which read the compacted revision
   /// without a lock.
   private volatile @Nullable WatchableStore current;
+
+  HistorySource(CachedValues cached) {
+    this.cached = cached;
+  }
 
   /// Runs `replacement` while nobody reads. What it returns is read from then on.
   WatchableStore replace(Supplier<WatchableStore> replacement) {
@@ -48,7 +54,7 @@ final class HistorySource implements WatchEvent.Values {
   public byte @Nullable [] valueAt(ByteString key, long revision) {
     use.readLock().lock();
     try {
-      return attached().valueAt(key, revision);
+      return attached().valueAt(key, revision, cached);
     } finally {
       use.readLock().unlock();
     }

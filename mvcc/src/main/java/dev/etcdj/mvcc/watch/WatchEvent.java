@@ -77,6 +77,11 @@ final class WatchEvent {
     return UnsafeByteOperations.unsafeWrap(ByteBuffer.wrap(keyHolder, keyFrom, keyLength));
   }
 
+  /// The stored value, read only.
+  byte[] keyValue() {
+    return keyValue;
+  }
+
   boolean isDelete() {
     return delete;
   }

@@ -44,7 +44,7 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
   final LongSupplier nanoClock;
   final Runnable wakeSync;
   final SyncedGroup group;
-  final HistorySource history = new HistorySource();
+  final HistorySource history;
   final HistoryCache cache;
   final HistoryRequests requests;
   final HistoryLoader loader;
@@ -66,6 +66,7 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
     this.group =
         new SyncedGroup(new RecentEvents(options.ringRevisions(), options.ringBytes()), nanoClock);
     this.cache = new HistoryCache(options.ringBytes());
+    this.history = new HistorySource(new EventValues(group.recent, cache));
     this.requests = new HistoryRequests(wakeSync);
     this.loader = new HistoryLoader(group, history, requests, cache, options, nanoClock);
     this.timers = new ProgressTimers(wakeSync);

@@ -1,6 +1,7 @@
 package dev.etcdj.mvcc.watch;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.mvcc.CachedValues;
 import dev.etcdj.mvcc.KvStore;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +16,7 @@ interface WatchableStore {
   void scan(long from, long to, KvStore.HistoryVisitor visitor);
 
   /// Wire-form value of `key` at `revision`, null when absent or compacted.
-  byte @Nullable [] valueAt(ByteString key, long revision);
+  byte @Nullable [] valueAt(ByteString key, long revision, CachedValues cache);
 
   static WatchableStore of(KvStore store) {
     return new WatchableStore() {
@@ -35,8 +36,8 @@ interface WatchableStore {
       }
 
       @Override
-      public byte @Nullable [] valueAt(ByteString key, long revision) {
-        return store.valueAt(key, revision);
+      public byte @Nullable [] valueAt(ByteString key, long revision, CachedValues cache) {
+        return store.valueAt(key, revision, cache);
       }
     };
   }

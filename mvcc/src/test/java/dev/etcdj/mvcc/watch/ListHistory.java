@@ -1,6 +1,7 @@
 package dev.etcdj.mvcc.watch;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.mvcc.CachedValues;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.Revision;
 import dev.etcdj.mvcc.StoreEvent;
@@ -166,7 +167,7 @@ final class ListHistory implements WatchableStore {
   }
 
   @Override
-  public synchronized byte[] valueAt(ByteString key, long at) {
+  public synchronized byte[] valueAt(ByteString key, long at, CachedValues cache) {
     lookups++;
     var versions = byKey.get(key);
     if (at < compacted || versions == null) {

@@ -1,15 +1,19 @@
 package dev.etcdj.mvcc.watch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.mvcc.CachedValues;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.LeaseAttachments;
 import dev.etcdj.mvcc.WriteTxn;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.mvcc.backend.WriteBatch;
+import dev.etcdj.mvcc.schema.WireKeyValue;
 import dev.etcdj.mvcc.txn.TxnOp;
 import java.util.ArrayList;
 import java.util.List;
@@ -140,6 +144,21 @@ class WatchOverStoreTest {
     compact(3);
     stream.create(Rig.key("a").from(3).prevKv(true).spec());
     assertEquals(List.of("created 1 @4", "events 1 @4 a=2#3 a=3#4<2#3>"), read());
+  }
+
+  @Test
+  void thePreviousValueComesFromTheCacheUntilItIsCompacted() {
+    put("a", "1");
+    put("b", "1");
+    put("a", "2");
+    ByteString key = ByteString.copyFromUtf8("a");
+    byte[] cached = {42};
+    CachedValues cache = (_, main, sub) -> main == 2 && sub == 0 ? cached : null;
+
+    assertSame(cached, store.valueAt(key, 3, cache));
+    assertEquals("2", WireKeyValue.parse(store.valueAt(key, 4, cache)).value().toStringUtf8());
+    compact(4);
+    assertNull(store.valueAt(key, 3, cache));
   }
 
   private static List<String> sorted(List<String> texts) {
