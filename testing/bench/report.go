@@ -119,14 +119,18 @@ func Report(w io.Writer, rows []*Row, sides []Side, markdown bool) {
 	common, special := &table{}, &table{}
 	common.add("case", "server", "ops/s", "p50 ms", "p99 ms", "p99.9 ms", "CPU µs/op", "RSS MiB", "syncs/op",
 		"sleeps/op", "errors", "ops per CPU-s", "p99", "verdict")
-	special.add("case", "figure", theirs, us, "factor", "wanted", "verdict")
+	heading := []string{"case", "figure"}
+	for _, side := range sides {
+		heading = append(heading, side.Name)
+	}
+	special.add(append(heading, "factor", "wanted", "verdict")...)
 	for _, row := range rows {
 		for _, side := range sides {
 			if r := row.Sides[side.Name]; r != nil && r.Sum.Ops > 0 {
 				common.add(append(commonCells(row, side.Name, r), ratios(row, side.Name)...)...)
 			}
 		}
-		specialRows(special, row)
+		specialRows(special, row, sides)
 	}
 	if len(common.rows) > 1 {
 		common.print(w, markdown)
@@ -180,15 +184,15 @@ func ratios(row *Row, side string) []string {
 	return []string{fmt.Sprintf("%.2fx", factor), fmt.Sprintf("%.2fx", p99), verdict}
 }
 
-func specialRows(t *table, row *Row) {
-	for _, e := range row.extras([]Side{{Name: theirs}, {Name: us}}) {
+func specialRows(t *table, row *Row, sides []Side) {
+	for _, e := range row.extras(sides) {
 		cells := []string{row.Case.About, e.Name + ", " + e.Unit}
 		values := map[string]float64{}
-		for _, side := range []string{theirs, us} {
+		for _, side := range sides {
 			cell := ""
-			if r := row.Sides[side]; r != nil {
+			if r := row.Sides[side.Name]; r != nil {
 				if v, ok := r.Extra(e.Name); ok {
-					values[side], cell = v, short(v)
+					values[side.Name], cell = v, short(v)
 				}
 			}
 			cells = append(cells, cell)
@@ -200,7 +204,7 @@ func specialRows(t *table, row *Row) {
 		wanted := row.Case.Wanted[e.Name]
 		verdict := ""
 		switch {
-		case wanted.Max == 0 || row.Sides[us] == nil:
+		case wanted.Max == 0 || row.Sides[us] == nil || wanted.ByTheir && row.Sides[theirs] == nil:
 		case wanted.Met(values[us], values[theirs]):
 			verdict = "met"
 		default:
