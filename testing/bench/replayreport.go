@@ -131,6 +131,7 @@ func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string]
 	measured("write p99, ms", played.writeP99)
 	measured("watch lag p50, ms", func(p played) float64 { return millisOrNever(p.Lag, p.Lag.P50) })
 	measured("watch lag p99, ms", played.lagP99)
+	measured("watch lag after the write was sent p99, ms", func(p played) float64 { return millisOrNever(p.Lag, p.LagAfterSending.P99) })
 	measured("watch lag after the write's response p99, ms", func(p played) float64 { return millisOrNever(p.Lag, p.LagAfterResponse.P99) })
 	counted("watch events delivered", func(p played) int { return p.DeliveredEvents })
 	counted("watch events missing", func(p played) int { return p.ExpectedEvents - p.DeliveredEvents })

@@ -30,14 +30,17 @@ func (c change) after() version {
 	return version{c.revision, c.checksum}
 }
 
+// timing says when a write was due, when etcd's client got it, and when it ended.
+type timing struct{ due, sent, answered time.Duration }
+
 type write struct {
 	change
-	due, answered time.Duration
+	timing
 }
 
 type failedWrite struct {
-	due, answered time.Duration
-	refused       bool
+	timing
+	refused bool
 }
 
 // ledger has all writes of one kind.
@@ -47,15 +50,15 @@ type ledger struct {
 	failed       map[change]failedWrite // by the change without its revision
 }
 
-func (l *ledger) record(c change, due, answered time.Duration, err error) {
+func (l *ledger) record(c change, t timing, err error) {
 	switch {
 	case err != nil:
 		if l.failed == nil {
 			l.failed = map[change]failedWrite{}
 		}
-		l.failed[c] = failedWrite{due, answered, isRefusal(err)}
+		l.failed[c] = failedWrite{t, isRefusal(err)}
 	case c.revision > 0:
-		l.acknowledged = append(l.acknowledged, write{c, due, answered})
+		l.acknowledged = append(l.acknowledged, write{c, t})
 	}
 }
 
@@ -140,7 +143,7 @@ func (l *ledger) settle(histories []*history, faults *Faults) committed {
 				continue
 			}
 			delete(l.failed, sent)
-			applied = append(applied, write{e.change, failed.due, failed.answered})
+			applied = append(applied, write{e.change, failed.timing})
 			if failed.refused {
 				faults.add(appliedRefusal, fmt.Sprintf("revision %d of %s", e.revision, prefixes[h.kind]))
 			}
@@ -237,15 +240,17 @@ func (h *history) caughtUp(steady *history) (index int, ok bool) {
 	return 0, false
 }
 
-// lags has the delay of each event since its write was due, and since its writer got the response.
-// The second shows a watch that falls behind even while an overloaded server makes writers wait.
-type lags struct{ sinceDue, sinceResponse []time.Duration }
+// lags has the delay of each event since its write was due, was sent, and got its response. The
+// second leaves out the wait in the generator. The third shows a watch that falls behind even while
+// an overloaded server makes writers wait.
+type lags struct{ sinceDue, sinceSent, sinceResponse []time.Duration }
 
 // add takes the events from the index on that arrived after the warm-up.
 func (l *lags) add(c committed, h *history, from int, warmup time.Duration) {
 	for _, e := range h.events[from:] {
 		if i, known := c.find(e.revision); known && e.arrived >= warmup {
 			l.sinceDue = append(l.sinceDue, e.arrived-max(c[i].due, h.opened))
+			l.sinceSent = append(l.sinceSent, e.arrived-max(c[i].sent, h.opened))
 			l.sinceResponse = append(l.sinceResponse, max(0, e.arrived-max(c[i].answered, h.opened)))
 		}
 	}

@@ -21,7 +21,7 @@ func kv(key, value string, revision int64) *mvccpb.KeyValue {
 }
 
 // script is a run of five writes to pods. The store has a=old at revision 10, and revision 13
-// belongs to another kind. Write n is due after n seconds.
+// belongs to another kind. Write n is due after n seconds, and is sent 9 ms later.
 type script struct {
 	errors    [5]error          // what the writers got
 	events    []*clientv3.Event // what the second of two watches got; nil is a progress notification for revision 14
@@ -52,7 +52,8 @@ func (s *script) evaluate() *Result {
 		if s.errors[n] == nil {
 			c.revision = e.Kv.ModRevision
 		}
-		r.ledgers[pods].record(c, time.Duration(n)*time.Second, time.Duration(n)*time.Second+s.latency, s.errors[n])
+		due := time.Duration(n) * time.Second
+		r.ledgers[pods].record(c, timing{due, due + 9*time.Millisecond, due + s.latency}, s.errors[n])
 		r.result.Writes.note(s.errors[n])
 		r.latencies = append(r.latencies, s.latency)
 	}
@@ -110,6 +111,9 @@ func TestCorrectRunIsCarried(t *testing.T) {
 	r := correctScript().evaluate()
 	if len(r.Verdict()) > 0 || r.ExpectedEvents != 10 || r.DeliveredEvents != 10 || r.Lag.P99 != 499*time.Millisecond {
 		t.Errorf("verdict %q, %d of %d events, lag %v", problems(r.Verdict()), r.DeliveredEvents, r.ExpectedEvents, r.Lag.P99)
+	}
+	if got := r.LagAfterSending.P99; got != 490*time.Millisecond {
+		t.Errorf("lag after sending %v", got)
 	}
 	if got := r.LagAfterResponse.P99; got != 400*time.Millisecond {
 		t.Errorf("lag after the response %v", got)

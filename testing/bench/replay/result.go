@@ -92,8 +92,8 @@ type Result struct {
 
 	ExpectedEvents, DeliveredEvents int
 	// The lags leave out the late watcher, and the backlog of a started API server that has caught up.
-	Lag, LagAfterResponse Percentiles
-	Faults                Faults
+	Lag, LagAfterSending, LagAfterResponse Percentiles
+	Faults                                 Faults
 
 	ListBytes         int64
 	ListTime          time.Duration // 0 when a list has failed
@@ -142,6 +142,7 @@ func (r *run) evaluate(last int64) {
 		result.ListTime = 0
 	}
 	result.Lag, result.LagAfterResponse = percentiles(lags.sinceDue), percentiles(lags.sinceResponse)
+	result.LagAfterSending = percentiles(lags.sinceSent)
 	result.WriteLatency = percentiles(r.latencies)
 }
 

@@ -208,6 +208,7 @@ func (r *run) write(ctx context.Context, q request, value []byte) {
 		r.noteDelete(o.key)
 	}
 	var err error
+	sent := r.now()
 	c.revision, err = commit(ctx, q, value)
 	c.prev = o.stored
 	latency := r.now() - q.due
@@ -221,7 +222,7 @@ func (r *run) write(ctx context.Context, q request, value []byte) {
 		r.recordOutcome(o.key, c, err)
 	}
 	if o.kind < watchedKinds {
-		r.ledgers[o.kind].record(c, q.due, q.due+latency, err)
+		r.ledgers[o.kind].record(c, timing{q.due, sent, q.due + latency}, err)
 	} else if err == nil {
 		r.eventsCreated++
 	}
