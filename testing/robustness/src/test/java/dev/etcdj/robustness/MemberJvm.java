@@ -1,7 +1,14 @@
 package dev.etcdj.robustness;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +33,31 @@ final class MemberJvm {
 
   private static List<String> command() {
     Path cache = Path.of("target", "member.aot").toAbsolutePath();
-    return java(train(cache) ? "-XX:AOTCache=" + cache : "-Xshare:auto", "Main");
+    return java(prepare(cache) ? "-XX:AOTCache=" + cache : "-Xshare:auto", "Main");
+  }
+
+  /// Test JVMs share the cache until a jar or an option changes. They may run at the same time.
+  private static boolean prepare(Path cache) {
+    Path keyFile = Path.of(cache + ".key");
+    String key =
+        java("", "Main")
+            + " "
+            + Runtime.version()
+            + classPath().stream().map(entry -> new File(entry).lastModified()).toList();
+    try (FileChannel lockFile = FileChannel.open(Path.of(cache + ".lock"), CREATE, WRITE);
+        FileLock _ = lockFile.lock()) {
+      if (Files.exists(cache) && Files.exists(keyFile) && Files.readString(keyFile).equals(key)) {
+        return true;
+      }
+      Files.deleteIfExists(keyFile);
+      if (!train(cache)) {
+        return false;
+      }
+      Files.writeString(keyFile, key);
+      return true;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /// Fails where the modules are not packaged: a cache is made of jars.
@@ -44,15 +75,19 @@ final class MemberJvm {
     }
   }
 
-  private static List<String> java(String cache, String main) {
+  private static List<String> classPath() {
     List<String> classPath =
         new ArrayList<>(List.of(System.getProperty("java.class.path").split(":")));
     classPath.removeIf(entry -> Path.of(entry).startsWith(Path.of("").toAbsolutePath()));
+    return classPath;
+  }
+
+  private static List<String> java(String cache, String main) {
     List<String> java = new ArrayList<>();
     java.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     java.addAll(JVM_ACCESS);
     java.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m", "-ea"));
-    java.addAll(List.of(cache, "-Xlog:disable", "-cp", String.join(":", classPath)));
+    java.addAll(List.of(cache, "-Xlog:disable", "-cp", String.join(":", classPath())));
     java.add("dev.etcdj.server.main." + main);
     return List.copyOf(java);
   }
