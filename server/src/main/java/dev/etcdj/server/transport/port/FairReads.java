@@ -30,8 +30,10 @@ final class FairReads extends ChannelDuplexHandler {
   private static final int FRAMES_PER_PIECE = 32;
 
   /// Long frames end a piece too. A watch that is behind sends a limited amount per turn of the
-  /// loop, so a turn that read megabytes of requests would starve it.
-  static final int BYTES_PER_PIECE = 32 << 10;
+  /// loop, so a turn that read megabytes of requests would starve it. A piece holds as many
+  /// requests of 10 KB as small ones, or Kubernetes' pods would queue in the socket of a busy loop,
+  /// where admission cannot refuse them.
+  static final int BYTES_PER_PIECE = 160 << 10;
 
   private static final long NANOS_PER_TURN = 1_000_000;
   private static final long GOODBYE_MILLIS = 1_000;

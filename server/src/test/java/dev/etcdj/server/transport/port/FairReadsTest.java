@@ -128,6 +128,22 @@ class FairReadsTest {
     channel.close();
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1_000, 10_000})
+  void aTurnReadsAsManyPodsAsSmallRequests(int length) {
+    channel.writeInbound(Unpooled.wrappedBuffer(traffic(new Random(1), 0)));
+    for (int i = 0; i < 100; i++) {
+      int stream = 2 * i + 1;
+      ByteBuf request = Unpooled.buffer();
+      request.writeMedium(1).writeByte(Http2FrameTypes.HEADERS).writeByte(0).writeInt(stream);
+      request.writeZero(1);
+      request.writeMedium(length).writeByte(Http2FrameTypes.DATA).writeByte(0).writeInt(stream);
+      channel.pipeline().fireChannelRead(request.writeZero(length));
+    }
+    assertEquals(32, handedOn.size() / length);
+    channel.close();
+  }
+
   @Test
   void whoDoesNotReadIsNotRead() {
     channel.writeInbound(Unpooled.wrappedBuffer(traffic(new Random(1), 10)));
