@@ -166,9 +166,9 @@ build() {
 # That code is for the CPU that made the cache, and crashes with SIGILL on an older one (JDK-8388703).
 portable_aot=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:-AOTStubCaching)
 
-# with_aot_cache MODULE NAME MAIN ARGUMENT…: adds to the array `flags` the one that makes the JVM
+# with_aot_cache MODULE NAME [OPTION…] MAIN ARGUMENT…: adds to the array `flags` the one that makes the JVM
 # start from the ahead-of-time cache NAME. Where no cache fits, one is made by running MAIN with
-# the flags so far (a training run). It is made under another name and then renamed, so that nobody
+# the flags so far and each OPTION (a training run). It is made under another name and then renamed, so that nobody
 # sees half a file; where it cannot be made, an empty file keeps runs of the next hour from trying.
 # Concurrent launchers make it once. $JDK is the JDK's home.
 # A training run that does not come to an end is ended: nobody waits for ever for a faster start.

@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -21,9 +22,14 @@ final class ServerAotTraining {
 
   private ServerAotTraining() {}
 
+  /// @param arguments the seconds of [KubernetesTraining], or nothing to leave it out
   public static void main(String[] arguments) throws Exception {
     Path folder = Files.createTempDirectory("etcd-j-aot-training");
     try {
+      // This comes first, because a method's profile stops changing once C2 has compiled it.
+      if (arguments.length > 0) {
+        KubernetesTraining.run(folder, Duration.ofSeconds(Long.parseLong(arguments[0])));
+      }
       train(folder);
     } finally {
       try (Stream<Path> files = Files.walk(folder)) {
@@ -53,6 +59,7 @@ final class ServerAotTraining {
         EtcdServer.builder().dataDir(folder.resolve("cluster")).startCluster(MEMBERS)) {
       Process clients =
           startClients(
+              TrainingLoad.class,
               Stream.concat(
                   Stream.of(folder.toString(), client, secure), cluster.endpoints().stream()));
       var _ = clients.inputReader().lines().anyMatch(TrainingLoad.CERTIFIED::equals);
@@ -71,7 +78,7 @@ final class ServerAotTraining {
     }
   }
 
-  private static Process startClients(Stream<String> arguments) throws IOException {
+  static Process startClients(Class<?> main, Stream<String> arguments) throws IOException {
     Stream<String> java =
         Stream.of(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -79,13 +86,13 @@ final class ServerAotTraining {
             "-XX:+UseSerialGC",
             "-cp",
             System.getProperty("java.class.path"),
-            TrainingLoad.class.getName());
+            main.getName());
     return new ProcessBuilder(Stream.concat(java, arguments).toList())
         .redirectError(ProcessBuilder.Redirect.INHERIT)
         .start();
   }
 
-  private static ServerSocket bindAnyPort() throws IOException {
+  static ServerSocket bindAnyPort() throws IOException {
     return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
   }
 }

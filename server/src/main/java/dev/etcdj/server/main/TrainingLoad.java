@@ -55,7 +55,7 @@ final class TrainingLoad {
   static final String LOADED = "loaded";
 
   private static final int IN_FLIGHT = 64;
-  private static final int ROUNDS = 5;
+  private static final int ROUNDS = 3;
   private static final int KEYS = 2_000;
   private static final int WATCHERS = 100;
   private static final long LEASE = 7;
@@ -80,11 +80,7 @@ final class TrainingLoad {
   /// @param arguments the folder for a certificate; the URLs of a lone member, plain and with TLS;
   ///     those of the members of a cluster
   public static void main(String[] arguments) throws Exception {
-    ProcessHandle.current()
-        .parent()
-        .ifPresent(trainee -> trainee.onExit().thenRun(() -> System.exit(1)));
-    SelfSigned.ensure(Path.of(arguments[0]), List.of("127.0.0.1"), 1, Instant.now());
-    System.out.println(CERTIFIED);
+    prepare(Path.of(arguments[0]));
     String[] urls = Arrays.copyOfRange(arguments, 1, arguments.length);
     new TrainingLoad(urls[0]).useEverything();
     new TrainingLoad(urls[1]).putAndGet(IN_FLIGHT);
@@ -115,6 +111,15 @@ final class TrainingLoad {
     System.out.println(LOADED);
     var _ = System.in.read();
     System.exit(0);
+  }
+
+  /// Makes this process exit with its parent, and writes the members' certificate into `folder`.
+  static void prepare(Path folder) throws IOException {
+    ProcessHandle.current()
+        .parent()
+        .ifPresent(trainee -> trainee.onExit().thenRun(() -> System.exit(1)));
+    SelfSigned.ensure(folder, List.of("127.0.0.1"), 1, Instant.now());
+    System.out.println(CERTIFIED);
   }
 
   /// Its connection stays open, so that a member that ends has one to close.
@@ -243,7 +248,7 @@ final class TrainingLoad {
     free.acquire(IN_FLIGHT);
   }
 
-  private static final class Ignore<T> implements StreamObserver<T> {
+  static final class Ignore<T> implements StreamObserver<T> {
     @Override
     public void onNext(T message) {}
 
