@@ -13,8 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /// Runs reads of large ranges off the event loops. The reading thread also writes the response into
-/// the transport's buffers, so no loop stalls, and the read transaction is closed before the client
-/// has received a byte.
+/// the transport's buffers, so no loop stalls, and the read transaction never waits for the client.
 ///
 /// A read reserves a quarter of its [ResponseMemory] until it knows the size of its response. If
 /// that size does not fit, the read closes its transaction and runs again when there is room.

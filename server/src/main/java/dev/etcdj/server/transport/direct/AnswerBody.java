@@ -16,6 +16,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// An encoded answer behind gRPC's prefix. One thread at a time.
 abstract sealed class AnswerBody extends OutputStream {
@@ -29,11 +31,13 @@ abstract sealed class AnswerBody extends OutputStream {
   }
 
   /// @param message knows its length and can be drained, as all of protobuf's and ours
-  static AnswerBody of(InputStream message, ByteBufAllocator allocator) {
+  /// @param sink if not null, it takes each buffer but the last as soon as that is full
+  static AnswerBody of(
+      InputStream message, ByteBufAllocator allocator, @Nullable Consumer<ByteBuf> sink) {
     try (message) {
       int bytes = message.available();
       AnswerBody body =
-          bytes <= Framed.MAX_BYTES ? new Framed(bytes) : new Pieces(bytes, allocator);
+          bytes <= Framed.MAX_BYTES ? new Framed(bytes) : new Pieces(bytes, allocator, sink);
       try {
         body.write(putInt(new byte[PREFIX_BYTES], 1, bytes));
         ((Drainable) message).drainTo(body);
@@ -153,18 +157,25 @@ abstract sealed class AnswerBody extends OutputStream {
 
     private final ByteBufAllocator allocator;
     private final List<ByteBuf> pieces = new ArrayList<>();
+    private final @Nullable Consumer<ByteBuf> sink;
     private ByteBuf last = Unpooled.EMPTY_BUFFER;
+    private int allocatedBytes;
 
-    Pieces(int messageBytes, ByteBufAllocator allocator) {
+    Pieces(int messageBytes, ByteBufAllocator allocator, @Nullable Consumer<ByteBuf> sink) {
       super(messageBytes);
       this.allocator = allocator;
+      this.sink = sink;
     }
 
     @Override
     public void write(byte[] bytes, int from, int length) {
       for (int done = 0; done < length; ) {
         if (!last.isWritable()) {
-          int size = Math.min(PIECE_BYTES, dataBytes() - pieces.size() * PIECE_BYTES);
+          if (sink != null && !pieces.isEmpty()) {
+            sink.accept(pieces.removeLast());
+          }
+          int size = Math.min(PIECE_BYTES, dataBytes() - allocatedBytes);
+          allocatedBytes += size;
           last = allocator.directBuffer(size, size);
           pieces.add(last);
         }

@@ -99,7 +99,7 @@ final class AnswerWriter implements Runnable {
   /// @return done when the last frame has reached the socket
   ChannelFuture write(Http2Stream stream, @Nullable AnswerBody body, Status status) {
     if (body == null) {
-      return writeHeaders(stream, RawMetadata.trailers(status).add(HEADERS), true);
+      return writeStatus(stream, status);
     }
     if (status.isOk() && body instanceof AnswerBody.Framed whole && takeWindow(stream, whole)) {
       if (codecIsDue) {
@@ -109,9 +109,22 @@ final class AnswerWriter implements Runnable {
       codec.closeStreamLocal(stream.headersSent(false), written);
       return written.addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
     }
-    var _ = writeHeaders(stream, HEADERS, false);
+    writeHeadersOnce(stream);
     var _ = writeData(stream, body);
     return writeHeaders(stream, RawMetadata.trailers(status), true);
+  }
+
+  /// Sends the next bytes of a unary response. [#write] sends the rest.
+  void writePart(Http2Stream stream, ByteBuf part) {
+    writeHeadersOnce(stream);
+    var _ = writeData(stream, part);
+    flushSoon();
+  }
+
+  private void writeHeadersOnce(Http2Stream stream) {
+    if (!stream.isHeadersSent()) {
+      var _ = writeHeaders(stream, HEADERS, false);
+    }
   }
 
   /// Begins the answer of a stream.
@@ -141,6 +154,10 @@ final class AnswerWriter implements Runnable {
   /// @return done when the status has reached the socket
   ChannelFuture close(Http2Stream stream, Status status) {
     flushSoon();
+    return writeStatus(stream, status);
+  }
+
+  private ChannelFuture writeStatus(Http2Stream stream, Status status) {
     Http2Headers trailers = RawMetadata.trailers(status);
     return writeHeaders(stream, stream.isHeadersSent() ? trailers : trailers.add(HEADERS), true);
   }
@@ -159,9 +176,13 @@ final class AnswerWriter implements Runnable {
   private ChannelFuture writeData(Http2Stream stream, AnswerBody body) {
     ChannelFuture last = context.newSucceededFuture();
     for (ByteBuf data : body.data()) {
-      last = codec.encoder().writeData(context, stream.id(), data, 0, false, context.newPromise());
+      last = writeData(stream, data);
     }
     return last;
+  }
+
+  private ChannelFuture writeData(Http2Stream stream, ByteBuf data) {
+    return codec.encoder().writeData(context, stream.id(), data, 0, false, context.newPromise());
   }
 
   /// Whether the body can be sent now, without passing others that wait for the window.

@@ -11,6 +11,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufInputStream;
 import io.netty.channel.ChannelFuture;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -99,14 +100,17 @@ abstract sealed class DirectCall<Q, R> extends ServerCall<Q, R>
   }
 
   /// Null when there is no memory for it; the call is closed then.
-  final @Nullable AnswerBody encode(R message) {
+  ///
+  /// @param sink see [AnswerBody#of]
+  final @Nullable AnswerBody encode(R message, @Nullable Consumer<ByteBuf> sink) {
     try {
       AnswerBody body =
-          AnswerBody.of(getMethodDescriptor().streamResponse(message), answers.allocator());
+          AnswerBody.of(getMethodDescriptor().streamResponse(message), answers.allocator(), sink);
       tracer.outboundMessage(0);
       tracer.outboundWireSize(body.messageBytes());
       return body;
     } catch (OutOfMemoryError noBuffers) {
+      LOG.atError().addKeyValue("error", noBuffers.getMessage()).log("no memory for a response");
       finish(Status.INTERNAL.withDescription("no memory for the response"));
       return null;
     }
@@ -124,11 +128,15 @@ abstract sealed class DirectCall<Q, R> extends ServerCall<Q, R>
   /// The port has reset the stream. A response that is on its way holds its memory until the stream
   /// closes.
   final void aborted(Status why) {
-    if (sent == null) {
-      end(why, false);
-    } else {
+    if (isSendingResponse()) {
       abortedWith = why;
+    } else {
+      end(why, false);
     }
+  }
+
+  boolean isSendingResponse() {
+    return sent != null;
   }
 
   /// The status has reached the socket, or never will.

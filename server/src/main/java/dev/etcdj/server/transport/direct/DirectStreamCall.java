@@ -155,7 +155,7 @@ final class DirectStreamCall<Q, R> extends DirectCall<Q, R> {
 
   @Override
   public void sendMessage(R message) {
-    AnswerBody body = isWritable() ? encode(message) : null;
+    AnswerBody body = isWritable() ? encode(message, null) : null;
     ChannelFuture waiting = body == null ? null : answers.writeMessage(stream, body);
     if (waiting != null) {
       waitingAnswers++;

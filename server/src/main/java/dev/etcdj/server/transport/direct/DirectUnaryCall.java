@@ -10,7 +10,8 @@ import io.netty.handler.codec.http2.Http2Stream;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/// A unary call. Its answer leaves as a whole when the call is closed.
+/// A unary call. Its response is sent when the call is closed. If another thread encodes a large
+/// response, the event loop sends the first buffers meanwhile.
 ///
 /// One thread at a time may answer; all else is the event loop's.
 final class DirectUnaryCall<Q, R> extends DirectCall<Q, R> {
@@ -48,10 +49,33 @@ final class DirectUnaryCall<Q, R> extends DirectCall<Q, R> {
 
   @Override
   public void sendMessage(R message) {
-    AnswerBody encoded = encode(message);
+    AnswerBody encoded = encode(message, answers.loop().inEventLoop() ? null : this::sendPart);
     if (encoded != null) {
       body = encoded;
     }
+  }
+
+  /// Never waits for the client, because the caller may hold a read transaction. The caller's
+  /// reservation for the whole response bounds the buffers that queue up.
+  private void sendPart(ByteBuf part) {
+    try {
+      answers.loop().execute(() -> writePart(part));
+    } catch (RejectedExecutionException portClosed) {
+      part.release();
+    }
+  }
+
+  private void writePart(ByteBuf part) {
+    if (isWritable()) {
+      answers.writePart(stream, part);
+    } else {
+      part.release();
+    }
+  }
+
+  @Override
+  boolean isSendingResponse() {
+    return super.isSendingResponse() || stream.isHeadersSent();
   }
 
   @Override
