@@ -1,12 +1,12 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.server.backup.archive.Backup;
+import dev.etcdj.server.backup.archive.BackupPoint;
+import dev.etcdj.server.backup.archive.BackupProgress;
+import dev.etcdj.server.backup.archive.BackupVerification;
 import dev.etcdj.server.config.ByteSizes;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.durable.backup.Backup;
-import dev.etcdj.server.durable.backup.BackupPoint;
-import dev.etcdj.server.durable.backup.BackupProgress;
-import dev.etcdj.server.durable.backup.BackupVerification;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;

@@ -1,12 +1,12 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.server.backup.archive.Backup;
+import dev.etcdj.server.backup.archive.BackupPoint;
+import dev.etcdj.server.backup.archive.BackupRestore;
+import dev.etcdj.server.backup.archive.DamagedObjectException;
+import dev.etcdj.server.backup.archive.RestoreTarget;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.durable.backup.Backup;
-import dev.etcdj.server.durable.backup.BackupPoint;
-import dev.etcdj.server.durable.backup.BackupRestore;
-import dev.etcdj.server.durable.backup.DamagedObjectException;
-import dev.etcdj.server.durable.backup.RestoreTarget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.OffsetDateTime;

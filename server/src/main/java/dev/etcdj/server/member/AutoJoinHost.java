@@ -1,7 +1,7 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.server.cluster.autojoin.AutoJoin;
-import dev.etcdj.server.cluster.autojoin.WantedSize;
+import dev.etcdj.server.autojoin.AutoJoin;
+import dev.etcdj.server.autojoin.WantedSize;
 import dev.etcdj.server.cluster.peer.PeerCalls;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.AutoJoinFiles;

@@ -1,16 +1,16 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.mvcc.backend.BackendOptions;
-import dev.etcdj.server.cluster.autojoin.AutoJoin;
-import dev.etcdj.server.cluster.autojoin.Joiner.Decision;
-import dev.etcdj.server.cluster.autojoin.WantedSize;
+import dev.etcdj.server.autojoin.AutoJoin;
+import dev.etcdj.server.autojoin.Joiner.Decision;
+import dev.etcdj.server.autojoin.WantedSize;
+import dev.etcdj.server.backup.archive.FoundingRestore;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.AutoJoinFiles;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.RunningCluster;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.durable.backup.FoundingRestore;
 import dev.etcdj.server.member.RunningMember.StorageOpener;
 import dev.etcdj.server.membership.MemberIds;
 import java.io.IOException;

@@ -1,6 +1,8 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.mvcc.backend.BackendOptions;
+import dev.etcdj.server.backup.archive.Backup;
+import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.cluster.memory.MemoryBudget;
 import dev.etcdj.server.cluster.memory.MemoryShare;
 import dev.etcdj.server.config.ServerConfig;
@@ -8,8 +10,6 @@ import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.durable.backup.Backup;
-import dev.etcdj.server.durable.backup.TimelineClaim;
 import dev.etcdj.server.member.replica.StateMachine;
 import java.io.IOException;
 

@@ -1,15 +1,15 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.raft.log.Entry;
-import dev.etcdj.server.cluster.backup.BackupBuffer;
-import dev.etcdj.server.cluster.backup.BackupSnapshots;
-import dev.etcdj.server.cluster.backup.BackupSource;
-import dev.etcdj.server.cluster.backup.BackupUploader;
+import dev.etcdj.server.backup.archive.Backup;
+import dev.etcdj.server.backup.archive.BackupEntry;
+import dev.etcdj.server.backup.archive.TimelineClaim;
+import dev.etcdj.server.backup.upload.BackupBuffer;
+import dev.etcdj.server.backup.upload.BackupSnapshots;
+import dev.etcdj.server.backup.upload.BackupSource;
+import dev.etcdj.server.backup.upload.BackupUploader;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.MemberLog;
-import dev.etcdj.server.durable.backup.Backup;
-import dev.etcdj.server.durable.backup.BackupEntry;
-import dev.etcdj.server.durable.backup.TimelineClaim;
 import dev.etcdj.server.member.metrics.BackupMetrics;
 import dev.etcdj.server.statemachine.apply.ApplyLoop;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.server.cluster.autojoin.JoinMessages;
-import dev.etcdj.server.cluster.autojoin.Joiner;
-import dev.etcdj.server.cluster.autojoin.WantedSize;
+import dev.etcdj.server.autojoin.JoinMessages;
+import dev.etcdj.server.autojoin.Joiner;
+import dev.etcdj.server.autojoin.WantedSize;
 import dev.etcdj.server.cluster.peer.Dialer;
 import dev.etcdj.server.cluster.peer.PeerCalls;
 import dev.etcdj.server.cluster.peer.PeerClient;

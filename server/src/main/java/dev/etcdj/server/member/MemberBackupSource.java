@@ -1,12 +1,12 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.proto.etcdserverpb.AlarmType;
-import dev.etcdj.server.cluster.backup.BackupSource;
+import dev.etcdj.server.backup.archive.TimelineClaim;
+import dev.etcdj.server.backup.upload.BackupSource;
 import dev.etcdj.server.cluster.raftnode.RaftHandle;
 import dev.etcdj.server.cluster.raftnode.RaftView;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
-import dev.etcdj.server.durable.backup.TimelineClaim;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import dev.etcdj.server.member.replica.StateMachine;
 import dev.etcdj.server.statemachine.state.LeaseStore;

@@ -1,6 +1,6 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.server.cluster.autojoin.AutoJoin;
+import dev.etcdj.server.autojoin.AutoJoin;
 import dev.etcdj.server.config.ServerConfig;
 
 /// A member with `--auto-join` has stopped on purpose. Its owner closes it and starts it again.

@@ -1,6 +1,6 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.server.cluster.autojoin.WantedSize;
+import dev.etcdj.server.autojoin.WantedSize;
 import dev.etcdj.server.config.AutoJoinConfig;
 import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.transport.http.SizeUrl;

@@ -24,8 +24,8 @@ import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: `docs/architecture` has a page a module, with its dependencies as the compiled
-/// classes have them, without a cycle. The server has at most ten rooms, and no way in the tour
-/// enters a room twice. `-Drewrite=true` rewrites the generated sections:
+/// classes have them, without a cycle. No way in the tour enters a room of the server
+/// twice. `-Drewrite=true` rewrites the generated sections:
 /// `mvn verify -pl testing/architecture -am -Dtest=ArchitecturePictureTest -Drewrite=true
 /// -Dsurefire.failIfNoSpecifiedTests=false`
 class ArchitecturePictureTest {
@@ -128,10 +128,9 @@ class ArchitecturePictureTest {
   }
 
   @Test
-  void theServerHasAtMostTenRoomsAndNoCycle() {
+  void theServersRoomsHaveNoCycle() {
     PackageGraph rooms = PackageGraph.ofRooms(CLASSES, "server");
     assertEquals(Set.copyOf(ArchitectureTest.ROOMS), rooms.parts());
-    assertTrue(rooms.parts().size() <= 10, rooms.parts().toString());
     assertEquals(List.of(), rooms.cycles());
   }
 

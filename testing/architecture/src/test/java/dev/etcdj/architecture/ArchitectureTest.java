@@ -30,6 +30,8 @@ class ArchitectureTest {
           "transport",
           "cluster",
           "api",
+          "backup",
+          "autojoin",
           "member",
           "embed",
           "main");
@@ -52,7 +54,7 @@ class ArchitectureTest {
     "dev.etcdj.mvcc.bbolt..",
     "dev.etcdj.server.durable",
     "dev.etcdj.server.transport.keys..",
-    "dev.etcdj.server.durable.backup..",
+    "dev.etcdj.server.backup.archive..",
     "dev.etcdj.server.durable.convert..",
     "dev.etcdj.server.durable.snapshot..",
     "dev.etcdj.server.main..",

@@ -1,6 +1,6 @@
 package dev.etcdj.simulation.autojoin;
 
-import dev.etcdj.server.cluster.autojoin.WantedSize;
+import dev.etcdj.server.autojoin.WantedSize;
 import dev.etcdj.server.member.replica.Limits;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.simulation.check.Broken;

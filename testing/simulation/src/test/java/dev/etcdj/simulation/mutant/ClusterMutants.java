@@ -12,7 +12,7 @@ final class ClusterMutants {
   private static final String COUNTED = "tally.result(raft.members().quorum())";
   private static final String PROMOTABLE = "return raft.members().isVoter(id) &&";
 
-  private static final String JOINER = SERVER + "cluster/autojoin/Joiner.java";
+  private static final String JOINER = SERVER + "autojoin/Joiner.java";
 
   static final List<Mutant> ALL =
       List.of(

@@ -1,0 +1,168 @@
+package dev.etcdj.server.autojoin;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.etcdj.server.autojoin.JoinMessages.ClusterView;
+import dev.etcdj.server.autojoin.JoinMessages.Position;
+import dev.etcdj.server.autojoin.JoinMessages.Request;
+import dev.etcdj.server.autojoin.JoinMessages.Status;
+import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.cluster.peer.PeerServer;
+import dev.etcdj.server.cluster.propose.Connections;
+import dev.etcdj.server.cluster.propose.Proposer;
+import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.cluster.raftnode.RaftHandle;
+import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.membership.Member;
+import dev.etcdj.server.membership.Membership;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/// Runs auto-join on a member with data: it responds to empty members, keeps the wanted size up to
+/// date, and drives [MembershipReconciler] and [ClusterMonitor]. The public methods may be called
+/// on any thread, and all state belongs to the timers' thread.
+public final class AutoJoin {
+  private static final long STEP_NANOS = 100_000_000L;
+  private static final long SIZE_PERIOD_NANOS = 1_000_000_000L;
+
+  /// The parts of the member that auto-join uses.
+  ///
+  /// @param appliedTerm the term of the last applied entry
+  public record Parts(
+      RaftHandle raft,
+      Membership membership,
+      Proposer proposer,
+      LongSupplier appliedTerm,
+      Connections connections,
+      PeerCalls calls,
+      Timers timers,
+      LongSupplier nanoClock) {
+    boolean isConnected(Member member) {
+      return member.id() == membership.self() || connections.activeSince(member.id()) != 0;
+    }
+
+    /// Moves `task` to the timers' thread.
+    void run(Runnable task) {
+      var _ = timers.after(0, task);
+    }
+  }
+
+  /// The data directory at the start of the member.
+  ///
+  /// @param joining auto-join has created it, and [Host#mayServe] was never called for it
+  /// @param emptyLog it holds no entry and no snapshot
+  public record DataState(boolean joining, boolean emptyLog) {}
+
+  /// How a member starts again.
+  public enum Restart {
+    /// Without its data.
+    EMPTY,
+    /// As it is, which closes its client ports until [Host#mayServe] is called again.
+    WITH_DATA,
+    /// As with `--force-new-cluster`, because the operator has asked for it.
+    AS_ONLY_MEMBER
+  }
+
+  /// The process around the member. It is called on the timers' thread.
+  public interface Host {
+    /// The member may open its client ports. Called at most once.
+    void mayServe();
+
+    /// Whether the operator has asked to recover the quorum. Each request is returned once.
+    boolean takeRecoveryRequest();
+
+    /// The member must stop and start again. Called at most once.
+    void restart(Restart how);
+  }
+
+  private final JoinPeers peers;
+  private final Parts parts;
+  private final WantedSize wantedSize;
+  private final MembershipReconciler reconciler;
+  private final ClusterMonitor monitor;
+
+  /// Known only on the leader, which acts on it, and on the founder, which reports it.
+  private int size = WantedSize.UNKNOWN;
+
+  private boolean readingSize;
+  private long nextReadNanos;
+
+  public AutoJoin(
+      ServerConfig config, Parts parts, WantedSize wantedSize, DataState data, Host host) {
+    this.peers = new JoinPeers(config, parts.calls(), parts.timers());
+    this.parts = parts;
+    this.wantedSize = wantedSize;
+    this.reconciler = new MembershipReconciler(config, peers, parts);
+    this.monitor = new ClusterMonitor(config, peers, parts, data, host);
+    this.nextReadNanos = parts.nanoClock().getAsLong();
+  }
+
+  /// Passes the path and the handler of each request that empty members send.
+  public void addPeerRoutes(BiConsumer<String, PeerServer.Answering> routes) {
+    routes.accept(
+        JoinMessages.STATUS_PATH,
+        (_, answer) -> parts.run(() -> answer.done(200, JoinMessages.encode(status()))));
+    routes.accept(JoinMessages.JOIN_PATH, this::serveJoin);
+  }
+
+  public void start() {
+    parts.run(
+        () -> {
+          monitor.start();
+          step();
+          var _ = parts.timers().every(STEP_NANOS, this::step);
+        });
+  }
+
+  /// Reads the wanted size and tells, on any thread, whether it excludes this member. A member that
+  /// is told to stop must then keep running until it is removed, because the removal may need its
+  /// vote.
+  public void isUnwanted(Consumer<Boolean> result) {
+    wantedSize.read(read -> result.accept(JoinPeers.isBeyond(peers.self(), read)));
+  }
+
+  private void step() {
+    if (peers.self() != JoinPeers.FOUNDER && !parts.raft().view().isLeader()) {
+      size = WantedSize.UNKNOWN;
+    } else if (!readingSize && parts.nanoClock().getAsLong() - nextReadNanos >= 0) {
+      readingSize = true;
+      wantedSize.read(read -> parts.run(() -> sizeRead(read)));
+    }
+    reconciler.reconcile(size);
+    monitor.check(size);
+  }
+
+  private void sizeRead(int read) {
+    size = read;
+    readingSize = false;
+    nextReadNanos = parts.nanoClock().getAsLong() + SIZE_PERIOD_NANOS;
+  }
+
+  private void serveJoin(byte[] body, PeerCalls.Answer answer) {
+    Request request = JoinMessages.decode(body, Request.class);
+    if (request == null) {
+      answer.done(400, "malformed request to join".getBytes(UTF_8));
+    } else {
+      parts.run(() -> reconciler.admit(request, size, answer));
+    }
+  }
+
+  private Status status() {
+    Membership membership = parts.membership();
+    RaftView view = parts.raft().view();
+    List<Position> positions =
+        membership.members().stream()
+            .map(member -> new Position(peers.indexOf(member), member.id()))
+            .filter(position -> position.index() >= 0)
+            .toList();
+    return new Status(
+        peers.sender(peers.self()),
+        membership.self(),
+        size,
+        new ClusterView(
+            membership.clusterId(), view.leader(), view.term(), view.committed(), positions));
+  }
+}

@@ -1,0 +1,63 @@
+package dev.etcdj.server.backup.archive;
+
+import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.raft.log.Entry;
+import dev.etcdj.raft.log.EntryType;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/// A committed entry in a log object.
+///
+/// ```
+/// term u64 | revision u64 | time u64 | type u8 | length u32 | data
+/// ```
+///
+/// @param revision of the store after the entry; 0 if it was applied before the member restarted
+/// @param timeMillis wall clock of the uploading member, no earlier than when it applied the entry
+public record BackupEntry(Entry entry, long revision, long timeMillis) {
+  private static final int HEAD_BYTES = 3 * Long.BYTES + 1 + Integer.BYTES;
+
+  public long index() {
+    return entry.index();
+  }
+
+  /// The encoded size.
+  public int bytes() {
+    return HEAD_BYTES + entry.data().length();
+  }
+
+  static byte[] encode(List<BackupEntry> entries) {
+    ByteBuffer out = ByteBuffer.allocate(entries.stream().mapToInt(BackupEntry::bytes).sum());
+    for (BackupEntry one : entries) {
+      out.putLong(one.entry.term()).putLong(one.revision).putLong(one.timeMillis);
+      out.put((byte) one.entry.type().number());
+      out.putInt(one.entry.data().length()).put(one.entry.data().unsafeArray());
+    }
+    return out.array();
+  }
+
+  static List<BackupEntry> decode(byte[] bytes, long firstIndex) {
+    List<BackupEntry> entries = new ArrayList<>();
+    for (ByteBuffer in = ByteBuffer.wrap(bytes); in.hasRemaining(); ) {
+      long term = in.getLong();
+      long revision = in.getLong();
+      long timeMillis = in.getLong();
+      EntryType type = type(in.get());
+      byte[] data = new byte[in.getInt()];
+      in.get(data);
+      Entry entry = new Entry(term, firstIndex + entries.size(), type, Bytes.wrap(data));
+      entries.add(new BackupEntry(entry, revision, timeMillis));
+    }
+    return entries;
+  }
+
+  private static EntryType type(int number) {
+    for (EntryType type : EntryType.values()) {
+      if (type.number() == number) {
+        return type;
+      }
+    }
+    throw new IllegalArgumentException("entry type " + number);
+  }
+}

@@ -1,0 +1,30 @@
+package dev.etcdj.server.backup.archive;
+
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Holds objects under names of the form `folder/name`. An object appears whole or not at all, and
+/// is durable when the write returns. A write that throws may have happened. Thread-safe.
+public interface ObjectStore extends AutoCloseable {
+  /// Writes the object unless the name is taken. Of two concurrent calls at most one succeeds.
+  ///
+  /// @return false if the name is taken
+  boolean create(String name, byte[] contents) throws IOException;
+
+  /// Writes or replaces the object.
+  void put(String name, byte[] contents) throws IOException;
+
+  /// Returns at most the first `maxBytes` of the object, or null if there is none.
+  byte @Nullable [] get(String name, int maxBytes) throws IOException;
+
+  /// Returns the first `limit` names in `folder` that sort after `after`, ascending and without
+  /// the folder.
+  List<String> list(String folder, String after, int limit) throws IOException;
+
+  /// Deletes the object if it exists.
+  void delete(String name) throws IOException;
+
+  @Override
+  void close();
+}

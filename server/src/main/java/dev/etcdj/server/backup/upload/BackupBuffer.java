@@ -1,0 +1,155 @@
+package dev.etcdj.server.backup.upload;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.raft.log.Entry;
+import dev.etcdj.raft.log.EntryType;
+import dev.etcdj.server.backup.archive.BackupEntry;
+import dev.etcdj.server.backup.archive.LogHeader.Fingerprint;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The applied entries that the backup may still lack. Every member keeps them, so that any member
+/// can continue the backup. At the limit the oldest entries are dropped, and the backup then needs
+/// a new snapshot. Thread-safe.
+public final class BackupBuffer {
+  /// The objects that hold an entry.
+  private static final int OVERHEAD_BYTES = 100;
+
+  private static final int MAX_OBJECT_BYTES = 4 << 20;
+
+  private final long maxBytes;
+
+  /// Invariant: contiguous by index.
+  @GuardedBy("this")
+  private final ArrayDeque<BackupEntry> entries = new ArrayDeque<>();
+
+  @GuardedBy("this")
+  private long bytes;
+
+  public BackupBuffer(long maxBytes) {
+    this.maxBytes = maxBytes;
+  }
+
+  /// The limit of the entries in one log object. An upload holds about five copies of them.
+  int logObjectBytes() {
+    return Math.clamp(maxBytes / 8, 1, MAX_OBJECT_BYTES);
+  }
+
+  /// The size of a snapshot's parts. An upload holds up to fifteen copies of one: three parts are
+  /// in flight, and the HTTP client buffers each again.
+  public int partBytes() {
+    return Math.clamp(maxBytes / 20, 1, MAX_OBJECT_BYTES);
+  }
+
+  /// Adds an entry that was applied. It ignores one that it has had.
+  public synchronized void add(BackupEntry next) {
+    BackupEntry last = entries.peekLast();
+    if (last != null && next.index() <= last.index()) {
+      return;
+    }
+    if (last != null && next.index() > last.index() + 1) {
+      // The leader's snapshot has replaced the entries between them.
+      entries.clear();
+      bytes = 0;
+    }
+    entries.add(next);
+    bytes += next.bytes() + OVERHEAD_BYTES;
+    while (bytes > maxBytes && entries.size() > 1) {
+      dropFirst();
+    }
+  }
+
+  /// Drops the entries below `index`, but never the last one.
+  synchronized void dropBefore(long index) {
+    while (entries.size() > 1 && entries.getFirst().index() < index) {
+      dropFirst();
+    }
+  }
+
+  @GuardedBy("this")
+  private void dropFirst() {
+    bytes -= entries.removeFirst().bytes() + OVERHEAD_BYTES;
+  }
+
+  /// The memory that the entries take.
+  public synchronized long bytes() {
+    return bytes;
+  }
+
+  /// Whether the entries should be uploaded without waiting for the interval.
+  synchronized boolean isFilling() {
+    return entries.size() > 1 && bytes > maxBytes / 4;
+  }
+
+  synchronized Window window() {
+    return new Window(new ArrayList<>(entries));
+  }
+
+  /// The entries at one moment.
+  record Window(List<BackupEntry> entries) {
+    /// 0 if there are no entries.
+    long lastIndex() {
+      return entries.isEmpty() ? 0 : entries.getLast().index();
+    }
+
+    boolean has(long index) {
+      return !entries.isEmpty() && entries.getFirst().index() <= index && index <= lastIndex();
+    }
+
+    BackupEntry get(long index) {
+      return entries.get((int) (index - entries.getFirst().index()));
+    }
+
+    /// Returns the entries behind `index` that fit into `maxBytes`, and at least one if any exists.
+    List<BackupEntry> after(long index, long maxBytes) {
+      List<BackupEntry> taken = new ArrayList<>();
+      long bytes = 0;
+      for (long next = index + 1; has(next); next++) {
+        bytes += get(next).bytes();
+        if (bytes > maxBytes && !taken.isEmpty()) {
+          break;
+        }
+        taken.add(get(next));
+      }
+      return taken;
+    }
+
+    /// Returns the fingerprint of the log that ends at `lastIndex`.
+    Fingerprint fingerprint(long lastIndex) {
+      for (long index = lastIndex; has(index); index--) {
+        Entry entry = get(index).entry();
+        if (entry.type() == EntryType.NORMAL && !entry.data().isEmpty()) {
+          return new Fingerprint(index, hash(index, lastIndex));
+        }
+      }
+      return Fingerprint.NONE;
+    }
+
+    /// Whether this log has `theirs` at `lastIndex`; null if it lacks the entries to tell.
+    @Nullable Boolean matches(Fingerprint theirs, long lastIndex) {
+      return has(theirs.fromIndex()) && has(lastIndex)
+          ? hash(theirs.fromIndex(), lastIndex) == theirs.hash()
+          : null;
+    }
+
+    private long hash(long fromIndex, long lastIndex) {
+      MessageDigest sha256;
+      try {
+        sha256 = MessageDigest.getInstance("SHA-256");
+      } catch (NoSuchAlgorithmException e) {
+        throw new IllegalStateException("every JVM has SHA-256", e);
+      }
+      for (long index = fromIndex; index <= lastIndex; index++) {
+        Entry entry = get(index).entry();
+        sha256.update(ByteBuffer.allocate(16).putLong(entry.term()).putLong(index).array());
+        sha256.update(entry.data().unsafeArray());
+      }
+      return ByteBuffer.wrap(sha256.digest()).getLong();
+    }
+  }
+}
