@@ -1,4 +1,4 @@
-package dev.etcdj.server.backup.archive;
+package dev.etcdj.server.backup.store;
 
 import java.io.IOException;
 import java.util.List;

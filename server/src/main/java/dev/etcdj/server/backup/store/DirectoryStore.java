@@ -1,4 +1,4 @@
-package dev.etcdj.server.backup.archive;
+package dev.etcdj.server.backup.store;
 
 import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.io.RealFileStore;

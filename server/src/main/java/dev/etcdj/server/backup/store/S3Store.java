@@ -1,4 +1,4 @@
-package dev.etcdj.server.backup.archive;
+package dev.etcdj.server.backup.store;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.server.config.BackupConfig;

@@ -1,0 +1,10 @@
+/// Gives a backup its objects, in an S3 bucket or in a directory. It knows nothing of their
+/// contents.
+///
+/// Read in this order: [ObjectStore], [ObjectStores], [DirectoryStore], `S3Store`.
+///
+/// Every call may block on the network or the disk, so no agent makes one.
+@NullMarked
+package dev.etcdj.server.backup.store;
+
+import org.jspecify.annotations.NullMarked;
