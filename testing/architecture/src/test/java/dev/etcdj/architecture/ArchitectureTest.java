@@ -55,6 +55,7 @@ class ArchitectureTest {
     "dev.etcdj.server.durable",
     "dev.etcdj.server.transport.keys..",
     "dev.etcdj.server.backup.archive..",
+    "dev.etcdj.server.backup.store..",
     "dev.etcdj.server.durable.convert..",
     "dev.etcdj.server.durable.snapshot..",
     "dev.etcdj.server.main..",

@@ -1,10 +1,11 @@
 package dev.etcdj.server.backup.archive;
 
+import dev.etcdj.server.backup.store.ObjectStore;
+import dev.etcdj.server.backup.store.ObjectStores;
 import dev.etcdj.server.config.BackupConfig;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
-import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -62,21 +63,7 @@ public final class Backup implements AutoCloseable {
   ///
   /// @throws IOException if the key file cannot be used, or the AWS SDK is needed and absent
   public static Backup open(BackupConfig config) throws IOException {
-    URI url = config.url();
-    if (url == null) {
-      throw new IOException("--backup-url is not set");
-    }
-    if (url.getScheme().equals("file")) {
-      return new Backup(new DirectoryStore(Path.of(url)), config.keyFile());
-    }
-    try {
-      return new Backup(new S3Store(url, config), config.keyFile());
-    } catch (NoClassDefFoundError e) {
-      throw new IOException(
-          "an s3:// backup needs software.amazon.awssdk:s3 and url-connection-client on the class"
-              + " path",
-          e);
-    }
+    return new Backup(ObjectStores.open(config), config.keyFile());
   }
 
   /// Returns the newest state that the backup holds, or nothing if it has no snapshot. It does not

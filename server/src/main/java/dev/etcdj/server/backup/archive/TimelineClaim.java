@@ -1,5 +1,6 @@
 package dev.etcdj.server.backup.archive;
 
+import dev.etcdj.server.backup.store.DirectoryStore;
 import dev.etcdj.server.durable.DataDir;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 /// Reads, writes and restores the objects of a continuous backup (ADR 29).
 ///
-/// Read in this order: [ObjectStore], `Envelope`, [LogHeader], [SnapshotManifest], [Backup]. A
+/// Read in this order: `Envelope`, [LogHeader], [SnapshotManifest], [Backup]. A
 /// restore is [BackupRestore] and `BackupReplay`. The package `backup.upload` decides what is
 /// uploaded, and by which member.
 ///
