@@ -27,7 +27,7 @@ type Case struct {
 	MaxCost float64
 	// Wanted bounds the case's own figures, by their names.
 	Wanted map[string]Bound
-	// Headline names the figure that a chart shows; empty for the CPU time per operation.
+	// Headline is a regular expression for the figures that a chart shows; empty for the CPU time per operation.
 	Headline string
 }
 
@@ -123,7 +123,7 @@ var cases = []Case{
 	{Name: "stalled", About: "1,000 watchers that never read", Run: stalledWatchers, Fresh: true, Wanted: map[string]Bound{
 		"RSS growth at peak": {Max: 50}, "CPU after the puts by without watchers": {Max: 1.2}}},
 	{Name: "failover", About: "the leader of three fails, in four ways", Run: failover, Fresh: true, Wanted: failoverBounds(),
-		Headline: anyPut + "SIGKILL, median"},
+		Headline: anyPut + ".*, median|puts failed .*"},
 	{Name: "idle", About: "a member without clients", Run: idle, Fresh: true, Wanted: map[string]Bound{
 		"ready after": {1.2, true}, "CPU until ready, per member": {Max: 1}, "idle CPU, per member": {Max: 0.6}}},
 	{Name: "million", About: "1 million keys (40 B key, 256 B value)", Run: million, Fresh: true, Wanted: map[string]Bound{

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 )
 
@@ -66,15 +67,19 @@ func (row *Row) extras(sides []Side) (all []Extra) {
 	return all
 }
 
-// headline is the figure that the case names, or else the CPU time per operation.
-func (row *Row) headline(sides []Side) comparison {
+// headlines are the figures that the case names, or else the CPU time per operation.
+func (row *Row) headlines(sides []Side) (all []comparison) {
 	about := fmt.Sprintf("%s (%s)", row.Case.About, countMembers(row.Members))
+	named := regexp.MustCompile("^(" + row.Case.Headline + ")$")
 	for _, e := range row.extras(sides) {
-		if e.Name == row.Case.Headline {
-			return compareSides(about+": "+e.Name, e.Unit, sides, func(side string) (float64, bool) { return row.Sides[side].Extra(e.Name) })
+		if named.MatchString(e.Name) {
+			all = append(all, compareSides(about+": "+e.Name, e.Unit, sides, func(side string) (float64, bool) { return row.Sides[side].Extra(e.Name) }))
 		}
 	}
-	return compareSides(about+": CPU per operation", "µs", sides, func(side string) (float64, bool) {
+	if len(all) > 0 {
+		return all
+	}
+	return []comparison{compareSides(about+": CPU per operation", "µs", sides, func(side string) (float64, bool) {
 		return row.Sides[side].MicrosPerOp(), row.Sides[side].Sum.Ops > 0
-	})
+	})}
 }

@@ -142,7 +142,7 @@ func compare(o options) error {
 		fmt.Fprintf(&tables, "%s:\n\n", countMembers(members))
 		pageTables(&tables, rows, o.sides)
 		for _, row := range rows {
-			headlines = append(headlines, row.headline(o.sides))
+			headlines = append(headlines, row.headlines(o.sides)...)
 		}
 		for _, markdown := range []bool{false, true} {
 			var w io.Writer = os.Stdout

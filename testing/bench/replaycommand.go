@@ -39,7 +39,7 @@ func parseReplay(command string, args []string) (*replayOptions, error) {
 	flags.BoolVar(&o.tls, "tls", false, "mutual TLS for clients and between members")
 	flags.BoolVar(&o.fat, "fat", false, "pods and nodes of 50 KB instead of 10 KB")
 	flags.IntVar(&o.capacityRuns, "capacity", 0, "search for the largest size that is carried, from --nodes, in at most this many `runs` per side")
-	flags.IntVar(&o.nice, "nice", 19, "how far the members' CPU priority is below the generator's, from 0 to 19")
+	flags.IntVar(&o.nice, "nice", 0, "how far the members' CPU priority is below the generator's, from 0 to 19")
 	flags.BoolVar(&o.config.Restart, "restart", true, "one API server starts again during the run, and lists everything")
 	flags.Int64Var(&o.config.PageSize, "page-size", 10_000, "keys per page of a list")
 	compactions := flags.Int("compactions", 3, "compactions during the measured seconds, at equal intervals")
@@ -244,7 +244,7 @@ func (o *replayOptions) searchCapacity() error {
 
 // deliveryFlags make a run of under a minute that a slow machine passes too. Later flags override them.
 const deliveryFlags = "--only us --members 3 --tls --nodes 500 --pods 3000 --events 2000 --page-size 1000 " +
-	"--warmup 5 --seconds 30 --compactions 2 --behind 5 --drain 60 --nice 0"
+	"--warmup 5 --seconds 30 --compactions 2 --behind 5 --drain 60"
 
 // deliveryCommand checks that every event arrives. It does not judge speed.
 func deliveryCommand(args []string) error {

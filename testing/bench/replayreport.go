@@ -174,6 +174,7 @@ func (o *replayOptions) headlines(members, nodes int, runs map[string][]played) 
 	add := func(title, unit string, value func(played) float64) {
 		all = append(all, compareSides(title, unit, o.sides, func(side string) (float64, bool) { return medianOf(runs[side], value), true }))
 	}
+	add("Writes refused, timed out or not sent", "writes", func(p played) float64 { return float64(p.Writes.Failed + p.NotSent) })
 	add("Write latency, p99", "ms", played.writeP99)
 	add("Lag of watch events, p99", "ms", played.lagP99)
 	add("CPU per write, all members", "µs", played.cpuPerWrite)
