@@ -8,7 +8,7 @@ COPY names /usr/local/bin
 ENV JAVA_HOME=/opt/etcd-j/jre PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 
 # The caches with which the programs start sooner: later on nothing may be written here.
-RUN ["bash", "-c", "etcd-j --help >/dev/null && etcdctl-j version >/dev/null && etcdctl-j version --endpoints=https://etcd:2379 >/dev/null && rm -rf /tmp/*"]
+RUN ["bash", "-c", "export ETCDJ_START_CACHE=wait && etcd-j --help >/dev/null && etcdctl-j version >/dev/null && etcdctl-j version --endpoints=https://etcd:2379 >/dev/null && rm -rf /tmp/*"]
 
 # Owned by the user below; a new volume takes that over.
 COPY --chown=65532:65532 data /var/lib/etcd-j

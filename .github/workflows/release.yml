@@ -9,7 +9,7 @@ permissions:
   contents: read
 
 jobs:
-  # Each architecture is built on its own machine, because only there the image gets its start caches.
+  # Each architecture is built on its own machine, because only there the packages get their startup caches.
   build:
     strategy:
       matrix:

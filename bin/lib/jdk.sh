@@ -70,6 +70,26 @@ use_native_libraries() {
 # lib, where MODULE.jars lists a module's class path, a name a line.
 is_release() { [ -r "$ROOT/lib/server.jars" ]; }
 
+# take_version: sets $etcd_version, $own_version and $commit. A release names its commit; in a checkout git does.
+take_version() {
+  local file=$ROOT/lib/version.properties key value
+  [ -r "$file" ] || file=$ROOT/server/src/main/resources/dev/etcdj/server/cluster/version/version.properties
+  etcd_version='' own_version='' commit=''
+  [ ! -r "$file" ] || while IFS='=' read -r key value; do
+    case $key in etcd) etcd_version=$value ;; etcd-j) own_version=$value ;; commit) commit=$value ;; esac
+  done <"$file"
+  if [ -z "$commit" ] && [ -e "$ROOT/.git" ]; then
+    commit=$(git -C "$ROOT" describe --always --dirty --abbrev=8 --exclude '*' 2>/dev/null) || true
+  fi
+  commit=${commit:-unknown}
+}
+
+# print_version: answers `--version`, because starting a JVM for it would cost a second.
+print_version() {
+  take_version
+  printf 'etcd Version: %s\nGit SHA: %s\netcd-j Version: %s\n' "$etcd_version" "$commit" "$own_version"
+}
+
 # take_classpath MODULE: sets $classpath to the module's jars, its own first. Status 1 when the
 # module is not built. The build writes target/classpath.txt; a path in it that has gone counts as
 # not built. $ROOT is the project's root, or a release.
@@ -131,20 +151,6 @@ lock() {
   rm -f "$1" 2>/dev/null || true
 }
 
-# within SECONDS COMMAND…: runs the command, and kills it after so long or when the caller is interrupted.
-within() (
-  deadline=$((SECONDS + $1))
-  shift
-  "$@" &
-  job=$!
-  trap 'kill -KILL "$job"; exit 130' HUP INT TERM
-  while kill -0 "$job" 2>/dev/null; do
-    [ "$SECONDS" -lt "$deadline" ] || kill -KILL "$job"
-    sleep 0.1
-  done
-  wait "$job"
-)
-
 # build MODULE [UPSTREAM…]: packages the module and the modules it needs, without tests and checks, when
 # something is missing or a source of one of the named modules is newer. Maven's words go to stderr.
 # Concurrent launchers build once: the others wait for the lock, then find nothing left to do.
@@ -156,7 +162,11 @@ build() {
     mkdir -p "$ROOT/target"
     lock "$ROOT/target/build.pid"
     if take_classpath "$1" && ! stale "$@"; then exit 0; fi
-    echo "building $1" >&2
+    if [ -e "$ROOT/$1/target/classes" ]; then
+      echo "building $1" >&2
+    else
+      echo "building $1 for the first time: Maven downloads libraries and compiles, which takes a few minutes" >&2
+    fi
     cd "$ROOT" && maven -Dmaven.test.skip=true -Dspotless.check.skip -DskipErrorProne -pl "$1" -am package
   ) || return 1
   take_classpath "$1" || { echo "the build left no class path for $1" >&2; return 1; }
@@ -167,14 +177,11 @@ build() {
 portable_aot=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:-AOTStubCaching)
 
 # with_aot_cache MODULE NAME [OPTION…] MAIN ARGUMENT…: adds to the array `flags` the one that makes the JVM
-# start from the ahead-of-time cache NAME. Where no cache fits, one is made by running MAIN with
-# the flags so far and each OPTION (a training run). It is made under another name and then renamed, so that nobody
-# sees half a file; where it cannot be made, an empty file keeps runs of the next hour from trying.
-# Concurrent launchers make it once. $JDK is the JDK's home.
-# A training run that does not come to an end is ended: nobody waits for ever for a faster start.
-# ETCDJ_START_CACHE=off: no cache is made or used.
+# start from the ahead-of-time cache NAME. Where no cache fits, the program starts without one, and make-cache
+# runs MAIN in the background, with the flags so far and each OPTION. $JDK is the JDK's home.
+# ETCDJ_START_CACHE=wait: the cache is made first. read: none is made. off: none is made or used.
 with_aot_cache() {
-  local target cache fresh key
+  local target cache key idle=(nice -n 19)
   target=$ROOT/$1/target
   if is_release; then target=$ROOT/lib; fi
   cache=$target/$2.aot
@@ -186,19 +193,16 @@ with_aot_cache() {
   if is_release; then key=${key//"$ROOT"/}; fi
   if ! aot_cache_fits "$cache" "$key"; then
     [ -w "$target" ] || return 0 # a read-only installation starts more slowly
-    (
-      lock "$target/aot.pid"
-      if aot_cache_fits "$cache" "$key"; then exit 0; fi
-      rm -f "$cache.key"
-      fresh=$cache.$$
-      if within 180 "$JDK/bin/java" "${flags[@]}" -XX:AOTCacheOutput="$fresh" "$@" >/dev/null 2>&1 </dev/null; then
-        mv -f "$fresh" "$cache"
-      else
-        : >"$cache"
-      fi
-      printf '%s\n' "$key" >"$cache.key"
-      rm -f "$fresh" "$fresh.config"
-    )
+    set -- "$BASH" "$ROOT/bin/lib/make-cache" "$cache" "$key" "$classpath" "$JDK/bin/java" "${flags[@]}" "$@"
+    case ${ETCDJ_START_CACHE:-} in
+      wait) "$@" ;;
+      read) return 0 ;;
+      *)
+        if chrt --idle 0 true 2>/dev/null; then idle=(chrt --idle 0); fi
+        # The subshell exits at once, so the JVM that this shell becomes has no child to reap.
+        ("${idle[@]}" "$@" >/dev/null 2>&1 </dev/null &)
+        return 0 ;;
+    esac
   fi
   if [ -s "$cache" ]; then flags+=(-XX:AOTCache="$cache"); fi
 }

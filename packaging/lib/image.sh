@@ -62,13 +62,6 @@ write_image() {
   make_base "$4" "$work/base"
   cp -al "$1" "$installed"
   link_programs "$work/programs/usr/local/bin"
-  # The caches are valid only for jars of these times. Only a JVM that runs can write them.
-  if [ "$2" = "$(uname -m)" ]; then
-    "$installed/bin/etcd-j" --help >/dev/null
-    "$installed/bin/etcdctl-j" version >/dev/null
-    "$installed/bin/etcdctl-j" version --endpoints=https://etcd:2379 >/dev/null
-    find "$installed/lib" -name '*.aot' -exec chmod 644 {} +
-  fi
   fix_times "$work/programs"
   fix_times "$work/data"
   add_layer "$work" "$work/base" .

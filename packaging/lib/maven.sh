@@ -43,6 +43,8 @@ build_release() (
   mkdir -p "$1"
   source_files | tar -C "$ROOT" --null -T - -c | tar -C "$1" -x
   cd "$1" || exit
+  take_version
+  echo "commit=$commit" >>server/src/main/resources/dev/etcdj/server/cluster/version/version.properties
   find . -name pom.xml -exec sed -i "s|<version>$2-SNAPSHOT<|<version>$2<|" {} +
   if [ -n "$3" ]; then
     (cd "$ROOT" && for classes in {*,testing/*}/target/classes; do

@@ -41,3 +41,17 @@ add_native_libraries() {
     done < <(unzip -Z1 "$jar" | grep -E "($names).*\.so$" | grep -iE 'linux|^META-INF/native/' | grep -viE 'musl|android')
   done
 }
+
+# add_startup_caches TREE: only for this machine's architecture. The caches are valid only while the jars keep
+# their times, so those are fixed first.
+add_startup_caches() (
+  export ETCDJ_START_CACHE=wait
+  fix_times "$1"
+  "$1/bin/etcd-j" --help >/dev/null
+  "$1/bin/etcdctl-j" version >/dev/null
+  "$1/bin/etcdctl-j" version --endpoints=https://etcd:2379 >/dev/null
+  for cache in "$1"/lib/{server,etcdctl-j,etcdctl-j-tls}.aot; do
+    [ -s "$cache" ] || { echo "the training for ${cache##*/} has failed" >&2; return 1; }
+    chmod 644 "$cache"
+  done
+)

@@ -15,11 +15,15 @@ public final class Version {
   /// Our own version.
   public static final String OWN = VERSIONS.getProperty("etcd-j");
 
+  /// The commit of the sources. A release's jar names it; in a checkout the launcher does.
+  public static final String COMMIT =
+      VERSIONS.getProperty("commit", System.getProperty("etcdj.commit", "unknown"));
+
   private Version() {}
 
   /// What `--version` prints.
   public static String text() {
-    return "etcd Version: %s%netcd-j Version: %s%n".formatted(ETCD, OWN);
+    return "etcd Version: %s%nGit SHA: %s%netcd-j Version: %s%n".formatted(ETCD, COMMIT, OWN);
   }
 
   private static Properties load() {

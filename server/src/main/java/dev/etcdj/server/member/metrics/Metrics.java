@@ -1,5 +1,6 @@
 package dev.etcdj.server.member.metrics;
 
+import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.HealthCounts;
 import dev.etcdj.server.transport.http.HttpReply;
@@ -106,11 +107,14 @@ public final class Metrics implements HealthCounts, AutoCloseable {
         "Which version is running. 1 for 'cluster_version' label with current cluster version",
         "cluster_version",
         about.clusterVersion);
-    registry.info(
-        "etcdj_version",
-        "Which version of this implementation is running.",
-        "version",
-        about::ownVersion);
+    registry
+        .gauges(
+            "etcdj_version",
+            "Which version of this implementation is running.",
+            "version",
+            "commit")
+        .with(about.ownVersion, Version.COMMIT)
+        .set(1);
     Vec<Gauge> features =
         registry.gauges(
             "etcd_server_feature_enabled",
