@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.etcdj</groupId>
     <artifactId>etcd-j</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.2.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>etcd-j-bom</artifactId>
