@@ -9,6 +9,7 @@ import dev.etcdj.server.config.TlsConfig;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.OpenSslCachingX509KeyManagerFactory;
 import io.netty.handler.ssl.SslContext;
@@ -19,6 +20,7 @@ import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import io.netty.handler.ssl.util.KeyManagerFactoryWrapper;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
+import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
@@ -32,7 +34,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +54,7 @@ final class TlsContexts {
 
   /// A resumed session skips verification, so that an expired certificate would stay good. Zero
   /// would select the engine's default.
-  private static final long SESSION_SECONDS = 1;
+  private static final int SESSION_SECONDS = 1;
 
   static {
     LenientCertificateProvider.install();
@@ -135,16 +139,43 @@ final class TlsContexts {
       throws SSLException {
     boolean asks = config.asksForCertificate();
     SslProvider engine = engine(shown, asks);
+    ClientAuth clientAuth = asks ? ClientAuth.REQUIRE : ClientAuth.NONE;
+    ApplicationProtocolConfig alpn =
+        new ApplicationProtocolConfig(
+            ApplicationProtocolConfig.Protocol.ALPN,
+            ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+            ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+            protocols);
+    if (engine == SslProvider.JDK) {
+      // Netty's builder tests its server context once with a built-in key, and loads Bouncy Castle
+      // to read it. That costs more than the rest of a member's start.
+      return new JdkSslContext(
+          jdkServerContext(shown, rules),
+          false,
+          ciphers(config),
+          SupportedCipherSuiteFilter.INSTANCE,
+          alpn,
+          clientAuth,
+          versions(config).toArray(String[]::new),
+          false);
+    }
     return common(SslContextBuilder.forServer(keys(shown, engine)), config, engine)
         .trustManager(rules)
-        .clientAuth(asks ? ClientAuth.REQUIRE : ClientAuth.NONE)
-        .applicationProtocolConfig(
-            new ApplicationProtocolConfig(
-                ApplicationProtocolConfig.Protocol.ALPN,
-                ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
-                ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
-                protocols))
+        .clientAuth(clientAuth)
+        .applicationProtocolConfig(alpn)
         .build();
+  }
+
+  private static SSLContext jdkServerContext(SingleKeyManager shown, TrustManager rules)
+      throws SSLException {
+    try {
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(new KeyManager[] {shown}, new TrustManager[] {rules}, null);
+      context.getServerSessionContext().setSessionTimeout(SESSION_SECONDS);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new SSLException("cannot create a TLS context: " + e, e);
+    }
   }
 
   private static SslContext dialling(
@@ -166,6 +197,20 @@ final class TlsContexts {
 
   private static SslContextBuilder common(
       SslContextBuilder builder, TlsConfig config, SslProvider engine) throws SSLException {
+    return builder
+        .sslProvider(engine)
+        .protocols(versions(config))
+        .sessionTimeout(SESSION_SECONDS)
+        .ciphers(ciphers(config), SupportedCipherSuiteFilter.INSTANCE);
+  }
+
+  private static List<String> ciphers(TlsConfig config) throws SSLException {
+    return Stream.concat(
+            CipherSuites.TLS_13.stream(), CipherSuites.forTls12(config.cipherSuites()).stream())
+        .toList();
+  }
+
+  private static List<String> versions(TlsConfig config) throws SSLException {
     List<String> suites = CipherSuites.forTls12(config.cipherSuites());
     List<String> versions = new ArrayList<>();
     if (!config.maxVersion().equals("TLS1.2")) {
@@ -178,13 +223,7 @@ final class TlsContexts {
       throw new SSLException(
           "none of the cipher suites " + config.cipherSuites() + " is available for TLS1.2");
     }
-    return builder
-        .sslProvider(engine)
-        .protocols(versions)
-        .sessionTimeout(SESSION_SECONDS)
-        .ciphers(
-            Stream.concat(CipherSuites.TLS_13.stream(), suites.stream()).toList(),
-            SupportedCipherSuiteFilter.INSTANCE);
+    return versions;
   }
 
   private static Map<String, Instant> ends(TlsFiles files) {
