@@ -127,8 +127,8 @@ class RestoreTest {
     Path building = Files.createDirectory(made.resolve("restoring"));
     Files.move(made.resolve("member"), building.resolve("member"));
     String expected =
-        "data directory \"%s\" holds a restore that was cut off: remove it and restore again"
-            .formatted(made);
+        "data directory \"%s\" holds a restore that was cut off: remove \"%s\" and restore again"
+            .formatted(made, building);
     assertEquals(
         expected,
         assertThrows(StartException.class, () -> EtcdServer.start(config).close()).getMessage());

@@ -7,9 +7,6 @@ import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.util.Comparator;
-import java.util.stream.Stream;
 
 /// What `--auto-join` keeps in a data directory (ADR 30):
 ///
@@ -44,14 +41,16 @@ public final class AutoJoinFiles {
     return Files.exists(joining);
   }
 
-  /// Deletes what an interrupted attempt has left. Only without [#hasData].
+  /// Clears away what an interrupted attempt has left. Only without [#hasData].
   ///
   /// @throws StartException if the directory cannot be used, or holds the operator's own restore
   public void clear() throws IOException, StartException {
     dir.requireFolder();
     if (isJoining()) {
-      deleteTree(member);
-      deleteTree(dir.restoring());
+      if (files.exists(member)) {
+        var _ = setAside(0);
+      }
+      RestoreScratch.take(files, dir).close();
       endJoining();
     }
     dir.requireRestoreFinished();
@@ -82,19 +81,13 @@ public final class AutoJoinFiles {
   ///
   /// @return where the data is now
   public Path setAside(long clusterId) throws IOException {
-    deleteSetAside(clusterId);
-    Files.move(member, aside(clusterId), StandardCopyOption.ATOMIC_MOVE);
+    Path aside = dir.root().resolve("removed-" + MemberIds.hex(clusterId));
+    while (files.exists(aside)) {
+      aside = Path.of(aside + "+");
+    }
+    files.rename(member, aside);
     files.syncDirectory(dir.root());
-    return aside(clusterId);
-  }
-
-  /// Deletes the old data of a cluster that has proved to be alive.
-  public void deleteSetAside(long clusterId) throws IOException {
-    deleteTree(aside(clusterId));
-  }
-
-  private Path aside(long clusterId) {
-    return dir.root().resolve("removed-" + MemberIds.hex(clusterId));
+    return aside;
   }
 
   /// Asks the member that runs on this directory to continue as the only one of its cluster.
@@ -120,15 +113,5 @@ public final class AutoJoinFiles {
     Files.delete(recovery);
     files.syncDirectory(dir.root());
     return true;
-  }
-
-  private static void deleteTree(Path root) throws IOException {
-    if (Files.exists(root)) {
-      try (Stream<Path> tree = Files.walk(root)) {
-        for (Path path : tree.sorted(Comparator.reverseOrder()).toList()) {
-          Files.delete(path);
-        }
-      }
-    }
   }
 }

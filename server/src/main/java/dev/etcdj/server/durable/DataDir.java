@@ -12,6 +12,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 
@@ -66,8 +67,8 @@ public record DataDir(Path root, Path wal) {
     if (Files.exists(restoring()) && !Files.exists(root.resolve("member"))) {
       boolean walElsewhere = !wal.startsWith(root) && Files.exists(wal);
       throw new StartException(
-          "data directory \"%s\" holds a restore that was cut off: remove it%s and restore again"
-              .formatted(root, walElsewhere ? " and \"" + wal + "\"" : ""));
+          "data directory \"%s\" holds a restore that was cut off: remove \"%s\"%s and restore again"
+              .formatted(root, restoring(), walElsewhere ? " and \"" + wal + "\"" : ""));
     }
   }
 
@@ -165,7 +166,7 @@ public record DataDir(Path root, Path wal) {
   public void removeLeftovers() throws StartException {
     try (DirectoryStream<Path> leftovers = Files.newDirectoryStream(snap(), "{tmp*,db.tmp*}")) {
       for (Path leftover : leftovers) {
-        if (Files.isDirectory(leftover)) {
+        if (Files.isDirectory(leftover, LinkOption.NOFOLLOW_LINKS)) {
           try (DirectoryStream<Path> contents = Files.newDirectoryStream(leftover)) {
             for (Path file : contents) {
               Files.deleteIfExists(file);

@@ -20,10 +20,12 @@ import dev.etcdj.wal.io.RealFileStore;
 import dev.etcdj.wal.record.WalMetadata;
 import dev.etcdj.wal.record.WalSnapshot;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,6 +45,7 @@ public final class RestoredDataDir implements AutoCloseable {
   private final DataDir parts;
   private final boolean makesRoot;
   private final FileStore files = new RealFileStore();
+  private @Nullable RestoreScratch scratch;
 
   public RestoredDataDir(StorageConfig storage, InitialCluster cluster) {
     this.storage = storage;
@@ -53,7 +56,10 @@ public final class RestoredDataDir implements AutoCloseable {
   }
 
   /// Returns the directory in which the store is to be made.
+  ///
+  /// @throws IOException also if another restore is running in the same data directory
   public DataDir begin() throws IOException {
+    scratch = RestoreScratch.take(files, target);
     files.createDirectories(parts.snap());
     return parts;
   }
@@ -144,9 +150,17 @@ public final class RestoredDataDir implements AutoCloseable {
   /// Removes what was made and not put in place.
   @Override
   public void close() {
-    Folders.delete(parts.root());
-    if (makesRoot && !Files.exists(target.snap())) {
-      Folders.delete(target.root());
+    if (scratch == null) {
+      return;
+    }
+    try {
+      scratch.close();
+      // Only if it is empty: a volume may have been mounted there meanwhile.
+      if (makesRoot && files.list(target.root()).isEmpty()) {
+        files.delete(target.root());
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot remove " + parts.root(), e);
     }
   }
 }

@@ -58,18 +58,24 @@ final class AutoJoinStart implements StorageOpener {
     }
   }
 
-  private static Decision awaitDecision(ServerConfig config, AutoJoinFiles files, WantedSize size)
-      throws StartException {
+  private static @Nullable Decision awaitDecision(
+      ServerConfig config, AutoJoinFiles files, WantedSize size) throws StartException {
     try (EmptyMember empty = new EmptyMember(config, size)) {
       files.clear();
       files.requireWritable();
       empty.listen();
       Decision decision = empty.decide(0);
+      if (files.hasData()) {
+        return null;
+      }
       files.beginJoining();
       while (decision instanceof Decision.Form form && !tryRestore(founding(config, form))) {
         // Members with data may appear while the object store is down, so all are asked again.
-        files.clear();
+        files.endJoining();
         decision = empty.decide(RESTORE_RETRY_NANOS);
+        if (files.hasData()) {
+          return null;
+        }
         files.beginJoining();
       }
       if (decision instanceof Decision.Join join) {
@@ -77,7 +83,6 @@ final class AutoJoinStart implements StorageOpener {
             .addKeyValue("cluster-id", MemberIds.hex(join.clusterId()))
             .addKeyValue("local-member-id", MemberIds.hex(join.memberId()))
             .log("auto-join: joining the cluster as a learner");
-        files.deleteSetAside(join.clusterId());
       } else {
         LOG.info("auto-join: all wanted members are empty, so this member forms a cluster");
       }
