@@ -78,7 +78,7 @@ class UtlCheckTest {
     assertReport(
         0,
         " --config-file DIR/etcd.yml",
-        "WARN the key \"snapshot-cuont\"",
+        "WARN the key \"snapshot-cuont\" is unknown and ignored; did you mean \"snapshot-count\"?",
         "WARN the key \"peer-transport-security.ca\"");
   }
 

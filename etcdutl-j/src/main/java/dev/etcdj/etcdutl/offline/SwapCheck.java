@@ -63,9 +63,6 @@ public final class SwapCheck {
       add(Severity.FAIL, "these flags only print the help or the version");
       return;
     }
-    for (String key : loader.unknownKeys(arguments)) {
-      add(Severity.WARN, "the key \"%s\" in the configuration file is ignored".formatted(key));
-    }
     InstantSource clock = InstantSource.system();
     StartCheck.refusals(config, clock).forEach(text -> add(Severity.FAIL, text));
     StartCheck.certificateFaults(config, clock).forEach(text -> add(Severity.WARN, text));

@@ -79,7 +79,8 @@ public record BackupConfig(
           s3Endpoint.isEmpty() || (endpoint != null && isHttp(endpoint)),
           () -> "--backup-s3-endpoint must be http://host:port or https://host:port");
       ConfigException.require(
-          retentionNanos >= MIN_RETENTION_NANOS, () -> "--backup-retention must be at least 1m");
+          retentionNanos >= MIN_RETENTION_NANOS,
+          () -> "--backup-retention must be at least 1m, such as 12h or 7d");
       return new BackupConfig(location, endpoint, s3Region, keyFile, retentionNanos);
     }
 

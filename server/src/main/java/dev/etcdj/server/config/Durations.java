@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 /// Durations as Go writes them: `1m30s`, `100ms`, `1.5h`, `0`.
 public final class Durations {
   private static final Pattern PART =
-      Pattern.compile("([0-9]+(?:\\.[0-9]*)?|\\.[0-9]+)(ns|us|µs|μs|ms|s|m|h)");
+      Pattern.compile("([0-9]+(?:\\.[0-9]*)?|\\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d)");
   private static final Map<String, Long> NANOS =
       Map.of(
           "ns", 1L,
@@ -19,7 +19,8 @@ public final class Durations {
           "ms", 1_000_000L,
           "s", 1_000_000_000L,
           "m", 60_000_000_000L,
-          "h", 3_600_000_000_000L);
+          "h", 3_600_000_000_000L,
+          "d", 86_400_000_000_000L);
 
   private Durations() {}
 
@@ -32,6 +33,14 @@ public final class Durations {
   ///
   /// @throws IllegalArgumentException when `text` is none, or beyond 292 years
   public static long parse(String text) {
+    if (text.contains("d")) {
+      throw new IllegalArgumentException("time: invalid duration \"" + text + "\"");
+    }
+    return parseWithDays(text);
+  }
+
+  /// As [#parse], with the unit `d` of 24 hours, which Go lacks: `7d`, `1d12h`.
+  public static long parseWithDays(String text) {
     String rest = text.startsWith("-") || text.startsWith("+") ? text.substring(1) : text;
     if (rest.equals("0")) {
       return 0;

@@ -15,7 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The subcommands `gateway` and `grpc-proxy`. The gateway has no state, so a signal kills it at
+/// The subcommands `gateway` and `grpc-proxy`. The TCP gateway has no state, so a signal kills it
+// at
 /// once, as it kills etcd's.
 final class ProxyCommands {
   private static final Logger LOG = LoggerFactory.getLogger(ProxyCommands.class);
@@ -57,12 +58,8 @@ final class ProxyCommands {
       return 0;
     }
     try {
-      if (!arguments.get(1).equals("start")) {
-        throw new ConfigException(
-            ConfigException.Kind.GRAMMAR,
-            "unknown command \"%s\" for \"etcd-j gateway\"".formatted(arguments.get(1)));
-      }
-      GatewayFlags flags = GatewayFlags.parse(arguments.subList(2, arguments.size()));
+      GatewayFlags flags =
+          GatewayFlags.parse(GatewayFlags.withoutStart(arguments.subList(1, arguments.size())));
       ProcessLog.useDefaultsIfUnset();
       LOG.atInfo().addKeyValue("args", arguments).log("Running: ");
       serve(flags);
@@ -96,7 +93,7 @@ final class ProxyCommands {
       if (initDaemon != null) {
         InitDaemon.notifyReady(initDaemon);
       }
-      LOG.atError().setCause(failure.join()).log("the gateway failed");
+      LOG.atError().setCause(failure.join()).log("the TCP gateway failed");
     }
   }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonParser;
+import dev.etcdj.proto.authpb.Permission;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.flags.AuthFile;
 import dev.etcdj.server.config.flags.ConfigLoader;
@@ -14,12 +15,14 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Base64;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,7 +68,9 @@ class AuthFileTest {
       delimiter = '|',
       value = {
         "users: {app: {}} | the user root is missing",
-        "users: {root: {password: x}} | user root has the unknown key password",
+        "users: {root: {password: x}} | user root has the unknown key password; its keys are password-file, roles",
+        "users: {root: {}, app: {}, app: {}} | \"app\" is given twice, in lines 1 and 1",
+        "roles: {a: [{prefix: , access: read}]} | has no prefix; write prefix: \"\" for all keys",
         "users: {root: {roles: [a]}} | role a is not declared",
         "users: {root: {password-file: empty}} | must be 1 to 72 bytes of UTF-8",
         "roles: {a: [{key: k}]} | needs the access read, write or readwrite",
@@ -76,6 +81,25 @@ class AuthFileTest {
     Path file = Files.writeString(folder.resolve("auth.yaml"), yaml);
     String message = assertThrows(ConfigException.class, () -> AuthFile.read(file)).getMessage();
     assertTrue(message.endsWith(fault), message);
+  }
+
+  @Test
+  void anEmptyPrefixGrantsAllKeys() throws Exception {
+    String yaml = "users: {root: {}}\nroles: {all: [{prefix: '', access: read}]}";
+    AuthFile file = AuthFile.read(Files.writeString(folder.resolve("auth.yaml"), yaml));
+    Permission all = file.roles().get("all").getFirst();
+    assertEquals("\0", all.getKey().toStringUtf8());
+    assertEquals("\0", all.getRangeEnd().toStringUtf8());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"UTF-8", "UTF-16LE", "UTF-16BE"})
+  void namesAndPasswordsAreWhatAnEditorShows(Charset charset) throws Exception {
+    Files.writeString(folder.resolve("1"), "\ufeffsécret\r\n\r\n", charset);
+    String yaml = "\ufeffusers: {root: {password-file: 1}, 007: {}, no: {}}\r\n";
+    AuthFile file = AuthFile.read(Files.writeString(folder.resolve("auth.yaml"), yaml, charset));
+    assertEquals(Set.of("root", "007", "no"), file.users().keySet());
+    assertEquals("sécret", file.users().get("root").password());
   }
 
   private EtcdServer start(Path file) throws Exception {

@@ -2,6 +2,7 @@ package dev.etcdj.server.config.flags;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.authpb.Permission;
+import dev.etcdj.proto.text.TextFiles;
 import dev.etcdj.server.config.ConfigException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 ///   app: {roles: [app]}
 /// roles:
 ///   app: [{prefix: /app/, access: readwrite}, {key: version, access: read}]
+///   reader: [{prefix: "", access: read}] # all keys
 /// ```
 ///
 /// @param users includes `root`, which has the role `root`
@@ -35,6 +37,12 @@ public record AuthFile(Map<String, Account> users, Map<String, List<Permission>>
 
   /// bcrypt reads no more.
   private static final int MAX_PASSWORD_BYTES = 72;
+
+  /// Leaves room for UTF-16 and for empty lines at the end.
+  private static final int MAX_PASSWORD_FILE_BYTES = 1 << 10;
+
+  /// From the least key on, without an end: what `etcdctl` grants for an empty prefix.
+  private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[] {0});
 
   /// @param password null for a user who is known only by a certificate
   public record Account(@Nullable String password, Set<String> roles) {
@@ -49,7 +57,9 @@ public record AuthFile(Map<String, Account> users, Map<String, List<Permission>>
   /// @throws ConfigException naming the file and the fault
   public static AuthFile read(Path file) throws ConfigException {
     try {
-      Map<?, ?> content = object(ConfigFile.parse(file), "the file", "users", "roles");
+      YamlDocument.Content document = ConfigFile.parse(file);
+      require(document.losses().isEmpty(), String.join("; ", document.losses()));
+      Map<?, ?> content = object(document.root(), "the file", "users", "roles");
       Map<String, List<Permission>> roles = new TreeMap<>();
       for (Map.Entry<?, ?> role : object(content.get("roles"), "roles").entrySet()) {
         String name = text(role.getKey(), "a role's name");
@@ -86,11 +96,14 @@ public record AuthFile(Map<String, Account> users, Map<String, List<Permission>>
 
   private static String password(Path file) throws ConfigException {
     try (InputStream in = Files.newInputStream(file)) {
-      byte[] bytes = in.readNBytes(2 * MAX_PASSWORD_BYTES);
-      String password = new String(bytes, StandardCharsets.UTF_8).replaceFirst("\r?\n\\z", "");
+      byte[] bytes = in.readNBytes(MAX_PASSWORD_FILE_BYTES);
+      String password = TextFiles.decode(bytes).replaceFirst("[\r\n]+\\z", "");
       int length = password.getBytes(StandardCharsets.UTF_8).length;
       require(
-          length > 0 && length <= MAX_PASSWORD_BYTES && !password.contains("\ufffd"),
+          length > 0
+              && length <= MAX_PASSWORD_BYTES
+              && !password.contains("\ufffd")
+              && in.read() < 0,
           "the password in %s must be 1 to %d bytes of UTF-8".formatted(file, MAX_PASSWORD_BYTES));
       return password;
     } catch (IOException e) {
@@ -106,8 +119,12 @@ public record AuthFile(Map<String, Account> users, Map<String, List<Permission>>
       Map<?, ?> fields = object(each, what, "key", "prefix", "access");
       boolean prefix = fields.containsKey("prefix");
       require(prefix != fields.containsKey("key"), what + " needs either key or prefix");
-      ByteString key = ByteString.copyFromUtf8(text(fields.get(prefix ? "prefix" : "key"), what));
-      ByteString end = prefix ? prefixEnd(key) : ByteString.EMPTY;
+      Object written = fields.get(prefix ? "prefix" : "key");
+      // A template whose variable is unset leaves `prefix:`, which must not grant everything.
+      require(!prefix || written != null, what + " has no prefix; write prefix: \"\" for all keys");
+      boolean all = prefix && "".equals(written);
+      ByteString key = all ? ALL_KEYS : ByteString.copyFromUtf8(text(written, what));
+      ByteString end = all ? ALL_KEYS : prefix ? prefixEnd(key) : ByteString.EMPTY;
       Permission.Type type =
           switch (String.valueOf(fields.get("access"))) {
             case "read" -> Permission.Type.READ;
@@ -139,8 +156,11 @@ public record AuthFile(Map<String, Account> users, Map<String, List<Permission>>
       throw fault(what + " must be an object");
     }
     for (Object key : object.keySet()) {
-      require(
-          keys.length == 0 || List.of(keys).contains(key), what + " has the unknown key " + key);
+      if (keys.length > 0 && !List.of(keys).contains(key)) {
+        throw fault(
+            "%s has the unknown key %s; its keys are %s"
+                .formatted(what, key, String.join(", ", keys)));
+      }
     }
     return object;
   }
@@ -154,7 +174,7 @@ public record AuthFile(Map<String, Account> users, Map<String, List<Permission>>
   }
 
   private static String text(@Nullable Object value, String what) throws ConfigException {
-    String text = value == null ? null : FileForm.TEXT.text(value);
+    String text = FileForm.TEXT.text(value);
     if (text == null || text.isEmpty()) {
       throw fault(what + " must be a text that is not empty");
     }

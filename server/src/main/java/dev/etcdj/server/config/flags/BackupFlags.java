@@ -1,6 +1,6 @@
 package dev.etcdj.server.config.flags;
 
-import static dev.etcdj.server.config.flags.ValueType.DURATION;
+import static dev.etcdj.server.config.flags.ValueType.OWN_DURATION;
 import static dev.etcdj.server.config.flags.ValueType.TEXT;
 
 import java.nio.file.Path;
@@ -37,8 +37,8 @@ final class BackupFlags {
               (all, v) -> all.backup(c -> c.keyFile(v.isEmpty() ? null : Path.of(v)))),
           Setting.of(
               "backup-retention",
-              DURATION,
-              "168h0m0s",
+              OWN_DURATION,
+              "7d",
               "How far back the backup can be restored.",
               (all, v) -> all.backup(c -> c.retentionNanos(v))));
 

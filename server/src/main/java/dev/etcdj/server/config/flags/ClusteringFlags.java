@@ -4,6 +4,7 @@ import static dev.etcdj.server.config.flags.ValueType.BOOL;
 import static dev.etcdj.server.config.flags.ValueType.DURATION;
 import static dev.etcdj.server.config.flags.ValueType.INT;
 import static dev.etcdj.server.config.flags.ValueType.LIST;
+import static dev.etcdj.server.config.flags.ValueType.OWN_DURATION;
 import static dev.etcdj.server.config.flags.ValueType.TEXT;
 import static dev.etcdj.server.config.flags.ValueType.URLS;
 import static dev.etcdj.server.config.flags.ValueType.oneOf;
@@ -92,7 +93,7 @@ final class ClusteringFlags {
               (all, v) -> all.timing(c -> c.leaderPriority(v))),
           Setting.of(
               "leader-fsync-limit",
-              DURATION,
+              OWN_DURATION,
               "250ms",
               "A leader whose WAL fsync p99 stays above this for 5 s transfers"
                   + " leadership; 0: never.",
@@ -119,8 +120,10 @@ final class ClusteringFlags {
               .defaultFor(""),
           Setting.idle(
               "v2-deprecation",
-              oneOf(
-                  "not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"),
+              // Only etcd 3.5 has not-yet, and a member is swapped with its flags unchanged.
+              ValueType.someOf(
+                  List.of("write-only", "write-only-skip-check", "write-only-drop-data", "gone"),
+                  "not-yet"),
               "write-only",
               "Deprecation stage of the v2 store. Deprecated.",
               "there is no v2 store"));
@@ -197,6 +200,7 @@ final class ClusteringFlags {
               .at("discovery-config.client.auth.username"),
           registry("password", TEXT, "", "password of the user.", (r, v) -> r.password(v))
               .at("discovery-config.client.auth.password"),
+          // It has no key, because etcd's sample file sets it to proxy.
           Setting.refused(
                   "discovery-fallback",
                   oneOf("exit", "proxy"),

@@ -1,16 +1,13 @@
 package dev.etcdj.server.config.flags;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import dev.etcdj.proto.text.TextFiles;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ConfigException.Kind;
 import dev.etcdj.server.config.flags.Setting.Given;
+import dev.etcdj.server.config.flags.YamlDocument.Plain;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -19,40 +16,64 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
 
-/// A file of settings in YAML or JSON. Keys that belong to no setting are ignored, as etcd does,
-/// and upper and lower case are the same.
-final class ConfigFile {
+/// A file of settings in YAML or JSON. A setting stands under etcd's key or under the name of its
+/// flag, and upper and lower case are the same. As in etcd, an unknown key is no error.
+///
+/// @param given of two values for one setting, the later one counts
+/// @param warnings a sentence for each part of the file that may not mean what its author thinks
+record ConfigFile(List<Given<?>> given, List<String> warnings) {
   private static final int MAX_BYTES = 1 << 20;
+  private static final int MAX_UNKNOWN_KEYS = 100;
+
+  /// A duration below this that is given without a unit was probably meant in another unit.
+  private static final long DOUBTFUL_NANOS = 1_000_000;
 
   /// Besides URLs: the keys for which etcd takes this value to mean the default.
   private static final Map<String, String> MEANS_DEFAULT =
-      Map.of("initial-cluster-state", "", "self-signed-cert-validity", "0");
+      Map.of("initial-cluster-state", "", "self-signed-cert-validity", "0", "v2-deprecation", "");
 
-  private ConfigFile() {}
-
-  /// The settings in the file.
-  ///
   /// @throws ConfigException in etcd's words, when the file cannot be read or holds a wrong value
-  static List<Given<?>> read(Path file) throws ConfigException {
-    Object content = parse(file);
+  static ConfigFile read(Path file) throws ConfigException {
+    YamlDocument.Content document = parse(file);
+    Object content = document.root();
     if (content != null && !(content instanceof Map)) {
       throw wrongKind(content, "settings", "object");
     }
     List<Given<?>> given = new ArrayList<>();
-    for (Setting<?> flag : settings(content)) {
+    List<String> warnings = new ArrayList<>(document.losses());
+    List<Setting<?>> settings = settings(content);
+    for (Setting<?> flag : settings) {
       Object value = flag.key().isEmpty() ? null : find(content, flag.key());
-      if (value != null && !meansDefault(flag, value)) {
-        given.add(given(flag, value));
+      if (value == null || meansDefault(flag, value)) {
+        continue;
+      }
+      Given<?> setting = given(flag, value);
+      given.add(setting);
+      if (flag.type().form() == FileForm.NANOS
+          && value instanceof Plain
+          && setting.value() instanceof Long nanos
+          && nanos > 0
+          && nanos < DOUBTFUL_NANOS) {
+        warnings.add(
+            "\"%s\" is %d nanoseconds: add a unit, as in %dms".formatted(flag.key(), nanos, nanos));
       }
     }
-    return given;
+    List<String> known =
+        settings.stream().map(flag -> flag.key().isEmpty() ? flag.name() : flag.key()).toList();
+    unknownKeys(content, "", known)
+        .limit(MAX_UNKNOWN_KEYS)
+        .forEach(key -> warnings.add(unknown(key, known)));
+    return new ConfigFile(given, warnings);
   }
 
-  /// The settings that the file may hold. Old keys come first, so that their successors win.
+  /// The settings that the file may hold, once for each of their keys. etcd's current key comes
+  /// last, so that it wins.
   private static List<Setting<?>> settings(@Nullable Object content) {
     List<Setting<?>> settings = new ArrayList<>();
     if (content instanceof Map<?, ?> keys) {
@@ -60,61 +81,73 @@ final class ConfigFile {
         Flags.ofOldKey(String.valueOf(key).toLowerCase(Locale.ROOT)).ifPresent(settings::add);
       }
     }
-    Flags.SECTIONS.forEach(section -> settings.addAll(section.flags()));
+    for (Setting<?> flag : Flags.listed()) {
+      if (!flag.key().isEmpty() && !flag.key().equals(flag.name())) {
+        settings.add(flag.at(flag.name()));
+      }
+      settings.add(flag);
+    }
     return settings;
   }
 
-  /// The keys in the file that belong to no setting, with a dot between an object and its member.
-  static List<String> unknownKeys(Path file) throws ConfigException {
-    Object content = parse(file);
-    List<String> known =
-        settings(content).stream().map(flag -> flag.key().toLowerCase(Locale.ROOT)).toList();
-    return unknownKeys(content, "", known);
+  /// The keys that belong to no setting, with a dot between an object and its member.
+  private static Stream<String> unknownKeys(
+      @Nullable Object content, String prefix, List<String> known) {
+    if (!(content instanceof Map<?, ?> object)) {
+      return Stream.empty();
+    }
+    return object.entrySet().stream()
+        .flatMap(
+            entry -> {
+              String path = prefix + entry.getKey();
+              String inside = path + ".";
+              // `backup: {url: …}` is reported as backup.url, which is near to backup-url.
+              if ((prefix.isEmpty() && entry.getValue() instanceof Map)
+                  || known.stream()
+                      .anyMatch(key -> key.regionMatches(true, 0, inside, 0, inside.length()))) {
+                return unknownKeys(entry.getValue(), inside, known);
+              }
+              boolean isKnown = known.stream().anyMatch(path::equalsIgnoreCase);
+              return isKnown && !String.valueOf(entry.getKey()).contains(".")
+                  ? Stream.empty()
+                  : Stream.of(path);
+            });
   }
 
-  private static List<String> unknownKeys(
-      @Nullable Object content, String prefix, List<String> known) {
-    List<String> unknown = new ArrayList<>();
-    if (content instanceof Map<?, ?> object) {
-      for (Map.Entry<?, ?> entry : object.entrySet()) {
-        String path = prefix + String.valueOf(entry.getKey()).toLowerCase(Locale.ROOT);
-        if (known.stream().anyMatch(key -> key.startsWith(path + "."))) {
-          unknown.addAll(unknownKeys(entry.getValue(), path + ".", known));
-        } else if (!known.contains(path) && entry.getValue() != null) {
-          unknown.add(path);
-        }
-      }
+  private static String unknown(String key, List<String> known) {
+    String warning = "the key \"%s\" is unknown and ignored".formatted(key);
+    if (known.stream().anyMatch(key::equalsIgnoreCase)) {
+      return warning + ": write each part between the dots as an object of its own";
     }
-    return unknown;
+    // A key that is indented by mistake becomes a member of the object above it.
+    String last = key.substring(key.lastIndexOf('.') + 1);
+    Optional<String> nearest =
+        known.stream()
+            .filter(last::equalsIgnoreCase)
+            .filter(_ -> known.stream().noneMatch(each -> each.endsWith("." + last)))
+            .findFirst()
+            .or(() -> NearestName.to(key, known));
+    return warning + nearest.map("; did you mean \"%s\"?"::formatted).orElse("");
   }
 
   private static boolean meansDefault(Setting<?> flag, Object value) {
     String text = flag.type().form().text(value);
     if (RemovedFlags.ALL.contains(flag)) {
       // etcd 3.5's sample file has `proxy: 'off'`, and a bare `off` is a boolean.
-      return "".equals(text) || Boolean.FALSE.equals(value);
+      return "".equals(text) || (value instanceof Plain(String _, Boolean on) && !on);
     }
     String unset = flag.type().equals(ValueType.URLS) ? "" : MEANS_DEFAULT.get(flag.key());
     return text != null && text.equals(unset);
   }
 
-  /// UTF-8, or UTF-16 when the file begins with that byte order mark.
-  private static String decode(byte[] bytes) throws CharacterCodingException {
-    ByteBuffer buffer = ByteBuffer.wrap(bytes);
-    int mark = bytes.length < 2 ? 0 : buffer.getChar(0);
-    Charset charset = mark == 0xfeff || mark == 0xfffe ? UTF_16 : UTF_8;
-    String text = charset.newDecoder().decode(buffer).toString();
-    return text.startsWith("\ufeff") ? text.substring(1) : text;
-  }
-
   /// The YAML document in `file`.
-  static @Nullable Object parse(Path file) throws ConfigException {
+  static YamlDocument.Content parse(Path file) throws ConfigException {
     try (InputStream in = Files.newInputStream(file)) {
       byte[] bytes = in.readNBytes(MAX_BYTES + 1);
       if (bytes.length > MAX_BYTES) {
         throw refused("read %s: a configuration file has at most 1 MiB".formatted(file));
       }
-      return YamlDocument.read(decode(bytes));
+      return YamlDocument.read(TextFiles.decodeStrictly(bytes));
     } catch (NoSuchFileException e) {
       throw refused("open %s: no such file or directory".formatted(file));
     } catch (AccessDeniedException e) {
@@ -169,14 +202,21 @@ final class ConfigFile {
     try {
       return flag.given(text);
     } catch (IllegalArgumentException e) {
-      throw switch (flag.type().form()) {
-        case TEXT, LIST ->
-            refused(
-                flag.type().equals(ValueType.FEATURES)
-                    ? String.valueOf(e.getMessage())
-                    : "unexpected error setting up %s: %s".formatted(flag.key(), e.getMessage()));
-        case NUMBER, NANOS, BOOL -> wrongKind(value, flag.key(), flag.type().form().label());
-      };
+      String reason = String.valueOf(e.getMessage());
+      if (flag.type().equals(ValueType.FEATURES)) {
+        throw refused(reason);
+      }
+      if (flag.type().name().equals(ValueType.URLS.name())) {
+        throw refused("unexpected error setting up %s: %s".formatted(flag.key(), reason));
+      }
+      // Go's words for a bad flag do not show a good value.
+      String advice =
+          switch (reason) {
+            case "parse error" -> "expected " + flag.type().form().example();
+            case "invalid value" -> "expected " + flag.type().name().replace("|", " or ");
+            default -> reason;
+          };
+      throw refused("invalid value \"%s\" for %s: %s".formatted(value, flag.key(), advice));
     }
   }
 
@@ -185,8 +225,8 @@ final class ConfigFile {
         switch (value) {
           case Map<?, ?> _ -> "object";
           case List<?> _ -> "array";
-          case Number number -> "number " + number;
-          case Boolean _ -> "bool";
+          case Plain(String _, Number number) -> "number " + number;
+          case Plain _ -> "bool";
           default -> "string";
         };
     return refused(

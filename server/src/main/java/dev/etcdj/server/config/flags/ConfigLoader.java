@@ -12,8 +12,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /// Turns the command line, the environment or a configuration file into a validated
 /// [ServerConfig].
@@ -73,15 +75,8 @@ public final class ConfigLoader {
       return new Request.Print(versionText);
     }
     String file = configFile(parsed);
-    return new Request.Run(file.isEmpty() ? fromFlags(parsed.given()) : fromFile(Path.of(file)));
-  }
-
-  /// The keys in the configuration file that a start ignores without a word.
-  ///
-  /// @throws ConfigException as [#load]
-  public List<String> unknownKeys(List<String> arguments) throws ConfigException {
-    String file = configFile(CommandLineFlags.parse(arguments));
-    return file.isEmpty() ? List.of() : ConfigFile.unknownKeys(Path.of(file));
+    return new Request.Run(
+        file.isEmpty() ? fromFlags(parsed.given()) : fromFile(Path.of(file), parsed.given()));
   }
 
   private String configFile(CommandLineFlags parsed) {
@@ -108,26 +103,54 @@ public final class ConfigLoader {
     ServerConfig.Builder settings = ServerConfig.builder();
     settle(settings, given);
     for (String name : variables.unknown()) {
-      LOG.atWarn()
-          .addKeyValue("environment-variable", name)
-          .log("unrecognized environment variable");
+      LoggingEventBuilder warning = LOG.atWarn().addKeyValue("environment-variable", name);
+      Optional<String> nearest = Environment.nearest(name);
+      if (nearest.isPresent()) {
+        warning = warning.addKeyValue("did-you-mean", nearest.get());
+      }
+      warning.log("unrecognized environment variable");
     }
     return finish(settings, given);
   }
 
-  private ServerConfig fromFile(Path file) throws ConfigException {
+  private ServerConfig fromFile(Path file, List<Given<?>> flags) throws ConfigException {
     ServerConfig.Builder settings = ServerConfig.builder();
     List<Given<?>> given = new ArrayList<>();
     // Only on a command line must a member that is told where to listen also be told what to say.
     Flags.named("advertise-client-urls").ifPresent(flag -> given.add(flag.given(flag.byDefault())));
-    given.addAll(ConfigFile.read(file));
+    ConfigFile content = ConfigFile.read(file);
+    given.addAll(content.given());
     settle(settings, given);
     LOG.atInfo()
         .addKeyValue("path", file)
         .log(
             "loaded server configuration, other configuration command line flags and environment"
                 + " variables will be ignored if provided");
+    content.warnings().forEach(warning -> LOG.atWarn().addKeyValue("path", file).log(warning));
+    List<String> ignored = ignoredBesideFile(flags);
+    if (!ignored.isEmpty()) {
+      LOG.atWarn()
+          .addKeyValue("settings", ignored)
+          .log("flags and variables are ignored beside --config-file; move them into the file");
+    }
     return finish(settings, given);
+  }
+
+  private List<String> ignoredBesideFile(List<Given<?>> flags) {
+    List<String> ignored = new ArrayList<>();
+    for (Setting<?> flag : Flags.listed()) {
+      // The launcher sizes the heap from this one in any case.
+      if (flag.name().equals("memory-limit")) {
+        continue;
+      }
+      if (flags.stream().anyMatch(each -> Flags.currentName(each.flag()).equals(flag.name()))) {
+        ignored.add("--" + flag.name());
+      }
+      if (!environment.getOrDefault(flag.variable(), "").isEmpty()) {
+        ignored.add(flag.variable());
+      }
+    }
+    return ignored;
   }
 
   private void settle(ServerConfig.Builder settings, List<Given<?>> given) throws ConfigException {
@@ -156,12 +179,15 @@ public final class ConfigLoader {
       if (effect.kind() == Setting.Effect.Kind.REFUSED) {
         throw new ConfigException(Kind.CHECK, effect.reason());
       }
-      LOG.atWarn()
-          .addKeyValue("flag", "--" + each.flag().name())
-          .addKeyValue("reason", effect.reason())
-          .log("flag has no effect");
+      warnOfNoEffect(each.flag(), effect.reason());
     }
     ServerConfig config = settings.build();
+    for (Given<?> each : last.values()) {
+      if (each.flag().effect().equals(Setting.Effect.FULL) && each.isChange()) {
+        Prerequisites.missing(Flags.currentName(each.flag()), config)
+            .ifPresent(missing -> warnOfNoEffect(each.flag(), "it needs " + missing));
+      }
+    }
     Given<?> discovery = last.get(RemovedFlags.DISCOVERY.name());
     if (discovery != null && discovery.isChange()) {
       RemovedFlags.requireDataForDiscovery(config.storage());
@@ -176,6 +202,13 @@ public final class ConfigLoader {
       }
     }
     return config;
+  }
+
+  private static void warnOfNoEffect(Setting<?> flag, String reason) {
+    LOG.atWarn()
+        .addKeyValue("flag", "--" + flag.name())
+        .addKeyValue("reason", reason)
+        .log("flag has no effect");
   }
 
   private static void warnIfOld(Setting<?> flag) {

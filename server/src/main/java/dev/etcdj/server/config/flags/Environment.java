@@ -7,9 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// What `ETCD_*` variables say.
 ///
@@ -57,5 +59,16 @@ record Environment(List<Given<?>> given, List<String> unknown) {
       throw refused;
     }
     return new Environment(given, unknown);
+  }
+
+  /// The variable that an unknown one probably stands for.
+  static Optional<String> nearest(String unknown) {
+    List<String> names =
+        Stream.concat(Flags.listed().stream(), Stream.of(Flags.CONFIG_FILE))
+            .map(flag -> flag.variable().substring(PREFIX.length()))
+            .toList();
+    return NearestName.to(unknown.substring(PREFIX.length()), names)
+        .map(name -> PREFIX + name)
+        .filter(name -> !name.equals(unknown));
   }
 }

@@ -74,6 +74,11 @@ final class Flags {
 
   private Flags() {}
 
+  /// The settings that the help lists.
+  static List<Setting<?>> listed() {
+    return SECTIONS.stream().flatMap(section -> section.flags.stream()).toList();
+  }
+
   /// The setting of this name, also of one that it had before 3.7.
   static Optional<Setting<?>> named(String name) {
     Setting<?> flag = BY_NAME.get(name);

@@ -25,7 +25,7 @@ public record GatewayFlags(
   /// What `--help` prints.
   public static final String USAGE =
       """
-      Forwards TCP connections to the members of a cluster.
+      The TCP gateway forwards connections to the members of a cluster.
 
       Usage:
         etcd-j gateway start [flags]
@@ -44,7 +44,29 @@ public record GatewayFlags(
   /// What etcd uses for a delay of 0.
   private static final long UNSET_RETRY_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-  /// @param arguments what follows `gateway start`
+  /// The flags without the subcommand `start`, which may stand anywhere among them.
+  ///
+  /// @param arguments what follows `gateway`
+  /// @throws ConfigException if they name another subcommand, or none
+  public static List<String> withoutStart(List<String> arguments) throws ConfigException {
+    int at = 0;
+    while (at < arguments.size() && arguments.get(at).startsWith("-")) {
+      String flag = arguments.get(at);
+      at += flag.contains("=") || flag.equals("--insecure-discovery") ? 1 : 2;
+    }
+    if (at >= arguments.size()) {
+      throw new ConfigException(Kind.GRAMMAR, "\"etcd-j gateway\" needs the command \"start\"");
+    }
+    List<String> flags = new ArrayList<>(arguments);
+    String command = flags.remove(at);
+    if (!command.equals("start")) {
+      throw new ConfigException(
+          Kind.GRAMMAR, "unknown command \"%s\" for \"etcd-j gateway\"".formatted(command));
+    }
+    return flags;
+  }
+
+  /// @param arguments the flags alone
   /// @throws ConfigException in etcd's words
   public static GatewayFlags parse(List<String> arguments) throws ConfigException {
     String listen = "127.0.0.1:23790";

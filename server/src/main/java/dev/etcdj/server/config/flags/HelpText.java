@@ -13,7 +13,7 @@ final class HelpText {
           Start a member with the settings in a YAML or JSON file. Other flags are ignored.
 
         etcd-j gateway start [flags]
-          Forward TCP connections to the members of a cluster.
+          Start the TCP gateway, which forwards connections to the members of a cluster.
 
         etcd-j --version
           Show the version.

@@ -147,10 +147,8 @@ final class MemberFlags {
               "memory-limit",
               SIZE,
               "0",
-              "Memory limit of the process, such as 512MiB; 0: the cgroup's limit, or"
-                  + " without one a heap of a quarter of the machine's memory. In a"
-                  + " configuration file it cannot size the heap, because the JVM has already"
-                  + " started.",
+              "Memory limit of the process, such as 512MiB, 1.5GiB or 2GB; 0: the cgroup's limit, or"
+                  + " without one a heap of a quarter of the machine's memory.",
               (all, v) -> all.limits(c -> c.memoryBytes(v))),
           Setting.of(
                   "max-concurrent-streams",
@@ -194,24 +192,22 @@ final class MemberFlags {
                   (_, _) -> {})
               .at("socket-options.reuse-address"),
           Setting.of(
-                  "raft-read-timeout",
-                  DURATION,
-                  "5s",
-                  "Read timeout of peer connections; at least 5s.",
-                  (all, v) -> all.timing(c -> c.peerReadNanos(v)))
-              .at(""),
+              "raft-read-timeout",
+              DURATION,
+              "5s",
+              "Read timeout of peer connections; at least 5s.",
+              (all, v) -> all.timing(c -> c.peerReadNanos(v))),
           Setting.of(
-                  "raft-write-timeout",
-                  DURATION,
-                  "5s",
-                  "Write timeout of peer connections; at least 5s.",
-                  (all, v) -> all.timing(c -> c.peerWriteNanos(v)))
-              .at(""),
+              "raft-write-timeout",
+              DURATION,
+              "5s",
+              "Write timeout of peer connections; at least 5s.",
+              (all, v) -> all.timing(c -> c.peerWriteNanos(v))),
           Setting.of(
               "enable-grpc-gateway",
               BOOL,
               "true",
-              "Serve the API as JSON over HTTP under /v3/.",
+              "Serve the JSON gateway: the API as JSON over HTTP under /v3/.",
               (all, v) -> all.http(c -> c.gateway(v))),
           Setting.of(
               "feature-gates",

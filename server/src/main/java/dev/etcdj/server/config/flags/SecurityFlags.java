@@ -43,8 +43,8 @@ final class SecurityFlags {
               "client-cert-file",
               TEXT,
               "",
-              "Checked at start but never presented: etcd uses it for the connection of its HTTP"
-                  + " gateway to the client port, and this gateway needs none.",
+              "Checked at start but never presented: etcd uses it for the connection of its JSON"
+                  + " gateway to the client port, and etcd-j's needs none.",
               (c, v) -> c.clientCertificateFile(path(v))),
           clients(
               "client-key-file",

@@ -3,6 +3,8 @@ package dev.etcdj.server.config.flags;
 import dev.etcdj.server.config.Durations;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.Urls;
+import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.net.URI;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -21,7 +23,8 @@ import java.util.regex.Pattern;
 /// @param parser takes it from text; throws [IllegalArgumentException] in Go's words
 record ValueType<T>(String name, FileForm form, Function<String, T> parser) {
   private static final Pattern SIZE_TEXT =
-      Pattern.compile("(?<number>[0-9]{1,15})(?<unit>|[kmg]|[KMG](iB?)?)");
+      Pattern.compile(
+          "(?<number>[0-9]{1,15}(\\.[0-9]{1,6}(?= ?[kmgt]))?) ?(b?|(?<prefix>[kmgt])(?<suffix>i?b?))");
 
   static final ValueType<String> TEXT = new ValueType<>("text", FileForm.TEXT, text -> text);
   static final ValueType<Boolean> BOOL = new ValueType<>("bool", FileForm.BOOL, ValueType::bool);
@@ -42,6 +45,11 @@ record ValueType<T>(String name, FileForm form, Function<String, T> parser) {
       new ValueType<>("number", FileForm.NUMBER, GoNumbers::parseUint32);
   static final ValueType<Long> DURATION =
       new ValueType<>("duration", FileForm.NANOS, ValueType::duration);
+
+  /// A duration of a flag that etcd lacks. It may have days.
+  static final ValueType<Long> OWN_DURATION =
+      new ValueType<>("duration", FileForm.NANOS, ValueType::durationWithDays);
+
   /// Bytes, with a unit or without; as `bin/lib/memory.sh` reads them.
   static final ValueType<Long> SIZE = new ValueType<>("size", FileForm.TEXT, ValueType::size);
 
@@ -77,6 +85,23 @@ record ValueType<T>(String name, FileForm form, Function<String, T> parser) {
         });
   }
 
+  /// Words separated by commas, each one of a few.
+  ///
+  /// @param unlisted words that are accepted too, but that the documentation does not offer
+  static ValueType<String> someOf(List<String> words, String... unlisted) {
+    return new ValueType<>(
+        String.join("|", words),
+        FileForm.TEXT,
+        text -> {
+          for (String word : text.split(",", -1)) {
+            if (!words.contains(word) && !List.of(unlisted).contains(word)) {
+              throw new IllegalArgumentException("invalid value \"" + word + "\"");
+            }
+          }
+          return text;
+        });
+  }
+
   private static boolean bool(String text) {
     return switch (text) {
       case "1", "t", "T", "true", "TRUE", "True" -> true;
@@ -85,19 +110,29 @@ record ValueType<T>(String name, FileForm form, Function<String, T> parser) {
     };
   }
 
+  /// `kB`, `MB`, `GB` and `TB` are powers of 1000. `Mi` and `MiB` are powers of 1024, and so is a
+  /// bare `M`, as in the JVM's options.
   private static long size(String text) {
-    Matcher parts = SIZE_TEXT.matcher(text);
-    if (!parts.matches()) {
-      throw new IllegalArgumentException("expected a size such as 512MiB");
+    Matcher parts = SIZE_TEXT.matcher(text.toLowerCase(Locale.ROOT));
+    if (parts.matches()) {
+      String prefix = parts.group("prefix");
+      BigDecimal unit =
+          BigDecimal.valueOf("b".equals(parts.group("suffix")) ? 1000 : 1024)
+              .pow(prefix == null ? 0 : "kmgt".indexOf(prefix) + 1);
+      BigInteger bytes = new BigDecimal(parts.group("number")).multiply(unit).toBigInteger();
+      if (bytes.bitLength() < Long.SIZE) {
+        return bytes.longValue();
+      }
     }
-    int shift =
-        switch (parts.group("unit").toLowerCase(Locale.ROOT)) {
-          case "" -> 0;
-          case "k", "ki", "kib" -> 10;
-          case "m", "mi", "mib" -> 20;
-          default -> 30;
-        };
-    return Long.parseLong(parts.group("number")) << shift;
+    throw new IllegalArgumentException("expected a size such as 512MiB, 1.5GiB or 2GB");
+  }
+
+  private static long durationWithDays(String text) {
+    try {
+      return Durations.parseWithDays(text);
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException("expected a duration such as 250ms, 1h30m or 7d", e);
+    }
   }
 
   private static long duration(String text) {

@@ -45,17 +45,31 @@ final class YamlDocument {
 
   private final Set<Node> converting = Collections.newSetFromMap(new IdentityHashMap<>());
 
+  private final List<String> losses = new ArrayList<>();
+
+  /// A scalar without quotes that YAML reads as a number or a boolean. A setting that takes a name
+  /// uses the text, so that `007` and `no` stay what they are.
+  ///
+  /// @param value a `Number` or a `Boolean`
+  record Plain(String text, Object value) {
+    @Override
+    public String toString() {
+      return text;
+    }
+  }
+
+  /// @param root maps with sorted keys, lists, strings and [Plain]s; null for no content
+  /// @param losses a sentence for each part of the text that does not count
+  record Content(@Nullable Object root, List<String> losses) {}
+
   private YamlDocument() {}
 
-  /// @return maps with sorted keys, lists, strings, numbers and booleans; null for no content. A
-  ///     bare `y` or `n` is a `Character`: a boolean to etcd, and also accepted as a name
   /// @throws YAMLException when the text is not YAML
-  static @Nullable Object read(String text) {
+  static Content read(String text) {
     StringBuilder source = new StringBuilder(text);
     while (true) {
       try {
-        Node root = compose(source.toString());
-        return root == null ? null : new YamlDocument().value(root);
+        return new YamlDocument().content(composer(source.toString()));
       } catch (ScannerException e) {
         int at = source.offsetByCodePoints(0, e.getProblemMark().getIndex());
         if (at > 0 && source.indexOf("\\'", at - 1) == at - 1) {
@@ -67,7 +81,29 @@ final class YamlDocument {
     }
   }
 
-  private static @Nullable Node compose(String text) {
+  private Content content(Composer documents) {
+    Object root = documents.checkNode() ? value(documents.getNode()) : null;
+    if (hasMore(documents)) {
+      losses.add("only the first YAML document counts: remove the line ---");
+    }
+    return new Content(root, List.copyOf(losses));
+  }
+
+  private static boolean hasMore(Composer documents) {
+    try {
+      while (documents.checkNode()) {
+        if (!(documents.getNode() instanceof ScalarNode node && node.getValue().isEmpty())) {
+          return true;
+        }
+      }
+      return false;
+    } catch (YAMLException malformed) {
+      // etcd does not parse what follows the first document.
+      return true;
+    }
+  }
+
+  private static Composer composer(String text) {
     LoaderOptions options = new LoaderOptions();
     // No tag ever names a class here.
     options.setTagInspector(_ -> true);
@@ -81,9 +117,7 @@ final class YamlDocument {
             return kind == NodeId.scalar && implicit ? PLAIN : super.resolve(kind, value, implicit);
           }
         };
-    Composer composer =
-        new Composer(new ParserImpl(new StreamReader(text), options), resolver, options);
-    return composer.checkNode() ? composer.getNode() : null;
+    return new Composer(new ParserImpl(new StreamReader(text), options), resolver, options);
   }
 
   /// YAML allows tabs between tokens, where SnakeYAML takes only spaces. Tabs that indent a block
@@ -144,7 +178,9 @@ final class YamlDocument {
   /// Of two equal keys the later one counts, also when it comes from a merge (`<<`).
   private Map<String, @Nullable Object> map(MappingNode mapping) {
     Map<String, @Nullable Object> map = new TreeMap<>();
+    Map<String, Integer> lines = new TreeMap<>();
     for (NodeTuple entry : mapping.getValue()) {
+      int line = entry.getKeyNode().getStartMark().getLine() + 1;
       Object key = value(entry.getKeyNode());
       Object value = value(entry.getValueNode());
       if ("<<".equals(key) && !entry.getKeyNode().getTag().equals(Tag.STR)) {
@@ -156,10 +192,13 @@ final class YamlDocument {
           merged.forEach((name, each) -> map.put(String.valueOf(name), each));
         }
       } else if (key instanceof Map || key instanceof List) {
-        int line = entry.getKeyNode().getStartMark().getLine() + 1;
         throw new YAMLException("line %d: invalid map key".formatted(line));
       } else {
         map.put(String.valueOf(key), value);
+        Integer earlier = lines.put(String.valueOf(key), line);
+        if (earlier != null) {
+          losses.add("\"%s\" is given twice, in lines %d and %d".formatted(key, earlier, line));
+        }
       }
     }
     return map;
@@ -178,9 +217,10 @@ final class YamlDocument {
       return text;
     }
     return switch (text) {
-      case "y", "Y", "n", "N" -> text.charAt(0);
-      case "yes", "Yes", "YES", "true", "True", "TRUE", "on", "On", "ON" -> true;
-      case "no", "No", "NO", "false", "False", "FALSE", "off", "Off", "OFF" -> false;
+      case "y", "Y", "yes", "Yes", "YES", "true", "True", "TRUE", "on", "On", "ON" ->
+          new Plain(text, true);
+      case "n", "N", "no", "No", "NO", "false", "False", "FALSE", "off", "Off", "OFF" ->
+          new Plain(text, false);
       case "", "~", "null", "Null", "NULL" -> null;
       default -> numberOrString(text);
     };
@@ -191,11 +231,11 @@ final class YamlDocument {
     if (INTEGER.matcher(digits).matches()) {
       BigInteger number = GoNumbers.parse(digits);
       if (number.bitLength() <= Long.SIZE) {
-        return number;
+        return new Plain(text, number);
       }
     }
     if (FLOAT.matcher(digits).matches() && Double.isFinite(Double.parseDouble(digits))) {
-      return Double.valueOf(digits);
+      return new Plain(text, Double.valueOf(digits));
     }
     return text;
   }

@@ -54,6 +54,9 @@ class ConfigFileTest {
         "12:30, 12:30",
         "=, =",
         "1.2.3, 1.2.3",
+        "007, 007",
+        "1.10, 1.10",
+        "no, no",
         "!!str 12, 12",
         "\"it\\'s\", it's"
       })
@@ -71,6 +74,42 @@ class ConfigFileTest {
   @CsvSource({"y, true", "N, false", "On, true", "no, false"})
   void booleans(String written, boolean read) throws Exception {
     assertEquals(read, load("pre-vote: " + written).timing().preVote());
+  }
+
+  @Test
+  void everyFlagTakesItsNameAndItsText() throws Exception {
+    Map<String, String> samples =
+        Map.of("duration", "1h30m", "size", "1.5GiB", "number", "7", "list", "a,b", "text", "007");
+    for (Setting<?> flag : Flags.listed()) {
+      String text = samples.getOrDefault(flag.type().name(), flag.byDefault());
+      if (flag.key().isEmpty() || text.isEmpty()) {
+        continue;
+      }
+      for (String written : text.equals("*") ? List.of("'*'") : List.of(text, "'" + text + "'")) {
+        Path file = Files.writeString(folder.resolve("one.yml"), flag.name() + ": " + written);
+        ConfigFile read = ConfigFile.read(file);
+        assertEquals(List.of(), read.warnings(), flag.name());
+        assertEquals(flag.name(), read.given().getLast().flag().name());
+        assertEquals(flag.given(text).value(), read.given().getLast().value(), flag.name());
+      }
+    }
+  }
+
+  @Test
+  void etcdsKeyWinsOverTheFlagsName() throws Exception {
+    ServerConfig config = load("client-transport-security: {cert-file: a}\ncert-file: b");
+    assertEquals(Path.of("a"), config.clients().tls().certificate());
+  }
+
+  @Test
+  void aNumberIsNanoseconds() throws Exception {
+    assertEquals(load("leader-fsync-limit: 2s"), load("leader-fsync-limit: 2000000000"));
+  }
+
+  /// etcd's sample file has this line.
+  @Test
+  void theDiscoveryFallbackIsIgnored() throws Exception {
+    assertEquals(load(""), load("discovery-fallback: 'proxy'"));
   }
 
   /// etcd refuses this name.
@@ -139,8 +178,13 @@ class ConfigFileTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "name: yes | cannot unmarshal bool into name",
-        "snapshot-count: 1:30 | cannot unmarshal string into snapshot-count",
+        "name: [a] | cannot unmarshal array into name",
+        "snapshot-count: 1:30 | for snapshot-count: expected a whole number such as 1000",
+        "snapshot-count: 1.5 | for snapshot-count: expected a whole number such as 1000",
+        "corrupt-check-time: 5 min | for corrupt-check-time: expected a duration such as 500ms",
+        "backup-retention: 1 week | for backup-retention: expected a duration such as 250ms",
+        "memory-limit: 1,5GB | for memory-limit: expected a size such as 512MiB",
+        "backend-compression: gzip | for backend-compression: expected zstd or none",
         "a: &a [*a] | anchor 'a' value contains itself",
         "`peer-transport-security:\n\tauto-tls: true` | yaml: line 2:",
         "data-dir: \"a\\0b\" | data-dir"

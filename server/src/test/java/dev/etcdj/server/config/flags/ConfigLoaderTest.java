@@ -98,9 +98,60 @@ class ConfigLoaderTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"10", "1x", "''", "1s2", "s"})
+  @CsvSource({"10", "1x", "''", "1s2", "s", "7d"})
   void noDurations(String text) {
     assertThrows(IllegalArgumentException.class, () -> Durations.parse(text));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "536870912, 536870912",
+    "512m, 536870912",
+    "512Mi, 536870912",
+    "1G, 1073741824",
+    "1GB, 1000000000",
+    "1.5GiB, 1610612736",
+    "1.5 gb, 1500000000",
+    "1TiB, 1099511627776"
+  })
+  void sizes(String text, long bytes) throws Exception {
+    assertEquals(bytes, load(Map.of(), "--memory-limit", text).limits().memoryBytes());
+  }
+
+  @Test
+  void ourOwnDurationsHaveDays() throws Exception {
+    ServerConfig config = load(Map.of(), "--backup-url=file:///b", "--backup-retention=1d12h");
+    assertEquals(36 * 3_600_000_000_000L, config.backup().retentionNanos());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--memory-limit=1.5 | expected a size such as 512MiB, 1.5GiB or 2GB",
+        "--memory-limit=1,5GB | expected a size such as 512MiB, 1.5GiB or 2GB",
+        "--memory-limit=17179869185G | expected a size such as 512MiB, 1.5GiB or 2GB",
+        "--backup-retention=7 | expected a duration such as 250ms, 1h30m or 7d",
+        "--v2-deprecation=gone,soon | for flag -v2-deprecation: invalid value \"soon\""
+      })
+  void aBadValueIsExplained(String flag, String end) {
+    String message = assertThrows(ConfigException.class, () -> load(Map.of(), flag)).getMessage();
+    assertTrue(message.endsWith(end), message);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "start --endpoints=a:1 --insecure-discovery",
+    "--endpoints a:1 start --insecure-discovery",
+    "--endpoints=a:1 --insecure-discovery start"
+  })
+  void theTcpGatewaysFlagsMayStandBeforeItsSubcommand(String line) throws Exception {
+    GatewayFlags flags = GatewayFlags.parse(GatewayFlags.withoutStart(List.of(line.split(" "))));
+    assertEquals(List.of("a:1"), flags.endpoints());
+    assertTrue(flags.insecureDiscovery());
+    assertThrows(
+        ConfigException.class,
+        () -> GatewayFlags.withoutStart(List.of(line.replace("start", "stop").split(" "))));
   }
 
   /// Nobody else could reach it at localhost.

@@ -26,9 +26,33 @@ class ConfigurationPageTest {
 
       With `--config-file FILE` (or `ETCD_CONFIG_FILE`), all settings come from that YAML or JSON
       file, and other flags and variables are ignored. The file is UTF-8, or UTF-16 with a byte order
-      mark, and has at most 1 MiB. The last column gives the key in the file; `a.b` is key `b` inside
-      object `a`. URLs are one comma-separated string, lists are YAML lists, and durations are
-      numbers of nanoseconds. Unknown keys are ignored.
+      mark, and has at most 1 MiB. Each flag is a key, with the value that it has on the command
+      line:
+
+      ```yaml
+      memory-limit: 1.5GiB
+      backup-url: s3://backups/prod
+      backup-retention: 7d
+      log-outputs: stdout,stderr
+      ```
+
+      etcd's forms work too: lists as YAML lists, durations as numbers of nanoseconds, and the keys in
+      the last column, where `a.b` is key `b` inside object `a`. Use these forms in a file that etcd
+      must read as well.
+
+      | value | examples |
+      |---|---|
+      | duration | `250ms`, `1h30m`; the flags that etcd lacks also take days: `7d` |
+      | size | `512MiB`, `1.5GiB`, `2GB`, or bytes; `MB`, `GB` and `TB` are powers of 1000, and `M`, `Mi` and `MiB` are powers of 1024 |
+
+      The member logs a warning, and starts, for:
+
+      - an unknown key or `ETCD_*` variable, with the nearest known name
+      - a key that is given twice (the later one applies), and a second YAML document
+      - a flag or variable beside `--config-file`
+      - a setting that needs another one, such as `--backup-retention` without `--backup-url`
+
+      [`etcdutl-j check --strict`](operating/check.md) turns these warnings into an exit status.
 
       A flag marked *no effect* is accepted, so that etcd's command lines work unchanged, and the
       member logs a warning. A flag marked *refused* stops the start when it is set. The

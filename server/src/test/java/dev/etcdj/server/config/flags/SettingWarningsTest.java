@@ -1,0 +1,95 @@
+package dev.etcdj.server.config.flags;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.etcdj.server.config.ConfigException;
+import dev.etcdj.server.member.logging.CapturedWarnings;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Guarantee: a setting that is ignored causes a warning that says how to make it count.
+class SettingWarningsTest {
+  @TempDir Path folder;
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "backup-uri: s3://b | did you mean \"backup-url\"?",
+        "auth_file: a | did you mean \"auth-file\"?",
+        "--auth-file: a | did you mean \"auth-file\"?",
+        "backup: {url: s3://b} | did you mean \"backup-url\"?",
+        "client-transport-security: {auth-file: a} | did you mean \"auth-file\"?",
+        "peer-transport-securty: {key-file: a} | mean \"peer-transport-security.key-file\"?",
+        "socket-options.reuse-port: true | an object of its own",
+        "whatever-this-is: 1 | is unknown and ignored (path",
+        "`name: a\nname: b` | \"name\" is given twice, in lines 1 and 2",
+        "`name: a\n---\nauth-file: a` | only the first YAML document counts",
+        "`name: a\n---\n[` | only the first YAML document counts",
+        "leader-fsync-limit: 250 | is 250 nanoseconds: add a unit, as in 250ms",
+        "backup-retention: 1d | it needs --backup-url",
+        "`backup-url: file:///b\nbackup-s3-region: r` | it needs an s3:// URL in --backup-url",
+        "auto-join-insecure: true | it needs --auto-join",
+        "auto-compaction-mode: revision | it needs --auto-compaction-retention",
+        "client-cert-auth: true | it needs an https URL in --listen-client-urls",
+        "`listen-client-urls: https://127.0.0.1:1\nclient-crl-file: c` | needs --client-cert-auth",
+        "discovery-user: u | it needs --discovery-endpoints",
+      })
+  void aSlipInTheFileIsNamed(String yaml, String warning) throws Exception {
+    List<String> warnings = warnings(Map.of(), configFile(yaml));
+    assertEquals(1, warnings.size(), warnings::toString);
+    assertTrue(warnings.getFirst().contains(warning), warnings::toString);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "backup-url: s3://b\nbackup-s3-region: r\nbackup-retention: 1d",
+        "---\nwal-dir:\ndiscovery-fallback: proxy\nclient-transport-security:\n---\n# end\n",
+        "ClientTLSInfo: {CRLFile: ''}\nbackup-retention: 7d\nclient-cert-auth: false",
+        "<<: {name: a}\nname: b"
+      })
+  void aGoodFileCausesNoWarning(String yaml) throws Exception {
+    assertEquals(List.of(), warnings(Map.of(), configFile(yaml)));
+  }
+
+  @Test
+  void aMisspelledVariableIsNamed() throws Exception {
+    assertEquals(
+        List.of(
+            "unrecognized environment variable (environment-variable: ETCD_AUTHFILE, did-you-mean:"
+                + " ETCD_AUTH_FILE)"),
+        warnings(Map.of("ETCD_AUTHFILE", "a")));
+  }
+
+  @Test
+  void settingsBesideTheFileAreNamed() throws Exception {
+    List<String> warnings =
+        warnings(Map.of("ETCD_BACKUP_URL", "s3://b"), configFile(""), "--auth-file=a");
+    assertEquals(1, warnings.size(), warnings::toString);
+    assertTrue(warnings.getFirst().contains("[--auth-file, ETCD_BACKUP_URL]"), warnings::toString);
+  }
+
+  private String configFile(String yaml) throws Exception {
+    return "--config-file=" + Files.writeString(folder.resolve("etcd.yml"), yaml);
+  }
+
+  private static List<String> warnings(Map<String, String> environment, String... arguments)
+      throws ConfigException {
+    List<String> warnings = new ArrayList<>();
+    try (CapturedWarnings _ = new CapturedWarnings(warnings::add)) {
+      var _ = new ConfigLoader(environment, "").load(arguments);
+    }
+    return warnings;
+  }
+}
