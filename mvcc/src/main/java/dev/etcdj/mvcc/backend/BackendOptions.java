@@ -12,6 +12,7 @@ import java.util.function.LongSupplier;
 /// @param nanoClock monotonic
 /// @param wake tells the runner of [Backend#doWork] that [Backend#nanosUntilDue] has shrunk; any
 ///   thread, must not block
+/// @param recentValueBytes heap for the values that were compressed last
 public record BackendOptions(
     int batchOperations,
     long batchBytes,
@@ -19,7 +20,9 @@ public record BackendOptions(
     long retryNanos,
     LongSupplier nanoClock,
     Runnable wake,
-    BackendListener listener) {
+    BackendListener listener,
+    long recentValueBytes) {
+  static final long RECENT_VALUE_BYTES = 1 << 20;
 
   /// etcd's cadence: every 100 ms or 10 000 operations (LIM-22), or 64 MiB.
   public static BackendOptions of(LongSupplier nanoClock, Runnable wake) {
@@ -30,24 +33,59 @@ public record BackendOptions(
         TimeUnit.SECONDS.toNanos(1),
         nanoClock,
         wake,
-        failure -> {});
+        failure -> {},
+        RECENT_VALUE_BYTES);
   }
 
   /// With another cadence.
   public BackendOptions withCadence(int operations, long intervalNanos) {
     return new BackendOptions(
-        operations, batchBytes, intervalNanos, retryNanos, nanoClock, wake, listener);
+        operations,
+        batchBytes,
+        intervalNanos,
+        retryNanos,
+        nanoClock,
+        wake,
+        listener,
+        recentValueBytes);
   }
 
   /// With memtables of another size.
   public BackendOptions withBatchBytes(long bytes) {
     return new BackendOptions(
-        batchOperations, bytes, batchIntervalNanos, retryNanos, nanoClock, wake, listener);
+        batchOperations,
+        bytes,
+        batchIntervalNanos,
+        retryNanos,
+        nanoClock,
+        wake,
+        listener,
+        recentValueBytes);
+  }
+
+  /// With another amount of recent values.
+  public BackendOptions withRecentValueBytes(long bytes) {
+    return new BackendOptions(
+        batchOperations,
+        batchBytes,
+        batchIntervalNanos,
+        retryNanos,
+        nanoClock,
+        wake,
+        listener,
+        bytes);
   }
 
   /// With another listener.
   public BackendOptions withListener(BackendListener other) {
     return new BackendOptions(
-        batchOperations, batchBytes, batchIntervalNanos, retryNanos, nanoClock, wake, other);
+        batchOperations,
+        batchBytes,
+        batchIntervalNanos,
+        retryNanos,
+        nanoClock,
+        wake,
+        other,
+        recentValueBytes);
   }
 }

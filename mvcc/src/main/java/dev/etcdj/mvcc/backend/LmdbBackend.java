@@ -18,7 +18,8 @@ public final class LmdbBackend extends BatchedBackend {
   /// @throws dev.etcdj.proto.check.StorageException when the file is foreign, damaged or cut off,
   ///   is in use, or cannot be written
   public static LmdbBackend open(Path directory, LmdbOptions lmdb, BackendOptions options) {
-    return new LmdbBackend(LmdbEngine.open(directory, lmdb, options.nanoClock()), options);
+    LmdbOptions sized = lmdb.withRecentValueBytes(options.recentValueBytes());
+    return new LmdbBackend(LmdbEngine.open(directory, sized, options.nanoClock()), options);
   }
 
   /// Loads the native code, which the first [#open] would do otherwise: a fifth of a member's

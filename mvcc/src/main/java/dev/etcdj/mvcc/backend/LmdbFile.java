@@ -83,7 +83,7 @@ final class LmdbFile {
   private final Map<String, Dbi<ByteBuffer>> optional = new HashMap<>();
 
   private final Dictionaries dictionaries = new Dictionaries();
-  private final RecentValues recent = new RecentValues(RecentValues.DEFAULT_BYTES);
+  private final RecentValues recent;
   private final Map<Bucket, Dbi<ByteBuffer>> dbis = new EnumMap<>(Bucket.class);
   private final ByteBuffer savedKey = direct(SAVED);
   private final int pageBytes;
@@ -114,6 +114,7 @@ final class LmdbFile {
     this.names = names;
     this.lock = lock;
     this.options = options;
+    this.recent = new RecentValues(options.recentValueBytes());
     this.env = env;
     this.inPlace = names.opened().equals(file);
     try (Txn<ByteBuffer> txn = env.txnWrite()) {

@@ -9,8 +9,13 @@ package dev.etcdj.mvcc.backend;
 ///     be read
 /// @param compresses whether values that are written are compressed; compressed ones are read
 ///     either way
+/// @param recentValueBytes heap for the values that were compressed last
 public record LmdbOptions(
-    long mapBytes, int maxReaders, boolean unsafeNoFsync, boolean compresses) {
+    long mapBytes,
+    int maxReaders,
+    boolean unsafeNoFsync,
+    boolean compresses,
+    long recentValueBytes) {
   /// 64 GiB, 4096 readers, every commit synced, values compressed.
   public static final LmdbOptions DEFAULT = new LmdbOptions(64L << 30, 4096);
 
@@ -21,14 +26,18 @@ public record LmdbOptions(
 
   /// Compresses values.
   public LmdbOptions(long mapBytes, int maxReaders, boolean unsafeNoFsync) {
-    this(mapBytes, maxReaders, unsafeNoFsync, true);
+    this(mapBytes, maxReaders, unsafeNoFsync, true, BackendOptions.RECENT_VALUE_BYTES);
   }
 
   public LmdbOptions withUnsafeNoFsync(boolean unsafe) {
-    return new LmdbOptions(mapBytes, maxReaders, unsafe, compresses);
+    return new LmdbOptions(mapBytes, maxReaders, unsafe, compresses, recentValueBytes);
   }
 
   public LmdbOptions withCompression(boolean on) {
-    return new LmdbOptions(mapBytes, maxReaders, unsafeNoFsync, on);
+    return new LmdbOptions(mapBytes, maxReaders, unsafeNoFsync, on, recentValueBytes);
+  }
+
+  LmdbOptions withRecentValueBytes(long bytes) {
+    return new LmdbOptions(mapBytes, maxReaders, unsafeNoFsync, compresses, bytes);
   }
 }

@@ -13,8 +13,6 @@ import org.jspecify.annotations.Nullable;
 /// So nothing has to be removed when a row is deleted or a commit fails. At the limit the oldest
 /// values are dropped.
 final class RecentValues {
-  /// A 64th of the heap, and 32 MiB at most.
-  static final long DEFAULT_BYTES = Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 64);
 
   /// What the objects around a value take.
   private static final int OVERHEAD_BYTES = 160;

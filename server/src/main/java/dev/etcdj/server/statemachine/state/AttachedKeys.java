@@ -3,7 +3,9 @@ package dev.etcdj.server.statemachine.state;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /// Records which key is attached to which lease. Not thread-safe.
 ///
@@ -19,6 +21,27 @@ final class AttachedKeys {
   /// Each entry is the lease ID and the key.
   private final PackedSet byLease = new PackedSet();
 
+  /// The sum of [LeaseStore#heapBytesOfKey] for each lease that has keys.
+  private final Map<Long, Long> bytesByLease = new HashMap<>();
+
+  private long bytes;
+
+  /// The heap that all keys take.
+  long bytes() {
+    return bytes;
+  }
+
+  /// The heap that the keys of `lease` take.
+  long bytesOf(long lease) {
+    return bytesByLease.getOrDefault(lease, 0L);
+  }
+
+  private void count(long lease, long more) {
+    bytes += more;
+    bytesByLease.merge(lease, more, Long::sum);
+    bytesByLease.remove(lease, 0L);
+  }
+
   /// Attaches `key` to `lease` and to no other; 0 detaches it.
   void attach(ByteString key, long lease) {
     long before = leaseOf(key);
@@ -28,10 +51,12 @@ final class AttachedKeys {
     if (before != 0) {
       byKey.remove(keyEntry(key, before));
       byLease.remove(leaseEntry(before, key));
+      count(before, -LeaseStore.heapBytesOfKey(key.size()));
     }
     if (lease != 0) {
       byKey.add(keyEntry(key, lease));
       byLease.add(leaseEntry(lease, key));
+      count(lease, LeaseStore.heapBytesOfKey(key.size()));
     }
   }
 
@@ -53,6 +78,7 @@ final class AttachedKeys {
     for (ByteString key : keys.reversed()) {
       byKey.remove(keyEntry(key, lease));
     }
+    count(lease, -bytesOf(lease));
     return keys;
   }
 

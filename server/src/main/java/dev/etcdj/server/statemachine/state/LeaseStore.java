@@ -26,7 +26,13 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
   /// Longest TTL (LEASE-12).
   public static final long MAX_TTL_SECONDS = 9_000_000_000L;
 
+  /// The heap that a lease takes on the leader, which also keeps its deadline.
+  public static final int HEAP_BYTES_PER_LEASE = 320;
+
   private final long minTtlSeconds;
+
+  /// Written under the lock, read by every request that adds data.
+  private volatile long heapBytes;
 
   @GuardedBy("this")
   private final Map<Long, LeaseRecord> leases = new HashMap<>();
@@ -77,6 +83,7 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
       leases.clear();
       leases.putAll(loaded);
       attached = new AttachedKeys();
+      recount();
     }
     listener.replaced();
   }
@@ -94,6 +101,12 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
   @Override
   public synchronized void attach(ByteString key, long lease) {
     attached.attach(key, lease != 0 && exists(lease) ? lease : 0);
+    recount();
+  }
+
+  @GuardedBy("this")
+  private void recount() {
+    heapBytes = (long) leases.size() * HEAP_BYTES_PER_LEASE + attached.bytes();
   }
 
   @Override
@@ -114,6 +127,7 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
       if (id == 0 || leases.putIfAbsent(id, lease) != null) {
         throw id == 0 ? RpcError.LEASE_NOT_FOUND.exception() : RpcError.LEASE_EXIST.exception();
       }
+      recount();
     }
     writeRecord(lease, batch);
     listener.granted(lease);
@@ -130,6 +144,7 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     }
     List<ByteString> keys = attached.detachAll(id);
     deletingKeys = !keys.isEmpty();
+    recount();
     return keys;
   }
 
@@ -150,6 +165,7 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
       if (leases.remove(id) == null) {
         return;
       }
+      recount();
     }
     batch.delete(Bucket.LEASE, RowKeys.lease(id));
     listener.removed(id);
@@ -199,6 +215,22 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
   @Override
   public synchronized List<Long> ids() {
     return List.copyOf(leases.keySet());
+  }
+
+  /// The heap that a key of this length takes while it is on a lease.
+  public static long heapBytesOfKey(int keyBytes) {
+    // A long key has a block of its own in each set, and is that block's bound too.
+    return (keyBytes < 1 << 10 ? 2L : 4L) * keyBytes + 40;
+  }
+
+  /// The heap that all leases and their keys take. Any thread, without a lock.
+  public long heapBytes() {
+    return heapBytes;
+  }
+
+  /// The heap that the keys of one lease take. Any thread.
+  public synchronized long heapBytesOfKeys(long id) {
+    return attached.bytesOf(id);
   }
 
   /// Leases there are, for metrics.

@@ -30,9 +30,9 @@ class MemoryBudgetTest {
   @Test
   void aShareFollowsTheScarcerMemoryUpToItsMaximum() {
     assertEquals(5 * MEBIBYTE, of(100, 1_000).bytes(MemoryShare.REQUESTS));
-    assertEquals(15 * MEBIBYTE, of(6_000, 118).bytes(MemoryShare.REQUESTS));
+    assertEquals(12 * MEBIBYTE, of(6_000, 118).bytes(MemoryShare.REQUESTS));
     assertEquals(128 * MEBIBYTE, of(6_000, 118).bytes(MemoryShare.RAFT_LOG));
-    assertEquals(4_096, of(100, 1_000).openCalls());
+    assertEquals(3_072, of(100, 1_000).openCalls());
   }
 
   @Test
