@@ -103,6 +103,7 @@ final class MemberParts {
         BackendOptions.of(nanoClock, wakeups.backend())
             .withCadence(config.storage().backendBatchLimit(), config.storage().backendBatchNanos())
             .withBatchBytes(memory.bytes(MemoryShare.MEMTABLE))
+            .withRecentValueBytes(memory.bytes(MemoryShare.RECENT_VALUES))
             .withListener(backendEvents);
     MemberStorage storage;
     try {
