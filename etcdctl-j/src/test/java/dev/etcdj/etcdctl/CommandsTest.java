@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /// Guarantee: every command and flag of etcdctl is here, with its type and default, and no other
 /// command but `top`.
-/// Method: the same walk through the help texts of both programs. That of etcdctl 3.7.1 is
+/// Method: the same walk through the help texts of both programs. That of etcdctl 3.7.5 is
 /// recorded:
 /// `-Doracle.etcdctl=<program> -Dgolden.record=true` walks it anew.
 /// Our own help texts are `docs/etcdctl-j.md`, which `-Drewrite=true` writes again.

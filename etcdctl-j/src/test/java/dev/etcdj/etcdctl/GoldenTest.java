@@ -21,11 +21,11 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Guarantee: etcdctl-j prints what etcdctl 3.7.1 prints, byte for byte, and ends as it does.
+/// Guarantee: etcdctl-j prints what etcdctl 3.7.5 prints, byte for byte, and ends as it does.
 /// Method: sessions of etcdctl, recorded against a fresh server, are run in this process against
 /// another fresh server. What no two runs share (lease ids, times, sizes, log lines of etcdctl's
 /// own client, usage texts behind a flag error) is made equal first.
-/// Source: etcdctl 3.7.1 itself. `-Doracle.etcdctl=<program> -Dgolden.record=true` records anew;
+/// Source: etcdctl 3.7.5 itself. `-Doracle.etcdctl=<program> -Dgolden.record=true` records anew;
 /// the server is named as `TestServer` says.
 class GoldenTest {
   /// Ids that the server makes up, by the name under which the sessions know them.

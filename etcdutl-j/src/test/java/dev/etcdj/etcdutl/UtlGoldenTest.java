@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Guarantee: answers, errors, usage texts and exit codes are those of etcdutl 3.7.1, but for its
+/// Guarantee: answers, errors, usage texts and exit codes are those of etcdutl 3.7.5, but for its
 /// log lines. Method: a recorded session on a backup that etcd wrote. `-Detcdutl=FILE` records it
 /// again with that program when `-Drewrite=true` is given, too, and else compares its answers as
 /// well.

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// @deprecated internal to the client; use `Client.open`
 @Deprecated
 public final class Transport implements AutoCloseable {
-  private static final String API_VERSION = "3.7.1";
+  private static final String API_VERSION = "3.7.5";
 
   /// How connections are made.
   ///

@@ -4,7 +4,7 @@ import dev.etcdj.etcdctl.flags.Arguments;
 
 /// `version`: the etcdctl version that this one equals.
 public final class VersionCommand implements CtlCommand {
-  private static final String VERSION = "3.7.1";
+  private static final String VERSION = "3.7.5";
   private static final String API_VERSION = "3.7";
 
   @Override

@@ -163,7 +163,6 @@ final class FieldsPrinter extends Printer {
       field("Leader", Long.toUnsignedString(status.leader()));
       field("IsLearner", status.isLearner());
       field("RaftIndex", Long.toUnsignedString(status.position().raftIndex()));
-      field("RaftTerm", Long.toUnsignedString(status.position().raftTerm()));
       field("RaftAppliedIndex", Long.toUnsignedString(status.position().appliedIndex()));
       field("Errors", GoText.quote(status.errors()));
       field("Endpoint", GoText.quote(answer.endpoint()));

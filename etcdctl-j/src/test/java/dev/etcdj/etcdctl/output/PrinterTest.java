@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import dev.etcdj.client.cluster.ClusterMember;
 import dev.etcdj.client.cluster.MemberListResponse;
 import dev.etcdj.client.kv.PutResponse;
+import dev.etcdj.client.maintenance.StatusResponse;
 import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
@@ -35,6 +36,29 @@ class PrinterTest {
     use.accept(made.apply(console));
     console.flush();
     return out.toString(StandardCharsets.UTF_8);
+  }
+
+  /// Source: etcdctl 3.7.5, which prints the term only with the header.
+  @Test
+  void theFieldsOfAStatusHaveOneRaftTerm() {
+    StatusResponse status =
+        new StatusResponse(
+            HEADER,
+            "3.7.5",
+            "3.7.0",
+            new StatusResponse.Size(100, 40, 0),
+            1,
+            new StatusResponse.Position(4, 9, 9),
+            false,
+            List.of(),
+            new StatusResponse.Downgrade(false, false, ""));
+    String fields =
+        printed(
+            console -> new FieldsPrinter(console, false),
+            printer -> printer.status(List.of(new EndpointAnswer.Status("e", status))));
+    assertEquals(
+        List.of("\"RaftTerm\" : 4"),
+        fields.lines().filter(line -> line.contains("RaftTerm")).toList());
   }
 
   @Test

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Guarantee: while authentication is on, each RPC answers each kind of caller as real etcd does,
 /// however he is connected, and leaves the same behind. Method: both get the requests of
 /// `access.txt` from every caller in turn; after each request root looks at what could have
-/// changed. Expectation: real etcd 3.7.1.
+/// changed. Expectation: real etcd 3.7.5.
 @EnabledIfSystemProperty(
     named = "oracle.etcd",
     matches = ".+",

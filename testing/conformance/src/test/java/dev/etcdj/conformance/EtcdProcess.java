@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.LongAdder;
 
 /// Real etcd, as a process.
 final class EtcdProcess extends Target {
-  private static final String VERSION = "3.7.1";
+  private static final String VERSION = "3.7.5";
 
   private static final Set<EtcdProcess> RUNNING = ConcurrentHashMap.newKeySet();
   private static final LongAdder CPU_NANOS_OF_ENDED = new LongAdder();

@@ -3,7 +3,7 @@ package dev.etcdj.conformance;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: random programs are answered by us as by real etcd. Method: [GeneratedRun].
-/// Expectation: real etcd 3.7.1. Replay: `-Dseed=`, `-Dops=` or `-DuserOps=`, and `-Dprogram=` for
+/// Expectation: real etcd 3.7.5. Replay: `-Dseed=`, `-Dops=` or `-DuserOps=`, and `-Dprogram=` for
 /// one program alone.
 final class GeneratedTest {
   @Test

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /// Guarantee: each hand-picked program is answered by us as by real etcd. Method: both servers play
-/// it, answers are compared field by field. Expectation: real etcd 3.7.1.
+/// it, answers are compared field by field. Expectation: real etcd 3.7.5.
 @EnabledIfSystemProperty(
     named = "oracle.etcd",
     matches = ".+",

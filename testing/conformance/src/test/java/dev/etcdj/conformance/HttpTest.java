@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 /// Guarantee: by HTTP, errors included, we answer as real etcd does, byte for byte but for what
 /// [HttpAnswer] leaves out; and each route of the gateway is asked. Method: both get the requests
 /// of
-/// `http.txt` in their order. Expectation: real etcd 3.7.1.
+/// `http.txt` in their order. Expectation: real etcd 3.7.5.
 final class HttpTest {
   private static final int GATEWAY_ROUTES = 51;
 

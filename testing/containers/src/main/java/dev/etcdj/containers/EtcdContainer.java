@@ -20,7 +20,7 @@ import org.testcontainers.utility.DockerImageName;
 public final class EtcdContainer extends GenericContainer<EtcdContainer> {
   private static final int CLIENT_PORT = 2379;
   private static final DockerImageName ETCD =
-      DockerImageName.parse("gcr.io/etcd-development/etcd:v3.7.1");
+      DockerImageName.parse("gcr.io/etcd-development/etcd:v3.7.5");
 
   private EtcdContainer(DockerImageName image, String program) {
     super(image);
@@ -34,7 +34,7 @@ public final class EtcdContainer extends GenericContainer<EtcdContainer> {
     waitingFor(Wait.forHttp("/health").forPort(CLIENT_PORT));
   }
 
-  /// Returns a container that runs the official etcd 3.7.1 image.
+  /// Returns a container that runs the official etcd 3.7.5 image.
   public static EtcdContainer ofEtcd() {
     return ofEtcd(ETCD);
   }

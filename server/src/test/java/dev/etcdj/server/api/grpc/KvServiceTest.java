@@ -343,7 +343,7 @@ class KvServiceTest {
     var before = maintenance.status(StatusRequest.getDefaultInstance());
     var _ = kv.put(put("a", "1"));
     var status = maintenance.status(StatusRequest.getDefaultInstance());
-    assertEquals("3.7.1", status.getVersion());
+    assertEquals("3.7.5", status.getVersion());
     assertEquals(member.server().memberId(), status.getLeader());
     assertEquals(before.getRaftAppliedIndex() + 1, status.getRaftAppliedIndex());
     assertTrue(status.hasDowngradeInfo());
