@@ -47,7 +47,7 @@ class UtlCheckTest {
             + TLS,
         "FAIL auth: invalid auth options",
         "FAIL TLS key/cert (--cert-file, --key-file) must be provided",
-        "absent/log cannot be written",
+        "absent/log: no such file or directory",
         "FAIL couldn't find local name \"a\"");
   }
 
@@ -69,6 +69,34 @@ class UtlCheckTest {
       assertReport(0, trust + flags.formatted("b", "b"), "WARN clients may refuse", "127.0.0.2");
     }
     assertReport(1, flags.formatted("a", "b"), "FAIL", "does not match");
+  }
+
+  @Test
+  void whatStopsAStartFails() throws IOException {
+    Files.writeString(folder.resolve("bad.key"), "not a key\n");
+    Files.writeString(folder.resolve("good.key"), "ab".repeat(32) + "\n");
+    String backup = " --data-dir=DIR/data --backup-url=file://DIR/b --backup-encryption-key-file=";
+    assertReport(0, backup + "DIR/good.key");
+    assertReport(1, backup + "DIR/bad.key", "FAIL", "bad.key");
+    assertReport(1, backup + "DIR/missing.key", "FAIL", "missing.key");
+    assertReport(1, " --data-dir=DIR/data --log-outputs=DIR", "FAIL open sink");
+    String tracing = " --data-dir=DIR/data --enable-distributed-tracing";
+    assertReport(0, tracing + " --distributed-tracing-address=127.0.0.1:1");
+    assertReport(1, tracing + " --distributed-tracing-address=[", "FAIL Invalid endpoint");
+    assertReport(
+        1,
+        " --data-dir=DIR/data --listen-peer-urls=http://192.0.2.1:2380",
+        "FAIL listen tcp 192.0.2.1:2380: bind:");
+  }
+
+  @Test
+  void aSpaceAtTheEndOfAPasswordIsNamed() throws IOException {
+    Files.writeString(folder.resolve("root.txt"), "secret \n");
+    Files.writeString(folder.resolve("auth.yaml"), "users: {root: {password-file: root.txt}}");
+    assertReport(
+        0,
+        " --data-dir=DIR/data --auth-file=DIR/auth.yaml",
+        "ends with white space (user-name: root)");
   }
 
   @Test

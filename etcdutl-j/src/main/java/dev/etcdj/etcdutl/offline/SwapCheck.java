@@ -13,6 +13,7 @@ import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.convert.DirectoryReport;
 import dev.etcdj.server.member.StartCheck;
 import dev.etcdj.server.member.logging.CapturedWarnings;
+import dev.etcdj.server.member.logging.ProcessLog;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -57,7 +58,7 @@ public final class SwapCheck {
   private void checkAll(List<String> arguments, Map<String, String> environment)
       throws ConfigException {
     ProcessText.problem(arguments, environment).ifPresent(text -> add(Severity.FAIL, text));
-    ConfigLoader loader = new ConfigLoader(environment, "");
+    ConfigLoader loader = new ConfigLoader(environment, "", this::checkLogs);
     if (!(loader.load(arguments.toArray(String[]::new))
         instanceof ConfigLoader.Request.Run(ServerConfig config))) {
       add(Severity.FAIL, "these flags only print the help or the version");
@@ -66,19 +67,15 @@ public final class SwapCheck {
     InstantSource clock = InstantSource.system();
     StartCheck.refusals(config, clock).forEach(text -> add(Severity.FAIL, text));
     StartCheck.certificateFaults(config, clock).forEach(text -> add(Severity.WARN, text));
-    for (String output : config.logs().outputs()) {
-      if (LogConfig.isFile(output)) {
-        checkLogFile(Path.of(output).toAbsolutePath());
-      }
-    }
     checkDataDirectory(config);
     noteDefaults(config);
   }
 
-  private void checkLogFile(Path file) {
-    Path existing = Files.exists(file) ? file : Objects.requireNonNull(file.getParent());
-    if (!Files.isWritable(existing)) {
-      add(Severity.FAIL, "the log file %s cannot be written".formatted(file));
+  private void checkLogs(LogConfig logs) {
+    try {
+      ProcessLog.requireUsable(logs);
+    } catch (ConfigException e) {
+      add(Severity.FAIL, String.valueOf(e.getMessage()));
     }
   }
 

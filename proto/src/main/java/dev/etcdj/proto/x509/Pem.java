@@ -1,7 +1,7 @@
 package dev.etcdj.proto.x509;
 
+import dev.etcdj.proto.text.TextFiles;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -16,6 +16,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /// Reads certificates and private keys from PEM files. A file may hold both, in any order, and
 /// other blocks and text besides. Every failure is an [IOException] that names the file.
@@ -53,7 +54,7 @@ public final class Pem {
     byte[] content = read(file);
     List<byte[]> blocks = blocks(content, "(RSA |EC |ED25519 )?PRIVATE KEY");
     if (blocks.isEmpty()) {
-      boolean encrypted = new String(content, StandardCharsets.ISO_8859_1).contains("ENCRYPTED");
+      boolean encrypted = text(content).contains("ENCRYPTED");
       throw new IOException("no private key in " + file + (encrypted ? ": it is encrypted" : ""));
     }
     try {
@@ -83,10 +84,26 @@ public final class Pem {
     return Der.encode(Der.SEQUENCE, VERSION_0, algorithm, Der.encode(Der.OCTET_STRING, key));
   }
 
+  /// The text of a PEM file as an editor shows it, with line feeds and without indentation.
+  public static String text(byte[] content) {
+    // A bundle that was concatenated from several files has a byte order mark for each.
+    return TextFiles.decode(content)
+        .replace("\ufeff", "")
+        .lines()
+        .map(String::strip)
+        .collect(Collectors.joining("\n"));
+  }
+
+  /// The first revocation list of a file, in DER.
+  public static byte[] revocationList(Path file) throws IOException {
+    byte[] content = read(file);
+    List<byte[]> blocks = blocks(content, "(X509 )?CRL");
+    return blocks.isEmpty() ? content : blocks.getFirst();
+  }
+
   /// The content of the blocks whose label matches. Blocks that are not base64 are skipped.
   static List<byte[]> blocks(byte[] content, String label) {
-    // Editors on Windows begin a file with the byte order mark of UTF-8.
-    String text = new String(content, StandardCharsets.UTF_8).replace("\ufeff", "");
+    String text = text(content);
     List<byte[]> blocks = new ArrayList<>();
     for (Matcher block = BLOCK.matcher(text); block.find(); ) {
       if (block.group(1).matches(label)) {

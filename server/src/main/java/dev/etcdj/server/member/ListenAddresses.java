@@ -5,6 +5,7 @@ import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.transport.http.ListenPoint;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -15,10 +16,8 @@ import java.util.Locale;
 final class ListenAddresses {
   private ListenAddresses() {}
 
-  /// @throws StartException when an address is in use, is given for two listeners, or is not one of
-  ///     this machine
+  /// @throws StartException when an address is in use
   static void requireFree(ServerConfig config) throws StartException {
-    requireUsable(config);
     for (ListenPoint point : points(config)) {
       try {
         point.requireFree();
@@ -28,12 +27,22 @@ final class ListenAddresses {
     }
   }
 
-  /// The part of [#requireFree] that binds nothing.
+  /// Takes none of the ports, so it may run beside a member that uses them.
+  ///
+  /// @throws StartException when an address is given for two listeners, or is not one of this
+  ///     machine
   static void requireUsable(ServerConfig config) throws StartException {
     List<ListenPoint> checked = new ArrayList<>();
     for (ListenPoint point : points(config)) {
       if (checked.stream().anyMatch(other -> collide(point, other))) {
         throw new StartException(failure(point, "address already in use"));
+      }
+      if (point.address() instanceof InetSocketAddress address) {
+        try (Socket socket = new Socket()) {
+          socket.bind(new InetSocketAddress(address.getAddress(), 0));
+        } catch (IOException e) {
+          throw new StartException(failure(point, reason(e)), e);
+        }
       }
       checked.add(point);
     }

@@ -95,7 +95,7 @@ class AuthFileTest {
   @ParameterizedTest
   @CsvSource({"UTF-8", "UTF-16LE", "UTF-16BE"})
   void namesAndPasswordsAreWhatAnEditorShows(Charset charset) throws Exception {
-    Files.writeString(folder.resolve("1"), "\ufeffsécret\r\n\r\n", charset);
+    Files.writeString(folder.resolve("1"), "\ufeffsécret\r\n  \r\n", charset);
     String yaml = "\ufeffusers: {root: {password-file: 1}, 007: {}, no: {}}\r\n";
     AuthFile file = AuthFile.read(Files.writeString(folder.resolve("auth.yaml"), yaml, charset));
     assertEquals(Set.of("root", "007", "no"), file.users().keySet());

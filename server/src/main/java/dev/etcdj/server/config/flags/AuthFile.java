@@ -97,7 +97,7 @@ public record AuthFile(Map<String, Account> users, Map<String, List<Permission>>
   private static String password(Path file) throws ConfigException {
     try (InputStream in = Files.newInputStream(file)) {
       byte[] bytes = in.readNBytes(MAX_PASSWORD_FILE_BYTES);
-      String password = TextFiles.decode(bytes).replaceFirst("[\r\n]+\\z", "");
+      String password = TextFiles.decode(bytes).replaceFirst("[\r\n]\\s*\\z", "");
       int length = password.getBytes(StandardCharsets.UTF_8).length;
       require(
           length > 0

@@ -40,6 +40,10 @@ final class YamlDocument {
   private static final Pattern FLOAT =
       Pattern.compile("[-+]?(\\.[0-9]+|[0-9]+(\\.[0-9]*)?)([eE][-+]?[0-9]+)?");
 
+  /// A line's indentation and key. Text from a web page has no-break spaces there.
+  private static final Pattern LINE_START =
+      Pattern.compile("(?m)^[- \u00a0]*+([\\w-]++:[ \u00a0]++)?");
+
   /// An anchored node is converted once, however many aliases name it.
   private final Map<Node, @Nullable Object> converted = new IdentityHashMap<>();
 
@@ -66,7 +70,9 @@ final class YamlDocument {
 
   /// @throws YAMLException when the text is not YAML
   static Content read(String text) {
-    StringBuilder source = new StringBuilder(text);
+    StringBuilder source =
+        new StringBuilder(
+            LINE_START.matcher(text).replaceAll(start -> start.group().replace('\u00a0', ' ')));
     while (true) {
       try {
         return new YamlDocument().content(composer(source.toString()));

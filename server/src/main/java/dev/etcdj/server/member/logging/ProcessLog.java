@@ -15,6 +15,7 @@ import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.LogConfig;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.AccessMode;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -54,6 +55,15 @@ public final class ProcessLog {
   ///
   /// @throws ConfigException when a file cannot be written; then nothing changes
   public static synchronized void use(LogConfig settings) throws ConfigException {
+    requireUsable(settings);
+    apply((LoggerContext) LoggerFactory.getILoggerFactory(), settings);
+    configured = true;
+  }
+
+  /// Checks the outputs, and creates no file.
+  ///
+  /// @throws ConfigException when a line could not be written to one of them
+  public static void requireUsable(LogConfig settings) throws ConfigException {
     for (String output : settings.outputs()) {
       if (LogConfig.isFile(output)) {
         requireWritable(output);
@@ -61,8 +71,6 @@ public final class ProcessLog {
         requireJournal();
       }
     }
-    apply((LoggerContext) LoggerFactory.getILoggerFactory(), settings);
-    configured = true;
   }
 
   private static void requireJournal() throws ConfigException {
@@ -76,8 +84,13 @@ public final class ProcessLog {
 
   private static void requireWritable(String file) throws ConfigException {
     try {
-      Files.newOutputStream(Path.of(file), StandardOpenOption.CREATE, StandardOpenOption.APPEND)
-          .close();
+      Path path = Path.of(file).toAbsolutePath();
+      if (Files.notExists(path)) {
+        Path folder = path.resolveSibling(".");
+        folder.getFileSystem().provider().checkAccess(folder, AccessMode.WRITE);
+      } else {
+        Files.newOutputStream(path, StandardOpenOption.APPEND).close();
+      }
     } catch (IOException e) {
       throw new ConfigException(
           ConfigException.Kind.CHECK,

@@ -34,6 +34,7 @@ class ConfigFileTest {
         "name: m1\n---\nname: m2\n",
         "---\nname: m1\n---\n",
         "name:\tm1\n",
+        "\u00a0\u00a0name:\u00a0m1\n",
         "name: 'm1'\t# after a tab\n",
         "{\n \t\"name\":\t\"m1\",\n\t \t\"cipher-suites\": [\t ]\n}",
         "name: !host m1\n",

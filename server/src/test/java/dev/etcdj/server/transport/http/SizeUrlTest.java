@@ -1,5 +1,6 @@
 package dev.etcdj.server.transport.http;
 
+import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -33,6 +34,8 @@ class SizeUrlTest {
   @Test
   void readsANumberOrAScaleObjectAndNothingElse() throws IOException {
     assertEquals(3, read("3\n"));
+    Path saved = Files.writeString(folder.resolve("saved"), "\ufeff3\r\n", UTF_16LE);
+    assertEquals(3, new SizeUrl(saved.toUri(), null, InstantSource.system()).read());
     assertEquals(5, read("{\"spec\":{\"replicas\":5},\"status\":{\"replicas\":3}}"));
     assertEquals(0, read("{\"spec\":{},\"status\":{\"replicas\":3}}"));
     for (String text : List.of("", "-1", "1.5", "three", "3 5", "{\"kind\":\"Status\"}")) {

@@ -35,6 +35,16 @@ public class PemKeysTest {
         PemKeys.publicOf(PemKeys.privateKey(file(privateFile))));
   }
 
+  @ParameterizedTest
+  @CsvSource({"UTF-8", "UTF-16LE"})
+  void aKeyIsReadAsAnEditorSavedIt(String charset) throws Exception {
+    byte[] key = file("ec256-sec1");
+    String saved = "\ufeff" + new String(key, StandardCharsets.US_ASCII).indent(2);
+    assertEquals(
+        PemKeys.privateKey(key),
+        PemKeys.privateKey(saved.replace("\n", " \r\n").getBytes(charset)));
+  }
+
   @Test
   void whatIsNoKeyIsRefused() throws Exception {
     byte[] key = file("rsa-pkcs1");

@@ -10,6 +10,7 @@ import dev.etcdj.proto.x509.SingleKeyManager;
 import dev.etcdj.testkit.TestAuthority;
 import java.io.IOException;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPairGenerator;
@@ -81,6 +82,15 @@ class PemFilesTest {
       Path both = Files.writeString(folder.resolve("both.pem"), text);
       assertEquals(List.of(issued.certificate()), SingleKeyManager.read(both, both).chain());
     }
+  }
+
+  @Test
+  void aFileIsReadAsAnEditorSavedIt() throws Exception {
+    String saved = "\ufeff" + OPENSSL_EC.indent(2).replace("\n", "\r\n");
+    Path file = Files.writeString(folder.resolve("saved.pem"), saved, StandardCharsets.UTF_16LE);
+    assertEquals(read(OPENSSL_EC), Pem.privateKey(file));
+    Files.writeString(file, "\ufeff-----BEGIN X509 CRL-----\nAQID\n-----END X509 CRL-----\n");
+    assertArrayEquals(new byte[] {1, 2, 3}, Pem.revocationList(file));
   }
 
   @Test
