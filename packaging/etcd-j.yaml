@@ -1,5 +1,5 @@
-# One member that serves this machine only. The keys are etcd's. With this file, the member ignores
-# other flags and ETCD_* variables.
+# One member that serves this machine only. Every flag is a key here. With this file, the member
+# ignores other flags and ETCD_* variables.
 name: default
 data-dir: /var/lib/etcd-j
 
@@ -23,6 +23,13 @@ initial-advertise-peer-urls: http://127.0.0.1:2380
 #  key-file: /etc/etcd-j/peer.key
 #  trusted-ca-file: /etc/etcd-j/ca.pem
 #  client-cert-auth: true
+
+# Limits the memory of the whole process.
+#memory-limit: 2GiB
+
+# Backs up continuously.
+#backup-url: s3://bucket/prefix
+#backup-retention: 7d
 
 # Discards old revisions. Kubernetes' API server does that itself.
 #auto-compaction-retention: 1h

@@ -1,18 +1,21 @@
 # Shared by whatever starts a member: sourced, never run.
 
-# bytes TEXT: prints a size such as 512MiB, 512Mi, 512M, 1GiB or 536870912 as bytes; status 1 when it
-# is none. Units are powers of 1024.
+# bytes TEXT: prints a size such as 512MiB, 512Mi, 512M, 1.5GiB, 2GB or 536870912 as bytes; status 1
+# when it is none. kB, MB, GB and TB are powers of 1000, the other units of 1024, as in the member.
 bytes() {
-  local unit=1 number
-  case $1 in
-    *[Kk] | *Ki | *KiB) unit=1024 ;;
-    *[Mm] | *Mi | *MiB) unit=1048576 ;;
-    *[Gg] | *Gi | *GiB) unit=1073741824 ;;
+  local form='^([0-9]{1,15})(\.([0-9]{1,6}))? ?([Bb]?|([KkMmGgTt])([Ii]?[Bb]?))$' base=1024 unit=1 whole millionths
+  [[ $1 =~ $form ]] || return 1
+  whole=$((10#${BASH_REMATCH[1]})) millionths=${BASH_REMATCH[3]:-}000000
+  case ${BASH_REMATCH[6]:-} in [Bb]) base=1000 ;; esac
+  case ${BASH_REMATCH[5]:-} in
+    [Kk]) unit=$base ;;
+    [Mm]) unit=$((base ** 2)) ;;
+    [Gg]) unit=$((base ** 3)) ;;
+    [Tt]) unit=$((base ** 4)) ;;
+    *) [ -z "${BASH_REMATCH[3]:-}" ] || return 1 ;;
   esac
-  number=$1
-  [ "$unit" = 1 ] || number=${1%%[KkMmGg]*}
-  case $number in '' | *[!0-9]* | ????????????????*) return 1 ;; esac
-  printf '%s\n' $((10#$number * unit))
+  [ "$whole" -lt $((0x7fffffffffffffff / unit)) ] || return 1
+  printf '%s\n' $((whole * unit + 10#${millionths:0:6} * unit / 1000000))
 }
 
 # cgroup_limit PREFIX: prints the lowest memory limit of this process's cgroup and its ancestors, in
@@ -51,18 +54,42 @@ cgroup_limit() {
   printf '%s\n' "$lowest"
 }
 
-# memory_limit ARGUMENT…: prints what --memory-limit, ETCD_MEMORY_LIMIT or the cgroup says, in that
-# order, as it stands there; nothing without a limit.
+# limit_in_file FILE: prints the last value of memory-limit in the first document of a YAML or JSON file.
+# A pipe is left for the member to read.
+limit_in_file() {
+  [ -f "$1" ] && [ -r "$1" ] || return 0
+  local line text='' quote=$'["\']?' gap='[[:space:]]*' form
+  # What remains of UTF-16 and of a byte order mark is ASCII.
+  while IFS= read -r line || [ -n "$line" ]; do
+    case $line in
+      ---*) case $text in *:*) break ;; esac ;;
+      '#'*) continue ;;
+    esac
+    text+=" ${line%%[[:blank:]]#*}"
+  done <<<"$(LC_ALL=C tr -cd '\t\n\r -~' <"$1" | tr 'A-Z\r' 'a-z\n')"
+  form=".*[[:space:]{,]${quote}memory-limit$quote$gap:$gap$quote([0-9.]+( ?[kmgt]i?b?)?)b?([][:space:],}\"']|\$)"
+  if [[ $text =~ $form ]]; then printf '%s\n' "${BASH_REMATCH[1]}"; fi
+}
+
+# memory_limit ARGUMENT…: prints the limit in bytes; nothing without one. It is the lower of
+# --memory-limit (or else ETCD_MEMORY_LIMIT) and the configuration file's; without both, the cgroup's.
 memory_limit() {
-  local limit=${ETCD_MEMORY_LIMIT:-}
+  local given=${ETCD_MEMORY_LIMIT:-} file=${ETCD_CONFIG_FILE:-} lowest='' text value
   while [ $# -gt 0 ]; do
     case $1 in
-      --memory-limit=* | -memory-limit=*) limit=${1#*=} ;;
-      --memory-limit | -memory-limit) limit=${2:-} ;;
+      --memory-limit=* | -memory-limit=*) given=${1#*=} ;;
+      --memory-limit | -memory-limit) given=${2:-} ;;
+      --config-file=* | -config-file=*) file=${1#*=} ;;
+      --config-file | -config-file) file=${2:-} ;;
     esac
     shift
   done
-  if [ -n "$limit" ]; then printf '%s\n' "$limit"; else cgroup_limit ''; fi
+  for text in "$given" "${file:+$(limit_in_file "$file")}"; do
+    # What is malformed or too small is refused by the member, in its own words.
+    if [ -z "$text" ] || ! value=$(bytes "$text") || [ "$value" = 0 ]; then continue; fi
+    if [ -z "$lowest" ] || [ "$value" -lt "$lowest" ]; then lowest=$value; fi
+  done
+  if [ -n "$lowest" ]; then printf '%s\n' "$lowest"; else cgroup_limit ''; fi
 }
 
 # take_memory_limit ARGUMENT…: sets the array `memory_options` to the JVM's options for the limit. The
@@ -70,11 +97,9 @@ memory_limit() {
 # buffers of connections a quarter and 8 MiB; what remains is for pages of the store's file.
 take_memory_limit() {
   memory_options=()
-  local limit bytes rest
-  limit=$(memory_limit "$@")
-  [ -n "$limit" ] || return 0
-  # What is malformed or too small is refused by the member, in its own words.
-  bytes=$(bytes "$limit") || return 0
+  local bytes rest
+  bytes=$(memory_limit "$@")
+  [ -n "$bytes" ] || return 0
   rest=$(((bytes >> 20) - 128))
   [ "$rest" -ge 64 ] || rest=64
   memory_options=("-Xmx$((rest * 5 / 8))m" "-XX:NewSize=$((rest / 16))m" "-XX:MaxDirectMemorySize=$((rest / 4 + 8))m")

@@ -104,12 +104,7 @@ public final class RunningMember implements AutoCloseable {
   static RunningMember start(
       ServerConfig config, LongSupplier nanoClock, StorageOpener storage, MemoryBudget memory)
       throws StartException {
-    TokenOptions tokens;
-    try {
-      tokens = TokenOptions.of(config.auth());
-    } catch (IllegalArgumentException e) {
-      throw new StartException(String.valueOf(e.getMessage()), e);
-    }
+    TokenOptions tokens = StartCheck.require(config);
     ListenAddresses.requireFree(config);
     boolean refetches = RefetchMark.exists(config.storage().dataDir());
     MemberLifecycle lifecycle = new MemberLifecycle();

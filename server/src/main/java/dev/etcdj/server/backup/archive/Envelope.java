@@ -1,10 +1,10 @@
 package dev.etcdj.server.backup.archive;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
+import dev.etcdj.proto.text.TextFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -54,7 +54,7 @@ final class Envelope {
     }
     String text;
     try {
-      text = Files.readString(keyFile, ISO_8859_1);
+      text = TextFiles.decode(Files.readAllBytes(keyFile));
     } catch (IOException e) {
       throw new IOException("cannot read the backup's key file: " + e, e);
     }

@@ -1,9 +1,8 @@
 package dev.etcdj.server.transport.http;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
+import dev.etcdj.proto.text.TextFiles;
 import dev.etcdj.proto.x509.ChainTrustManager;
 import dev.etcdj.proto.x509.ChainVerifier;
 import dev.etcdj.proto.x509.Pem;
@@ -51,7 +50,7 @@ public final class SizeUrl {
   public int read() throws IOException {
     try (InputStream in =
         credentials == null ? Files.newInputStream(Path.of(url.getPath())) : get(credentials)) {
-      return parse(new String(in.readNBytes(MAX_BYTES), UTF_8));
+      return parse(TextFiles.decode(in.readNBytes(MAX_BYTES)));
     }
   }
 
@@ -73,7 +72,7 @@ public final class SizeUrl {
   }
 
   private InputStream get(Path directory) throws IOException {
-    String token = Files.readString(directory.resolve("token")).strip();
+    String token = TextFiles.decode(Files.readAllBytes(directory.resolve("token"))).strip();
     if (!token.matches("\\p{Graph}+")) {
       // The JDK's message for an invalid header would put the token into the log.
       throw new IOException(directory.resolve("token") + " holds no token");

@@ -1,8 +1,8 @@
 package dev.etcdj.server.transport.keys;
 
+import dev.etcdj.proto.x509.Pem;
 import java.io.IOException;
 import java.io.StringReader;
-import java.nio.charset.StandardCharsets;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.util.function.Function;
@@ -90,7 +90,7 @@ public final class PemKeys {
   }
 
   private static <T> T first(byte[] pem, Function<Object, @Nullable T> wanted) {
-    String text = new String(pem, StandardCharsets.ISO_8859_1);
+    String text = Pem.text(pem);
     try (PEMParser parser = new PEMParser(new StringReader(text))) {
       for (Object part = parser.readObject(); part != null; part = parser.readObject()) {
         T found = wanted.apply(part);

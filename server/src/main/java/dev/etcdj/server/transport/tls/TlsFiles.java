@@ -84,7 +84,7 @@ record TlsFiles(
       X509CRL list =
           (X509CRL)
               CertificateFactory.getInstance("X.509")
-                  .generateCRL(new ByteArrayInputStream(Pem.read(file)));
+                  .generateCRL(new ByteArrayInputStream(Pem.revocationList(file)));
       var entries = list.getRevokedCertificates();
       return entries == null
           ? Set.of()
