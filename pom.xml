@@ -10,6 +10,17 @@
   <packaging>pom</packaging>
   <name>etcd-j</name>
   <description>A replicated key-value store with etcd's v3 API</description>
+  <url>${etcdj.home}</url>
+  <scm>
+    <url>${etcdj.home}</url>
+    <connection>scm:git:${etcdj.home}</connection>
+  </scm>
+  <developers>
+    <developer>
+      <name>The etcd-j maintainers</name>
+      <url>${etcdj.home}</url>
+    </developer>
+  </developers>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -30,6 +41,8 @@
   </modules>
 
   <properties>
+    <!-- bin/release replaces it with PROJECT_URL, the address of the repository that publishes. -->
+    <etcdj.home>https://etcdj.dev</etcdj.home>
     <maven.compiler.release>25</maven.compiler.release>
     <jar-plugin.version>3.5.1</jar-plugin.version>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>

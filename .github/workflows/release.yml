@@ -18,6 +18,7 @@ jobs:
           - {arch: aarch64, runner: ubuntu-24.04-arm, parts: archive deb image}
     runs-on: ${{ matrix.runner }}
     env:
+      PROJECT_URL: ${{ github.server_url }}/${{ github.repository }}
       DEBFULLNAME: ${{ vars.DEBFULLNAME }}
       DEBEMAIL: ${{ vars.DEBEMAIL }}
       DEBIAN_MIRROR: ${{ vars.DEBIAN_MIRROR }}
@@ -25,7 +26,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-java@v4
         with: {distribution: temurin, java-version: "25"}
-      - run: sudo apt-get update && sudo apt-get install -y debian-archive-keyring mmdebstrap skopeo
+      - run: sudo apt-get update && sudo apt-get install -y debian-archive-keyring lintian mmdebstrap skopeo
       - run: bin/release --tag "$GITHUB_REF_NAME" --arch ${{ matrix.arch }} ${{ matrix.parts }}
       - run: sudo --preserve-env=JAVA_HOME testing/clients/packages target/release
       - uses: actions/upload-artifact@v4

@@ -33,7 +33,9 @@ debian_jdk() {
 
 # write_deb TREE ARCHITECTURE VERSION FILE
 write_deb() {
-  local files=$1.deb program glibc
+  local files=$1.deb program glibc maintainer="${DEBFULLNAME:-The etcd-j maintainers} <${DEBEMAIL:-maintainers@etcdj.dev}>"
+  # A tilde sorts a release candidate before its release.
+  local version=${3//-/\~}
   mkdir -p "$files"/{DEBIAN,etc/etcd-j,opt,usr/bin,usr/lib/{systemd/system,sysusers.d},usr/share/doc/etcd-j}
   cp -al "$1" "$files/opt/etcd-j"
   # Not under etcd's names, so that Debian's etcd can stay installed for the way back.
@@ -42,15 +44,23 @@ write_deb() {
   cp "$1/etc/etcd-j.service" "$files/usr/lib/systemd/system/"
   cp "$1/etc/etcd-j.sysusers" "$files/usr/lib/sysusers.d/etcd-j.conf"
   cp "$1/README.md" "$files/usr/share/doc/etcd-j/"
-  cp "$1/LICENSE" "$files/usr/share/doc/etcd-j/copyright"
+  ln -s ../../../../opt/etcd-j/docs "$files/usr/share/doc/etcd-j/guides"
+  cp "$ROOT/packaging/debian/copyright" "$files/usr/share/doc/etcd-j/"
+  printf 'etcd-j (%s) unstable; urgency=medium\n\n  * See /opt/etcd-j/CHANGELOG.md.\n\n -- %s  %s\n' "$version" "$maintainer" \
+    "$(date -uR -d "$RELEASE_TIME")" | gzip -9n >"$files/usr/share/doc/etcd-j/changelog.gz"
+  install -D -m 644 "$ROOT/packaging/debian/lintian-overrides" "$files/usr/share/lintian/overrides/etcd-j"
+  for program in etcdctl-j etcdutl-j; do
+    # The scripts also serve etcd's names, but the shells load them only for ours.
+    sed '1{/^#!/d}' "$1/completions/$program.bash" | install -D -m 644 /dev/stdin "$files/usr/share/bash-completion/completions/$program"
+    install -D -m 644 "$1/completions/$program.fish" "$files/usr/share/fish/vendor_completions.d/$program.fish"
+  done
   cp "$ROOT"/packaging/debian/{conffiles,postinst,prerm} "$files/DEBIAN/"
   glibc=$(grep -rahoE --include='*.so' --include=java 'GLIBC_2\.[0-9]+' "$1" | sort -uV | tail -n 1)
-  # A tilde sorts a release candidate before its release.
   cat >"$files/DEBIAN/control" <<CONTROL
 Package: etcd-j
-Version: ${3//-/\~}
+Version: $version
 Architecture: $(debian_name "$2")
-Maintainer: ${DEBFULLNAME:-etcd-j}${DEBEMAIL:+ <$DEBEMAIL>}
+Maintainer: $maintainer
 Installed-Size: $(du -sk --apparent-size "$files" | cut -f1)
 Depends: libc6 (>= ${glibc#GLIBC_}), libgcc-s1, libstdc++6, zlib1g, systemd | systemd-sysusers
 Section: database

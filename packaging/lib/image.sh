@@ -75,9 +75,11 @@ write_image() {
   manifest=$(jq -cs --argjson config "$config" \
     '{schemaVersion: 2, mediaType: "application/vnd.oci.image.manifest.v1+json", config: $config, layers: .}' \
     "$work/layers" | add_blob "$layout" manifest.v1+json)
+  # containerd takes a name as it stands, and the kubelet asks for the full form of etcd-j:VERSION.
   jq -c --arg version "$3" --arg architecture "$architecture" '{schemaVersion: 2, manifests: [. + {
     platform: {os: "linux", architecture: $architecture},
-    annotations: {"org.opencontainers.image.ref.name": "etcd-j:\($version)"}}]}' <<<"$manifest" >"$layout/index.json"
+    annotations: {"org.opencontainers.image.ref.name": "etcd-j:\($version)",
+      "io.containerd.image.name": "docker.io/library/etcd-j:\($version)"}}]}' <<<"$manifest" >"$layout/index.json"
   echo '{"imageLayoutVersion":"1.0.0"}' >"$layout/oci-layout"
   jq -cs --argjson config "$config" --arg version "$3" 'def path: "blobs/" + (.digest | sub(":"; "/"));
     [{Config: ($config | path), RepoTags: ["etcd-j:\($version)"], Layers: map(path)}]' \

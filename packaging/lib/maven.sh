@@ -46,6 +46,7 @@ build_release() (
   take_version
   echo "commit=$commit" >>server/src/main/resources/dev/etcdj/server/cluster/version/version.properties
   find . -name pom.xml -exec sed -i "s|<version>$2-SNAPSHOT<|<version>$2<|" {} +
+  if [ -n "${PROJECT_URL:-}" ]; then sed -i "s|<etcdj.home>[^<]*|<etcdj.home>$PROJECT_URL|" pom.xml; fi
   if [ -n "$3" ]; then
     (cd "$ROOT" && for classes in {*,testing/*}/target/classes; do
       [ ! -d "$classes" ] || cp -a --parents "$classes" "$1"
