@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// Method: three member processes. A key's version is changed in the store of one while it is
 /// stopped, so that the puts of that key, which go on all the time, have another effect there.
+@Slow
 class AutoRefetchProcessTest {
   private static final Duration LIMIT = Duration.ofSeconds(120);
 

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// those who ask; meanwhile the log needs new files.
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 class ConnectionFloodTest {
   private static final int DESCRIPTORS = 400;
   private static final int CONNECTIONS = 600;

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// Method: strace follows all threads of a single member. Values carry a marker, so the write of an
 /// entry to the log and the write of an answer to a socket can be told in the trace. Needs strace.
+@Slow
 class FsyncOrderTest {
   private static final Pattern LINE =
       Pattern.compile("^(\\d+) +([0-9.]+) (?:<\\.\\.\\. )?([a-z0-9_]+)(.*)$");

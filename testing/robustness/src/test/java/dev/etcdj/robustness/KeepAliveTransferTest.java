@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// Method: a bare stream to each of three processes, which nothing would open again, always has a
 /// request under way while leadership goes round.
+@Slow
 class KeepAliveTransferTest {
   private static final long TTL_SECONDS = 60;
   private static final int TRANSFERS = 6;

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Method: three member processes, writers at 200 puts a second or more, one watcher from
 /// revision 1; members are killed and started again. `-Drounds=100` and `-DroundsAll=20` are the
 /// long run, `-Dseed=` replays the choice of members.
+@Slow
 class KillTest {
   private static final int CLIENTS = 24;
   private static final long PAUSE_MILLIS = 20;

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// Method: a small snapshot-count and few catch-up entries; one member is killed, the others write
 /// more entries than both together, then it comes back.
+@Slow
 class SnapshotCatchUpTest {
   private static final int ENTRIES = 400;
 
