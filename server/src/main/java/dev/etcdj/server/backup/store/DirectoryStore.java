@@ -7,21 +7,30 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps objects as files. The file system must have hard links, which make [#create] atomic, also
 /// on NFS.
+///
+/// A share that is not mounted looks like a missing or an empty directory. So once the directory is
+/// known to have had folders, every call fails while it has none, and nothing is created in it.
 public final class DirectoryStore implements ObjectStore {
   /// Bounds the direct buffer that the JDK keeps for each thread that writes.
   private static final int WRITE_BYTES = 256 << 10;
@@ -29,18 +38,32 @@ public final class DirectoryStore implements ObjectStore {
   private final Path root;
   private final FileStore files = new RealFileStore();
 
+  /// Read by every thread that calls the store.
+  private volatile boolean hadFolders;
+
   public DirectoryStore(Path root) {
     this.root = root.toAbsolutePath();
   }
 
   @Override
+  public void expectObjects() {
+    hadFolders = true;
+  }
+
+  @Override
   public boolean create(String name, byte[] contents) throws IOException {
-    Path target = root.resolve(name);
+    return call("write", name, target -> link(target, contents));
+  }
+
+  private boolean link(Path target, byte[] contents) throws IOException {
     Path written = writeBeside(target, contents);
     try {
       Files.createLink(target, written);
     } catch (FileAlreadyExistsException e) {
       return false;
+    } catch (FileSystemException | UnsupportedOperationException e) {
+      requireMounted();
+      throw new IOException("cannot make a hard link, which a backup directory needs: " + e, e);
     } finally {
       Files.deleteIfExists(written);
     }
@@ -50,14 +73,23 @@ public final class DirectoryStore implements ObjectStore {
 
   @Override
   public void put(String name, byte[] contents) throws IOException {
-    Path target = root.resolve(name);
-    Files.move(writeBeside(target, contents), target, StandardCopyOption.ATOMIC_MOVE);
-    files.syncDirectory(parent(target));
+    call(
+        "write",
+        name,
+        target -> {
+          Files.move(writeBeside(target, contents), target, StandardCopyOption.ATOMIC_MOVE);
+          files.syncDirectory(parent(target));
+          return target;
+        });
   }
 
   /// The temporary name begins with the target's, so that retention removes what a crash leaves.
   private Path writeBeside(Path target, byte[] contents) throws IOException {
-    createFolder(parent(target));
+    if (!Files.isDirectory(parent(target)) || parent(target).equals(root)) {
+      requireMounted();
+      createFolder(parent(target));
+    }
+    saw(parent(target));
     Path file = Files.createTempFile(parent(target), target.getFileName() + ".", ".tmp");
     try (FileChannel out = FileChannel.open(file, StandardOpenOption.WRITE)) {
       for (int at = 0; at < contents.length; ) {
@@ -85,16 +117,27 @@ public final class DirectoryStore implements ObjectStore {
 
   @Override
   public byte @Nullable [] get(String name, int maxBytes) throws IOException {
-    try (InputStream in = Files.newInputStream(root.resolve(name))) {
+    return call("read", name, file -> Optional.ofNullable(read(file, maxBytes))).orElse(null);
+  }
+
+  private byte @Nullable [] read(Path file, int maxBytes) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      saw(parent(file));
       return in.readNBytes(maxBytes);
     } catch (NoSuchFileException e) {
+      requireMounted();
       return null;
     }
   }
 
   @Override
   public List<String> list(String folder, String after, int limit) throws IOException {
-    try (Stream<Path> all = Files.list(root.resolve(folder))) {
+    return call("list", folder, path -> firstNames(path, after, limit));
+  }
+
+  private List<String> firstNames(Path folder, String after, int limit) throws IOException {
+    try (Stream<Path> all = Files.list(folder)) {
+      saw(folder);
       NavigableSet<String> first = new TreeSet<>();
       all.map(path -> path.getFileName().toString())
           .filter(name -> name.compareTo(after) > 0)
@@ -107,6 +150,7 @@ public final class DirectoryStore implements ObjectStore {
               });
       return List.copyOf(first);
     } catch (NoSuchFileException e) {
+      requireMounted();
       return List.of();
     } catch (UncheckedIOException e) {
       throw e.getCause();
@@ -115,7 +159,62 @@ public final class DirectoryStore implements ObjectStore {
 
   @Override
   public void delete(String name) throws IOException {
-    Files.deleteIfExists(root.resolve(name));
+    if (!call("delete", name, Files::deleteIfExists)) {
+      requireMounted();
+    }
+  }
+
+  private void saw(Path folder) {
+    if (!folder.equals(root)) {
+      hadFolders = true;
+    }
+  }
+
+  private void requireMounted() throws IOException {
+    if (hadFolders && !hasFolders()) {
+      throw new IOException(
+          ("the backup directory %s is missing or empty, although it held a backup: mount its volume"
+                  + " again, or, if that backup is lost for good, run `mkdir -p '%s'`")
+              .formatted(root, root.resolve("log")));
+    }
+  }
+
+  /// An empty file system may have `lost+found` or `.snapshot`.
+  private boolean hasFolders() throws IOException {
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(root)) {
+      for (Path entry : entries) {
+        String name = entry.getFileName().toString();
+        if (!name.equals("lost+found") && !name.startsWith(".") && Files.isDirectory(entry)) {
+          return true;
+        }
+      }
+      return false;
+    } catch (NoSuchFileException e) {
+      return false;
+    } catch (DirectoryIteratorException e) {
+      throw e.getCause();
+    }
+  }
+
+  private interface FileCall<T> {
+    T apply(Path path) throws IOException;
+  }
+
+  /// The message of the JDK's exceptions is often no more than a path.
+  private <T> T call(String verb, String name, FileCall<T> call) throws IOException {
+    try {
+      return call.apply(root.resolve(name));
+    } catch (FileSystemException e) {
+      String cause =
+          switch (e) {
+            case AccessDeniedException _ -> e.getFile() + ": permission denied";
+            case NoSuchFileException _ -> e.getFile() + ": no such file or directory";
+            case FileAlreadyExistsException _, NotDirectoryException _ ->
+                e.getFile() + ": not a directory";
+            default -> e.getMessage();
+          };
+      throw new IOException("cannot %s %s in %s: %s".formatted(verb, name, root, cause), e);
+    }
   }
 
   @Override

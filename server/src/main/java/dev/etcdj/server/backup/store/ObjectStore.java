@@ -25,6 +25,19 @@ public interface ObjectStore extends AutoCloseable {
   /// Deletes the object if it exists.
   void delete(String name) throws IOException;
 
+  /// Tests [#create] with a temporary object. A store that passes may still break its promise now
+  /// and then.
+  ///
+  /// @param token a random number, which gives the object a name that no other process uses
+  /// @throws IOException if two writers could overwrite each other, or the store cannot be written
+  default void requireAtomicCreate(long token) throws IOException {
+    WriteCheck.run(this, token, WriteCheck::inSequence);
+  }
+
+  /// Tells the store that it held objects at an earlier time. A store that looks empty while it is
+  /// unavailable, as an unmounted directory does, fails instead from then on.
+  default void expectObjects() {}
+
   @Override
   void close();
 }

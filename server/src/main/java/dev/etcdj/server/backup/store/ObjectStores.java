@@ -21,10 +21,10 @@ public final class ObjectStores {
       return new DirectoryStore(Path.of(url));
     }
     try {
-      return new S3Store(url, config);
+      return S3Store.open(url, config);
     } catch (NoClassDefFoundError e) {
       throw new IOException(
-          "an s3:// backup needs software.amazon.awssdk:s3 and url-connection-client on the class"
+          "a backup in a bucket needs software.amazon.awssdk:s3 and url-connection-client on the class"
               + " path",
           e);
     }

@@ -4,17 +4,24 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.server.config.BackupConfig;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProviderChain;
+import software.amazon.awssdk.auth.credentials.EnvironmentVariableCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
 import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
@@ -23,33 +30,78 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.utils.Md5Utils;
 
-/// Keeps objects in an S3 bucket. No other class uses the AWS SDK, which is an optional dependency.
+/// Keeps objects in a bucket of S3 or of Google Cloud Storage. The AWS SDK is an optional
+/// dependency, so only this class and those that it alone uses refer to it.
 final class S3Store implements ObjectStore {
-  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
-  private static final Duration READ_TIMEOUT = Duration.ofSeconds(15);
+  private static final URI GOOGLE = URI.create("https://storage.googleapis.com");
 
   /// Also ends an upload that the server has stopped reading, which no socket timeout does.
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(60);
+
+  /// S3 refuses a conditional write with 409 while another one is in progress.
+  private static final int CREATE_ATTEMPTS = 3;
+
+  /// A store that failed the write check is tested again after so many further calls.
+  private static final int CALLS_BETWEEN_CHECKS = 60;
+
+  private static final int PAGE_NAMES = 1_000;
 
   private static final int CONFLICT = 409;
   private static final int PRECONDITION_FAILED = 412;
   private static final int RANGE_NOT_SATISFIABLE = 416;
 
-  private final BackupConfig config;
+  private final URI url;
   private final String bucket;
   private final String prefix;
+  private final Map<String, String> options = new HashMap<>();
+  private final @Nullable URI endpoint;
+  private final boolean isGoogle;
+  private final String region;
+  private final S3Connections connections;
+  private final @Nullable AwsCredentialsProvider credentials;
+
+  private final AtomicInteger callsUntilCheck = new AtomicInteger();
+
+  /// Read by every thread that asks for the write check.
+  private volatile @Nullable IOException failedCheck;
 
   /// Built at the first call, because that takes a second and may ask the network for the region.
   @GuardedBy("this")
   private @Nullable S3Client client;
 
-  S3Store(URI url, BackupConfig config) {
-    this.config = config;
+  /// Takes credentials from the SDK's usual sources, and CAs and proxies from the environment.
+  static ObjectStore open(URI url, BackupConfig config) {
+    return new S3Store(url, config, System.getenv(), null);
+  }
+
+  /// @param credentials null for the SDK's usual sources
+  S3Store(
+      URI url,
+      BackupConfig config,
+      Map<String, String> environment,
+      @Nullable AwsCredentialsProvider credentials) {
+    this.url = url;
     this.bucket = url.getAuthority();
     String path = url.getPath().replaceAll("^/+|/+$", "");
     this.prefix = path.isEmpty() ? "" : path + "/";
+    if (url.getQuery() != null) {
+      for (String option : url.getQuery().split("&", -1)) {
+        String[] nameAndValue = option.split("=", 2);
+        options.put(nameAndValue[0], nameAndValue[1]);
+      }
+    }
+    URI given = config.s3Endpoint();
+    this.isGoogle =
+        url.getScheme().equals("gs")
+            || (given != null && String.valueOf(given.getHost()).endsWith(".googleapis.com"));
+    this.endpoint = given == null && isGoogle ? GOOGLE : given;
+    this.region = isGoogle ? "auto" : config.s3Region();
+    this.connections = new S3Connections(environment);
+    this.credentials = credentials;
   }
 
   private synchronized S3Client client() {
@@ -62,22 +114,30 @@ final class S3Store implements ObjectStore {
   private S3Client connect() {
     S3ClientBuilder builder =
         S3Client.builder()
-            .httpClientBuilder(
-                UrlConnectionHttpClient.builder()
-                    .connectionTimeout(CONNECT_TIMEOUT)
-                    .socketTimeout(READ_TIMEOUT))
+            .httpClient(connections)
             .overrideConfiguration(all -> all.apiCallAttemptTimeout(ATTEMPT_TIMEOUT))
             // Objects carry their own checksums, and many servers refuse the SDK's trailers.
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
             .serviceConfiguration(
                 s3 -> s3.chunkedEncodingEnabled(false).expectContinueEnabled(false));
-    URI endpoint = config.s3Endpoint();
+    if (credentials != null) {
+      builder.credentialsProvider(credentials);
+    } else if (isGoogle) {
+      // The SDK's other sources give AWS's temporary credentials, which Google does not know.
+      builder.credentialsProvider(
+          AwsCredentialsProviderChain.of(
+              EnvironmentVariableCredentialsProvider.create(),
+              ProfileCredentialsProvider.create()));
+    }
+    if (isGoogle) {
+      builder.putAuthScheme(new GoogleSigner());
+    }
     if (endpoint != null) {
       builder.endpointOverride(endpoint).forcePathStyle(true);
     }
-    if (!config.s3Region().isEmpty()) {
-      builder.region(Region.of(config.s3Region()));
+    if (!region.isEmpty()) {
+      builder.region(Region.of(region));
     } else if (endpoint != null) {
       // The default chain would end at EC2's instance metadata, which says nothing of this server.
       builder.region(
@@ -92,27 +152,64 @@ final class S3Store implements ObjectStore {
 
   @Override
   public boolean create(String name, byte[] contents) throws IOException {
-    return call(
-        "write " + name,
-        s3 -> {
-          try {
-            s3.putObject(
-                put -> put.bucket(bucket).key(prefix + name).ifNoneMatch("*"), body(contents));
-            return true;
-          } catch (S3Exception e) {
-            if (e.statusCode() == PRECONDITION_FAILED || e.statusCode() == CONFLICT) {
-              return false;
-            }
-            throw e;
-          }
-        });
+    PutObjectRequest request = upload(name, contents).ifNoneMatch("*").build();
+    for (int attempt = 1; ; attempt++) {
+      try {
+        client().putObject(request, body(contents));
+        return true;
+      } catch (SdkException | UncheckedIOException e) {
+        int status = e instanceof S3Exception s3 ? s3.statusCode() : 0;
+        if (status != PRECONDITION_FAILED && status != CONFLICT) {
+          throw failure("write " + name, e);
+        }
+        // Servers also use these codes when they refuse a write for another reason.
+        if (get(name, 1) != null) {
+          return false;
+        }
+        if (attempt == CREATE_ATTEMPTS) {
+          throw failure("create the absent object " + name, e);
+        }
+      }
+    }
   }
 
   @Override
   public void put(String name, byte[] contents) throws IOException {
-    call(
-        "write " + name,
-        s3 -> s3.putObject(put -> put.bucket(bucket).key(prefix + name), body(contents)));
+    call("write " + name, s3 -> s3.putObject(upload(name, contents).build(), body(contents)));
+  }
+
+  private PutObjectRequest.Builder upload(String name, byte[] contents) {
+    String kmsKey = options.get("kms-key-id");
+    return PutObjectRequest.builder()
+        .bucket(bucket)
+        .key(prefix + name)
+        // A bucket with Object Lock refuses an upload without a checksum.
+        .contentMD5(Md5Utils.md5AsBase64(contents))
+        .serverSideEncryption(options.getOrDefault("sse", kmsKey == null ? null : "aws:kms"))
+        .ssekmsKeyId(kmsKey);
+  }
+
+  @Override
+  public void requireAtomicCreate(long token) throws IOException {
+    IOException known = failedCheck;
+    if (known != null && callsUntilCheck.getAndDecrement() > 0) {
+      throw known;
+    }
+    failedCheck = null;
+    try {
+      // This goes first, so that the overlap is not spent on loading classes.
+      WriteCheck.run(this, token, WriteCheck::inSequence);
+      WriteCheck.run(
+          this, ~token, (store, name) -> WriteCheck.overlapping(store, name, this::createSlowly));
+    } catch (WriteCheck.NotAtomicException e) {
+      callsUntilCheck.set(CALLS_BETWEEN_CHECKS);
+      failedCheck = e;
+      throw e;
+    }
+  }
+
+  private boolean createSlowly(String name, byte[] contents, Runnable halfway) throws IOException {
+    return ScopedValue.where(S3Connections.HALFWAY, halfway).call(() -> create(name, contents));
   }
 
   private static RequestBody body(byte[] contents) {
@@ -130,7 +227,7 @@ final class S3Store implements ObjectStore {
       return client().getObjectAsBytes(request.build()).asByteArrayUnsafe();
     } catch (NoSuchKeyException e) {
       return null;
-    } catch (SdkException e) {
+    } catch (SdkException | UncheckedIOException e) {
       if (e instanceof S3Exception s3 && s3.statusCode() == RANGE_NOT_SATISFIABLE) {
         return new byte[0];
       }
@@ -150,6 +247,7 @@ final class S3Store implements ObjectStore {
                   list ->
                       list.bucket(bucket)
                           .prefix(start)
+                          .maxKeys(Math.min(limit, PAGE_NAMES))
                           .startAfter(after.isEmpty() ? null : start + after))
               .contents()
               .stream()
@@ -162,20 +260,36 @@ final class S3Store implements ObjectStore {
 
   @Override
   public void delete(String name) throws IOException {
-    call("delete " + name, s3 -> s3.deleteObject(one -> one.bucket(bucket).key(prefix + name)));
+    try {
+      client().deleteObject(one -> one.bucket(bucket).key(prefix + name));
+    } catch (SdkException | UncheckedIOException e) {
+      // Unlike S3, Google reports that there is no such object.
+      if (!(e instanceof S3Exception s3 && "NoSuchKey".equals(s3.awsErrorDetails().errorCode()))) {
+        throw failure("delete " + name, e);
+      }
+    }
   }
 
   private <T> T call(String what, Function<S3Client, T> request) throws IOException {
     try {
       return request.apply(client());
-    } catch (SdkException e) {
+    } catch (SdkException | UncheckedIOException e) {
       throw failure(what, e);
     }
   }
 
-  private IOException failure(String what, SdkException cause) {
+  private IOException failure(String what, RuntimeException cause) {
+    String reason = String.valueOf(cause.getMessage());
+    if (cause instanceof S3Exception s3 && s3.awsErrorDetails().errorCode() != null) {
+      reason = s3.awsErrorDetails().errorCode() + ": " + reason;
+    } else if (reason.contains("unknown authority")) {
+      reason += "; name the file with the server's CA in AWS_CA_BUNDLE";
+    }
+    String route = endpoint == null ? "" : " at " + endpoint + connections.route(endpoint);
     return new IOException(
-        "cannot %s in s3://%s/%s: %s".formatted(what, bucket, prefix, cause.getMessage()), cause);
+        "cannot %s in %s://%s/%s%s: %s"
+            .formatted(what, url.getScheme(), bucket, prefix, route, reason),
+        cause);
   }
 
   @Override
