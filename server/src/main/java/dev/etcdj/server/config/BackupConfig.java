@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Continuous backup to an object store or a directory.
 ///
-/// @param url `s3://bucket/prefix` or `file:///dir`; null if backup is off
+/// @param url `s3://bucket/prefix`, `gs://bucket/prefix` or `file:///dir`; null if backup is off
 /// @param s3Endpoint null for AWS
 /// @param s3Region empty for the SDK's default
 /// @param keyFile holds the encryption keys; null for no encryption
@@ -70,10 +70,7 @@ public record BackupConfig(
       if (url.isEmpty()) {
         return OFF;
       }
-      URI location = parse(url);
-      ConfigException.require(
-          location != null && (isBucket(location) || isDirectory(location)),
-          () -> "--backup-url must be s3://bucket/prefix or file:///dir");
+      URI location = BackupUrl.parse(url);
       URI endpoint = s3Endpoint.isEmpty() ? null : parse(s3Endpoint);
       ConfigException.require(
           s3Endpoint.isEmpty() || (endpoint != null && isHttp(endpoint)),
@@ -96,16 +93,6 @@ public record BackupConfig(
       } catch (URISyntaxException e) {
         return null;
       }
-    }
-
-    private static boolean isBucket(URI url) {
-      return "s3".equals(url.getScheme())
-          && url.getAuthority() != null
-          && !url.getAuthority().contains(":");
-    }
-
-    private static boolean isDirectory(URI url) {
-      return "file".equals(url.getScheme()) && url.getAuthority() == null && !url.isOpaque();
     }
 
     private static boolean isHttp(URI url) {

@@ -14,8 +14,8 @@ final class BackupFlags {
               "backup-url",
               TEXT,
               "",
-              "Back up continuously to s3://bucket/prefix or file:///dir; use the same on all"
-                  + " members.",
+              "Back up continuously to s3://bucket/prefix, gs://bucket/prefix or a directory; use"
+                  + " the same on all members.",
               (all, v) -> all.backup(c -> c.url(v))),
           Setting.of(
               "backup-s3-endpoint",

@@ -55,7 +55,7 @@ final class Prerequisites {
   private static Optional<String> missingForGroup(String name, ServerConfig config) {
     URI backup = config.backup().url();
     if (name.startsWith("backup-s3-") && backup != null) {
-      return unless(backup.getScheme().equals("s3"), "an s3:// URL in --backup-url");
+      return unless(!backup.getScheme().equals("file"), "an s3:// URL in --backup-url");
     }
     if (name.startsWith("backup-")) {
       return unless(backup != null, "--backup-url");
