@@ -11,6 +11,7 @@ import dev.etcdj.server.cluster.admission.RefusalReason;
 import dev.etcdj.server.cluster.memory.MemoryBudget;
 import dev.etcdj.server.cluster.memory.MemoryShare;
 import dev.etcdj.server.cluster.raftnode.RaftLoop;
+import dev.etcdj.server.cluster.raftnode.TransferReason;
 import dev.etcdj.server.member.metrics.Histogram;
 import dev.etcdj.server.member.metrics.Metrics;
 import dev.etcdj.server.member.metrics.ServerMetrics;
@@ -90,8 +91,12 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
     server.heartbeatSendFailures.bind(raft::lateHeartbeats);
     server.effectsCompared.bind(tasks.effectsCompared()::getAsLong);
     server.effectsDifferent.bind(tasks.effectsDifferent()::getAsLong);
-    server.leadershipHandOvers.bind(tasks.diskTransfers()::getAsLong);
-    server.priorityHandOvers.bind(tasks.priorityTransfers()::getAsLong);
+    server.leadershipHandOvers.bind(() -> tasks.transfers().applyAsLong(TransferReason.Kind.DISK));
+    server.priorityHandOvers.bind(
+        () -> tasks.transfers().applyAsLong(TransferReason.Kind.PRIORITY));
+    for (TransferReason.Kind kind : TransferReason.Kind.values()) {
+      server.leaderTransfers.with(kind.label()).bind(() -> tasks.transfers().applyAsLong(kind));
+    }
     server.snapshotApplyInProgress.bind(() -> machine.applyLoop().isInstalling() ? 1 : 0);
     server.leaseRenewed.bind(services.leases()::renewedTotal);
     server.leaseExpired.bind(tasks.leasesExpired()::getAsLong);

@@ -1,6 +1,7 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.server.cluster.raftnode.RaftLoop;
+import dev.etcdj.server.cluster.raftnode.TransferReason;
 import dev.etcdj.server.config.TimingConfig;
 import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.membership.Membership;
@@ -13,6 +14,8 @@ import org.slf4j.LoggerFactory;
 /// leader for an election timeout.
 final class ShutdownTransfer {
   private static final Logger LOG = LoggerFactory.getLogger(ShutdownTransfer.class);
+  private static final TransferReason REASON =
+      new TransferReason(TransferReason.Kind.SHUTDOWN, "this member shuts down");
 
   private ShutdownTransfer() {}
 
@@ -24,7 +27,7 @@ final class ShutdownTransfer {
     boolean transferred;
     try {
       transferred =
-          raft.transferLeadership()
+          raft.transferLeadership(0, REASON)
               .completeOnTimeout(false, 2L * timing.electionMillis(), TimeUnit.MILLISECONDS)
               .get();
     } catch (InterruptedException | ExecutionException e) {

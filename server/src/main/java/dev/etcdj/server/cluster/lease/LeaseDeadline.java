@@ -16,6 +16,9 @@ final class LeaseDeadline {
   int position = -1;
   // The time left is on its way into the log. What is renewed meanwhile would be cut short by it.
   boolean checkpointing;
+  // The expiry comes from the promotion and no client was told of it, so the previous leader's
+  // remaining time may shorten it.
+  boolean provisional;
   // Renewals that wait for the revoke of an overdue lease (LEASE-53), or for its checkpoint.
   final List<Lessor.Renewal> waiting = new ArrayList<>(0);
 

@@ -32,6 +32,7 @@ public final class Lessor implements LeaseListener {
   private static final long SPREAD_PER_SECOND = 750;
 
   private final LeaseStore leases;
+  private final LongSupplier appliedIndex;
   private final LongSupplier nanoClock;
   private final long electionTimeoutNanos;
 
@@ -51,11 +52,21 @@ public final class Lessor implements LeaseListener {
   @GuardedBy("this")
   private long ledTerm;
 
+  /// What a previous leader sent before this member was promoted; all of one term.
+  @GuardedBy("this")
+  private final List<RemainingTimes> received = new ArrayList<>();
+
   /// @param leases which it follows once it listens to them ([LeaseStore#listen])
+  /// @param appliedIndex reads this member's applied index without a lock
   /// @param checkpointNanos between two checkpoints of a lease; [Long#MAX_VALUE] for none ever
   public Lessor(
-      LeaseStore leases, LongSupplier nanoClock, long electionTimeoutNanos, long checkpointNanos) {
+      LeaseStore leases,
+      LongSupplier appliedIndex,
+      LongSupplier nanoClock,
+      long electionTimeoutNanos,
+      long checkpointNanos) {
     this.leases = leases;
+    this.appliedIndex = appliedIndex;
     this.nanoClock = nanoClock;
     this.electionTimeoutNanos = electionTimeoutNanos;
     this.checkpoints = new CheckpointSchedule(checkpointNanos);
@@ -74,8 +85,78 @@ public final class Lessor implements LeaseListener {
       if (view.isLeader()) {
         ledTerm = view.term();
       }
+      // The times are of no use once the next term is over, or has another leader.
+      long lastLost = view.hasLeader() && !view.isLeader() ? view.term() : view.term() - 1;
+      received.removeIf(times -> times.term() + 1 <= lastLost);
     }
     stranded.forEach(renewal -> renewal.done(Renewed.NOT_PRIMARY, 0));
+  }
+
+  /// Ends this member's time as the primary, so that it renews no lease after this. Raft loop only.
+  ///
+  /// @return the time that each lease has left; none if this member was not the primary
+  RemainingTimes resign() {
+    // Read first, so that the deadlines include every entry up to it.
+    long applied = appliedIndex.getAsLong();
+    List<RemainingTimes.Remaining> remaining = new ArrayList<>();
+    List<Renewal> stranded;
+    long term;
+    synchronized (this) {
+      long now = nanoClock.getAsLong();
+      deadlines.forEach(
+          (id, deadline) ->
+              remaining.add(
+                  new RemainingTimes.Remaining(id, Math.max(0, deadline.expiryNanos - now))));
+      term = ledTerm;
+      ledTerm = 0;
+      stranded = demote();
+    }
+    stranded.forEach(renewal -> renewal.done(Renewed.NOT_PRIMARY, 0));
+    return new RemainingTimes(term, applied, remaining);
+  }
+
+  /// Takes what a leader's [#resign] returned, or a part of it. It takes effect if this member
+  /// leads in the very next term: a leader in between may have renewed any lease. Any thread.
+  ///
+  /// @return false if the times are too old, or are for more leases than this member can know
+  boolean inherit(RemainingTimes times) {
+    int maxParts = leases.count() / RemainingTimes.MAX_PER_REQUEST + 2;
+    synchronized (this) {
+      if (primary && times.term() + 1 == ledTerm) {
+        shorten(times);
+        return true;
+      }
+      received.removeIf(earlier -> earlier.term() < times.term());
+      if (times.term() + 1 < ledTerm || received.size() >= maxParts) {
+        return false;
+      }
+      received.add(times);
+      return true;
+    }
+  }
+
+  @GuardedBy("this")
+  private void shorten(RemainingTimes times) {
+    long now = nanoClock.getAsLong();
+    for (RemainingTimes.Remaining remaining : times.leases()) {
+      LeaseDeadline deadline = deadlines.get(remaining.id());
+      // After a later grant, the ID names a lease that the sender has not seen.
+      if (deadline == null
+          || !deadline.provisional
+          || deadline.lease.grantIndex() > times.appliedIndex()) {
+        continue;
+      }
+      // A keepalive that the transfer held up needs time to get here. Other leases get nothing,
+      // because frequent transfers would add up.
+      long grace = remaining.nanos() < 2 * electionTimeoutNanos ? electionTimeoutNanos : 0;
+      long left = remaining.nanos() + grace;
+      deadline.provisional = false;
+      if (left < deadline.expiryNanos - now) {
+        deadline.expiryNanos = now + left;
+        deadline.dueNanos = deadline.expiryNanos;
+        queue.put(deadline);
+      }
+    }
   }
 
   /// @return the renewals that wait here in vain
@@ -91,7 +172,9 @@ public final class Lessor implements LeaseListener {
   }
 
   /// The first entry of `term` is applied. If this member leads in that term, it begins to expire
-  /// leases (LEASE-75): all start anew, spread out when there are many. Apply loop only.
+  /// leases (LEASE-75): all restart, spread out when there are many, except those whose remaining
+  // time
+  /// the previous leader has sent ([#inherit]). Apply loop only.
   ///
   /// @return whether this member leads in that term
   public boolean termBegan(long term) {
@@ -125,22 +208,30 @@ public final class Lessor implements LeaseListener {
         expiry = previous + NANOS / SPREAD_PER_SECOND;
       }
       previous = expiry;
-      schedule(lease, expiry);
+      schedule(lease, expiry).provisional = true;
     }
+    for (RemainingTimes times : received) {
+      if (times.term() + 1 == ledTerm) {
+        shorten(times);
+      }
+    }
+    received.clear();
   }
 
   @GuardedBy("this")
-  private void schedule(LeaseRecord lease, long expiryNanos) {
+  private LeaseDeadline schedule(LeaseRecord lease, long expiryNanos) {
     LeaseDeadline deadline = new LeaseDeadline(lease, expiryNanos);
     deadlines.put(lease.id(), deadline);
     queue.put(deadline);
     checkpoints.put(deadline, nanoClock.getAsLong());
+    return deadline;
   }
 
   // ---- what the log does to leases --------------------------------------------------------------
 
   @Override
   public void granted(LeaseRecord lease) {
+    lease.grantedBy(appliedIndex.getAsLong() + 1);
     synchronized (this) {
       if (primary) {
         schedule(lease, nanoClock.getAsLong() + lease.ttlSeconds() * NANOS);
@@ -329,6 +420,7 @@ public final class Lessor implements LeaseListener {
         }
         ttl = deadline.lease.ttlSeconds();
         deadline.expiryNanos = now + ttl * NANOS;
+        deadline.provisional = false;
         checkpoints.put(deadline, now);
         outcome = Renewed.RENEWED;
       }
@@ -355,6 +447,8 @@ public final class Lessor implements LeaseListener {
       nowPrimary = primary;
       deadline = deadlines.get(id);
       if (deadline != null) {
+        // The client may rely on this answer.
+        deadline.provisional = false;
         remaining = (deadline.expiryNanos - nanoClock.getAsLong()) / NANOS;
       }
     }

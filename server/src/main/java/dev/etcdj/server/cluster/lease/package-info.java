@@ -2,7 +2,8 @@
 /// forward renewals to the leader. The set of leases is replicated state, in `LeaseStore`.
 ///
 /// Read in this order: [Lessor] (the deadlines), [LeadershipCheck], [LeaseExpirer] (proposes an
-/// ordinary revoke), [LeaseRenewals], `RenewalBatches`.
+/// ordinary revoke), [LeaseRenewals], `RenewalBatches`, [LeaseHandOver] (sends the remaining
+/// times to the next leader).
 ///
 /// Renewals run on the caller's event loop, and expiry starts on the `timers` thread. Nothing
 /// blocks.

@@ -42,7 +42,8 @@ sealed interface Input {
   /// Hand leadership over and tell what came of it.
   ///
   /// @param to 0 for whoever is best placed
-  record TransferLeadership(long to, CompletableFuture<Boolean> outcome) implements Input {}
+  record TransferLeadership(long to, TransferReason reason, CompletableFuture<Boolean> outcome)
+      implements Input {}
 
   /// Say how far the logs of the members match.
   record AskMatchIndexes(CompletableFuture<Map<Long, Long>> answer) implements Input {}

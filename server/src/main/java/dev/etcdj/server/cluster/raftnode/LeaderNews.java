@@ -44,6 +44,28 @@ public final class LeaderNews {
         .log("leadership transfer finished");
   }
 
+  /// Logs that another member leads after this member's transfer.
+  public static void handedOver(RaftView now, TransferReason reason) {
+    (reason.kind() == TransferReason.Kind.DISK ? LOG.atWarn() : LOG.atInfo())
+        .addKeyValue("transferee-id", hex(now.leader()))
+        .addKeyValue("term", now.term())
+        .addKeyValue("reason", reason.text())
+        .log(
+            switch (reason.kind()) {
+              case DISK -> "leadership was handed over, because this member's disk holds writes up";
+              case PRIORITY -> "leadership was handed over to a member of higher priority";
+              case REQUEST, SHUTDOWN, CORRUPTION -> "leadership was handed over";
+            });
+  }
+
+  /// Logs a transfer for which writes have waited an election timeout.
+  static void transferOverdue(long transferee, TransferReason reason) {
+    LOG.atInfo()
+        .addKeyValue("transferee-id", hex(transferee))
+        .addKeyValue("reason", reason.text())
+        .log("leadership transfer did not finish within an election timeout");
+  }
+
   private static String hex(long id) {
     return Long.toHexString(id);
   }

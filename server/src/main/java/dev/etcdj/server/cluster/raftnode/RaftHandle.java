@@ -49,14 +49,23 @@ public interface RaftHandle {
   /// Asks raft to hand leadership to `id`.
   void transferLeader(long id);
 
-  /// Hands leadership to the follower that is best placed to lead. Proposals wait meanwhile.
+  /// Hands leadership to a voter. Proposals wait meanwhile.
   ///
-  /// @return completed on the raft loop, within an election timeout: whether another member leads.
-  ///     True at once if one does already, false at once if nobody can take over.
-  CompletableFuture<Boolean> transferLeadership();
+  /// @param id 0 for the follower that can take over soonest
+  /// @return whether another member leads. True at once if one does already, false at once if
+  ///     nobody can take over, and false after an election timeout without a new leader. Completed
+  ///     on any thread.
+  CompletableFuture<Boolean> transferLeadership(long id, TransferReason reason);
 
-  /// Hands leadership to the voter `id`, otherwise as [#transferLeadership()].
-  CompletableFuture<Boolean> transferLeadership(long id);
+  /// Hands leadership to the voter `id` on request.
+  default CompletableFuture<Boolean> transferLeadership(long id) {
+    return transferLeadership(id, TransferReason.REQUESTED);
+  }
+
+  /// Hands leadership to the follower that can take over soonest, on request.
+  default CompletableFuture<Boolean> transferLeadership() {
+    return transferLeadership(0);
+  }
 
   /// Up to which index each member's log is known to be the leader's, itself among them; empty when
   /// this member does not lead. Completed on the raft loop.

@@ -108,7 +108,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     this.node = node;
     this.pump = pump;
     this.logCompactor = logCompactor;
-    this.transfer = new LeadershipTransfer(node, pump.peers(), ticks.electionTicks());
+    this.transfer = new LeadershipTransfer(node, pump.peers(), events, ticks.electionTicks());
     this.leaderLoss = new LeaderLoss(node, ticks.electionTicks());
     this.heldChanges = new HeldChanges(node);
     this.earlyCampaign = new EarlyCampaign(node);
@@ -305,8 +305,8 @@ public final class RaftLoop implements Agent, RaftHandle {
       case Input.Gone(long id) -> leaderLoss.gone(id);
       case Input.SnapshotReport(long id, boolean failed) -> snapshotSent(id, failed);
       case Input.Transfer(long to) -> node.transferLeader(to);
-      case Input.TransferLeadership(long to, CompletableFuture<Boolean> outcome) ->
-          transfer.begin(to, outcome);
+      case Input.TransferLeadership(long to, TransferReason reason, var outcome) ->
+          transfer.begin(to, reason, outcome);
       case Input.AskMatchIndexes(CompletableFuture<Map<Long, Long>> answer) ->
           answer.complete(matches());
       case Input.AdvanceTicks(int ticks) -> {
@@ -385,10 +385,11 @@ public final class RaftLoop implements Agent, RaftHandle {
     boolean worked = false;
     while (pump.accepts() && node.hasReady()) {
       worked = true;
+      Ready ready = node.ready();
       if (node.isTransferringLeadership()) {
         doubt.begin();
+        transfer.sending(ready.messages());
       }
-      Ready ready = node.ready();
       publish(ready);
       if (!ready.readStates().isEmpty()) {
         events.readStates(ready.readStates());
@@ -421,6 +422,7 @@ public final class RaftLoop implements Agent, RaftHandle {
             changes);
     view = now;
     if (soft != null || now.term() != before.term()) {
+      transfer.changing(now);
       events.changed(before, now);
       transfer.changed(now);
     }
@@ -534,14 +536,9 @@ public final class RaftLoop implements Agent, RaftHandle {
   }
 
   @Override
-  public CompletableFuture<Boolean> transferLeadership() {
-    return transferLeadership(0);
-  }
-
-  @Override
-  public CompletableFuture<Boolean> transferLeadership(long id) {
+  public CompletableFuture<Boolean> transferLeadership(long id, TransferReason reason) {
     CompletableFuture<Boolean> outcome = new CompletableFuture<>();
-    answer(new Input.TransferLeadership(id, outcome));
+    answer(new Input.TransferLeadership(id, reason, outcome));
     return outcome;
   }
 

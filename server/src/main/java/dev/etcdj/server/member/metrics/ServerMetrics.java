@@ -16,6 +16,7 @@ public final class ServerMetrics {
   public final Counter effectsDifferent;
   public final Counter leadershipHandOvers;
   public final Counter priorityHandOvers;
+  public final Vec<Counter> leaderTransfers;
   /// 1 while an incoming snapshot is applied.
   public final Gauge snapshotApplyInProgress;
   /// Raft commit index as seen here.
@@ -112,6 +113,11 @@ public final class ServerMetrics {
         registry.counter(
             "etcdj_server_priority_hand_overs_total",
             "The number of times this member has handed leadership over to one of higher priority.");
+    leaderTransfers =
+        registry.counters(
+            "etcdj_server_leader_transfers_total",
+            "The number of times this member has handed leadership over, by reason.",
+            "reason");
     effectsCompared =
         registry.counter(
             "etcdj_server_effects_compared_total",

@@ -1,115 +1,143 @@
 package dev.etcdj.server.member.replica;
 
-import dev.etcdj.server.cluster.raftnode.RaftHandle;
 import dev.etcdj.server.statemachine.space.StoreSpace;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongPredicate;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.function.LongToIntFunction;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/// Looks after the disks: has it said when there is no room, and has a member that leads hand
-/// leadership over when its store stands still for want of room, when its log or the writes to its
-/// store have waited for the disk for longer than an election takes, or when the syncs of its log
-/// have been slow for seconds. Whatever the leader alone does would wait with it.
+/// Tracks the faults of this member's disks: which one it has, for how long, and for how long it
+/// has been free of each. [DiskHandOver] and [LeaderPriority] decide by it who should lead.
 ///
-/// Where all members fare alike, each would hand over to the next for ever, and writes that wait
-/// for a transfer would never get through; so each pause is twice as long as the one before.
+/// A member stops counting as free of a fault at the first sign, well before it has the fault.
+/// Otherwise, when all disks degrade together, the leader would find followers that are only a
+/// moment behind it.
+///
+/// Thread-safe; no method waits for a disk.
 final class DiskWatch {
-  private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
-  private static final long FIRST_PAUSE_NANOS = 1_000_000_000L;
-  private static final long LONGEST_PAUSE_NANOS = 64 * FIRST_PAUSE_NANOS;
-
-  /// The pauses begin anew after this time without trouble: a slow disk is well between its stalls.
-  private static final long CALM_NANOS = 10_000_000_000L;
-
-  /// A disk that stalls now and then would have leadership leave again and again.
+  /// After this time without a fault, a disk is trusted not to have it again.
   static final long TRUST_NANOS = 300_000_000_000L;
 
+  /// From the mildest to the worst. Having one counts as having the milder ones too.
+  enum Fault {
+    /// The WAL's syncs are above `--leader-fsync-limit`.
+    SLOW,
+    /// The WAL or the store has waited for the disk for longer than an election timeout.
+    STALLED,
+    /// The store or the WAL has no room.
+    FULL
+  }
+
+  /// The worst fault that this member has.
+  ///
+  /// @param reason for the log
+  /// @param lastedNanos for each fault up to this one, how long it has lasted without a break
+  record Condition(Fault fault, String reason, List<Long> lastedNanos) {}
+
+  private static final List<Fault> FAULTS = List.of(Fault.values());
+
   private final StoreSpace space;
-  private final RaftHandle raft;
-  private final LongPredicate slowSyncs;
+  private final LongSupplier syncStallNanos;
+  private final LongToIntFunction slowSeconds;
   private final long electionNanos;
   private final LongSupplier nanoClock;
-  private final LongAdder handOvers = new LongAdder();
-  private long pauseNanos;
-  private long lastNanos;
 
-  /// When there was last a reason against this member.
-  private long troubleNanos;
+  /// When each of the present faults began, the mildest first.
+  private final List<Long> beganNanos = new ArrayList<>();
 
-  /// @param slowSyncs is given the time, see [SlowSyncs#isSlow]
+  /// When there was last a sign of each fault.
+  private final long[] signNanos = new long[FAULTS.size()];
+
+  /// When this member last had any fault.
+  private long faultNanos;
+
+  /// @param syncStallNanos how long the WAL has waited for its disk
+  /// @param slowSeconds is given the time, see [SlowSyncs#slowSeconds]
   /// @param electionNanos the shortest election timeout
   DiskWatch(
       StoreSpace space,
-      RaftHandle raft,
-      LongPredicate slowSyncs,
+      LongSupplier syncStallNanos,
+      LongToIntFunction slowSeconds,
       long electionNanos,
       LongSupplier nanoClock) {
     this.space = space;
-    this.raft = raft;
-    this.slowSyncs = slowSyncs;
+    this.syncStallNanos = syncStallNanos;
+    this.slowSeconds = slowSeconds;
     this.electionNanos = electionNanos;
     this.nanoClock = nanoClock;
-    this.troubleNanos = nanoClock.getAsLong() - TRUST_NANOS;
+    this.faultNanos = nanoClock.getAsLong() - TRUST_NANOS;
+    Arrays.fill(signNanos, faultNanos);
   }
 
-  /// Called now and then, and at once when the store's backend tells of a change. Any thread; does
-  /// not wait.
-  synchronized void look() {
+  /// Examines the disks. To be called at least once a second, and when the store's backend reports
+  /// a change.
+  ///
+  /// @return null if they have no fault
+  synchronized @Nullable Condition look() {
     space.look();
-    String reason = reason();
     long now = nanoClock.getAsLong();
-    if (reason == null) {
-      pauseNanos = now - troubleNanos < CALM_NANOS ? pauseNanos : 0;
-      return;
+    String shortage = space.isStuck() ? space.shortage() : null;
+    long ofLog = syncStallNanos.getAsLong();
+    long stall = Math.max(ofLog, space.stallNanos());
+    int slow = slowSeconds.applyAsInt(now);
+    if (shortage != null) {
+      return found(Fault.FULL, shortage, now);
     }
-    troubleNanos = now;
-    if (!raft.view().isLeader() || (pauseNanos > 0 && now - lastNanos < pauseNanos)) {
-      return;
+    if (stall > electionNanos / 2) {
+      sign(Fault.STALLED, now);
+    } else if (slow > 0) {
+      sign(Fault.SLOW, now);
     }
-    lastNanos = now;
-    pauseNanos = Math.clamp(2 * pauseNanos, FIRST_PAUSE_NANOS, LONGEST_PAUSE_NANOS);
-    var _ = raft.transferLeadership().thenAccept(led -> told(led, reason));
+    if (stall > electionNanos) {
+      String reason =
+          "the disk of the %s has not answered for %dms"
+              .formatted(stall == ofLog ? "log" : "store", stall / 1_000_000);
+      return found(Fault.STALLED, reason, now);
+    }
+    if (slow >= SlowSyncs.SECONDS) {
+      String reason =
+          "the p99 of the log's syncs has been above --leader-fsync-limit for %ds".formatted(slow);
+      return found(Fault.SLOW, reason, now);
+    }
+    beganNanos.clear();
+    return null;
   }
 
-  /// Whether leadership may be brought to this member: there has been no reason against it for some
-  /// minutes. Any thread.
+  private void sign(Fault fault, long now) {
+    Arrays.fill(signNanos, 0, FAULTS.indexOf(fault) + 1, now);
+  }
+
+  private Condition found(Fault fault, String reason, long now) {
+    sign(fault, now);
+    faultNanos = now;
+    int present = FAULTS.indexOf(fault) + 1;
+    while (beganNanos.size() > present) {
+      beganNanos.removeLast();
+    }
+    while (beganNanos.size() < present) {
+      beganNanos.add(now);
+    }
+    return new Condition(fault, reason, beganNanos.stream().map(began -> now - began).toList());
+  }
+
+  /// Whether it is the WAL that has waited for longer than an election timeout.
+  boolean isLogStalled() {
+    return syncStallNanos.getAsLong() > electionNanos;
+  }
+
+  /// For each fault, the mildest first, how long there has been no sign of it.
+  synchronized List<Long> freeNanos() {
+    var _ = look();
+    long now = nanoClock.getAsLong();
+    return Arrays.stream(signNanos).mapToObj(sign -> now - sign).toList();
+  }
+
+  /// Whether a priority may bring leadership here: the disks have had no fault for [#TRUST_NANOS],
+  /// and have shown no sign of one for an election timeout.
   synchronized boolean isTrusted() {
-    return nanoClock.getAsLong() - troubleNanos >= TRUST_NANOS;
-  }
-
-  /// Why this member should not lead, or null.
-  private @Nullable String reason() {
-    if (space.isStuck()) {
-      return space.shortage();
-    }
-    if (slowSyncs.test(nanoClock.getAsLong())) {
-      return "the p99 of the log's syncs has been above --leader-fsync-limit for %ds"
-          .formatted(SlowSyncs.SECONDS);
-    }
-    String ofLog = stall("log", raft.syncStallNanos());
-    return ofLog != null ? ofLog : stall("store", space.stallNanos());
-  }
-
-  private @Nullable String stall(String of, long nanos) {
-    return nanos > electionNanos
-        ? "the disk of the " + of + " has not answered for " + nanos / 1_000_000 + "ms"
-        : null;
-  }
-
-  private void told(boolean anotherLeads, String reason) {
-    if (anotherLeads) {
-      handOvers.increment();
-      LOG.atWarn()
-          .addKeyValue("reason", reason)
-          .log("leadership was handed over, because this member's disk holds writes up");
-    }
-  }
-
-  /// How often another member took over for such a reason. Any thread.
-  long handOvers() {
-    return handOvers.sum();
+    return freeNanos().getFirst() >= electionNanos
+        && nanoClock.getAsLong() - faultNanos >= TRUST_NANOS;
   }
 }

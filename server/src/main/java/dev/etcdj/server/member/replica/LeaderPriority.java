@@ -6,19 +6,15 @@ import dev.etcdj.server.cluster.propose.Connections;
 import dev.etcdj.server.cluster.propose.Timers;
 import dev.etcdj.server.cluster.raftnode.RaftHandle;
 import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.cluster.raftnode.TransferReason;
 import dev.etcdj.server.config.TimingConfig;
 import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.membership.Membership;
-import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Brings leadership to the member in which the operator wants it (`--leader-priority`).
 ///
@@ -46,18 +42,16 @@ public final class LeaderPriority {
   /// By how much a successor may be behind.
   static final long LAG_NANOS = 200_000_000L;
 
-  private static final Logger LOG = LoggerFactory.getLogger(LeaderPriority.class);
   private static final long TIMEOUT_NANOS = 1_000_000_000L;
 
   private final int own;
   private final RaftHandle raft;
   private final Membership membership;
   private final Connections connections;
-  private final LongSupplier appliedIndex;
+  private final SuccessorQuery query;
   private final BooleanSupplier healthy;
   private final PeerCalls peers;
   private final LongSupplier nanoClock;
-  private final LongAdder handOvers = new LongAdder();
 
   @GuardedBy("this")
   private long term;
@@ -90,7 +84,7 @@ public final class LeaderPriority {
     this.raft = raft;
     this.membership = membership;
     this.connections = connections;
-    this.appliedIndex = appliedIndex;
+    this.query = new SuccessorQuery(membership, appliedIndex);
     this.healthy = healthy;
     this.peers = peers;
     this.nanoClock = nanoClock;
@@ -142,11 +136,7 @@ public final class LeaderPriority {
     peers.post(
         member.peerUrls().getFirst(),
         PATH,
-        ByteBuffer.allocate(3 * Long.BYTES)
-            .putLong(membership.clusterId())
-            .putLong(member.id())
-            .putLong(committed)
-            .array(),
+        query.to(member, committed),
         TIMEOUT_NANOS,
         (status, body) ->
             candidate.complete(
@@ -162,17 +152,7 @@ public final class LeaderPriority {
 
   /// Tells the leader this member's priority, if it can lead. Any thread.
   public void serve(byte[] request, PeerCalls.Answer answer) {
-    ByteBuffer asked = ByteBuffer.wrap(request);
-    if (request.length != 3 * Long.BYTES
-        || asked.getLong() != membership.clusterId()
-        || asked.getLong() != membership.self()) {
-      // A URL may have passed to another member, even of another cluster.
-      answer.done(400, new byte[0]);
-    } else if (appliedIndex.getAsLong() < asked.getLong() || !healthy.getAsBoolean()) {
-      answer.done(503, new byte[0]);
-    } else {
-      answer.done(200, new byte[] {(byte) own});
-    }
+    query.serve(request, answer, () -> healthy.getAsBoolean() ? new byte[] {(byte) own} : null);
   }
 
   private void choose(List<Candidate> candidates, long committed) {
@@ -197,24 +177,9 @@ public final class LeaderPriority {
       sinceNanos = nanoClock.getAsLong();
       pauseNanos = Math.min(2 * pauseNanos, LONGEST_PAUSE_NANOS);
     }
+    String why = "its priority is %d, and this member's is %d".formatted(successor.priority(), own);
     var _ =
-        raft.transferLeadership(successor.id())
-            .thenAccept(anotherLeads -> told(anotherLeads, successor));
-  }
-
-  private void told(boolean anotherLeads, Candidate successor) {
-    if (anotherLeads) {
-      handOvers.increment();
-      LOG.atInfo()
-          .addKeyValue("transferee-id", MemberIds.hex(successor.id()))
-          .addKeyValue("priority", successor.priority())
-          .addKeyValue("own-priority", own)
-          .log("leadership was handed over to a member of higher priority");
-    }
-  }
-
-  /// How often a member of higher priority took over from this one. Any thread.
-  public long handOvers() {
-    return handOvers.sum();
+        raft.transferLeadership(
+            successor.id(), new TransferReason(TransferReason.Kind.PRIORITY, why));
   }
 }

@@ -6,7 +6,6 @@ import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.raft.RaftConfig;
 import dev.etcdj.raft.RawNode;
-import dev.etcdj.raft.ReadState;
 import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.raft.trace.TraceSink;
@@ -19,17 +18,15 @@ import dev.etcdj.server.cluster.corruption.RollbackCheck;
 import dev.etcdj.server.cluster.lease.LeadershipCheck;
 import dev.etcdj.server.cluster.lease.LeaseCheckpointer;
 import dev.etcdj.server.cluster.lease.LeaseExpirer;
+import dev.etcdj.server.cluster.lease.LeaseHandOver;
 import dev.etcdj.server.cluster.lease.LeaseRenewals;
 import dev.etcdj.server.cluster.lease.LeaseRoutes;
 import dev.etcdj.server.cluster.peer.PeerCalls;
 import dev.etcdj.server.cluster.peer.PeerServer;
 import dev.etcdj.server.cluster.peer.PeerTransport;
 import dev.etcdj.server.cluster.raftnode.CatchUpLog;
-import dev.etcdj.server.cluster.raftnode.LeaderNews;
 import dev.etcdj.server.cluster.raftnode.LogCompactor;
-import dev.etcdj.server.cluster.raftnode.RaftEvents;
 import dev.etcdj.server.cluster.raftnode.RaftLoop;
-import dev.etcdj.server.cluster.raftnode.RaftView;
 import dev.etcdj.server.cluster.raftnode.ReadyPump;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
@@ -56,6 +53,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntUnaryOperator;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -69,8 +67,6 @@ import org.jspecify.annotations.Nullable;
 /// The replica connects its own parts to the outside, in [#addPeerRoutes] and [#serviceContext].
 /// The classes that serve requests receive those parts and never see the replica.
 public final class Replica implements AutoCloseable {
-  private static final long SPACE_LOOK_NANOS = 500_000_000L;
-
   private final ServerConfig config;
   private final Limits limits;
   private final MemberStorage storage;
@@ -87,13 +83,16 @@ public final class Replica implements AutoCloseable {
   private final Directory directory;
   private final WalWriter walWriter;
   private final CatchUpLog catchUpLog;
+  private final ReplicaRaftEvents events;
   private final RaftLoop raft;
   private final StateMachine machine;
   private final ClusterWatchBacklog watchBacklog;
   private final Admission admission;
   private final DiskWatch diskWatch;
+  private final DiskHandOver diskHandOver;
   private final LeaderPriority leaderPriority;
   private final LeaseRenewals renewals;
+  private final LeaseHandOver leaseHandOver;
   private final LeaseExpirer expirer;
   private final EffectCheck effects;
   private final RollbackCheck rollbacks;
@@ -158,6 +157,7 @@ public final class Replica implements AutoCloseable {
     this.walWriter =
         new WalWriter(
             storage.log().wal(), limits.queues().wal(), wakeups.wal(), syncs, listener::failed);
+    this.events = new ReplicaRaftEvents(seams.trace(), this::machine, this::leaseHandOver);
     this.catchUpLog =
         new CatchUpLog(
             storage.log().memory(),
@@ -194,8 +194,20 @@ public final class Replica implements AutoCloseable {
     this.diskWatch =
         new DiskWatch(
             machine.space(),
+            raft::syncStallNanos,
+            now -> syncs.slowSeconds(now, raft.syncStallNanos()),
+            electionNanos,
+            clock);
+    BooleanSupplier corrupt = () -> machine.state().alarms().isActive(self, AlarmType.CORRUPT);
+    this.diskHandOver =
+        new DiskHandOver(
+            diskWatch,
+            new DiskHandOver.Self(
+                config.timing().leaderPriority(), machine.applier()::appliedIndex, corrupt),
             raft,
-            now -> syncs.isSlow(now, raft.syncStallNanos()),
+            membership(),
+            seams.peers()::activeSince,
+            seams.calls(),
             electionNanos,
             clock);
     this.leaderPriority =
@@ -205,9 +217,7 @@ public final class Replica implements AutoCloseable {
             membership(),
             seams.peers()::activeSince,
             machine.applier()::appliedIndex,
-            () ->
-                diskWatch.isTrusted()
-                    && !machine.state().alarms().isActive(self, AlarmType.CORRUPT),
+            () -> diskWatch.isTrusted() && !corrupt.getAsBoolean(),
             seams.calls(),
             clock);
 
@@ -225,6 +235,9 @@ public final class Replica implements AutoCloseable {
             machine.proposer(),
             machine.timers(),
             clock);
+    this.leaseHandOver =
+        new LeaseHandOver(
+            machine.lessor(), membership(), seams.calls(), machine.timers(), electionNanos);
     this.expirer =
         new LeaseExpirer(
             machine.lessor(),
@@ -311,7 +324,7 @@ public final class Replica implements AutoCloseable {
         node,
         pump,
         logCompactor,
-        new Events(),
+        events,
         new RaftLoop.Ticks(seams.nanoClock(), tickNanos, config.timing().electionTicks()),
         wakeups.raft(),
         wakeups.raft()::invoke,
@@ -387,7 +400,7 @@ public final class Replica implements AutoCloseable {
     effects.start(machine.timers());
     rollbacks.start(machine.timers(), listener::failed);
     checkpointer.start(machine.timers());
-    machine.timers().every(SPACE_LOOK_NANOS, diskWatch::look);
+    machine.timers().every(DiskHandOver.LOOK_NANOS, diskHandOver::look);
     leaderPriority.start(machine.timers());
     if (config.timing().initialElectionTickAdvance()) {
       new FirstElection(
@@ -428,8 +441,10 @@ public final class Replica implements AutoCloseable {
   /// Passes the path and the handler of each request that replicas post to each other.
   public void addPeerRoutes(BiConsumer<String, PeerServer.Answering> routes) {
     LeaseRoutes.serve(routes, renewals);
+    routes.accept(LeaseHandOver.PATH, leaseHandOver::serve);
     routes.accept(EffectCheck.PATH, effects::serve);
     routes.accept(RollbackCheck.PATH, rollbacks::serve);
+    routes.accept(DiskHandOver.PATH, diskHandOver::serve);
     routes.accept(LeaderPriority.PATH, leaderPriority::serve);
     routes.accept(ClusterWatchBacklog.PATH, watchBacklog::serve);
   }
@@ -468,8 +483,7 @@ public final class Replica implements AutoCloseable {
     return new TaskCounters(
         effects::comparedTotal,
         effects::differencesTotal,
-        diskWatch::handOvers,
-        leaderPriority::handOvers,
+        events::transfers,
         expirer::expiredTotal);
   }
 
@@ -485,13 +499,17 @@ public final class Replica implements AutoCloseable {
 
   /// Reacts to a backend that has become full or has free space again. Any thread.
   public void spaceChanged() {
-    diskWatch.look();
+    var _ = diskWatch.look();
   }
 
-  // The next two are for parts that are built before the state machine and call it later.
+  // The next three are for parts that are built before the state machine and call it later.
 
   private ApplyLoop applyLoop() {
     return machine.applyLoop();
+  }
+
+  private LeaseHandOver leaseHandOver() {
+    return leaseHandOver;
   }
 
   private ClusterMembership membership() {
@@ -528,21 +546,6 @@ public final class Replica implements AutoCloseable {
       if (segments.isOutOfRoom()) {
         wake.run();
       }
-    }
-  }
-
-  /// Raft's news for everybody whose answers depend on who leads.
-  private final class Events implements RaftEvents {
-    @Override
-    public void changed(RaftView before, RaftView now) {
-      LeaderNews.of(before, now)
-          .ifPresent(line -> seams.trace().event(now.self(), now.term(), line));
-      machine.changed(before, now);
-    }
-
-    @Override
-    public void readStates(List<ReadState> states) {
-      machine.readStates(states);
     }
   }
 

@@ -40,10 +40,11 @@ final class SlowSyncs implements WalWriter.WalMetrics {
     next.wrote(bytes, nanos);
   }
 
-  /// To be asked at least once a second.
+  /// Returns for how many seconds in a row the syncs have been slow, up to [#SECONDS]. To be asked
+  /// at least once a second.
   ///
   /// @param stallNanos for how long the sync that is under way has lasted, 0 without one
-  boolean isSlow(long nowNanos, long stallNanos) {
+  int slowSeconds(long nowNanos, long stallNanos) {
     if (nowNanos - windowBeganNanos >= WINDOW_NANOS) {
       windowBeganNanos = nowNanos;
       long ended = syncs.getAndSet(0);
@@ -52,6 +53,6 @@ final class SlowSyncs implements WalWriter.WalMetrics {
       boolean slow = 100 * slowSyncs.getAndSet(0) > ended || goesOn;
       slowWindows = slow ? Math.min(SECONDS, slowWindows + 1) : 0;
     }
-    return slowWindows == SECONDS;
+    return slowWindows;
   }
 }

@@ -114,7 +114,9 @@ public final class StateMachine implements RaftEvents {
     long electionNanos = config.timing().electionNanos();
 
     LeaseStore leases = new LeaseStore(LeaseStore.minTtlSeconds(config.timing().electionMillis()));
-    this.lessor = new Lessor(leases, clock, electionNanos, checkpointNanos(config));
+    this.lessor =
+        new Lessor(
+            leases, () -> applier().appliedIndex(), clock, electionNanos, checkpointNanos(config));
     leases.listen(listener.leases(lessor));
     ClusterMembership membership =
         new ClusterMembership(

@@ -1,14 +1,14 @@
 package dev.etcdj.server.member.replica;
 
+import dev.etcdj.server.cluster.raftnode.TransferReason;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 
 /// The running totals of a replica's periodic tasks. Any thread may read them.
 ///
-/// @param diskTransfers leadership transfers because the disk was slow or full
-/// @param priorityTransfers leadership transfers to a member with a higher priority
+/// @param transfers leadership transfers that this member has made, by reason
 public record TaskCounters(
     LongSupplier effectsCompared,
     LongSupplier effectsDifferent,
-    LongSupplier diskTransfers,
-    LongSupplier priorityTransfers,
+    ToLongFunction<TransferReason.Kind> transfers,
     LongSupplier leasesExpired) {}

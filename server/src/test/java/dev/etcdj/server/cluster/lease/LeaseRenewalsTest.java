@@ -220,7 +220,8 @@ class LeaseRenewalsTest {
   /// LEASE-81, from the schedule into the log.
   @Test
   void theLeaderWritesDownWhatIsLeft() {
-    Lessor lessor = new Lessor(machine.leases, machine.nanos::get, Machine.SECOND, 5 * MINUTE);
+    Lessor lessor =
+        new Lessor(machine.leases, () -> 0, machine.nanos::get, Machine.SECOND, 5 * MINUTE);
     machine.leases.listen(lessor);
     new LeaseCheckpointer(lessor, leadership, machine.proposer).start(machine.timers);
     machine.raft.lead(2);

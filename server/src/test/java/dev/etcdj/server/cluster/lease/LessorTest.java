@@ -42,7 +42,7 @@ class LessorTest {
   private final Lessor lessor = over(leases);
 
   private Lessor over(LeaseStore store) {
-    Lessor made = new Lessor(store, nanos::get, SECOND, 300 * SECOND);
+    Lessor made = new Lessor(store, () -> 0, nanos::get, SECOND, 300 * SECOND);
     store.listen(made);
     return made;
   }

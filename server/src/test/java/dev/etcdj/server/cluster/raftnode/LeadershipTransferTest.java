@@ -170,6 +170,67 @@ class LeadershipTransferTest {
     assertEquals(last + 1, node.log.lastIndex());
   }
 
+  private void leadFor(int ticks) {
+    for (int tick = 0; tick < ticks; tick++) {
+      acknowledge(3);
+      node.tick(1);
+    }
+  }
+
+  private void follow(long leader) {
+    node.loop.step(new Message.Heartbeat(leader, 1, node.loop.view().term() + 1, 0, Bytes.EMPTY));
+    node.settle();
+  }
+
+  /// With slow disks, the election takes longer than the caller waits.
+  @Test
+  void aTransferThatEndsLateIsReportedWithItsReason() {
+    leadConnected();
+    acknowledge(2);
+    TransferReason reason = new TransferReason(TransferReason.Kind.DISK, "slow");
+    CompletableFuture<Boolean> outcome = node.loop.transferLeadership(2, reason);
+    node.settle();
+    leadFor(15);
+    assertFalse(outcome.join());
+    follow(2);
+    follow(3);
+    assertEquals(List.of(2L), node.successors);
+    assertEquals(List.of(reason), node.handOvers);
+  }
+
+  @Test
+  void aTransferThatAnotherMemberAskedForIsReported() {
+    leadConnected();
+    acknowledge(2);
+    node.loop.step(new Message.TransferLeader(2, 1, node.loop.view().term()));
+    node.settle();
+    follow(2);
+    assertEquals(List.of(TransferReason.REQUESTED), node.handOvers);
+  }
+
+  @Test
+  void anElectionLongAfterAFailedTransferIsNoTransfer() {
+    leadConnected();
+    acknowledge(2);
+    var _ = transfer();
+    leadFor(31);
+    follow(2);
+    assertEquals(List.of(), node.successors);
+    assertEquals(List.of(), node.handOvers);
+  }
+
+  @Test
+  void theOutcomeWaitsForWhatIsSentToTheSuccessor() {
+    leadConnected();
+    acknowledge(2);
+    node.sentToSuccessor = new CompletableFuture<>();
+    CompletableFuture<Boolean> outcome = transfer();
+    follow(2);
+    assertFalse(outcome.isDone());
+    node.sentToSuccessor.complete(null);
+    assertTrue(outcome.join());
+  }
+
   @Test
   void aFollowerHasNothingToHandOver() {
     assertFalse(transfer().join());

@@ -40,6 +40,9 @@ final class LoopHarness {
   final List<ReadState> reads = new ArrayList<>();
   final List<CompletableFuture<Checkpoint>> checkpoints = new ArrayList<>();
   final List<Long> released = new ArrayList<>();
+  final List<Long> successors = new ArrayList<>();
+  final List<TransferReason> handOvers = new ArrayList<>();
+  CompletableFuture<Void> sentToSuccessor = CompletableFuture.completedFuture(null);
   final RaftLoop loop;
   long nanos;
   int wakes;
@@ -172,6 +175,17 @@ final class LoopHarness {
   private final class Events implements RaftEvents {
     @Override
     public void changed(RaftView before, RaftView now) {}
+
+    @Override
+    public CompletableFuture<Void> steppedDownFor(long successor) {
+      successors.add(successor);
+      return sentToSuccessor;
+    }
+
+    @Override
+    public void handedOver(RaftView now, TransferReason reason) {
+      handOvers.add(reason);
+    }
 
     @Override
     public void readStates(List<ReadState> states) {

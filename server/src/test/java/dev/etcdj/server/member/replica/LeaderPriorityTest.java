@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.etcdj.server.cluster.peer.PeerCalls;
 import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.cluster.raftnode.TransferReason;
 import dev.etcdj.server.membership.FixedMembership;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.statemachine.apply.Machine;
@@ -32,7 +33,8 @@ class LeaderPriorityTest {
   private final Timers timers = new Timers(nanos::get, () -> {});
   private final ScriptedRaft raft = new ScriptedRaft();
   private final Machine machine = new Machine();
-  private final DiskWatch disk = new DiskWatch(machine.space, raft, _ -> false, SECOND, nanos::get);
+  private final DiskWatch disk =
+      new DiskWatch(machine.space, raft::syncStallNanos, _ -> 0, SECOND, nanos::get);
   private final Map<Long, Long> connectedSince = new HashMap<>();
   private final Map<Long, Integer> priorities = new HashMap<>();
   private final Map<Long, Long> matches = new HashMap<>();
@@ -97,15 +99,14 @@ class LeaderPriorityTest {
 
   @Test
   void theHighestPriorityLeads() {
-    raft.transferSucceeds = true;
     priorities.putAll(Map.of(2L, 60, 3L, 70, 4L, 100));
-    LeaderPriority priority = start(50);
+    start(50);
     pass(9);
     assertEquals(0, raft.transfers, "it has only begun to lead");
     pass(6);
     assertEquals(1, raft.transfers);
     assertEquals(3, raft.transferee, "a learner cannot lead");
-    assertEquals(1, priority.handOvers());
+    assertEquals(TransferReason.Kind.PRIORITY, raft.transferReason.kind());
   }
 
   @Test

@@ -11,6 +11,7 @@ import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.cluster.raftnode.ProposalListener;
 import dev.etcdj.server.cluster.raftnode.RaftHandle;
 import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.cluster.raftnode.TransferReason;
 import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,8 +47,8 @@ public final class ScriptedRaft implements RaftHandle {
   /// To whom it was asked to hand it over last; 0 for whoever is best placed.
   public long transferee;
 
-  /// Whether another member takes it.
-  public boolean transferSucceeds;
+  /// Why it was asked to last.
+  public TransferReason transferReason = TransferReason.REQUESTED;
 
   private volatile RaftView view = new RaftView(SELF, SELF, Role.LEADER, 1, 0, 1);
   private ConfState confState = ConfState.EMPTY;
@@ -145,15 +146,11 @@ public final class ScriptedRaft implements RaftHandle {
   }
 
   @Override
-  public CompletableFuture<Boolean> transferLeadership() {
-    return transferLeadership(0);
-  }
-
-  @Override
-  public CompletableFuture<Boolean> transferLeadership(long id) {
+  public CompletableFuture<Boolean> transferLeadership(long id, TransferReason reason) {
+    transferReason = reason;
     transfers++;
     transferee = id;
-    return CompletableFuture.completedFuture(transferSucceeds);
+    return CompletableFuture.completedFuture(false);
   }
 
   @Override

@@ -1,0 +1,88 @@
+package dev.etcdj.server.cluster.lease;
+
+import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.membership.Member;
+import dev.etcdj.server.membership.MemberIds;
+import dev.etcdj.server.membership.Membership;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Keeps the remaining time of leases across a leadership transfer. Without it each new leader
+/// restarts all leases (LEASE-75), and frequent transfers keep a dead holder's lock for ever.
+///
+/// The old leader posts the times to its successor after it has stepped down, so no renewal can
+/// follow them. They do not go through the log, because the old leader's disk may be the reason for
+/// the transfer, and because etcd without its gate LeaseCheckpoint shortens later renewals by a
+/// checkpoint. Times that do not arrive only make leases live longer.
+public final class LeaseHandOver {
+  /// Where the successor receives the times. Ours: etcd has none.
+  public static final String PATH = "/members/lease-times";
+
+  private static final Logger LOG = LoggerFactory.getLogger(LeaseHandOver.class);
+
+  private final Lessor lessor;
+  private final Membership membership;
+  private final PeerCalls peers;
+  private final Timers timers;
+  private final long electionNanos;
+
+  public LeaseHandOver(
+      Lessor lessor, Membership membership, PeerCalls peers, Timers timers, long electionNanos) {
+    this.lessor = lessor;
+    this.membership = membership;
+    this.peers = peers;
+    this.timers = timers;
+    this.electionNanos = electionNanos;
+  }
+
+  /// Stops renewing leases and sends their remaining times to `successor`. Raft loop, before the
+  /// lessor learns that this member has stepped down.
+  ///
+  /// @return completes when the times are sent, or after half an election timeout
+  public CompletableFuture<Void> send(long successor) {
+    RemainingTimes times = lessor.resign();
+    Member member = membership.member(successor);
+    if (times.leases().isEmpty() || member == null) {
+      return CompletableFuture.completedFuture(null);
+    }
+    CompletableFuture<Void> sent = new CompletableFuture<>();
+    var _ = timers.after(0, () -> post(member, times, 0, sent));
+    var _ = timers.after(electionNanos / 2, () -> sent.complete(null));
+    return sent;
+  }
+
+  private void post(Member to, RemainingTimes times, int from, CompletableFuture<Void> sent) {
+    peers.post(
+        to.peerUrls().getFirst(),
+        PATH,
+        times.encode(membership.clusterId(), from),
+        electionNanos,
+        (status, _) -> {
+          int next = from + RemainingTimes.MAX_PER_REQUEST;
+          if (status == 200 && next < times.leases().size()) {
+            post(to, times, next, sent);
+            return;
+          }
+          if (status != 200) {
+            LOG.atInfo()
+                .addKeyValue("transferee-id", MemberIds.hex(to.id()))
+                .addKeyValue("status", status)
+                .addKeyValue("leases", times.leases().size() - from)
+                .log("the next leader did not take the remaining TTLs, so these leases restart");
+          }
+          sent.complete(null);
+        });
+  }
+
+  /// Receives what the previous leader sends. Any thread.
+  public void serve(byte[] body, PeerCalls.Answer answer) {
+    RemainingTimes times = RemainingTimes.decode(membership.clusterId(), body);
+    if (times == null) {
+      answer.done(400, PeerAnswers.text("error unmarshalling request"));
+    } else {
+      answer.done(lessor.inherit(times) ? 200 : 409, new byte[0]);
+    }
+  }
+}

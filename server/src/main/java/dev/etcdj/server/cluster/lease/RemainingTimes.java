@@ -1,0 +1,56 @@
+package dev.etcdj.server.cluster.lease;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// How long leases had left when a leader stepped down.
+///
+/// On the wire, each field is a big-endian `long`:
+/// ```
+/// cluster id | term | applied index | (lease id | remaining nanos)*
+/// ```
+///
+/// @param term in which the sender led
+/// @param appliedIndex the sender knew of all grants and revokes up to this index
+record RemainingTimes(long term, long appliedIndex, List<Remaining> leases) {
+  /// So many fit into the 64 KiB of a request on the peer port.
+  static final int MAX_PER_REQUEST = 4_000;
+
+  private static final int HEADER_BYTES = 3 * Long.BYTES;
+  private static final int LEASE_BYTES = 2 * Long.BYTES;
+
+  /// @param nanos 0 for a lease that is overdue
+  record Remaining(long id, long nanos) {}
+
+  /// Encodes up to [#MAX_PER_REQUEST] leases, starting at position `from`.
+  byte[] encode(long clusterId, int from) {
+    List<Remaining> part = leases.subList(from, Math.min(leases.size(), from + MAX_PER_REQUEST));
+    ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + part.size() * LEASE_BYTES);
+    out.putLong(clusterId).putLong(term).putLong(appliedIndex);
+    part.forEach(lease -> out.putLong(lease.id()).putLong(lease.nanos()));
+    return out.array();
+  }
+
+  /// Returns null if `body` is malformed or belongs to another cluster.
+  static @Nullable RemainingTimes decode(long clusterId, byte[] body) {
+    ByteBuffer in = ByteBuffer.wrap(body);
+    if (body.length < HEADER_BYTES
+        || (body.length - HEADER_BYTES) % LEASE_BYTES != 0
+        || in.getLong() != clusterId) {
+      return null;
+    }
+    long term = in.getLong();
+    long appliedIndex = in.getLong();
+    List<Remaining> leases = new ArrayList<>();
+    while (in.hasRemaining()) {
+      Remaining lease = new Remaining(in.getLong(), in.getLong());
+      if (lease.nanos() < 0) {
+        return null;
+      }
+      leases.add(lease);
+    }
+    return new RemainingTimes(term, appliedIndex, leases);
+  }
+}

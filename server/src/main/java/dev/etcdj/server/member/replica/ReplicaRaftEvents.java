@@ -1,0 +1,57 @@
+package dev.etcdj.server.member.replica;
+
+import dev.etcdj.raft.ReadState;
+import dev.etcdj.raft.trace.TraceSink;
+import dev.etcdj.server.cluster.lease.LeaseHandOver;
+import dev.etcdj.server.cluster.raftnode.LeaderNews;
+import dev.etcdj.server.cluster.raftnode.RaftEvents;
+import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.cluster.raftnode.TransferReason;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+/// Passes the raft loop's events to the parts of a replica, and logs and counts leadership
+/// transfers. The parts are built after the raft loop, so they come from suppliers.
+final class ReplicaRaftEvents implements RaftEvents {
+  private final TraceSink trace;
+  private final Supplier<StateMachine> machine;
+  private final Supplier<LeaseHandOver> leases;
+  private final Map<TransferReason.Kind, Long> transfers = new ConcurrentHashMap<>();
+
+  ReplicaRaftEvents(
+      TraceSink trace, Supplier<StateMachine> machine, Supplier<LeaseHandOver> leases) {
+    this.trace = trace;
+    this.machine = machine;
+    this.leases = leases;
+  }
+
+  @Override
+  public void changed(RaftView before, RaftView now) {
+    LeaderNews.of(before, now).ifPresent(line -> trace.event(now.self(), now.term(), line));
+    machine.get().changed(before, now);
+  }
+
+  @Override
+  public CompletableFuture<Void> steppedDownFor(long successor) {
+    return leases.get().send(successor);
+  }
+
+  @Override
+  public void handedOver(RaftView now, TransferReason reason) {
+    transfers.merge(reason.kind(), 1L, Long::sum);
+    LeaderNews.handedOver(now, reason);
+  }
+
+  @Override
+  public void readStates(List<ReadState> states) {
+    machine.get().readStates(states);
+  }
+
+  /// How often another member took over from this one for that kind of reason. Any thread.
+  long transfers(TransferReason.Kind kind) {
+    return transfers.getOrDefault(kind, 0L);
+  }
+}
