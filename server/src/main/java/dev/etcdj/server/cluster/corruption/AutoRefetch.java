@@ -8,6 +8,7 @@ import dev.etcdj.server.cluster.propose.Connections;
 import dev.etcdj.server.cluster.propose.Proposer;
 import dev.etcdj.server.cluster.propose.Timers;
 import dev.etcdj.server.cluster.raftnode.RaftHandle;
+import dev.etcdj.server.cluster.raftnode.TransferReason;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.statemachine.state.AlarmStore;
@@ -24,6 +25,14 @@ public final class AutoRefetch {
   /// Ten minutes. A member that differs again and again must not keep the others copying.
   static final int LOOKS_BETWEEN_REFETCHES = 2_400;
 
+  /// Two seconds. Writes wait during a transfer, so the pause doubles after each attempt.
+  private static final int LOOKS_AFTER_TRANSFER = 8;
+
+  private static final int MAX_DOUBLINGS = 5;
+
+  private static final TransferReason REASON =
+      new TransferReason(TransferReason.Kind.CORRUPTION, "this member has a CORRUPT alarm");
+
   private final RaftHandle raft;
   private final Membership membership;
   private final AlarmStore alarms;
@@ -35,6 +44,11 @@ public final class AutoRefetch {
   private boolean disarming;
 
   private int looksToWait;
+
+  /// Transfers that this member has tried since its alarm was raised.
+  private int transfers;
+
+  private int looksToNextTransfer;
 
   /// @param refetched whether this start has fetched everything anew
   /// @param end ends the member
@@ -63,13 +77,15 @@ public final class AutoRefetch {
 
   void look() {
     looksToWait = Math.max(0, looksToWait - 1);
+    looksToNextTransfer = Math.max(0, looksToNextTransfer - 1);
     if (!isCorrupt(membership.self())) {
       disarming = false;
+      transfers = 0;
     } else if (disarming) {
       disarm();
     } else if (looksToWait == 0 && raft.view().hasLeader() && othersAreHealthyMajority()) {
       if (raft.view().isLeader()) {
-        var _ = raft.transferLeadership();
+        handOver();
       } else {
         end.accept(new MemberCorruptException());
       }
@@ -80,13 +96,25 @@ public final class AutoRefetch {
     return alarms.isActive(id, AlarmType.CORRUPT);
   }
 
+  /// Asks the healthy voters in turn: the one that raft finds best placed may be corrupt too.
+  private void handOver() {
+    List<Member> healthy = healthyVoters();
+    if (looksToNextTransfer == 0 && !healthy.isEmpty()) {
+      looksToNextTransfer = LOOKS_AFTER_TRANSFER << Math.min(transfers, MAX_DOUBLINGS);
+      var _ = raft.transferLeadership(healthy.get(transfers++ % healthy.size()).id(), REASON);
+    }
+  }
+
+  private List<Member> healthyVoters() {
+    return membership.members().stream()
+        .filter(one -> !one.learner() && !isCorrupt(one.id()))
+        .filter(voter -> connections.activeSince(voter.id()) != 0)
+        .toList();
+  }
+
   private boolean othersAreHealthyMajority() {
-    List<Member> voters = membership.members().stream().filter(one -> !one.learner()).toList();
-    long healthy =
-        voters.stream()
-            .filter(voter -> !isCorrupt(voter.id()) && connections.activeSince(voter.id()) != 0)
-            .count();
-    return !isCorrupt(0) && healthy > voters.size() / 2;
+    long voters = membership.members().stream().filter(one -> !one.learner()).count();
+    return !isCorrupt(0) && healthyVoters().size() > voters / 2;
   }
 
   private void disarm() {

@@ -10,6 +10,8 @@ import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.server.statemachine.apply.Machine;
 import dev.etcdj.server.statemachine.apply.ScriptedRaft;
 import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
+import java.util.HashSet;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -54,6 +56,34 @@ class AutoRefetchTest {
     raft.follow(2, 5);
     started(false).look();
     assertTrue(ended);
+  }
+
+  @Test
+  void aLeaderAsksOnlyHealthyVotersAndLessAndLessOften() {
+    for (long id = 4; id <= 5; id++) {
+      ConfChange add = ConfChange.single(ConfChange.Kind.ADD_NODE, id, 0, Bytes.EMPTY);
+      raft.commit(EntryType.CONF_CHANGE, new RaftpbConfChangeCodec().encode(add));
+    }
+    accuse(2);
+    AutoRefetch auto = started(false);
+    Set<Long> asked = new HashSet<>();
+    for (int look = 0; look < 240; look++) {
+      auto.look();
+      asked.add(raft.transferee);
+    }
+    assertEquals(Set.of(3L, 4L, 5L), asked);
+    assertEquals(5, raft.transfers, "in a minute");
+  }
+
+  @Test
+  void nothingHappensWhenAllMembersAreCorrupt() {
+    accuse(2);
+    accuse(3);
+    started(false).look();
+    raft.follow(2, 5);
+    started(false).look();
+    assertEquals(0, raft.transfers);
+    assertFalse(ended);
   }
 
   @Test
