@@ -322,7 +322,7 @@ public final class RaftLoop implements Agent, RaftHandle {
         ConfState confState = node.applyConfChange(change);
         change.changes().stream()
             .filter(single -> single.kind() == ConfChange.Kind.REMOVE_NODE)
-            .forEach(single -> leaderLoss.gone(single.nodeId()));
+            .forEach(single -> leaderLoss.removed(single.nodeId()));
         inForce.complete(confState);
       }
       case Input.Checkpointed(Checkpoint checkpoint) -> logCompactor.checkpointed(checkpoint, pump);
@@ -352,6 +352,7 @@ public final class RaftLoop implements Agent, RaftHandle {
   /// So they do while the disk is behind: they would pile up until no heartbeat leaves any more.
   /// And so while the log in memory is full. A full queue loses them, as a network may.
   private void received(Message message) {
+    leaderLoss.heard(message.from());
     if (message instanceof Message.Propose proposal
         && (node.isTransferringLeadership()
             || pump.isLogBehind()

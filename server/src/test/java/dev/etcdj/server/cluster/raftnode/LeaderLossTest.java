@@ -83,6 +83,39 @@ class LeaderLossTest {
     assertEquals(List.of(), askedForVotes(node));
   }
 
+  /// The leader's port refuses connections for three ticks.
+  private static boolean forgetsLeaderThatReturns(LoopHarness node) {
+    gone(node, 3);
+    boolean forgot = !node.loop.view().hasLeader();
+    node.tick(3);
+    beat(node, 3);
+    return forgot;
+  }
+
+  @Test
+  void repeatedFalseAlarmsEndEarlyElectionsUntilTheyStop() {
+    LoopHarness node = follow(3, 1L, 2L, 3L);
+    for (int alarm = 0; alarm < 1_100; alarm++) {
+      assertEquals(alarm < 2, forgetsLeaderThatReturns(node), "alarm " + alarm);
+    }
+    for (int beat = 0; beat <= 2 * LeaderLoss.FORGET_TIMEOUTS; beat++) {
+      node.tick(5);
+      beat(node, 3);
+    }
+    assertTrue(forgetsLeaderThatReturns(node));
+  }
+
+  @Test
+  void aLeaderThatReturnsAfterAnElectionTimeoutWasNoFalseAlarm() {
+    LoopHarness node = follow(3, 1L, 2L, 3L);
+    for (int restart = 0; restart < 5; restart++) {
+      gone(node, 3);
+      assertFalse(node.loop.view().hasLeader());
+      node.tick(11);
+      beat(node, 3);
+    }
+  }
+
   /// CLUS-85.
   @Test
   void aRemovedLeaderIsNotWaitedFor() {
