@@ -7,6 +7,7 @@ import dev.etcdj.mvcc.LeaseAttachments;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.backend.WriteBatch;
+import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.mvcc.schema.RowKeys;
 import dev.etcdj.proto.check.InvariantViolation;
 import dev.etcdj.proto.status.RpcError;
@@ -79,6 +80,8 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
               stored.getID(), new LeaseRecord(stored.getID(), ttl, stored.getRemainingTTL()));
           return true;
         });
+    long index = Meta.consistentIndex(view);
+    loaded.values().forEach(lease -> lease.grantedBy(index));
     synchronized (this) {
       leases.clear();
       leases.putAll(loaded);

@@ -109,9 +109,9 @@ final class Mutants {
               "if (onlyInTerm < 0) {"),
           Mutant.of(
               "keep leading with a store that stands still",
-              SERVER + "member/replica/DiskWatch.java",
-              "    var _ = raft.transferLeadership().thenAccept(led -> told(led, reason));\n",
-              ""),
+              SERVER + "member/replica/DiskHandOver.java",
+              "return view.isLeader() && !asking",
+              "return view.isLeader() && asking"),
           Mutant.of(
               "let a learner stand for election",
               RAFT + "Elections.java",
