@@ -16,8 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// The subcommands `gateway` and `grpc-proxy`. The TCP gateway has no state, so a signal kills it
-// at
-/// once, as it kills etcd's.
+/// at once, as it kills etcd's.
 final class ProxyCommands {
   private static final Logger LOG = LoggerFactory.getLogger(ProxyCommands.class);
 

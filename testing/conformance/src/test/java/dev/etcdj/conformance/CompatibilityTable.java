@@ -72,10 +72,9 @@ final class CompatibilityTable {
   private String table() {
     StringBuilder table = new StringBuilder();
     table.append(equalPrograms).append(" programs, none with a difference.\n\n");
-    table.append("| RPC | requests answered as by etcd | status codes seen |\n|---|--:|---|\n");
+    table.append("| RPC | status codes seen |\n|---|---|\n");
     answers.forEach(
-        (rpc, outcomes) ->
-            table.append("| %s | %s | %s |\n".formatted(rpc, outcomes.size(), codes(outcomes))));
+        (rpc, outcomes) -> table.append("| %s | %s |\n".formatted(rpc, codes(outcomes))));
     return table.toString();
   }
 
