@@ -1,12 +1,14 @@
 package dev.etcdj.etcdutl;
 
-import dev.etcdj.server.durable.AutoJoinFiles;
+import dev.etcdj.etcdutl.offline.MemberRequests;
+import dev.etcdj.etcdutl.offline.OfflineException;
 import dev.etcdj.server.durable.StartException;
+import java.io.IOException;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// Leaves a request in the data directory of a member that runs with `--auto-join`.
+/// Asks a member that runs with `--auto-join` to continue alone, and prints its answer.
 @Command(
     name = "recover-quorum",
     customSynopsis = "--data-dir {dir} [flags]",
@@ -19,11 +21,14 @@ final class UtlRecoverQuorum implements UtlCommand {
       description = "Path to the data directory of the one surviving member that is to continue")
   Path dataDir = UtlCommands.NO_PATH;
 
+  @Option(
+      names = "--force",
+      description =
+          "Recover although the member advises otherwise; on two members this gives two clusters")
+  boolean force;
+
   @Override
-  public void run(UtlRoot root) throws StartException {
-    new AutoJoinFiles(dataDir).requestRecovery();
-    root.out.print(
-        "If the member runs with --auto-join and has no leader, it now continues as the only voter,"
-            + " and the others join it again. Its log tells the outcome.\n");
+  public void run(UtlRoot root) throws IOException, OfflineException, StartException {
+    root.out.print(new MemberRequests(dataDir).recoverQuorum(force) + "\n");
   }
 }

@@ -22,6 +22,7 @@ import picocli.CommandLine.Option;
       UtlCommands.PrintVersion.class,
       UtlCommands.Refetch.class,
       UtlRecoverQuorum.class,
+      UtlSetAside.class,
       UtlCheck.class,
       UtlBackup.class
     })

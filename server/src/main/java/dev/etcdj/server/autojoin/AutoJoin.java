@@ -31,6 +31,7 @@ public final class AutoJoin {
   /// The parts of the member that auto-join uses.
   ///
   /// @param appliedTerm the term of the last applied entry
+  /// @param revision the revision of the store
   public record Parts(
       RaftHandle raft,
       Membership membership,
@@ -39,7 +40,8 @@ public final class AutoJoin {
       Connections connections,
       PeerCalls calls,
       Timers timers,
-      LongSupplier nanoClock) {
+      LongSupplier nanoClock,
+      LongSupplier revision) {
     boolean isConnected(Member member) {
       return member.id() == membership.self() || connections.activeSince(member.id()) != 0;
     }
@@ -50,68 +52,57 @@ public final class AutoJoin {
     }
   }
 
-  /// The data directory at the start of the member.
-  ///
-  /// @param joining auto-join has created it, and [Host#mayServe] was never called for it
-  /// @param emptyLog it holds no entry and no snapshot
-  public record DataState(boolean joining, boolean emptyLog) {}
-
-  /// How a member starts again.
-  public enum Restart {
-    /// Without its data.
-    EMPTY,
-    /// As it is, which closes its client ports until [Host#mayServe] is called again.
-    WITH_DATA,
-    /// As with `--force-new-cluster`, because the operator has asked for it.
-    AS_ONLY_MEMBER
-  }
-
-  /// The process around the member. It is called on the timers' thread.
+  /// The process around the member. It is called on any thread.
   public interface Host {
     /// The member may open its client ports. Called at most once.
     void mayServe();
 
-    /// Whether the operator has asked to recover the quorum. Each request is returned once.
-    boolean takeRecoveryRequest();
+    /// The member must stop, call [#close], and start again with the same settings. Called at most
+    /// once.
+    void restart(String reason);
 
-    /// The member must stop and start again. Called at most once.
-    void restart(Restart how);
+    /// The member must stop, because its disk has failed.
+    void fail(RuntimeException cause);
   }
 
   private final JoinPeers peers;
   private final Parts parts;
   private final WantedSize wantedSize;
   private final MembershipReconciler reconciler;
+  private final MemberActions actions;
   private final ClusterMonitor monitor;
+  private final String dataDir;
 
-  /// Known only on the leader, which acts on it, and on the founder, which reports it.
+  /// Known only on the leader, which acts on it, on the founder, which reports it, and on a member
+  /// without a leader, which names the members that are missing.
   private int size = WantedSize.UNKNOWN;
 
   private boolean readingSize;
   private long nextReadNanos;
 
+  /// @param emptyLog whether the member has started without an entry or a snapshot
   public AutoJoin(
-      ServerConfig config, Parts parts, WantedSize wantedSize, DataState data, Host host) {
+      ServerConfig config, Parts parts, JoinContext context, boolean emptyLog, Host host) {
     this.peers = new JoinPeers(config, parts.calls(), parts.timers());
     this.parts = parts;
-    this.wantedSize = wantedSize;
+    this.wantedSize = context.size();
     this.reconciler = new MembershipReconciler(config, peers, parts);
-    this.monitor = new ClusterMonitor(config, peers, parts, data, host);
+    this.actions = new MemberActions(parts, context, host);
+    this.monitor =
+        new ClusterMonitor(config, peers, parts, context, actions, this::status, emptyLog);
+    this.dataDir = config.storage().dataDir().toAbsolutePath().toString();
     this.nextReadNanos = parts.nanoClock().getAsLong();
   }
 
   /// Passes the path and the handler of each request that empty members send.
   public void addPeerRoutes(BiConsumer<String, PeerServer.Answering> routes) {
-    routes.accept(
-        JoinMessages.STATUS_PATH,
-        (_, answer) -> parts.run(() -> answer.done(200, JoinMessages.encode(status()))));
+    routes.accept(JoinMessages.STATUS_PATH, (_, answer) -> parts.run(() -> serveStatus(answer)));
     routes.accept(JoinMessages.JOIN_PATH, this::serveJoin);
   }
 
   public void start() {
     parts.run(
         () -> {
-          monitor.start();
           step();
           var _ = parts.timers().every(STEP_NANOS, this::step);
         });
@@ -124,8 +115,26 @@ public final class AutoJoin {
     wantedSize.read(read -> result.accept(JoinPeers.isBeyond(peers.self(), read)));
   }
 
+  /// The cluster has removed this member, which therefore restarts without its data.
+  public void removed() {
+    parts.run(
+        () ->
+            actions.restartRemoved(
+                "the cluster has removed this member", parts.revision().getAsLong()));
+  }
+
+  /// Prepares the data directory for the next start. Call it once, when the member has closed its
+  /// files. It blocks.
+  ///
+  /// @throws RuntimeException if the disk fails
+  public void close() {
+    actions.memberStopped();
+  }
+
   private void step() {
-    if (peers.self() != JoinPeers.FOUNDER && !parts.raft().view().isLeader()) {
+    if (peers.self() != JoinPeers.FOUNDER
+        && !parts.raft().view().isLeader()
+        && monitor.hasLeader()) {
       size = WantedSize.UNKNOWN;
     } else if (!readingSize && parts.nanoClock().getAsLong() - nextReadNanos >= 0) {
       readingSize = true;
@@ -146,7 +155,24 @@ public final class AutoJoin {
     if (request == null) {
       answer.done(400, "malformed request to join".getBytes(UTF_8));
     } else {
-      parts.run(() -> reconciler.admit(request, size, answer));
+      parts.run(() -> admit(request, answer));
+    }
+  }
+
+  private void admit(Request request, PeerCalls.Answer answer) {
+    if (monitor.isUnopposed()) {
+      reconciler.admit(request, size, answer);
+    } else {
+      MembershipReconciler.refuse(answer, "it has yet to find that no other cluster prevails");
+    }
+  }
+
+  /// A member that is about to recover the quorum must not look like one that still waits.
+  private void serveStatus(PeerCalls.Answer answer) {
+    if (actions.isStopping()) {
+      answer.done(JoinMessages.STOPPING, new byte[0]);
+    } else {
+      answer.done(200, JoinMessages.encode(status()));
     }
   }
 
@@ -155,7 +181,7 @@ public final class AutoJoin {
     RaftView view = parts.raft().view();
     List<Position> positions =
         membership.members().stream()
-            .map(member -> new Position(peers.indexOf(member), member.id()))
+            .map(member -> new Position(peers.indexOf(member), member.id(), member.learner()))
             .filter(position -> position.index() >= 0)
             .toList();
     return new Status(
@@ -163,6 +189,13 @@ public final class AutoJoin {
         membership.self(),
         size,
         new ClusterView(
-            membership.clusterId(), view.leader(), view.term(), view.committed(), positions));
+            membership.clusterId(),
+            view.leader(),
+            view.term(),
+            view.committed(),
+            positions,
+            parts.revision().getAsLong(),
+            monitor.yields(),
+            dataDir));
   }
 }

@@ -1,198 +1,281 @@
 package dev.etcdj.server.autojoin;
 
-import dev.etcdj.server.autojoin.JoinMessages.ClusterView;
+import dev.etcdj.server.autojoin.AutoJoinFiles.Taken;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
-import dev.etcdj.server.autojoin.JoinPeers.Round;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.MemberIds;
-import java.nio.file.Path;
-import java.util.ArrayList;
+import java.io.IOException;
 import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
-/// Watches the cluster from one member with data. It decides when the member may serve clients,
-/// and reports a lost quorum. All state belongs to the timers' thread.
+/// Watches the cluster from one member with data, by asking all listed members in rounds. It
+/// decides whether the member may serve clients, advises the operator, and checks the operator's
+/// requests against that advice. All state belongs to the timers' thread.
 final class ClusterMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterMonitor.class);
-  private static final long REPEAT_NANOS = 10_000_000_000L;
-  private static final long RETRY_NANOS = 1_000_000_000L;
+  private static final long CALM_PERIOD_NANOS = 10_000_000_000L;
+  private static final long TROUBLE_PERIOD_NANOS = 1_000_000_000L;
+  private static final long BACKUP_PERIOD_NANOS = 60_000_000_000L;
+  private static final int ROUNDS_PER_LOG_LINE = 10;
+  private static final String NOT_SERVING = "this member serves no clients yet";
 
-  /// After so many election timeouts without a leader, an election is not merely slow.
+  /// After so many election timeouts, a state is not merely a slow election or a slow follower.
   private static final int PATIENCE_ELECTIONS = 5;
 
   private final JoinPeers peers;
   private final AutoJoin.Parts parts;
-  private final AutoJoin.Host host;
-  private final AutoJoin.DataState data;
-  private final Path dataDir;
+  private final JoinContext context;
+  private final MemberActions actions;
+  private final Supplier<Status> status;
+  private final AdviceLog log;
+  private final boolean joining;
+  private final boolean emptyLog;
+  private final boolean hasBackup;
   private final long patienceNanos;
+  private final long startNanos;
 
-  /// How often the founder has responded for another cluster since it last did for this one. Its
-  /// silence does not reset this, because it may only be restarting.
-  private long disagreements;
-
-  private boolean founderAgrees;
-  private boolean serving;
-  private boolean restarting;
+  private int size = WantedSize.UNKNOWN;
+  private boolean asking;
+  private boolean troubled = true;
+  private long lastRoundNanos;
   private long leaderSeenNanos;
-  private long nextReportNanos;
+
+  /// Whether the last round found no cluster that prevails over this one.
+  private boolean unopposed;
+
+  /// Since when every round has found this cluster live and another one prevailing; else null.
+  private @Nullable Long outrankedSinceNanos;
+
+  /// The members to whose cluster this one yields. Their silence does not end that, because they
+  /// may only be restarting.
+  private List<Integer> yieldsTo = List.of();
+
+  private boolean serving;
+  private long backupRevision;
+  private long nextBackupReadNanos;
+
+  /// The operator's request, until a round that began after it has answered it.
+  private @Nullable Taken request;
+
+  private long highestInBackup;
 
   ClusterMonitor(
       ServerConfig config,
       JoinPeers peers,
       AutoJoin.Parts parts,
-      AutoJoin.DataState data,
-      AutoJoin.Host host) {
+      JoinContext context,
+      MemberActions actions,
+      Supplier<Status> status,
+      boolean emptyLog) {
     this.peers = peers;
     this.parts = parts;
-    this.data = data;
-    this.host = host;
-    this.dataDir = config.storage().dataDir();
+    this.context = context;
+    this.actions = actions;
+    this.status = status;
+    this.log = new AdviceLog(context.advice(), ROUNDS_PER_LOG_LINE);
+    this.joining = context.files().isJoining();
+    this.emptyLog = emptyLog;
+    this.hasBackup = config.backup().enabled();
     this.patienceNanos = PATIENCE_ELECTIONS * config.timing().electionNanos();
+    this.startNanos = parts.nanoClock().getAsLong();
+    this.leaderSeenNanos = startNanos;
+    this.nextBackupReadNanos = startNanos;
+    this.lastRoundNanos = startNanos - CALM_PERIOD_NANOS;
   }
 
-  void start() {
-    leaderSeenNanos = parts.nanoClock().getAsLong();
-    nextReportNanos = leaderSeenNanos;
-    if (peers.self() == JoinPeers.FOUNDER) {
-      founderAgrees = true;
-    } else {
-      askFounder();
-    }
+  /// Whether this member has given way to another cluster.
+  boolean yields() {
+    return !yieldsTo.isEmpty();
   }
 
-  /// Only the founder forms clusters, so if it runs in another one, that one is the newer. The
-  /// member keeps asking, because the founder may be unreachable when this member starts.
-  private void askFounder() {
-    peers.ask(
-        List.of(JoinPeers.FOUNDER),
-        round -> {
-          Status founder = round.statuses().get(JoinPeers.FOUNDER);
-          ClusterView cluster = founder == null ? null : founder.cluster();
-          boolean agrees = cluster != null && cluster.id() == parts.membership().clusterId();
-          if (agrees) {
-            disagreements = 0;
-          } else if (cluster != null) {
-            founderDisagrees(cluster);
-          }
-          founderAgrees = disagreements == 0;
-          var _ = parts.timers().after(agrees ? REPEAT_NANOS : RETRY_NANOS, this::askFounder);
-        });
-  }
-
-  private void founderDisagrees(ClusterView other) {
-    if (!serving && disagreements++ % (REPEAT_NANOS / RETRY_NANOS) == 0) {
-      LOG.atError()
-          .addKeyValue("cluster-id", MemberIds.hex(parts.membership().clusterId()))
-          .addKeyValue("first-member", peers.name(JoinPeers.FOUNDER))
-          .addKeyValue("first-member-cluster-id", MemberIds.hex(other.id()))
-          .log(
-              "auto-join: the first member belongs to another cluster, so this member serves no"
-                  + " clients; delete the data directories of the cluster that you do not want");
-    } else if (serving && other.leader() != 0 && !restarting) {
-      // A founder without a leader may run on an old volume, and must not stop a working cluster.
-      restart(AutoJoin.Restart.WITH_DATA);
-    }
-  }
-
-  void check(int size) {
-    if (restarting) {
-      return;
-    }
-    if (!serving && founderAgrees && (!data.joining() || hasJoined(size))) {
-      serving = true;
-      host.mayServe();
-    }
-    long now = parts.nanoClock().getAsLong();
-    if (hasLeader()) {
-      leaderSeenNanos = now;
-      if (host.takeRecoveryRequest()) {
-        ignoreRecoveryRequest();
-      }
-    } else if (now - leaderSeenNanos > patienceNanos) {
-      boolean recover = !isLogEmpty() && host.takeRecoveryRequest();
-      if (recover || now - nextReportNanos >= 0) {
-        nextReportNanos = now + REPEAT_NANOS;
-        peers.askAll(round -> examine(round, recover));
-      }
-    }
-  }
-
-  private static void ignoreRecoveryRequest() {
-    LOG.warn("auto-join: ignored the request to recover the quorum, because there is a leader");
-  }
-
-  /// A founder that served alone would acknowledge writes that only one disk holds.
-  private boolean hasJoined(int size) {
-    Member self = parts.membership().member(parts.membership().self());
-    return self != null && !self.learner() && (size == 1 || voters().size() > 1);
+  /// Whether this member's cluster may admit members.
+  boolean isUnopposed() {
+    return unopposed;
   }
 
   /// A learner never campaigns, so it remembers a leader that is gone.
-  private boolean hasLeader() {
+  boolean hasLeader() {
     Member leader = parts.membership().member(parts.raft().view().leader());
     return leader != null && parts.isConnected(leader);
   }
 
-  private boolean isLogEmpty() {
-    return data.emptyLog() && parts.raft().view().committed() == 0;
-  }
-
-  private List<Member> voters() {
-    return parts.membership().members().stream().filter(member -> !member.learner()).toList();
-  }
-
-  /// @param recover whether the operator has asked to recover the quorum
-  private void examine(Round round, boolean recover) {
-    if (restarting) {
+  void check(int wanted) {
+    size = wanted;
+    if (actions.isStopping()) {
       return;
     }
-    boolean expected = false;
-    boolean leaderFound = hasLeader();
-    String best = peers.name(peers.self());
-    long bestCommitted = parts.raft().view().committed();
-    List<String> empty = new ArrayList<>();
-    for (Status status : round.statuses().values()) {
-      ClusterView cluster = status.cluster();
-      if (cluster == null) {
-        empty.add(status.sender().name());
-      } else if (cluster.id() == parts.membership().clusterId()) {
-        expected |= cluster.memberAt(peers.self()) == parts.membership().self();
-        leaderFound |= cluster.leader() == status.id();
-        if (cluster.committed() > bestCommitted) {
-          best = status.sender().name();
-          bestCommitted = cluster.committed();
-        }
-      }
+    if (!serving && unopposed && (!joining || hasJoined())) {
+      serving = true;
+      actions.serve();
     }
-    if (isLogEmpty()) {
-      if (!expected && !hasLeader()) {
-        // It has promised nothing, and its data directory would keep a new cluster from forming.
-        restart(AutoJoin.Restart.EMPTY);
-      }
-    } else if (leaderFound) {
-      if (recover) {
-        ignoreRecoveryRequest();
-      }
-    } else if (recover) {
-      restart(AutoJoin.Restart.AS_ONLY_MEMBER);
-    } else {
-      LOG.atError()
-          .addKeyValue("voters", voters().stream().map(Member::name).toList())
-          .addKeyValue("empty", empty)
-          .addKeyValue("unreachable", round.problems().keySet().stream().map(peers::name).toList())
-          .addKeyValue("run-on", best)
-          .addKeyValue("command", "etcdutl-j recover-quorum --data-dir=" + dataDir)
-          .log(
-              "auto-join: the cluster has no quorum; if a majority of the voters has lost its data"
-                  + " for good, run the command on one survivor, which may lose the latest writes");
+    long now = parts.nanoClock().getAsLong();
+    if (hasLeader()) {
+      leaderSeenNanos = now;
+      backupRevision = 0;
+      nextBackupReadNanos = now;
+    } else if (now - leaderSeenNanos > patienceNanos / 2 && now - nextBackupReadNanos >= 0) {
+      nextBackupReadNanos = now + BACKUP_PERIOD_NANOS;
+      context.blocking().execute(this::readBackup);
+    }
+    if (request == null) {
+      actions.lookForRequest(this::requested);
+    }
+    boolean urgent = troubled || !serving || !hasLeader() || request != null;
+    if (!asking && now - lastRoundNanos >= (urgent ? TROUBLE_PERIOD_NANOS : CALM_PERIOD_NANOS)) {
+      asking = true;
+      Taken asked = request;
+      peers.askAll(
+          round -> examine(new Survey(peers, status.get(), round, hasLeader(), hasBackup), asked));
     }
   }
 
-  private void restart(AutoJoin.Restart how) {
-    restarting = true;
-    host.restart(how);
+  private void requested(MemberActions.Requested found) {
+    request = found.taken();
+    highestInBackup = found.highestInBackup();
+    backupRevision = Math.max(backupRevision, found.newestInBackup());
+  }
+
+  /// Runs on the blocking executor.
+  private void readBackup() {
+    try {
+      long revision = context.backup().newestRevision();
+      parts.run(() -> backupRevision = revision);
+    } catch (IOException | RuntimeException e) {
+      LOG.atWarn()
+          .addKeyValue("error", e.getMessage())
+          .log("auto-join: cannot tell whether the backup has more than the members");
+    }
+  }
+
+  /// A founder that served alone would acknowledge writes that only one disk holds.
+  private boolean hasJoined() {
+    return isVoter()
+        && (size == 1
+            || parts.membership().members().stream().filter(m -> !m.learner()).count() > 1);
+  }
+
+  private boolean isVoter() {
+    Member self = parts.membership().member(parts.membership().self());
+    return self != null && !self.learner();
+  }
+
+  private boolean isLogEmpty() {
+    return emptyLog && parts.raft().view().committed() == 0;
+  }
+
+  private void examine(Survey survey, @Nullable Taken asked) {
+    long now = parts.nanoClock().getAsLong();
+    asking = false;
+    lastRoundNanos = now;
+    if (actions.isStopping()) {
+      return;
+    }
+    compareClusters(survey, now);
+    boolean leaderless = now - leaderSeenNanos > patienceNanos;
+    if (serving && yields()) {
+      actions.restart("another cluster prevails over this member's");
+    } else if (leaderless && isLogEmpty() && !survey.isExpected()) {
+      // It has promised nothing, and its data directory would keep a new cluster from forming.
+      actions.restartRemoved("no cluster expects this member any more", 0);
+    } else {
+      Advice advice = advise(survey, leaderless, now);
+      // A request that comes early waits until there is advice to compare it with.
+      if (asked != null && (advice != null || (hasLeader() && unopposed))) {
+        request = null;
+        answer(asked, advice, survey);
+      }
+    }
+  }
+
+  private void compareClusters(Survey survey, long now) {
+    List<Integer> winners = survey.winners();
+    if (!survey.mayBeRivals(yieldsTo)) {
+      yieldsTo = List.of();
+    }
+    // A cluster without a quorum serves nothing anyway, and may prevail once it has one.
+    boolean outranked = !winners.isEmpty() && survey.isLive();
+    if (!outranked) {
+      outrankedSinceNanos = null;
+    } else if (outrankedSinceNanos == null) {
+      outrankedSinceNanos = now;
+    } else if (now - outrankedSinceNanos > patienceNanos) {
+      yieldsTo = winners;
+    }
+    unopposed = winners.isEmpty() && !yields();
+    troubled = yields() || survey.hasRival() || !survey.missing(size).isEmpty();
+  }
+
+  /// Logs and returns the advice; null if there is none.
+  private @Nullable Advice advise(Survey survey, boolean leaderless, long now) {
+    if (yields()) {
+      return give(
+          Level.ERROR,
+          "another cluster prevails, so this member serves no clients",
+          survey.adviseYielding(yieldsTo));
+    }
+    if (leaderless && isLogEmpty() && survey.findsLeader()) {
+      // It learns who the members are only from the leader's first snapshot.
+      return give(Level.INFO, NOT_SERVING, adviseJoining());
+    }
+    if (leaderless) {
+      Advice advice = survey.adviseWithoutLeader(size, backupRevision);
+      boolean lost = advice.step() == Advice.Step.RECOVER_QUORUM;
+      return give(
+          Level.ERROR, lost ? "the cluster has no quorum" : "this member has no leader", advice);
+    }
+    if (!serving && unopposed && hasLeader() && now - startNanos > patienceNanos) {
+      return give(Level.INFO, NOT_SERVING, adviseJoining());
+    }
+    log.clear();
+    return null;
+  }
+
+  private Advice adviseJoining() {
+    if (!isVoter()) {
+      return Advice.waitFor("it is a learner that catches up", "wait until the leader promotes it");
+    }
+    String reason = "a new cluster needs a second voter, unless the wanted size is 1";
+    if (size == WantedSize.UNKNOWN) {
+      return Joiner.unknownSize(reason + ", and that size is 0 or cannot be read");
+    }
+    List<Integer> others =
+        IntStream.range(0, Math.min(size, peers.count()))
+            .filter(index -> index != peers.self())
+            .boxed()
+            .toList();
+    return Advice.start(peers.names(others), reason);
+  }
+
+  private Advice give(Level level, String message, Advice advice) {
+    log.give(level, message, advice);
+    return advice;
+  }
+
+  private void answer(Taken asked, @Nullable Advice advice, Survey survey) {
+    OperatorRequest wanted = asked.request();
+    boolean advised =
+        advice != null
+            && advice.step() == wanted.step()
+            && advice.members().equals(List.of(peers.name(peers.self())));
+    if (wanted == OperatorRequest.RECOVER_QUORUM && (hasLeader() || survey.findsLeader())) {
+      actions.refuse(wanted, "the cluster has a leader");
+    } else if (wanted == OperatorRequest.RECOVER_QUORUM && isLogEmpty()) {
+      actions.refuse(wanted, "this member has no data yet");
+    } else if (!advised && !asked.force()) {
+      actions.refuse(
+          wanted,
+          advice == null
+              ? "this member belongs to a working cluster"
+              : advice.reason() + ". Instead: " + advice.remedy());
+    } else if (wanted == OperatorRequest.SET_ASIDE) {
+      actions.restartEmpty();
+    } else {
+      actions.recover(Math.max(survey.highestRevision(), highestInBackup), backupRevision);
+    }
   }
 }

@@ -20,6 +20,12 @@ public final class JoinMessages {
   /// The requested ID was removed from the cluster, and can never be added again.
   static final int ID_REMOVED = 410;
 
+  /// The leader's settings differ from the sender's.
+  static final int SETTINGS_DIFFER = 412;
+
+  /// The member is stopping, and counts as silent.
+  static final int STOPPING = 503;
+
   private static final Gson GSON = new Gson();
 
   private JoinMessages() {}
@@ -46,9 +52,24 @@ public final class JoinMessages {
   ///
   /// @param leader 0 if unknown
   /// @param positions the listed members that belong to the cluster
-  record ClusterView(long id, long leader, long term, long committed, List<Position> positions) {
+  /// @param revision 0 from release 0.1
+  /// @param yields the member has given way to another cluster, and serves no clients
+  /// @param dataDir for the commands in other members' logs; null from release 0.1
+  record ClusterView(
+      long id,
+      long leader,
+      long term,
+      long committed,
+      List<Position> positions,
+      long revision,
+      boolean yields,
+      @Nullable String dataDir) {
     ClusterView {
       positions = List.copyOf(positions);
+    }
+
+    List<Position> voters() {
+      return positions.stream().filter(position -> !position.learner()).toList();
     }
 
     /// The ID of the member at this index of `--initial-cluster`, or 0.
@@ -62,7 +83,7 @@ public final class JoinMessages {
   }
 
   /// @param index in `--initial-cluster`, from 0
-  record Position(int index, long id) {}
+  record Position(int index, long id, boolean learner) {}
 
   /// Asks the leader to add the sender as a learner.
   ///

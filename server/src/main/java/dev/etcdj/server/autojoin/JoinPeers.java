@@ -22,7 +22,7 @@ final class JoinPeers {
   static final int FOUNDER = 0;
 
   /// The problem of a peer that may not run at all.
-  static final String SILENT = "does not respond";
+  private static final String SILENT = "does not respond";
 
   private static final long STATUS_TIMEOUT_NANOS = 2_000_000_000L;
 
@@ -56,6 +56,16 @@ final class JoinPeers {
     return names.get(index);
   }
 
+  List<String> names(List<Integer> indexes) {
+    return indexes.stream().map(this::name).toList();
+  }
+
+  /// Says why these members have given no status.
+  String problems(Round round, List<Integer> indexes) {
+    return String.join(
+        ", ", indexes.stream().map(i -> name(i) + " " + round.problems().get(i)).toList());
+  }
+
   /// Sorted.
   List<String> urls(int index) {
     return urls.get(index);
@@ -87,7 +97,11 @@ final class JoinPeers {
   /// The responses of one round, by index.
   ///
   /// @param problems why each of the other peers that were asked has no status
-  record Round(SortedMap<Integer, Status> statuses, SortedMap<Integer, String> problems) {}
+  record Round(SortedMap<Integer, Status> statuses, SortedMap<Integer, String> problems) {
+    boolean isSilent(int index) {
+      return SILENT.equals(problems.get(index));
+    }
+  }
 
   /// Asks all other listed members for their status.
   void askAll(Consumer<Round> done) {
@@ -117,7 +131,8 @@ final class JoinPeers {
   private void record(Round round, int index, int code, byte[] body) {
     Status status = code == 200 ? JoinMessages.decode(body, Status.class) : null;
     if (status == null) {
-      round.problems().put(index, code == 0 ? SILENT : "runs without --auto-join");
+      boolean silent = code == 0 || code == JoinMessages.STOPPING;
+      round.problems().put(index, silent ? SILENT : "runs without --auto-join");
     } else if (!status.sender().equals(sender(index))) {
       round.problems().put(index, "has another --name, --initial-cluster-token or first member");
     } else {

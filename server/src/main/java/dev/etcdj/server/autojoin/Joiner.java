@@ -15,20 +15,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/// Decides whether a member without data joins a cluster or forms one. It asks its peers in rounds
-/// until one of the two is safe, and stores nothing. All state belongs to the timers' thread.
-public final class Joiner {
-  private static final Logger LOG = LoggerFactory.getLogger(Joiner.class);
-  private static final long PAUSE_NANOS = 500_000_000L;
+/// Decides whether a member without data joins a cluster or forms one. It asks its peers in rounds,
+/// and stores nothing. All state belongs to the timers' thread.
+final class Joiner {
   private static final long JOIN_TIMEOUT_NANOS = 5_000_000_000L;
-  private static final int ROUNDS_PER_LOG_LINE = 60;
+  private static final String FOLLOW_THEIR_LOGS = "take the step that their logs name";
 
   /// What the member does next.
-  public sealed interface Decision {
+  sealed interface Decision {
     /// Form a cluster of this member alone.
     ///
     /// @param token random, so that the member ID and the cluster ID are new
@@ -36,6 +33,9 @@ public final class Joiner {
 
     /// Start as the learner that the cluster has added.
     record Join(long clusterId, long memberId) implements Decision {}
+
+    /// Neither is safe yet.
+    record Wait(Advice advice) implements Decision {}
   }
 
   private final JoinPeers peers;
@@ -55,11 +55,8 @@ public final class Joiner {
   /// cluster. The member must not join before that (ADR 30, part 3).
   private boolean coveredByFounder;
 
-  private String lastReason = "";
-  private int roundsWithReason;
-
   /// @param random uniformly distributed, and different in every process
-  public Joiner(
+  Joiner(
       ServerConfig config,
       PeerCalls calls,
       WantedSize wantedSize,
@@ -74,22 +71,17 @@ public final class Joiner {
     this.coveredByFounder = peers.self() == JoinPeers.FOUNDER;
   }
 
-  /// Begins the rounds. It may be called again if a decision could not be carried out. Any thread.
+  /// Asks the peers until there is a decision or a reason to wait.
   ///
-  /// @param listener is called once, on the timers' thread
-  public void start(long delayNanos, Consumer<Decision> listener) {
-    var _ =
-        timers.after(
-            delayNanos,
-            () -> {
-              decided = listener;
-              emptyBefore = null;
-              beginRound();
-            });
+  /// @param listener is called once
+  void decide(Consumer<Decision> listener) {
+    decided = listener;
+    emptyBefore = null;
+    beginRound();
   }
 
   /// Serves [JoinMessages#STATUS_PATH]. Any thread.
-  public void serveStatus(byte[] request, PeerCalls.Answer answer) {
+  void serveStatus(PeerCalls.Answer answer) {
     var _ = timers.after(0, () -> answer.done(200, JoinMessages.encode(status())));
   }
 
@@ -112,13 +104,16 @@ public final class Joiner {
   private void sizeRead(int read) {
     size = read;
     if (JoinPeers.isBeyond(peers.self(), size)) {
-      pause("the wanted size of %d does not include this member".formatted(size));
+      pause(
+          Advice.raiseSize(
+              peers.self() + 1,
+              "the wanted size of %d does not include this member".formatted(size)));
     } else {
-      peers.askAll(this::decide);
+      peers.askAll(this::examine);
     }
   }
 
-  private void decide(Round round) {
+  private void examine(Round round) {
     List<Long> previous = emptyBefore;
     emptyBefore = null;
     List<String> withData = new ArrayList<>();
@@ -132,11 +127,13 @@ public final class Joiner {
         continue;
       }
       withData.add(status.sender().name());
-      if (cluster.leader() != status.id()) {
+      if (cluster.leader() != status.id() || cluster.yields()) {
         continue;
       }
       if (newest != null && newest.id() != cluster.id()) {
-        pause("%s are members of different clusters".formatted(withData));
+        pause(
+            Advice.waitFor(
+                "%s are members of different clusters".formatted(withData), FOLLOW_THEIR_LOGS));
         return;
       }
       if (newest == null || cluster.term() > newest.term()) {
@@ -145,50 +142,59 @@ public final class Joiner {
       }
     }
     if (newest != null) {
-      join(leader, newest);
+      join(round, leader, newest);
     } else if (!withData.isEmpty()) {
-      pause(
-          "%s have data but no leader; if they have lost their quorum, their logs name the command that recovers it"
-              .formatted(withData));
+      pause(Advice.waitFor("%s have data but no leader".formatted(withData), FOLLOW_THEIR_LOGS));
     } else if (peers.self() == JoinPeers.FOUNDER) {
       formIfAllEmpty(round, previous);
     } else {
-      String problem = round.problems().get(JoinPeers.FOUNDER);
+      String founder = peers.name(JoinPeers.FOUNDER);
+      String reason = "no cluster was found, and only %s may form one".formatted(founder);
       pause(
-          "no cluster was found, and only %s may form one%s"
-              .formatted(peers.name(JoinPeers.FOUNDER), problem == null ? "" : "; it " + problem));
+          round.problems().containsKey(JoinPeers.FOUNDER)
+              ? adviseMissing(round, List.of(JoinPeers.FOUNDER), reason)
+              : Advice.waitFor(
+                  reason, "take the step that the log of %s names".formatted(founder)));
     }
+  }
+
+  private Advice adviseMissing(Round round, List<Integer> missing, String situation) {
+    String reason = situation + "; " + peers.problems(round, missing);
+    return missing.stream().allMatch(round::isSilent)
+        ? Advice.start(peers.names(missing), reason)
+        : Advice.fixSettings(peers.names(missing), reason);
+  }
+
+  static Advice unknownSize(String reason) {
+    return new Advice(
+        Advice.Step.FIX_SIZE, List.of(), reason, "make --auto-join-size-url give a size above 0");
   }
 
   private void formIfAllEmpty(Round round, @Nullable List<Long> previous) {
     if (size == WantedSize.UNKNOWN) {
-      pause("the wanted size is unknown");
+      pause(unknownSize("the wanted size is 0 or cannot be read"));
       return;
     }
     if (size > peers.count()) {
-      pause("the wanted size is %d, but --initial-cluster lists %d".formatted(size, peers.count()));
+      pause(
+          new Advice(
+              Advice.Step.FIX_SIZE,
+              List.of(),
+              "the wanted size is %d, but --initial-cluster lists %d"
+                  .formatted(size, peers.count()),
+              "lower the wanted size to " + peers.count()));
       return;
     }
-    List<Long> empty = new ArrayList<>();
-    List<String> missing = new ArrayList<>();
-    for (int index = 1; index < size; index++) {
-      Status status = round.statuses().get(index);
-      if (status != null) {
-        empty.add(status.id());
-      } else {
-        missing.add(peers.name(index) + " " + round.problems().get(index));
-      }
-    }
+    List<Long> empty = round.statuses().headMap(size).values().stream().map(Status::id).toList();
+    List<Integer> missing =
+        IntStream.range(1, size).filter(round.problems()::containsKey).boxed().toList();
     // A peer beyond the wanted size need not run. If it does, it must say that it is empty.
-    List<String> unknown =
-        round.problems().entrySet().stream()
-            .filter(problem -> !problem.getValue().equals(JoinPeers.SILENT))
-            .map(problem -> peers.name(problem.getKey()) + " " + problem.getValue())
-            .toList();
+    List<Integer> unknown =
+        round.problems().keySet().stream().filter(index -> !round.isSilent(index)).toList();
     if (!missing.isEmpty()) {
-      pause("a new cluster needs all wanted members, but " + String.join(", ", missing));
+      pause(adviseMissing(round, missing, "a new cluster needs all wanted members"));
     } else if (!unknown.isEmpty()) {
-      pause("a listed peer may have data: " + String.join(", ", unknown));
+      pause(adviseMissing(round, unknown, "a listed peer may have data"));
     } else if (empty.equals(previous)) {
       decided.accept(new Decision.Form(MemberIds.hex(newId())));
     } else {
@@ -199,7 +205,7 @@ public final class Joiner {
     }
   }
 
-  private void join(int leader, ClusterView cluster) {
+  private void join(Round round, int leader, ClusterView cluster) {
     long listed = cluster.memberAt(peers.self());
     if (listed == id) {
       decided.accept(new Decision.Join(cluster.id(), id));
@@ -207,9 +213,17 @@ public final class Joiner {
     }
     coveredByFounder |= cluster.positions().stream().anyMatch(at -> at.index() >= peers.self());
     if (!coveredByFounder) {
+      String founder = peers.name(JoinPeers.FOUNDER);
+      String reason = founder + " has not reported a wanted size that includes this member";
       pause(
-          "%s has not reported a wanted size that includes this member"
-              .formatted(peers.name(JoinPeers.FOUNDER)));
+          round.problems().containsKey(JoinPeers.FOUNDER)
+              ? adviseMissing(round, List.of(JoinPeers.FOUNDER), reason)
+              : new Advice(
+                  Advice.Step.FIX_SIZE,
+                  List.of(founder),
+                  reason,
+                  "check that %s lists this member, and reads a wanted size of at least %d"
+                      .formatted(founder, peers.self() + 1)));
       return;
     }
     Request request =
@@ -233,17 +247,16 @@ public final class Joiner {
           if (code == JoinMessages.ID_REMOVED) {
             id = newId();
           }
-          String reason = code == 0 ? "does not respond" : "refuses: " + new String(body, UTF_8);
-          pause("the leader %s %s".formatted(peers.name(leader), reason));
+          String text = code == 0 ? "does not respond" : "refuses: " + new String(body, UTF_8);
+          String reason = "the leader %s %s".formatted(peers.name(leader), text);
+          pause(
+              code == JoinMessages.SETTINGS_DIFFER
+                  ? Advice.fixSettings(List.of(peers.name(leader)), reason)
+                  : Advice.waitFor(reason, "wait, unless the reason names a step"));
         });
   }
 
-  private void pause(String reason) {
-    roundsWithReason = reason.equals(lastReason) ? roundsWithReason + 1 : 0;
-    lastReason = reason;
-    if (roundsWithReason % ROUNDS_PER_LOG_LINE == 0) {
-      LOG.atInfo().addKeyValue("reason", reason).log("auto-join: this member is empty and waits");
-    }
-    var _ = timers.after(PAUSE_NANOS, this::beginRound);
+  private void pause(Advice advice) {
+    decided.accept(new Decision.Wait(advice));
   }
 }

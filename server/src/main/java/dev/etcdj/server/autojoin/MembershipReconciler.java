@@ -58,11 +58,12 @@ final class MembershipReconciler {
     if (index < 0
         || !request.sender().equals(peers.sender(index))
         || !request.peerUrls().equals(peers.urls(index))
-        || request.clusterId() != parts.membership().clusterId()
         || request.id() == 0) {
-      refuse(answer, "its --initial-cluster does not list this member");
+      refuseSettings(answer, "its --initial-cluster does not list this member");
+    } else if (request.clusterId() != parts.membership().clusterId()) {
+      refuse(answer, "it runs in another cluster");
     } else if (request.maxLearners() != maxLearners) {
-      refuse(answer, "its --max-learners is " + maxLearners);
+      refuseSettings(answer, "its --max-learners is " + maxLearners);
     } else if (JoinPeers.isBeyond(index, size)) {
       refuse(answer, "its wanted size is " + size);
     } else if (parts.membership().isRemoved(request.id())) {
@@ -78,8 +79,9 @@ final class MembershipReconciler {
     List<Member> members = parts.membership().members();
     Member former = members.stream().filter(m -> peers.indexOf(m) == index).findAny().orElse(null);
     if (former == null) {
-      if (members.stream().filter(Member::learner).count() >= maxLearners) {
-        refuse(answer, "the cluster has as many learners as --max-learners allows");
+      List<Member> learners = members.stream().filter(Member::learner).toList();
+      if (learners.size() >= maxLearners) {
+        refuse(answer, tooMany(learners));
         return;
       }
       Member learner = new Member(request.id(), "", request.peerUrls(), List.of(), true);
@@ -95,7 +97,23 @@ final class MembershipReconciler {
     }
   }
 
-  private static void refuse(PeerCalls.Answer answer, String reason) {
+  private String tooMany(List<Member> learners) {
+    String reason = "the cluster has as many learners as --max-learners allows";
+    return learners.stream()
+        .filter(learner -> !parts.isConnected(learner) || peers.indexOf(learner) < 0)
+        .findFirst()
+        .map(
+            stuck ->
+                "%s, and the one at %s is down or not listed: start it, or run `etcdctl-j member remove %s`"
+                    .formatted(reason, stuck.peerUrls(), MemberIds.hex(stuck.id())))
+        .orElse(reason);
+  }
+
+  private static void refuseSettings(PeerCalls.Answer answer, String reason) {
+    answer.done(JoinMessages.SETTINGS_DIFFER, reason.getBytes(UTF_8));
+  }
+
+  static void refuse(PeerCalls.Answer answer, String reason) {
     answer.done(REFUSED, reason.getBytes(UTF_8));
   }
 

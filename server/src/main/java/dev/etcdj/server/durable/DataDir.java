@@ -24,6 +24,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 /// <root>/member/snap/<index>.snap.db    a leader's snapshot that is to replace the store
 /// <root>/member/snap/watermarks         how far the other members were, see [Watermarks]
 /// <root>/member/snap/damaged            the store was found damaged, see `DamageMark`
+/// <root>/member/snap/recovering         a recovery is not finished, see [RecoveryMark]
 /// <root>/member/snap/tmp*               leftovers, deleted at start
 /// ```
 ///
@@ -57,6 +58,13 @@ public record DataDir(Path root, Path wal) {
   /// The directory in which a restore builds `member`, before it renames it into place.
   public Path restoring() {
     return root.resolve("restoring");
+  }
+
+  /// Tells the operator how to get the data out of a directory on which no member can run.
+  public String restoreAdvice() {
+    return ("To make a new cluster of it, run `etcdutl-j snapshot restore %s --skip-hash-check"
+            + " --bump-revision %d --mark-compacted` with a new --data-dir")
+        .formatted(db(), RecoveryRevision.BUMP);
   }
 
   /// Refuses a data directory in which a restore was interrupted. A member would find no data there

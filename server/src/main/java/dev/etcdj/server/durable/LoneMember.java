@@ -30,27 +30,37 @@ final class LoneMember {
   private final WalRecovery log;
   private final long commit;
   private final List<Entry> added = new ArrayList<>();
+  private final List<Entry> committed;
+  private boolean removed;
 
   private LoneMember(WalRecovery log, long commit) {
     this.log = log;
     this.commit = commit;
+    this.committed = log.entries().stream().filter(entry -> entry.index() <= commit).toList();
   }
 
-  /// Writes the entries and makes them durable.
+  /// Works out the entries, but writes nothing.
   ///
   /// @param stored the members as of `storedIndex`, the last index whose effects the store holds
   /// @param peerUrls of this member, should the others have no record of it
-  /// @return the log as it is now
-  static WalRecovery force(
+  static LoneMember plan(
       WalRecovery log, List<Member> stored, long storedIndex, List<String> peerUrls) {
     // A commit index alone is not synced, so the store may know a higher one.
-    long commit = Math.max(log.hardState().commit(), storedIndex);
-    return new LoneMember(log, commit).force(stored, storedIndex, peerUrls);
+    LoneMember lone = new LoneMember(log, Math.max(log.hardState().commit(), storedIndex));
+    lone.addEntries(stored, storedIndex, peerUrls);
+    return lone;
   }
 
-  private WalRecovery force(List<Member> stored, long storedIndex, List<String> peerUrls) {
-    List<Entry> committed =
-        log.entries().stream().filter(entry -> entry.index() <= commit).toList();
+  /// Whether a committed entry that the store has not applied removes this member.
+  boolean wasRemoved() {
+    return removed;
+  }
+
+  boolean changesMembers() {
+    return !added.isEmpty();
+  }
+
+  private void addEntries(List<Member> stored, long storedIndex, List<String> peerUrls) {
     NavigableMap<Long, Member> members = new TreeMap<>(Long::compareUnsigned);
     stored.forEach(member -> members.put(member.id(), member));
     for (Entry entry : committed) {
@@ -68,10 +78,9 @@ final class LoneMember {
       add(ConfChange.Kind.ADD_NODE, self, new MemberJson.Context(own, true));
     }
     members.keySet().forEach(other -> add(ConfChange.Kind.REMOVE_NODE, other, null));
-    return write(committed);
   }
 
-  private static void follow(ConfChange change, NavigableMap<Long, Member> members) {
+  private void follow(ConfChange change, NavigableMap<Long, Member> members) {
     for (ConfChange.Single step : change.changes()) {
       long id = step.nodeId();
       switch (step.kind()) {
@@ -80,7 +89,12 @@ final class LoneMember {
                 id,
                 new Member(
                     id, "", List.of(), List.of(), step.kind() == ConfChange.Kind.ADD_LEARNER_NODE));
-        case REMOVE_NODE -> members.remove(id);
+        case REMOVE_NODE -> {
+          // The last voter is never removed (CLUS-70).
+          if (members.values().stream().anyMatch(other -> other.id() != id && !other.learner())) {
+            removed |= members.remove(id) != null && id == log.metadata().nodeId();
+          }
+        }
         case UPDATE_NODE -> {}
       }
     }
@@ -96,7 +110,10 @@ final class LoneMember {
             CODEC.encode(ConfChange.single(kind, id, 0, text))));
   }
 
-  private WalRecovery write(List<Entry> committed) {
+  /// Writes the entries and makes them durable.
+  ///
+  /// @return the log as it is afterwards
+  WalRecovery write() {
     HardState before = log.hardState();
     HardState state = new HardState(before.term(), before.vote(), commit + added.size());
     if (!added.isEmpty()) {

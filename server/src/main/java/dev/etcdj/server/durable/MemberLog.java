@@ -39,7 +39,7 @@ public record MemberLog(
   /// What to do with a member that has lost a part of its log.
   public static final String REPLACE_MEMBER =
       "remove this member from the cluster, add it again (etcdctl member remove, member add) and"
-          + " start it with an empty data directory and --initial-cluster-state=existing";
+          + " start it with a new data directory and --initial-cluster-state=existing";
 
   /// The same, where the others can still give it its data.
   public static final String REPAIR_MEMBER =

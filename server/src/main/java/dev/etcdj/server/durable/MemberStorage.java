@@ -14,7 +14,6 @@ import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.HardState;
 import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.config.Urls;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.SnapshotInstall;
 import dev.etcdj.server.membership.Member;
@@ -255,13 +254,14 @@ public record MemberStorage(
         List<Member> members = ClusterMembership.members(view);
         requireSameMember(recovery, members, view, dir);
         requireFewLearners(members, config);
-        long applied = Meta.consistentIndex(view);
-        WalRecovery log =
-            config.cluster().forceNew()
-                ? LoneMember.force(
-                    recovery, members, applied, Urls.texts(config.identity().peerUrls()))
-                : recovery;
-        return MemberLog.recovered(dir.wal(), log, applied, ClusterMembership.confState(members));
+      }
+      WalRecovery log = new QuorumRecovery(config, files, backend).run(recovery);
+      try (ReadView view = backend.read()) {
+        return MemberLog.recovered(
+            dir.wal(),
+            log,
+            Meta.consistentIndex(view),
+            ClusterMembership.confState(ClusterMembership.members(view)));
       }
     } catch (StartException | RuntimeException e) {
       recovery.wal().close();

@@ -26,6 +26,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,6 +48,12 @@ import org.slf4j.LoggerFactory;
 /// nor acknowledges anything. A crash at any moment makes the next start begin again.
 final class Refetch {
   private static final Logger LOG = LoggerFactory.getLogger(Refetch.class);
+  private static final Pattern WAL_FILE =
+      Pattern.compile("\\p{XDigit}{16}-\\p{XDigit}{16}\\.wal(\\.broken|\\.tmp)?|\\d+\\.tmp");
+
+  /// The store, and the files that describe it. A copy such as `db.bak` is the operator's.
+  private static final Pattern STORE_FILE =
+      Pattern.compile("db|db-lock|watermarks|damaged|recovering|[-\\p{XDigit}]+\\.snap(\\.db)?");
 
   private final ServerConfig config;
   private final DataDir dir;
@@ -94,9 +102,12 @@ final class Refetch {
     List<Member> members = members(copy);
     Member self = self(mark, members);
     HardState promised = promised(mark, self, members, taken);
-    removeFiles(dir.snap(), copy);
-    removeFiles(dir.wal(), copy);
+    requireOnlyWalFiles();
+    // The copy is checked and durable before anything that it replaces is deleted.
     var _ = new SnapshotFiles(dir.snap()).keep(state.index(), copy, () -> 0);
+    String kept = "%016x.snap.db".formatted(state.index());
+    removeFiles(dir.snap(), name -> !name.equals(kept) && STORE_FILE.matcher(name).matches());
+    removeFiles(dir.wal(), WAL_FILE.asMatchPredicate());
     try (Wal wal =
         Wal.create(files, dir.wal(), new WalMetadata(self.id(), taken.clusterId()), walConfig)) {
       WalSnapshot begin =
@@ -170,13 +181,26 @@ final class Refetch {
     return new HardState(highest, knowsVote ? logged.vote() : self.id(), commit);
   }
 
-  private static void removeFiles(Path folder, Path except) throws IOException {
+  /// A new WAL needs an empty directory, and what else lies in `--wal-dir` is the operator's.
+  private void requireOnlyWalFiles() throws StartException {
+    for (String name : Wal.otherFiles(files, dir.wal())) {
+      if (!WAL_FILE.matcher(name).matches()) {
+        throw new StartException(
+            "cannot refetch, because %s is not a part of the WAL: move it elsewhere"
+                .formatted(dir.wal().resolve(name)));
+      }
+    }
+  }
+
+  private static void removeFiles(Path folder, Predicate<String> names) throws IOException {
     if (!Files.isDirectory(folder)) {
       return;
     }
     try (DirectoryStream<Path> contents = Files.newDirectoryStream(folder)) {
       for (Path file : contents) {
-        if (!file.equals(except) && !LmdbBackend.isHold(file) && Files.isRegularFile(file)) {
+        if (names.test(file.getFileName().toString())
+            && !LmdbBackend.isHold(file)
+            && Files.isRegularFile(file)) {
           Files.delete(file);
         }
       }

@@ -26,6 +26,11 @@ public record RefetchMark(long member, long cluster, HardState promised, List<St
     return Files.exists(root.resolve(NAME));
   }
 
+  /// Where it lies in the data directory `root`.
+  public static Path path(Path root) {
+    return root.resolve(NAME);
+  }
+
   /// Makes it durable.
   public void write(Path root) throws IOException {
     List<String> lines = new ArrayList<>();

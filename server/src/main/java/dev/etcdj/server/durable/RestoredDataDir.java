@@ -78,17 +78,17 @@ public final class RestoredDataDir implements AutoCloseable {
     batch.publish();
     if (bump > 0) {
       long latest = OfflineKeys.open(backend).revision();
-      LOG.atInfo()
-          .addKeyValue("latest-revision", latest)
-          .addKeyValue("bump-amount", bump)
-          .addKeyValue("new-latest-revision", latest + bump)
-          .log("bumping latest revision");
-      bumpTo(latest + bump, backend);
+      bumpTo(latest, latest + bump, backend);
     }
   }
 
   /// A row without contents carries the revision, as in etcd.
-  private static void bumpTo(long revision, Backend backend) {
+  static void bumpTo(long latest, long revision, Backend backend) {
+    LOG.atInfo()
+        .addKeyValue("latest-revision", latest)
+        .addKeyValue("bump-amount", revision - latest)
+        .addKeyValue("new-latest-revision", revision)
+        .log("bumping latest revision");
     WriteBatch row = backend.begin();
     row.put(Bucket.KEY, RevisionKey.encode(revision, 0, false), new byte[0]);
     row.publish();

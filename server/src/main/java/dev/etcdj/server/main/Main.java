@@ -10,8 +10,9 @@ import dev.etcdj.server.config.flags.ConfigLoader;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.RefetchRequest;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.embed.EtcdServer;
-import dev.etcdj.server.member.RestartRequiredException;
+import dev.etcdj.server.durable.convert.DirectoryImport;
+import dev.etcdj.server.member.MemberEnd;
+import dev.etcdj.server.member.RunningMember;
 import dev.etcdj.server.member.logging.ExitLog;
 import dev.etcdj.server.member.logging.JavaUtilLogging;
 import dev.etcdj.server.member.logging.Markers;
@@ -60,16 +61,16 @@ public final class Main {
       refuse(e);
       return;
     }
-    Next next = new Next.Start(config);
-    while (next instanceof Next.Start(ServerConfig current)) {
-      next = run(config, current, List.of(arguments));
-    }
+    Next next;
+    do {
+      next = run(config, List.of(arguments));
+    } while (next instanceof Next.Start);
     System.exit(((Next.Exit) next).status());
   }
 
   /// What the process does when its member has ended.
   private sealed interface Next {
-    record Start(ServerConfig config) implements Next {}
+    record Start() implements Next {}
 
     record Exit(int status) implements Next {}
   }
@@ -95,13 +96,11 @@ public final class Main {
     LOG.atError().addMarker(Markers.FATAL).addKeyValue(key, e.getMessage()).log(e.kind().logLine());
   }
 
-  /// @param usual the operator's settings
-  /// @param config the settings of this start
-  private static Next run(ServerConfig usual, ServerConfig config, List<String> arguments) {
-    EtcdServer server;
+  private static Next run(ServerConfig config, List<String> arguments) {
+    RunningMember server;
     try {
       LOG.atInfo().addKeyValue("args", arguments).log("Running: ");
-      server = EtcdServer.start(config);
+      server = RunningMember.start(config, RunningMember.SYSTEM_CLOCK, DirectoryImport::open);
     } catch (StartException e) {
       LOG.atError()
           .addMarker(Markers.FATAL)
@@ -119,20 +118,16 @@ public final class Main {
     if (initDaemon != null) {
       var _ = server.ready().thenRunAsync(() -> InitDaemon.notifyReady(initDaemon));
     }
-    return switch (server.failure().join()) {
-      case MemberRemovedException _ -> new Next.Exit(close(closing, 0));
-      case RestartRequiredException restart -> {
+    return switch (server.ended().join()) {
+      case MemberEnd.Restart _ -> {
         synchronized (STOPPING) {
-          yield close(closing, 0) == 0
-              ? new Next.Start(restart.nextConfig(usual))
-              : new Next.Exit(1);
+          yield close(closing, 0) == 0 ? new Next.Start() : new Next.Exit(1);
         }
       }
-      case MemberCorruptException _ ->
-          close(closing, 0) == 0 && requestRefetch(config)
-              ? new Next.Start(usual)
-              : new Next.Exit(1);
-      default -> new Next.Exit(1);
+      case MemberEnd.Failed(MemberRemovedException _) -> new Next.Exit(close(closing, 0));
+      case MemberEnd.Failed(MemberCorruptException _) ->
+          close(closing, 0) == 0 && requestRefetch(config) ? new Next.Start() : new Next.Exit(1);
+      case MemberEnd.Failed _ -> new Next.Exit(1);
     };
   }
 

@@ -17,14 +17,20 @@ final class FailureLog {
 
   private FailureLog() {}
 
-  static void write(Throwable cause) {
+  static void write(MemberEnd end) {
+    switch (end) {
+      case MemberEnd.Failed(Throwable cause) -> write(cause);
+      case MemberEnd.Restart(String reason) ->
+          LOG.atWarn().addKeyValue("reason", reason).log("auto-join: the member stops");
+    }
+  }
+
+  private static void write(Throwable cause) {
     if (cause instanceof MemberRemovedException) {
       ExitLog.atWarn(LOG).addKeyValue("error", cause.getMessage()).log("server error");
-      LOG.warn("data-dir used by this member must be removed");
-      return;
-    }
-    if (cause instanceof RestartRequiredException) {
-      LOG.atWarn().addKeyValue("reason", cause.getMessage()).log("auto-join: the member stops");
+      LOG.warn(
+          "this member cannot run on its data directory again; keep the directory until you know"
+              + " that the cluster has all data, and add the member again with a new one");
       return;
     }
     if (cause instanceof MemberCorruptException) {

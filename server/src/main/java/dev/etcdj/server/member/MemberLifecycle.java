@@ -6,7 +6,6 @@ import dev.etcdj.server.membership.MemberRemovedException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 
 /// Records whether a member is ready, has failed or is closed. It is built before all other parts,
 /// so that each of them can report a failure. Thread-safe.
@@ -14,19 +13,23 @@ final class MemberLifecycle {
   private static final long REMOVAL_GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
-  private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+  private final CompletableFuture<MemberEnd> ended = new CompletableFuture<>();
   private final AtomicBoolean failing = new AtomicBoolean();
   private final AtomicBoolean closed = new AtomicBoolean();
 
   // Written before the member's threads start, and read by its timers.
-  private volatile Supplier<Throwable> removal = MemberRemovedException::new;
+  private volatile Runnable removal = () -> fail(new MemberRemovedException());
 
   CompletableFuture<Void> ready() {
     return ready.copy();
   }
 
   CompletableFuture<Throwable> failure() {
-    return failure.copy();
+    return ended.thenApply(MemberEnd::cause);
+  }
+
+  CompletableFuture<MemberEnd> ended() {
+    return ended.copy();
   }
 
   void markReady() {
@@ -35,35 +38,43 @@ final class MemberLifecycle {
 
   /// Logs and publishes the first fatal error. Later ones are ignored.
   void fail(Throwable cause) {
+    end(new MemberEnd.Failed(cause));
+  }
+
+  /// Stops a member that its owner is to start again.
+  void endForRestart(String reason) {
+    end(new MemberEnd.Restart(reason));
+  }
+
+  private void end(MemberEnd end) {
     if (failing.compareAndSet(false, true)) {
       // The log comes first, because a listener of the future may exit the process.
-      FailureLog.write(cause);
-      failure.complete(cause);
-      ready.completeExceptionally(cause);
+      FailureLog.write(end);
+      ended.complete(end);
+      ready.completeExceptionally(end.cause());
     }
   }
 
   /// Fails a member that was removed from the cluster. The delay lets its clients receive their
   /// responses (CLUS-90).
   void failAsRemoved(Timers timers) {
-    var _ = timers.after(REMOVAL_GRACE_NANOS, () -> fail(removal.get()));
+    var _ = timers.after(REMOVAL_GRACE_NANOS, removal);
   }
 
-  /// Replaces the cause of [#failAsRemoved].
-  void failOnRemovalWith(Supplier<Throwable> cause) {
-    removal = cause;
+  /// Replaces the failure of [#failAsRemoved].
+  void onRemoval(Runnable action) {
+    removal = action;
   }
 
   boolean hasFailed() {
-    return failure.isDone();
+    return ended.isDone();
   }
 
   /// Whether open calls may finish at shutdown. After most failures they are aborted.
   boolean mayDrain() {
-    return !failure.isDone()
-        || failure.join() instanceof MemberRemovedException
-        || failure.join() instanceof RestartRequiredException
-        || failure.join() instanceof MemberCorruptException;
+    return !(ended.getNow(null) instanceof MemberEnd.Failed(Throwable cause))
+        || cause instanceof MemberRemovedException
+        || cause instanceof MemberCorruptException;
   }
 
   /// @return false if the member was closed before

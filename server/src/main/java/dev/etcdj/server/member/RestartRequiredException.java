@@ -1,29 +1,18 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.server.autojoin.AutoJoin;
 import dev.etcdj.server.config.ServerConfig;
 
-/// A member with `--auto-join` has stopped on purpose. Its owner closes it and starts it again.
+/// Tells a program that embeds a member that the member has stopped on purpose, as it may with
+/// `--auto-join`. It is never thrown. The program closes the member and starts it again.
 public final class RestartRequiredException extends IllegalStateException {
   private static final long serialVersionUID = 1L;
 
-  private final AutoJoin.Restart how;
-
-  RestartRequiredException(String reason, AutoJoin.Restart how) {
+  RestartRequiredException(String reason) {
     super(reason);
-    this.how = how;
   }
 
-  AutoJoin.Restart how() {
-    return how;
-  }
-
-  /// The settings for the next start only.
-  ///
-  /// @param usual the settings that the operator has given
+  /// The settings for the next start, which are `usual`: the data directory has all the rest.
   public ServerConfig nextConfig(ServerConfig usual) {
-    return how == AutoJoin.Restart.AS_ONLY_MEMBER
-        ? usual.withCluster(usual.cluster().forcingNew())
-        : usual;
+    return usual;
   }
 }

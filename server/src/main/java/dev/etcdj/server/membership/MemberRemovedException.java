@@ -1,7 +1,6 @@
 package dev.etcdj.server.membership;
 
-/// This member was removed from its cluster and can never be part of it again; its data is of no
-/// use (CLUS-90).
+/// This member was removed from its cluster and can never be part of it again (CLUS-90).
 public final class MemberRemovedException extends IllegalStateException {
   private static final long serialVersionUID = 1L;
 

@@ -46,12 +46,15 @@ class JoinerTest {
             size -> size.accept(1),
             timers,
             () -> 1)
-        .start(0, decisions::add);
+        .decide(decisions::add);
 
     for (int step = 0; step < 100; step++) {
       now.addAndGet(100_000_000L);
       var _ = timers.doWork();
     }
-    assertEquals(clustersFormed, decisions.size(), peer);
+    assertEquals(
+        clustersFormed,
+        decisions.stream().filter(Joiner.Decision.Form.class::isInstance).count(),
+        peer);
   }
 }

@@ -60,7 +60,7 @@ class LoneMemberTest {
   }
 
   private WalRecovery force(List<Member> stored) {
-    WalRecovery forced = LoneMember.force(open(), stored, 2, List.of("http://self"));
+    WalRecovery forced = LoneMember.plan(open(), stored, 2, List.of("http://self")).write();
     forced.wal().close();
     WalRecovery again = Wal.open(files, DIR, CONFIG, Long.MAX_VALUE);
     again.wal().close();

@@ -20,19 +20,22 @@ import dev.etcdj.proto.etcdserverpb.MemberListRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
+import dev.etcdj.server.autojoin.AutoJoinFiles;
 import dev.etcdj.server.autojoin.JoinMessages;
+import dev.etcdj.server.autojoin.OperatorRequest;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.archive.FoundingRestore;
 import dev.etcdj.server.backup.archive.LogHeader;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;
-import dev.etcdj.server.durable.AutoJoinFiles;
+import dev.etcdj.server.durable.RecoveryRevision;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.server.member.RestartRequiredException;
 import dev.etcdj.testkit.FreePorts;
 import dev.etcdj.testkit.TestAuthority;
+import dev.etcdj.wal.io.RealFileStore;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -161,14 +164,14 @@ class AutoJoinTest {
     Thread.sleep(7_000);
     assertFalse(empty.stream().anyMatch(Future::isDone) || member("m2").failure().isDone());
 
-    new AutoJoinFiles(folder.resolve("m2")).requestRecovery();
+    requestRecovery("m2");
     restartOnRequest("m2", member("m2"));
     for (Future<EtcdServer> each : empty) {
       each.get();
     }
     assertEquals(List.of("m0", "m1", "m2"), voters("m2"));
     assertEquals(revision, get("m0").getKvs(0).getModRevision());
-    assertTrue(put("m1") > revision);
+    assertTrue(RecoveryRevision.isLater(put("m1"), revision));
   }
 
   @Test
@@ -254,39 +257,38 @@ class AutoJoinTest {
 
   @Test
   @EnabledIfSystemProperty(named = "slow", matches = ".*")
-  void anOldClusterStopsServingWhenItReachesTheFounderOfANewOne() throws Exception {
+  void aFounderOfAnotherClusterStopsServingWhenItReachesTheMajority() throws Exception {
     int port = FreePorts.next();
     start("m0", "m1", "m2");
-    long old = member("m1").clusterId();
+    long majority = member("m1").clusterId();
     member("m1").close();
     member("m2").close();
     loseVolume("m0");
     setSize(1);
     start("m0");
-    member("m0").close();
     setSize(3);
     start("m1", "m2");
 
-    start("m0");
-    var restart = assertInstanceOf(RestartRequiredException.class, member("m1").failure().get());
-    assertInstanceOf(RestartRequiredException.class, member("m2").failure().get());
-    member("m1").close();
-    member("m2").close();
-    members.put("m2", EtcdServer.start(config("m2")));
+    var restart = assertInstanceOf(RestartRequiredException.class, member("m0").failure().get());
+    member("m0").close();
     URI probes = URI.create("http://127.0.0.1:" + port);
     settings = all -> all.http(c -> c.metricsUrls(List.of(probes)));
-    members.put("m1", EtcdServer.start(restart.nextConfig(config("m1"))));
+    members.put("m0", EtcdServer.start(restart.nextConfig(config("m0"))));
 
-    // The old cluster keeps its data and its quorum, but a Service must not send clients to it.
+    // It keeps its data and its quorum, but a Service must not send clients to it.
     while (status(probes.resolve("/readyz/linearizable_read")) != 200) {
       Thread.sleep(100);
     }
-    member("m0").close();
     Thread.sleep(2_000);
-    assertEquals(old, member("m1").clusterId());
-    assertEquals(List.of(), member("m1").clientAddresses());
+    assertEquals(List.of(), member("m0").clientAddresses());
     assertEquals(503, status(probes.resolve("/readyz")));
     assertEquals(200, status(probes.resolve("/livez")));
+    assertTrue(put("m1") > 0);
+
+    new AutoJoinFiles(new RealFileStore(), folder.resolve("m0"))
+        .request(OperatorRequest.SET_ASIDE, false);
+    assertEquals(majority, restartOnRequest("m0", member("m0")).clusterId());
+    assertTrue(Files.exists(folder.resolve("m0/set-aside-1/snap/db")));
   }
 
   @Test
@@ -294,7 +296,7 @@ class AutoJoinTest {
   void aRequestToRecoverThatWasMadeToAStoppedMemberIsDiscarded() throws Exception {
     start("m0", "m1", "m2");
     members.values().forEach(EtcdServer::close);
-    new AutoJoinFiles(folder.resolve("m2")).requestRecovery();
+    requestRecovery("m2");
 
     Future<EtcdServer> first = begin("m2");
     Thread.sleep(8_000);
@@ -393,6 +395,11 @@ class AutoJoinTest {
     var restart = assertInstanceOf(RestartRequiredException.class, server.failure().get());
     server.close();
     return serve(name, restart.nextConfig(config(name)));
+  }
+
+  private void requestRecovery(String name) throws StartException {
+    new AutoJoinFiles(new RealFileStore(), folder.resolve(name))
+        .request(OperatorRequest.RECOVER_QUORUM, false);
   }
 
   private void loseVolume(String name) throws Exception {

@@ -151,8 +151,10 @@ class LostDataTest {
       member.start();
       member.awaitHealthy(END);
       cluster.reconnect();
+      long raised = cluster.revision(0);
+      assertTrue(raised > 1_000_000_000L, "clients have seen revision 41");
       put(cluster, 20, 21);
-      assertEquals(22, cluster.revision(0));
+      assertEquals(raised + 1, cluster.revision(0));
     }
   }
 

@@ -1,8 +1,5 @@
-package dev.etcdj.server.member;
+package dev.etcdj.server.autojoin;
 
-import dev.etcdj.server.autojoin.JoinMessages;
-import dev.etcdj.server.autojoin.Joiner;
-import dev.etcdj.server.autojoin.WantedSize;
 import dev.etcdj.server.cluster.peer.Dialer;
 import dev.etcdj.server.cluster.peer.PeerCalls;
 import dev.etcdj.server.cluster.peer.PeerClient;
@@ -23,46 +20,77 @@ import dev.etcdj.server.transport.http.Route;
 import dev.etcdj.server.transport.http.Router;
 import dev.etcdj.server.transport.tls.Tls;
 import java.io.IOException;
-import java.security.SecureRandom;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
 
-/// The ports and the thread of a [Joiner]. The peer port says that the member is empty, and the
+/// The ports and the thread of an [AutoJoinStart]. The peer port says that the member is empty, and
+// the
 /// metrics port that it is live but not ready.
-final class EmptyMember implements AutoCloseable {
+public final class EmptyMember implements AutoCloseable {
   private static final int MAX_CONNECTIONS = 128;
   private static final int MAX_BODY_BYTES = 64 << 10;
   private static final long READ_TIMEOUT_NANOS = 5_000_000_000L;
 
-  private final ServerConfig config;
-  private final Certificates certificates;
-  private final EventLoops loops;
-  private final CompletableFuture<Joiner.Decision> failure = new CompletableFuture<>();
-  private final AgentThreads threads = new AgentThreads(failure::completeExceptionally);
-  private final List<Listener> listeners = new ArrayList<>();
-  private final Joiner joiner;
+  /// The member's TLS settings, and how it dials its peers.
+  ///
+  /// @param close releases them
+  public record Network(
+      Tls peers, Tls clients, Function<EventLoops, Dialer> dialer, Runnable close) {}
 
-  EmptyMember(ServerConfig config, WantedSize size) throws StartException {
-    this.config = config;
-    this.certificates = Certificates.load(config, InstantSource.system());
-    this.loops = new EventLoops("peer", 1, config.peers().isLocal());
-    Dialer dialer = MemberParts.dialer(config, loops, certificates);
-    Wakeup wakeup = new Wakeup();
-    Timers timers = new Timers(RunningMember.SYSTEM_CLOCK, wakeup);
-    this.joiner =
-        new Joiner(
-            config,
-            PeerCalls.by(new PeerClient(dialer)),
-            size,
-            timers,
-            new SecureRandom()::nextLong);
-    threads.drive(timers, wakeup);
+  /// Makes an [EmptyMember], which loads the certificates.
+  @FunctionalInterface
+  public interface Opener {
+    EmptyMember open() throws StartException;
   }
 
-  void listen() throws IOException {
+  private final ServerConfig config;
+  private final Network network;
+  private final LongSupplier nanoClock;
+  private final LongSupplier random;
+  private final EventLoops loops;
+  private final CompletableFuture<StartPlan> failure = new CompletableFuture<>();
+  private final AgentThreads threads = new AgentThreads(failure::completeExceptionally);
+  private final List<Listener> listeners = new ArrayList<>();
+
+  /// @param random uniformly distributed, and different in every process
+  public EmptyMember(
+      ServerConfig config, Network network, LongSupplier nanoClock, LongSupplier random) {
+    this.config = config;
+    this.network = network;
+    this.nanoClock = nanoClock;
+    this.random = random;
+    this.loops = new EventLoops("peer", 1, config.peers().isLocal());
+  }
+
+  /// Blocks until the member may open its storage, or the thread is interrupted.
+  StartPlan await(JoinContext context) throws IOException, StartException {
+    Wakeup wakeup = new Wakeup();
+    Timers timers = new Timers(nanoClock, wakeup);
+    PeerCalls calls = PeerCalls.by(new PeerClient(network.dialer().apply(loops)));
+    AutoJoinStart start = new AutoJoinStart(config, context, calls, timers, random);
+    CompletableFuture<StartPlan> plan = start.run();
+    if (!plan.isDone()) {
+      listen(start);
+      threads.drive(timers, wakeup);
+    }
+    try {
+      return plan.applyToEither(failure, Function.identity()).get();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new StartException("interrupted while waiting to join a cluster", e);
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof StartException refusal) {
+        throw refusal;
+      }
+      throw new IllegalStateException("auto-join has failed", e.getCause());
+    }
+  }
+
+  private void listen(AutoJoinStart start) throws IOException {
     Router peers = new Router();
     peers.add(
         "POST",
@@ -71,7 +99,7 @@ final class EmptyMember implements AutoCloseable {
             MAX_BODY_BYTES,
             call -> {
               CompletableFuture<HttpReply> reply = new CompletableFuture<>();
-              joiner.serveStatus(
+              start.serveStatus(
                   call.body(),
                   (status, body) -> reply.complete(HttpReply.of(status, "application/json", body)));
               return reply;
@@ -79,7 +107,7 @@ final class EmptyMember implements AutoCloseable {
     listen(
         "peer",
         ListenPoint.of(config.peers().urls(), config.peers().sharedPorts()),
-        certificates.peers(),
+        network.peers(),
         peers);
     Router probes = new Router();
     probes.add("*", "/livez", constant(200, "ok"));
@@ -89,7 +117,7 @@ final class EmptyMember implements AutoCloseable {
     listen(
         "metrics",
         ListenPoint.of(config.http().metricsUrls(), config.clients().sharedPorts()),
-        certificates.clients(),
+        network.clients(),
         probes);
   }
 
@@ -117,25 +145,11 @@ final class EmptyMember implements AutoCloseable {
     }
   }
 
-  /// Blocks until the member may join or form a cluster, or the thread is interrupted.
-  Joiner.Decision decide(long delayNanos) throws StartException {
-    CompletableFuture<Joiner.Decision> decision = failure.copy();
-    joiner.start(delayNanos, decision::complete);
-    try {
-      return decision.get();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new StartException("interrupted while waiting to join a cluster", e);
-    } catch (ExecutionException e) {
-      throw new IllegalStateException("auto-join has failed", e.getCause());
-    }
-  }
-
   @Override
   public void close() {
     listeners.forEach(Listener::close);
     threads.close();
     loops.close();
-    certificates.close();
+    network.close().run();
   }
 }

@@ -1,6 +1,5 @@
-package dev.etcdj.server.member;
+package dev.etcdj.server.autojoin;
 
-import dev.etcdj.server.autojoin.WantedSize;
 import dev.etcdj.server.config.AutoJoinConfig;
 import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.transport.http.SizeUrl;
