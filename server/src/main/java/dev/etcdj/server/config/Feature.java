@@ -27,6 +27,8 @@ public enum Feature {
       true,
       "txn-mode-write-with-shared-buffer",
       "transactions have only one read mode"),
+  /// Not a gate of etcd. When it is off, `--force-new-cluster` keeps the revision, as in etcd.
+  FORCE_NEW_CLUSTER_BUMP("ForceNewClusterBumpRevision", Stage.BETA, true, "", ""),
   /// Not a gate of etcd. When it is off, every gRPC call goes through grpc-java's server (ADR 14).
   GRPC_FAST_PATH("GRPCFastPath", Stage.BETA, true, "", "");
 

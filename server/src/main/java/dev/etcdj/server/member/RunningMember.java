@@ -49,7 +49,7 @@ public final class RunningMember implements AutoCloseable {
   private final @Nullable ContinuousBackup backup;
   private final RaftLoop raft;
   private final StateMachine machine;
-  private final @Nullable AutoJoinHost autoJoin;
+  private final @Nullable AutoJoinWiring autoJoin;
 
   // Set before `start` returns; null without `--auth-file`.
   private @Nullable AuthFileWatcher authFile;
@@ -108,16 +108,17 @@ public final class RunningMember implements AutoCloseable {
     ListenAddresses.requireFree(config);
     boolean refetches = RefetchMark.exists(config.storage().dataDir());
     MemberLifecycle lifecycle = new MemberLifecycle();
-    AutoJoinStart joining =
-        config.cluster().autoJoin().enabled() ? new AutoJoinStart(config, storage) : null;
-    StorageOpener opener = joining == null ? storage : joining;
+    AutoJoinWiring autoJoin =
+        config.cluster().autoJoin().enabled() ? new AutoJoinWiring(config, lifecycle) : null;
+    StorageOpener opener = autoJoin == null ? storage : autoJoin.awaitDecision(storage);
     BackupStart backing = config.backup().enabled() ? new BackupStart(config, opener) : null;
     MemberParts parts =
         new MemberParts(
             config, tokens, memory, nanoClock, backing == null ? opener : backing, lifecycle);
     ContinuousBackup backup = backing == null ? null : backing.attach(parts, memory);
-    AutoJoinHost autoJoin =
-        joining == null ? null : joining.host(config, parts, lifecycle, nanoClock);
+    if (autoJoin != null) {
+      autoJoin.attach(parts, nanoClock);
+    }
     RunningMember member = new RunningMember(config, nanoClock, lifecycle, parts, autoJoin, backup);
     try {
       member.begin(refetches);
@@ -135,7 +136,7 @@ public final class RunningMember implements AutoCloseable {
       LongSupplier nanoClock,
       MemberLifecycle lifecycle,
       MemberParts parts,
-      @Nullable AutoJoinHost autoJoin,
+      @Nullable AutoJoinWiring autoJoin,
       @Nullable ContinuousBackup backup) {
     this.backup = backup;
     this.autoJoin = autoJoin;
@@ -239,6 +240,11 @@ public final class RunningMember implements AutoCloseable {
   /// Completed with the cause, on the failing thread, when the member has a fatal error.
   public CompletableFuture<Throwable> failure() {
     return lifecycle.failure();
+  }
+
+  /// Completed when the member stops by itself. Its owner then closes it.
+  public CompletableFuture<MemberEnd> ended() {
+    return lifecycle.ended();
   }
 
   /// Where clients are served, with real ports; empty until then.

@@ -182,7 +182,7 @@ final class JoinWorld {
       if (hasLostQuorum()) {
         count("lost quorums");
         checks.beginRecovery();
-        bestSurvivor().recoveryRequested = true;
+        bestSurvivor().requestRecovery();
       }
       runUntil(this::isSettled, "the cluster heals after the operator's command");
       checks.recovering = false;

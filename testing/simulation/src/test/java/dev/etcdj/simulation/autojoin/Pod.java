@@ -4,12 +4,17 @@ import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.raft.trace.TraceSink;
 import dev.etcdj.server.autojoin.AutoJoin;
+import dev.etcdj.server.autojoin.AutoJoinFiles;
+import dev.etcdj.server.autojoin.AutoJoinStart;
+import dev.etcdj.server.autojoin.JoinBackup;
+import dev.etcdj.server.autojoin.JoinContext;
 import dev.etcdj.server.autojoin.JoinMessages;
-import dev.etcdj.server.autojoin.Joiner;
-import dev.etcdj.server.autojoin.Joiner.Decision;
+import dev.etcdj.server.autojoin.OperatorRequest;
+import dev.etcdj.server.autojoin.StartPlan;
 import dev.etcdj.server.autojoin.WantedSize;
 import dev.etcdj.server.cluster.peer.PeerServer;
 import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
@@ -28,6 +33,7 @@ import dev.etcdj.simulation.world.Timeline;
 import dev.etcdj.wal.WalConfig;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +42,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /// One position of the StatefulSet: a volume, and a process that restarts until the pod is deleted.
-/// The process runs the product's `Joiner` while the volume is empty, and otherwise its `Replica`
+/// The process runs the product's `AutoJoinStart` while the volume is empty, and otherwise its
+// `Replica`
 /// and `AutoJoin`.
 final class Pod implements AutoJoin.Host {
   private static final long MILLI = 1_000_000L;
@@ -47,7 +54,6 @@ final class Pod implements AutoJoin.Host {
     final Disk disk;
     final long clusterId;
     final long memberId;
-    boolean joining = true;
     boolean hasEntries;
 
     /// The cluster has removed its member, whether or not the volume records that.
@@ -75,7 +81,7 @@ final class Pod implements AutoJoin.Host {
   int life;
 
   boolean exists;
-  boolean recoveryRequested;
+  private Disk disk;
   private ServerConfig config;
   private AutoJoin autoJoin;
   private boolean terminating;
@@ -86,6 +92,7 @@ final class Pod implements AutoJoin.Host {
     this.world = world;
     this.index = index;
     this.random = random;
+    this.disk = new Disk(random.split());
   }
 
   static String url(int index) {
@@ -140,9 +147,7 @@ final class Pod implements AutoJoin.Host {
     autoJoin = null;
     mayServe = false;
     published = false;
-    if (volume != null) {
-      volume.disk.losePower();
-    }
+    disk.losePower();
   }
 
   void crash() {
@@ -154,7 +159,7 @@ final class Pod implements AutoJoin.Host {
 
   void loseVolume() {
     volume = null;
-    recoveryRequested = false;
+    disk = new Disk(random.split());
     crash();
   }
 
@@ -185,44 +190,49 @@ final class Pod implements AutoJoin.Host {
     };
   }
 
-  private void start() {
-    if (volume != null) {
-      run(config.withCluster(config.cluster().existing()), null);
-      return;
-    }
-    Wakeup wakeup = new Wakeup();
-    Timers timers = new Timers(world.time::now, wakeup);
-    Joiner joiner =
-        new Joiner(config, world.network.calls(this), wantedSize(), timers, random::nextLong);
-    routes.put(JoinMessages.STATUS_PATH, joiner::serveStatus);
-    drive(timers, wakeup);
-    joiner.start(
-        0,
-        decision -> {
-          end();
-          // A crash in this time comes between the decision and the WAL.
-          after(random.nextLong(300 * MILLI), () -> carryOut(decision));
-          world.decided(this);
-        });
+  private AutoJoinFiles files() {
+    return new AutoJoinFiles(disk.files(), config.storage().dataDir());
   }
 
-  private void carryOut(Decision decision) {
-    ServerConfig decided = config.withCluster(config.cluster().existing());
-    InitialCluster cluster;
-    switch (decision) {
-      case Decision.Join(long clusterId, long id) ->
-          cluster = new InitialCluster(id, clusterId, List.of());
-      case Decision.Form(String token) -> {
-        decided = config.withCluster(config.cluster().founding(config.identity(), token));
-        try {
-          cluster = InitialCluster.of(decided);
-        } catch (StartException impossible) {
-          throw new IllegalStateException(impossible);
-        }
-        world.checks.forms(this);
-      }
+  private JoinContext context() {
+    return new JoinContext(
+        files(),
+        wantedSize(),
+        JoinBackup.NONE,
+        task -> after(MILLI, task),
+        () -> Instant.ofEpochSecond(1_800_000_000L, world.time.now()),
+        _ -> {});
+  }
+
+  private void start() {
+    Wakeup wakeup = new Wakeup();
+    Timers timers = new Timers(world.time::now, wakeup);
+    AutoJoinStart start =
+        new AutoJoinStart(config, context(), world.network.calls(this), timers, random::nextLong);
+    var planned = start.run();
+    if (planned.isDone()) {
+      run(planned.join().config(), null);
+      return;
     }
-    volume = new Volume(new Disk(random.split()), cluster);
+    routes.put(JoinMessages.STATUS_PATH, start::serveStatus);
+    drive(timers, wakeup);
+    var _ =
+        planned.whenComplete(
+            (_, _) -> {
+              end();
+              // A crash in this time comes between the decision and the WAL.
+              after(random.nextLong(300 * MILLI), () -> carryOut(planned.join()));
+              world.decided(this);
+            });
+  }
+
+  private void carryOut(StartPlan plan) {
+    ServerConfig decided = plan.config();
+    InitialCluster cluster = plan.cluster();
+    if (decided.cluster().state() == ClusterConfig.State.NEW) {
+      world.checks.forms(this);
+    }
+    volume = new Volume(disk, cluster);
     world.checks.created(this);
     run(decided, cluster);
   }
@@ -230,7 +240,6 @@ final class Pod implements AutoJoin.Host {
   /// @param created null if the volume has a WAL
   private void run(ServerConfig settings, InitialCluster created) {
     Wakeups wakeups = new Wakeups();
-    Disk disk = volume.disk;
     MemoryBackend backend = disk.open(BackendOptions.of(world.time::now, wakeups.backend()));
     SnapshotInstall install = new SnapshotInstall(backend, disk.snapshots(), backend::doWork);
     MemberStorage storage;
@@ -264,9 +273,10 @@ final class Pod implements AutoJoin.Host {
                 seams.peers()::activeSince,
                 seams.calls(),
                 machine.timers(),
-                seams.nanoClock()),
-            wantedSize(),
-            new AutoJoin.DataState(volume.joining, emptyLog),
+                seams.nanoClock(),
+                machine.state()::revision),
+            context(),
+            emptyLog,
             this);
     replica.addPeerRoutes(routes::put);
     autoJoin.addPeerRoutes(routes::put);
@@ -322,31 +332,34 @@ final class Pod implements AutoJoin.Host {
   /// This member has learned that the cluster removed it.
   void removed() {
     world.checks.removed(this);
-    after(1_000 * MILLI, () -> restart(AutoJoin.Restart.EMPTY));
+    after(1_000 * MILLI, autoJoin::removed);
   }
 
   @Override
   public void mayServe() {
-    volume.joining = false;
     mayServe = true;
   }
 
-  @Override
-  public boolean takeRecoveryRequest() {
-    boolean requested = recoveryRequested;
-    recoveryRequested = false;
-    return requested;
+  void requestRecovery() {
+    try {
+      files().request(OperatorRequest.RECOVER_QUORUM, false);
+    } catch (StartException e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   @Override
-  public void restart(AutoJoin.Restart how) {
+  public void fail(RuntimeException cause) {
+    throw cause;
+  }
+
+  @Override
+  public void restart(String reason) {
     after(
         MILLI,
         () -> {
-          if (how == AutoJoin.Restart.AS_ONLY_MEMBER) {
-            end();
-            run(config.withCluster(config.cluster().existing().forcingNew()), null);
-          } else if (how == AutoJoin.Restart.WITH_DATA) {
+          autoJoin.close();
+          if (files().hasData()) {
             crash();
           } else {
             exists = !terminating;
