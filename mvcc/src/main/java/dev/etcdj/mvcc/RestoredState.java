@@ -11,7 +11,6 @@ import dev.etcdj.mvcc.schema.KeyRows;
 import dev.etcdj.mvcc.schema.RevisionKey;
 import dev.etcdj.mvcc.schema.WireKeyValue;
 import dev.etcdj.proto.check.StorageException;
-import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -24,7 +23,8 @@ record RestoredState(KeyIndex index, long revision, CompactionMarks marks) {
   /// puts.
   ///
   /// @param mostIndexBytes memory for the index
-  /// @throws StorageException if a row cannot be read, or the index takes more
+  /// @throws StorageException if a row cannot be read
+  /// @throws IndexTooLargeException if the index takes more
   static RestoredState load(Backend backend, LeaseAttachments leases, long mostIndexBytes) {
     Loader loader = new Loader(mostIndexBytes);
     CompactionMarks marks;
@@ -73,11 +73,7 @@ record RestoredState(KeyIndex index, long revision, CompactionMarks marks) {
           tombstone ? 0 : kv.version());
       noteLease(key, tombstone ? 0 : kv.lease());
       if (index.bytes() > mostIndexBytes) {
-        throw new StorageException(
-            Path.of("bucket key"),
-            -1,
-            "the keys and their changes do not fit into the %d MiB of memory that there are for them; give the process more"
-                .formatted(mostIndexBytes >> 20));
+        throw new IndexTooLargeException(mostIndexBytes);
       }
       return true;
     }

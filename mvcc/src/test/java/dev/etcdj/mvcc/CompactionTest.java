@@ -18,7 +18,6 @@ import dev.etcdj.mvcc.schema.WireKeyValue;
 import dev.etcdj.mvcc.txn.RangeQuery;
 import dev.etcdj.mvcc.txn.RangeResult;
 import dev.etcdj.mvcc.txn.TxnOp;
-import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.status.EtcdException;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -39,9 +38,9 @@ class CompactionTest {
     }
     fixture.sync();
     long bytes = fixture.store.indexBytes();
-    StorageException refusal =
+    IndexTooLargeException refusal =
         assertThrows(
-            StorageException.class,
+            IndexTooLargeException.class,
             () -> RestoredState.load(fixture.backend, fixture.leases, bytes - 1));
     assertTrue(refusal.getMessage().contains("do not fit into"), refusal.getMessage());
     assertEquals(bytes, RestoredState.load(fixture.backend, fixture.leases, bytes).index().bytes());

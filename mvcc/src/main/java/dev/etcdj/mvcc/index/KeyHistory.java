@@ -33,6 +33,9 @@ final class KeyHistory {
   /// This object and its array, without what that holds.
   private static final int OBJECT_BYTES = 32;
 
+  /// What a history takes beside its rows.
+  static final int FIXED_BYTES = OBJECT_BYTES + ROWS;
+
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 

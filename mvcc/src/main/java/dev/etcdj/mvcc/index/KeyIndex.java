@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 /// [IndexView]s that it froze are for any thread.
 @OwnedBy("apply-loop")
 public final class KeyIndex {
+  /// What a superseded change takes on average, spare room included.
+  public static final int BYTES_PER_CHANGE = 5;
+
   private static final int MAX_DEPTH = 16;
 
   /// Below this a node is merged into a neighbour, if the two then fill at most three quarters.
@@ -102,6 +105,13 @@ public final class KeyIndex {
   /// Gives back the room that rebuilding left in the leaves.
   public void trim() {
     trim(root);
+  }
+
+  /// What a key takes, without [#BYTES_PER_CHANGE] for each superseded change.
+  ///
+  /// @param changed whether it has such a change
+  public static long bytesOfKey(int keyLength, boolean changed) {
+    return (long) Leaf.ENTRY_BYTES + keyLength + (changed ? KeyHistory.FIXED_BYTES : 0);
   }
 
   /// Memory that it takes, in bytes.

@@ -68,9 +68,10 @@ public final class Pipeline {
   <Q extends MessageLite> void start(UnaryLifecycle<Q> call, int wireBytes) {
     UnaryOperation<Q> operation = call.operation;
     Q request = call.request();
-    if (!context.state().space().allows(operation.quotaCost(request))) {
+    long cost = operation.quotaCost(request);
+    if (!context.state().space().allows(cost)) {
       // The error is sent once the alarm is raised (KV-120).
-      context.state().space().refuse(() -> call.failed(RpcError.NO_SPACE.exception()));
+      context.state().space().refuse(cost, () -> call.failed(RpcError.NO_SPACE.exception()));
       return;
     }
     operation.validate(request);

@@ -22,6 +22,7 @@ import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.statemachine.agent.AgentThreads;
 import dev.etcdj.server.statemachine.agent.FunctionAgent;
 import dev.etcdj.server.statemachine.agent.Wakeup;
+import dev.etcdj.server.statemachine.space.IndexMemory;
 import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -58,6 +59,16 @@ public final class DirectoryImport {
   public static MemberStorage open(
       ServerConfig config, BackendOptions options, long logBytes, MemberStorage.Joining peers)
       throws StartException {
+    return open(config, options, logBytes, peers, Runtime.getRuntime().maxMemory());
+  }
+
+  static MemberStorage open(
+      ServerConfig config,
+      BackendOptions options,
+      long logBytes,
+      MemberStorage.Joining peers,
+      long heapBytes)
+      throws StartException {
     DataDir dir = DataDir.of(config.storage());
     if (!config.storage().convertDataDir() || !BboltReader.isBbolt(dir.db())) {
       return MemberStorage.open(config, options, logBytes, peers);
@@ -69,7 +80,7 @@ public final class DirectoryImport {
         if (wal == null) {
           throw new StartException("it is in use by another process: stop etcd first");
         }
-        new DirectoryImport(config, options.nanoClock(), peers).run();
+        new DirectoryImport(config, options.nanoClock(), peers).run(heapBytes);
       } catch (StartException
           | IOException
           | StorageException
@@ -84,13 +95,15 @@ public final class DirectoryImport {
     }
   }
 
-  private void run() throws StartException, IOException {
+  private void run(long heapBytes) throws StartException, IOException {
     long began = nanoClock.getAsLong();
     try (EtcdDirectory etcd = EtcdDirectory.read(dir, config.storage().walSegmentBytes())) {
       MemberStorage.requireFewLearners(etcd.rows().members(), config);
       requireNoOldPeer(etcd);
       etcd.rows().setStorageVersion(null);
-      StoreDigest digest = StoreDigest.of(etcd.rows());
+      IndexMemory.Estimator index = new IndexMemory.Estimator();
+      StoreDigest digest = StoreDigest.of(etcd.rows(), index::add);
+      requireMemory(index.result(), heapBytes);
       ConversionFiles.removeUnused(dir, "{tmp*,db.tmp*}");
       ConversionFiles.requireSpace(dir.snap(), digest.neededBytes());
       LOG.atInfo()
@@ -113,6 +126,13 @@ public final class DirectoryImport {
           .addKeyValue("verified", digest.toString())
           .addKeyValue("took", (nanoClock.getAsLong() - began) / 1_000_000 + "ms")
           .log("converted etcd's store");
+    }
+  }
+
+  /// A member whose index is full from the start could take no write, and etcd could.
+  static void requireMemory(IndexMemory index, long heapBytes) throws StartException {
+    if (!index.fits(heapBytes)) {
+      throw new StartException(index.describe(IndexMemory.shareBytes(heapBytes)));
     }
   }
 

@@ -8,6 +8,7 @@ import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.membership.Member;
+import dev.etcdj.server.statemachine.space.IndexMemory;
 import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// @param members those in etcd's store
 /// @param needsWholeCluster whether it is converted only while no other member runs etcd 3.5
 /// @param neededBytes the free space that a conversion needs
+/// @param index the memory that the keys of etcd's store would need; null if it is unknown
+/// @param heapBytes the heap that the member would have
 /// @param refusals why a start would refuse it once etcd is stopped
 public record DirectoryReport(
     Owner owner,
@@ -32,6 +35,8 @@ public record DirectoryReport(
     boolean needsWholeCluster,
     long neededBytes,
     long freeBytes,
+    @Nullable IndexMemory index,
+    long heapBytes,
     List<String> refusals) {
 
   /// The program whose store is in a directory.
@@ -63,7 +68,8 @@ public record DirectoryReport(
   }
 
   private static DirectoryReport brief(Owner owner, long freeBytes, List<String> refusals) {
-    return new DirectoryReport(owner, false, null, List.of(), false, 0, freeBytes, refusals);
+    return new DirectoryReport(
+        owner, false, null, List.of(), false, 0, freeBytes, null, 0, refusals);
   }
 
   private static DirectoryReport ofEtcd(ServerConfig config, DataDir dir, long freeBytes) {
@@ -79,14 +85,19 @@ public record DirectoryReport(
     List<Member> members = List.of();
     boolean needsWholeCluster = false;
     long neededBytes = 0;
+    IndexMemory index = null;
+    long heapBytes = MemberHeap.bytes(config);
     try (EtcdDirectory etcd = EtcdDirectory.read(dir, config.storage().walSegmentBytes())) {
       version = etcd.version().toString();
       members = etcd.rows().members();
       needsWholeCluster = etcd.needsWholeCluster();
       // This estimate stays if etcd overwrites a page during the walk.
       neededBytes = etcd.reader().sizeBytes();
-      neededBytes = StoreDigest.of(etcd.rows()).neededBytes();
+      IndexMemory.Estimator estimator = new IndexMemory.Estimator();
+      neededBytes = StoreDigest.of(etcd.rows(), estimator::add).neededBytes();
+      index = estimator.result();
       MemberStorage.requireFewLearners(members, config);
+      DirectoryImport.requireMemory(index, heapBytes);
     } catch (StartException e) {
       refusals.add(ConversionFiles.reason(e));
     } catch (IOException | StorageException | IllegalArgumentException e) {
@@ -107,6 +118,8 @@ public record DirectoryReport(
         needsWholeCluster,
         neededBytes,
         freeBytes,
+        index,
+        heapBytes,
         List.copyOf(refusals));
   }
 }

@@ -21,9 +21,24 @@ record StoreDigest(long rows, long bytes, long pageBytes, int hash) {
 
   /// Reads all rows.
   static StoreDigest of(StoreRows rows) {
+    return of(rows, (_, _, _, _) -> {});
+  }
+
+  /// Receives each row of the walk. See [StoreRows.Visitor].
+  interface Observer {
+    void add(Bucket bucket, byte[] key, byte[] value, int length);
+  }
+
+  /// Reads all rows, and shows each to `observer`.
+  static StoreDigest of(StoreRows rows, Observer observer) {
     Sum sum = new Sum();
     for (Bucket bucket : Bucket.values()) {
-      rows.forEach(bucket, (key, value, length) -> sum.add(bucket, key, value, length));
+      rows.forEach(
+          bucket,
+          (key, value, length) -> {
+            sum.add(bucket, key, value, length);
+            observer.add(bucket, key, value, length);
+          });
     }
     return new StoreDigest(sum.rows, sum.bytes, sum.pageBytes, (int) sum.crc.getValue());
   }

@@ -29,6 +29,7 @@ public final class StorageMetrics {
   /// Size in use.
   public final Gauge mvccDbTotalSizeInUseInBytes;
   public final Gauge mvccDbLogicalSizeInBytes;
+  public final Gauge mvccIndexBytes;
   /// Nanoseconds. Hash of the whole store.
   public final Histogram mvccHashDuration;
   /// Nanoseconds. Hash up to a revision.
@@ -219,6 +220,10 @@ public final class StorageMetrics {
         registry.gauge(
             "etcdj_mvcc_db_logical_size_in_bytes",
             "The size in use that the database would have without compression.");
+    mvccIndexBytes =
+        registry.gauge(
+            "etcdj_mvcc_index_bytes",
+            "The heap that the key index and the leases take of the memory share index.");
     mvccHashDuration =
         registry.histogram(
             "etcd_mvcc_hash_duration_seconds",

@@ -175,12 +175,13 @@ public final class Applier {
     } catch (IOException e) {
       throw new InvariantViolation("entry " + entry.index() + " does not decode: " + e);
     }
-    boolean fits = space.fitsQuota(Executor.cost(command));
+    long cost = Executor.cost(command);
+    boolean fits = space.fitsQuota(cost);
     ApplyResult result = executor.execute(command, header.who(), entry.index(), entry.term());
     published(entry.index(), entry.term());
     boolean success = fits && !(result instanceof ApplyResult.Refused);
     if (!fits && !(result instanceof ApplyResult.Refused)) {
-      overQuota(proposal);
+      overQuota(cost, proposal);
     } else if (proposal != null) {
       proposal.done(result);
     }
@@ -190,11 +191,15 @@ public final class Applier {
     if (proposal != null) {
       listener.answered(header.request(), success, proposal, times, applied);
     }
+    if (success && cost > 0) {
+      space.requireIndexMemory();
+    }
   }
 
   /// Executed all the same, but the client is told, once the alarm is up (KV-122).
-  private void overQuota(LocalProposals.@Nullable Taken proposal) {
+  private void overQuota(long cost, LocalProposals.@Nullable Taken proposal) {
     space.refuse(
+        cost,
         () -> {
           if (proposal != null) {
             proposal.done(new ApplyResult.Refused(RpcError.NO_SPACE.exception()));

@@ -2,7 +2,9 @@ package dev.etcdj.server.statemachine.space;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.mvcc.backend.BackendSpace;
+import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
+import dev.etcdj.server.statemachine.space.IndexSpace.Shortage;
 import dev.etcdj.server.statemachine.state.ReplicatedState;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +16,7 @@ import org.slf4j.LoggerFactory;
 /// whoever finds the quota used up has NOSPACE raised here.
 ///
 /// The index uses up memory as values use up the quota, and is made smaller by the same means. So a
-/// member that has no more room for it does what it does over the quota, instead of ending.
+/// full index counts as a full quota, unless a quorum has more memory ([IndexSpace]).
 ///
 /// Free pages count as free at once, because the store reuses them. A disk or a file that is full
 /// refuses the same requests with the same error as the quota does: what is applied already stays
@@ -31,7 +33,7 @@ public final class StoreSpace {
   private final Path store;
   private final LogDisk logDisk;
   private final long quotaBytes;
-  private final long indexBytes;
+  private final IndexSpace index;
   private final NoSpaceAlarm alarm;
   private final Runnable wakeApply;
 
@@ -53,21 +55,20 @@ public final class StoreSpace {
 
   /// @param store where it lies, for messages
   /// @param configuredQuotaBytes 0: the default; negative: no limit
-  /// @param indexBytes memory for the index of keys
   /// @param wakeApply makes the apply loop look whether it may go on ([#mayApply])
   public StoreSpace(
       ReplicatedState state,
       Path store,
       LogDisk logDisk,
       long configuredQuotaBytes,
-      long indexBytes,
+      IndexSpace index,
       NoSpaceAlarm alarm,
       Runnable wakeApply) {
     this.state = state;
     this.store = store;
     this.logDisk = logDisk;
     this.quotaBytes = configuredQuotaBytes == 0 ? DEFAULT_QUOTA_BYTES : configuredQuotaBytes;
-    this.indexBytes = indexBytes;
+    this.index = index;
     this.alarm = alarm;
     this.wakeApply = wakeApply;
   }
@@ -80,34 +81,44 @@ public final class StoreSpace {
   /// Whether a request of `cost` bytes may be proposed (KV-120): the quota has room for it, and so
   /// have the store's file and the disks.
   public boolean allows(long cost) {
-    return fitsQuota(cost) && (cost == 0 || !isFull());
+    return fitsQuota(cost) && (cost == 0 || (!isFull() && index.shortage() != Shortage.UNDECIDED));
   }
 
   /// Whether something of `cost` bytes fits into the quota, and into the index. What is committed
   /// is asked this alone (KV-122): it will be written when there is room.
   public boolean fitsQuota(long cost) {
     boolean fits = quotaBytes < 0 || state.backend().sizeInUseBytes() + cost < quotaBytes;
-    return cost == 0 || (fits && !isIndexFull());
+    return cost == 0 || (fits && index.shortage() != Shortage.SHARED);
   }
 
-  private boolean isIndexFull() {
-    return state.kv().indexBytes() >= indexBytes;
+  /// The memory for the key index.
+  public IndexSpace index() {
+    return index;
+  }
+
+  /// Stops a member that cannot follow its cluster for lack of memory. Apply loop, after an entry
+  /// has added data.
+  ///
+  /// @throws StorageException with the memory limit that would do
+  public void requireIndexMemory() {
+    if (index.isExhausted()) {
+      throw new StorageException(store, -1, index.describe());
+    }
   }
 
   /// Runs `answer`, which refuses a request for want of room. Over the quota it runs once NOSPACE
   /// of this member is up (KV-120), at once when it is already. A full disk or file raises no
   /// alarm: an alarm stops every member until somebody disarms it, and this member goes on by
   /// itself as soon as there is room.
-  public void refuse(Runnable answer) {
-    if (isFull() || state.alarms().isActive(state.membership().self(), AlarmType.NOSPACE)) {
+  ///
+  /// @param cost of the request
+  public void refuse(long cost, Runnable answer) {
+    if (isFull()
+        || fitsQuota(cost)
+        || state.alarms().isActive(state.membership().self(), AlarmType.NOSPACE)) {
       answer.run();
     } else {
-      if (isIndexFull()) {
-        LOG.atWarn()
-            .addKeyValue("index-bytes", state.kv().indexBytes())
-            .addKeyValue("most-index-bytes", indexBytes)
-            .log("keys and their changes use up their memory: compact, or give the member more");
-      }
+      index.look(); // so that the log names a full index before the alarm
       alarm.raise(answer);
     }
   }
@@ -163,6 +174,7 @@ public final class StoreSpace {
   /// Called when the backend tells of a change, and now and then so that a paused apply loop looks
   /// again.
   public synchronized void look() {
+    index.look();
     String found = shortage();
     boolean before = wasShort;
     wasShort = found != null;

@@ -1,8 +1,9 @@
 /// Enforces the storage quota and defragments the store.
 ///
 /// Read in this order: [StoreSpace] (checks the quota, the index memory and the disks, and raises
-/// NOSPACE), [Defragmentation] (returns free pages to the file system), [AutoDefragmentation]
-/// (decides when to run it).
+/// NOSPACE), [IndexSpace] (decides whether a full index concerns the cluster), [IndexMemory] (names
+/// the memory limit that a store needs), [Defragmentation] (returns free pages to the file system),
+/// [AutoDefragmentation] (decides when to run it).
 ///
 /// Any thread may ask for space. A defragmentation blocks its caller, and only one runs at a time.
 @NullMarked

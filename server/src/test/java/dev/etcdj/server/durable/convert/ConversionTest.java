@@ -35,6 +35,7 @@ import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.MemberJson;
 import dev.etcdj.server.membership.V2Store;
+import dev.etcdj.server.statemachine.space.IndexMemory;
 import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
@@ -70,6 +71,7 @@ class ConversionTest {
 
   private final Map<Bucket, NavigableMap<byte[], byte[]>> rows = new EnumMap<>(Bucket.class);
   @TempDir Path root;
+  private long memoryLimitBytes = 192 << 20;
 
   /// A cluster whose other members are stopped.
   private static final class Stopped implements MemberStorage.Joining, RunningCluster {
@@ -113,6 +115,7 @@ class ConversionTest {
   private ServerConfig config() throws Exception {
     return ServerConfig.builder()
         .storage(storage -> storage.dataDir(root).walSegmentBytes(SEGMENT_BYTES))
+        .limits(limits -> limits.memoryBytes(memoryLimitBytes))
         .build();
   }
 
@@ -188,7 +191,9 @@ class ConversionTest {
   /// Opens the storage as a member does, and reads from its store.
   private <T> T start(Function<StoreRows, T> read) throws Exception {
     BackendOptions options = BackendOptions.of(System::nanoTime, () -> {});
-    MemberStorage storage = DirectoryImport.open(config(), options, 1 << 20, new Stopped());
+    MemberStorage storage =
+        DirectoryImport.open(
+            config(), options, 1 << 20, new Stopped(), IndexMemory.heapBytes(memoryLimitBytes));
     try (var _ = storage.backend();
         Wal _ = storage.log().wal();
         ReadView view = storage.backend().read()) {
@@ -315,6 +320,20 @@ class ConversionTest {
     put(Bucket.META, "consistent_index", number(11));
     writeDirectory();
     assertReportedAndRefused("the store ends at index 11");
+  }
+
+  @Test
+  void keysThatOutgrowTheMemoryAreRefusedWithTheLimitThatWouldDo() throws Exception {
+    for (long revision = 2; revision < 19; revision++) {
+      ByteString key = ByteString.copyFromUtf8("k".repeat(1 << 20) + revision);
+      KeyValue.Builder row = KeyValue.newBuilder().setKey(key).setVersion(1);
+      row.setCreateRevision(revision).setModRevision(revision);
+      rows.get(Bucket.KEY).put(RevisionKey.encode(revision, 0, false), row.build().toByteArray());
+    }
+    writeDirectory();
+    assertReportedAndRefused("needs --memory-limit=224MiB");
+    memoryLimitBytes = 224 << 20;
+    assertEquals(10, start(StoreRows::consistentIndex));
   }
 
   @Test

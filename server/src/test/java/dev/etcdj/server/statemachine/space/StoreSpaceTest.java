@@ -48,7 +48,7 @@ class StoreSpaceTest {
   private final StoreSpace space = machine.space;
   private final List<ApplyResult> answers = new ArrayList<>();
   private final ListAppender<ILoggingEvent> log = new ListAppender<>();
-  private final Logger logger = (Logger) LoggerFactory.getLogger(StoreSpace.class);
+  private final Logger logger = (Logger) LoggerFactory.getLogger(StoreSpace.class.getPackageName());
 
   @BeforeEach
   void listen() {
@@ -130,7 +130,7 @@ class StoreSpaceTest {
     assertTrue(line.contains("bytes needed"), line);
     assertTrue(Objects.requireNonNull(space.shortage()).contains(PATH));
     boolean[] answered = new boolean[1];
-    space.refuse(() -> answered[0] = true);
+    space.refuse(1, () -> answered[0] = true);
     machine.run();
     assertTrue(answered[0]);
     // An alarm would stop the whole cluster, and outlast the cause.

@@ -1,0 +1,87 @@
+package dev.etcdj.mvcc;
+
+import dev.etcdj.mvcc.index.KeyIndex;
+import dev.etcdj.mvcc.schema.KeyRows;
+import dev.etcdj.mvcc.schema.WireKeyValue;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.IntToLongFunction;
+import java.util.zip.CRC32C;
+
+/// Estimates the heap that a store's keys will take, in about 1 MiB of its own. One thread.
+///
+/// It follows a sample of the keys, chosen by their hashes (threshold sampling). A key's chance is
+/// proportional to its size, so a few very long keys are not missed. The sample of a small store
+/// has all keys.
+public final class IndexEstimate {
+  private static final int MAX_SAMPLES = 1 << 14;
+
+  private final IntToLongFunction leasedKeyBytes;
+  private final CRC32C crc = new CRC32C();
+  private final Map<Long, Sample> samples = new HashMap<>();
+
+  /// A key of at least this size is always sampled.
+  private double thresholdBytes = 1;
+
+  private long rows;
+
+  private record Sample(int keyLength, boolean changed, boolean leased) {}
+
+  /// @param leasedKeyBytes what a key of the given length takes in addition while it has a lease
+  public IndexEstimate(IntToLongFunction leasedKeyBytes) {
+    this.leasedKeyBytes = leasedKeyBytes;
+  }
+
+  /// Counts the next row of bucket `key`.
+  ///
+  /// @param keyValue begins with the `length` bytes of the row's value or of its head
+  /// @throws dev.etcdj.proto.check.StorageException if the row is damaged
+  public void add(byte[] row, byte[] keyValue, int length) {
+    WireKeyValue change = KeyRows.parse(row, keyValue, length);
+    byte[] key = length == 0 ? new byte[0] : change.keyBytes();
+    long hash = hash(key);
+    rows++;
+    if (!isSampled(hash, key.length)) {
+      return;
+    }
+    samples.put(hash, new Sample(key.length, samples.containsKey(hash), change.lease() != 0));
+    while (samples.size() > MAX_SAMPLES) {
+      thresholdBytes *= 2;
+      samples.entrySet().removeIf(each -> !isSampled(each.getKey(), each.getValue().keyLength()));
+    }
+  }
+
+  /// The estimate for the rows so far.
+  public long bytes() {
+    double keys = 0;
+    double bytes = 0;
+    for (Sample sample : samples.values()) {
+      double represented = 1 / chance(sample.keyLength());
+      keys += represented;
+      bytes +=
+          represented
+              * (KeyIndex.bytesOfKey(sample.keyLength(), sample.changed())
+                  + (sample.leased() ? leasedKeyBytes.applyAsLong(sample.keyLength()) : 0));
+    }
+    // The changes are counted in full, because one key outside the sample may have most of them.
+    return (long) (bytes + Math.max(0, rows - keys) * KeyIndex.BYTES_PER_CHANGE);
+  }
+
+  private double chance(int keyLength) {
+    return Math.min(1, KeyIndex.bytesOfKey(keyLength, false) / thresholdBytes);
+  }
+
+  private boolean isSampled(long hash, int keyLength) {
+    return (hash >>> 11) * 0x1p-53 < chance(keyLength);
+  }
+
+  /// The CRCs of similar keys are related, so the bits are mixed as in SplitMix64.
+  private long hash(byte[] key) {
+    crc.reset();
+    crc.update(key);
+    long bits = crc.getValue() | (long) key.length << 32;
+    bits = (bits ^ (bits >>> 30)) * 0xbf58476d1ce4e5b9L;
+    bits = (bits ^ (bits >>> 27)) * 0x94d049bb133111ebL;
+    return bits ^ (bits >>> 31);
+  }
+}

@@ -1,0 +1,157 @@
+package dev.etcdj.server.member.replica;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.etcdserverpb.AlarmType;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.raft.confchange.ConfChange;
+import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.raft.log.EntryType;
+import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.membership.Member;
+import dev.etcdj.server.membership.MemberJson;
+import dev.etcdj.server.statemachine.apply.Machine;
+import dev.etcdj.server.statemachine.apply.ScriptedRaft;
+import dev.etcdj.server.statemachine.state.ApplyResult;
+import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// Guarantee: a full key index raises NOSPACE if, and only if, the voters with more memory are no
+/// quorum (KV-120). Method: a state machine with two other voters, whose answers are scripted. Its
+/// share holds 4 of the keys used here, and it exits above 8.
+class IndexSharesTest {
+  private static final Consumer<PeerCalls.Answer> ETCD = answer -> answer.done(404, new byte[0]);
+  private static final Consumer<PeerCalls.Answer> DOWN = answer -> answer.done(0, new byte[0]);
+
+  private final Machine machine = new Machine().bootstrap();
+  private final Map<String, Consumer<PeerCalls.Answer>> peers = new HashMap<>();
+  private final List<ApplyResult> results = new ArrayList<>();
+  private int requests;
+  private final IndexShares shares =
+      new IndexShares(
+          machine.space.index(),
+          machine.membership,
+          (url, _, _, _, answer) -> {
+            requests++;
+            peers.getOrDefault(url, DOWN).accept(answer);
+          });
+
+  private static Consumer<PeerCalls.Answer> share(long bytes) {
+    return answer -> answer.done(200, ByteBuffer.allocate(Long.BYTES).putLong(bytes).array());
+  }
+
+  @BeforeEach
+  void threeVoters() {
+    for (long id = 2; id <= 3; id++) {
+      Member member = new Member(id, "", List.of("http://peer:" + id), List.of(), false);
+      byte[] context = MemberJson.encodeContext(new MemberJson.Context(member, false));
+      ConfChange add = ConfChange.single(ConfChange.Kind.ADD_NODE, id, 0, Bytes.wrap(context));
+      machine.raft.commit(EntryType.CONF_CHANGE, new RaftpbConfChangeCodec().encode(add));
+    }
+    machine.run();
+    shares.start(machine.timers);
+  }
+
+  private void others(Consumer<PeerCalls.Answer> second, Consumer<PeerCalls.Answer> third) {
+    peers.putAll(Map.of("http://peer:2", second, "http://peer:3", third));
+  }
+
+  private void waitSeconds(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      machine.advance(IndexShares.PERIOD_NANOS);
+    }
+  }
+
+  /// Commits puts without asking for space, as if other members had proposed them.
+  private void growTo(int keys) {
+    while (results.size() < keys) {
+      ByteString key = ByteString.copyFromUtf8("k".repeat(1 << 20) + results.size());
+      PutRequest put = PutRequest.newBuilder().setKey(key).build();
+      var _ = machine.proposer.propose(InternalRaftRequest.PUT_FIELD_NUMBER, put, results::add);
+      machine.run();
+      waitSeconds(1);
+    }
+  }
+
+  private boolean hasAlarm() {
+    machine.run();
+    return machine.alarms.isActive(ScriptedRaft.SELF, AlarmType.NOSPACE);
+  }
+
+  @Test
+  void nobodyIsAskedWhileThereIsPlenty() {
+    growTo(1);
+    assertEquals(0, requests);
+  }
+
+  @Test
+  void aMemberThatIsShortAloneServesAndThenExitsNamingTheLimit() {
+    others(ETCD, share(1 << 30));
+    growTo(7);
+    assertTrue(machine.space.allows(1));
+    assertFalse(results.getLast() instanceof ApplyResult.Refused);
+    assertFalse(hasAlarm());
+    String said = assertThrows(StorageException.class, () -> growTo(8)).getMessage();
+    assertTrue(said.contains("needs --memory-limit=192MiB"), said);
+  }
+
+  @Test
+  void theAlarmComesWhenASecondVoterIsShort() {
+    others(ETCD, share(6 << 20));
+    growTo(6);
+    assertFalse(machine.space.allows(1));
+    assertFalse(hasAlarm());
+    growTo(7);
+    assertInstanceOf(ApplyResult.Refused.class, results.getLast());
+    assertTrue(hasAlarm());
+  }
+
+  @Test
+  void anAbsentVoterCausesTheAlarmOnlyBeforeThisMemberWouldExit() {
+    others(ETCD, ETCD);
+    growTo(4);
+    others(ETCD, DOWN);
+    waitSeconds(60);
+    growTo(6);
+    assertFalse(hasAlarm());
+    growTo(7);
+    assertTrue(hasAlarm());
+  }
+
+  @Test
+  void withoutAnswersOwnClientsAreRefusedAndNoAlarmIsRaised() {
+    growTo(5);
+    assertFalse(machine.space.allows(1));
+    machine.space.refuse(1, () -> {});
+    assertFalse(hasAlarm());
+    others(ETCD, ETCD);
+    waitSeconds(1);
+    assertTrue(machine.space.allows(1));
+  }
+
+  @Test
+  void theShareIsToldOnlyUnderThisMembersId() {
+    List<String> told = new ArrayList<>();
+    for (long id : List.of(ScriptedRaft.SELF, 2L)) {
+      shares.serve(
+          ByteBuffer.allocate(16).putLong(machine.membership.clusterId()).putLong(id).array(),
+          (status, body) ->
+              told.add(status == 200 ? "" + ByteBuffer.wrap(body).getLong() : "refused"));
+    }
+    assertEquals(List.of("" + Machine.INDEX_BYTES, "refused"), told);
+  }
+}
