@@ -14,6 +14,7 @@ import dev.etcdj.server.durable.convert.DirectoryReport;
 import dev.etcdj.server.member.StartCheck;
 import dev.etcdj.server.member.logging.CapturedWarnings;
 import dev.etcdj.server.member.logging.ProcessLog;
+import dev.etcdj.server.statemachine.space.IndexMemory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -128,6 +129,16 @@ public final class SwapCheck {
                 Objects.requireNonNullElse(report.version(), "(unknown version)"),
                 Math.ceilDiv(report.neededBytes(), 1L << 20),
                 report.freeBytes() >> 20));
+    IndexMemory index = report.index();
+    if (index == null) {
+      if (report.refusals().isEmpty()) {
+        add(Severity.WARN, "etcd changed its files, so the memory was not checked: try again");
+      }
+    } else if (index.fits(report.heapBytes())) {
+      add(
+          index.fitsWithHeadroom(report.heapBytes()) ? Severity.NOTE : Severity.WARN,
+          index.describe(IndexMemory.shareBytes(report.heapBytes())));
+    }
     if (report.inUse()) {
       add(Severity.NOTE, "etcd is running on this directory; stop it before you start etcd-j");
     }

@@ -96,6 +96,7 @@ public final class Replica implements AutoCloseable {
   private final LeaseExpirer expirer;
   private final EffectCheck effects;
   private final RollbackCheck rollbacks;
+  private final IndexShares indexShares;
   private final LeaseCheckpointer checkpointer;
 
   /// What a replica takes from outside instead of from the JVM.
@@ -265,6 +266,7 @@ public final class Replica implements AutoCloseable {
             wakeups.watermarks(),
             seams.calls(),
             clock);
+    this.indexShares = new IndexShares(machine.space().index(), membership(), seams.calls());
     this.checkpointer = new LeaseCheckpointer(machine.lessor(), leadership, machine.proposer());
   }
 
@@ -399,6 +401,7 @@ public final class Replica implements AutoCloseable {
     expirer.start(machine.timers());
     effects.start(machine.timers());
     rollbacks.start(machine.timers(), listener::failed);
+    indexShares.start(machine.timers());
     checkpointer.start(machine.timers());
     machine.timers().every(DiskHandOver.LOOK_NANOS, diskHandOver::look);
     leaderPriority.start(machine.timers());
@@ -443,6 +446,7 @@ public final class Replica implements AutoCloseable {
     LeaseRoutes.serve(routes, renewals);
     routes.accept(LeaseHandOver.PATH, leaseHandOver::serve);
     routes.accept(EffectCheck.PATH, effects::serve);
+    routes.accept(IndexShares.PATH, indexShares::serve);
     routes.accept(RollbackCheck.PATH, rollbacks::serve);
     routes.accept(DiskHandOver.PATH, diskHandOver::serve);
     routes.accept(LeaderPriority.PATH, leaderPriority::serve);

@@ -1,7 +1,9 @@
 package dev.etcdj.server.member.replica;
 
+import dev.etcdj.mvcc.IndexTooLargeException;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.backend.Backend;
+import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.ReadState;
 import dev.etcdj.server.cluster.lease.Lessor;
 import dev.etcdj.server.cluster.propose.Connections;
@@ -23,6 +25,8 @@ import dev.etcdj.server.statemachine.apply.Applier;
 import dev.etcdj.server.statemachine.apply.ApplyListener;
 import dev.etcdj.server.statemachine.apply.ApplyLoop;
 import dev.etcdj.server.statemachine.apply.SnapshotInstaller;
+import dev.etcdj.server.statemachine.space.IndexMemory;
+import dev.etcdj.server.statemachine.space.IndexSpace;
 import dev.etcdj.server.statemachine.space.StoreSpace;
 import dev.etcdj.server.statemachine.state.AlarmStore;
 import dev.etcdj.server.statemachine.state.ClusterMembership;
@@ -130,7 +134,7 @@ public final class StateMachine implements RaftEvents {
             leases,
             new AlarmStore(),
             membership,
-            () -> storage.openKv().apply(leases));
+            () -> openKv(storage, leases, limits));
 
     this.ids = new RequestIds(identity.member(), identity.startMillis());
     this.waiters = new Waiters(ids, limits.requests().proposals());
@@ -140,7 +144,11 @@ public final class StateMachine implements RaftEvents {
             storage.file(),
             storage.logDisk(),
             config.limits().quotaBackendBytes(),
-            limits.index().bytes(),
+            new IndexSpace(
+                () -> state.kv().indexBytes() + leases.heapBytes(),
+                membership,
+                limits.index().bytes(),
+                limits.index().mostBytes()),
             this::raiseNoSpace,
             drive.wakeApply());
     this.applier =
@@ -188,6 +196,15 @@ public final class StateMachine implements RaftEvents {
             applier::appliedTerm,
             clock);
     this.committedWait = new CommittedWait(raft, appliedWaits, timers);
+  }
+
+  private static KvStore openKv(Storage storage, LeaseStore leases, Limits limits) {
+    try {
+      return storage.openKv().apply(leases);
+    } catch (IndexTooLargeException e) {
+      String need = IndexMemory.of(storage.backend()).describe(limits.index().bytes());
+      throw new StorageException(storage.file(), -1, need, e);
+    }
   }
 
   private static long checkpointNanos(ServerConfig config) {
