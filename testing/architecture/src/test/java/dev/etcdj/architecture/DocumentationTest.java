@@ -38,6 +38,19 @@ class DocumentationTest {
     assertEquals(List.of(), broken);
   }
 
+  /// A folder's README is the index of its pages, and is itself in the index above it.
+  @Test
+  void everyPageIsInAnIndex() throws IOException {
+    List<Path> missing = new ArrayList<>();
+    for (Path page : pages(DOCS)) {
+      Path folder = page.endsWith("README.md") ? page.getParent().getParent() : page.getParent();
+      if (!Files.readString(folder.resolve("README.md")).contains("](" + folder.relativize(page))) {
+        missing.add(ROOT.relativize(page));
+      }
+    }
+    assertEquals(List.of(), missing);
+  }
+
   @Test
   void brokenLinksAreFound(@TempDir Path folder) throws IOException {
     Files.writeString(folder.resolve("A.java"), "class A {\n  void run() {\n    b.gone();\n  }\n}");
@@ -71,6 +84,7 @@ class DocumentationTest {
             "etcdctl-j.md",
             "etcdutl-j.md",
             "../bin/image",
+            "../bin/etcd-j",
             "../server/src/main/java/dev/etcdj/server/config/flags/GatewayFlags.java")) {
       unknown.removeAll(find(name, Files.readString(DOCS.resolve(reference))));
     }
