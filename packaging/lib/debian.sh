@@ -44,14 +44,16 @@ write_deb() {
   cp "$1/etc/etcd-j.service" "$files/usr/lib/systemd/system/"
   cp "$1/etc/etcd-j.sysusers" "$files/usr/lib/sysusers.d/etcd-j.conf"
   cp "$1/README.md" "$files/usr/share/doc/etcd-j/"
-  ln -s ../../../../opt/etcd-j/docs "$files/usr/share/doc/etcd-j/guides"
+  ln -s /opt/etcd-j/docs "$files/usr/share/doc/etcd-j/guides"
   cp "$ROOT/packaging/debian/copyright" "$files/usr/share/doc/etcd-j/"
   printf 'etcd-j (%s) unstable; urgency=medium\n\n  * See /opt/etcd-j/CHANGELOG.md.\n\n -- %s  %s\n' "$version" "$maintainer" \
     "$(date -uR -d "$RELEASE_TIME")" | gzip -9n >"$files/usr/share/doc/etcd-j/changelog.gz"
+  gzip -9n <"$ROOT/packaging/debian/etcd-j.1" | install -D -m 644 /dev/stdin "$files/usr/share/man/man1/etcd-j.1.gz"
   install -D -m 644 "$ROOT/packaging/debian/lintian-overrides" "$files/usr/share/lintian/overrides/etcd-j"
   for program in etcdctl-j etcdutl-j; do
+    ln -s etcd-j.1.gz "$files/usr/share/man/man1/$program.1.gz"
     # The scripts also serve etcd's names, but the shells load them only for ours.
-    sed '1{/^#!/d}' "$1/completions/$program.bash" | install -D -m 644 /dev/stdin "$files/usr/share/bash-completion/completions/$program"
+    install -D -m 644 "$1/completions/$program.bash" "$files/usr/share/bash-completion/completions/$program"
     install -D -m 644 "$1/completions/$program.fish" "$files/usr/share/fish/vendor_completions.d/$program.fish"
   done
   cp "$ROOT"/packaging/debian/{conffiles,postinst,prerm} "$files/DEBIAN/"

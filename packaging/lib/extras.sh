@@ -7,7 +7,8 @@ add_completions() {
   mkdir "$1/completions"
   for program in etcdctl-j etcdutl-j; do
     for shell in bash zsh fish; do
-      JAVA_HOME=$JDK ETCDJ_START_CACHE=off "$1/bin/$program" completion "$shell" >"$1/completions/$program.$shell"
+      JAVA_HOME=$JDK ETCDJ_START_CACHE=off "$1/bin/$program" completion "$shell" |
+        sed '1{/^#!/d}' >"$1/completions/$program.$shell"
     done
   done
 }

@@ -40,6 +40,7 @@ add_native_libraries() {
       unzip -q -j "$jar" "$entry" -d "$1/lib/native" </dev/null
     done < <(unzip -Z1 "$jar" | grep -E "($names).*\.so$" | grep -iE 'linux|^META-INF/native/' | grep -viE 'musl|android')
   done
+  chmod a-x "$1"/lib/native/*
 }
 
 # add_startup_caches TREE: only for this machine's architecture. The caches are valid only while the jars keep
