@@ -7,7 +7,10 @@ needed_modules() {
   local found
   found=$("$JDK/bin/jdeps" -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC --multi-release 25 --ignore-missing-deps \
     --print-module-deps --class-path "$1/lib/*" -include '.*') || { echo "$found" >&2; return 1; }
-  echo "$found,java.security.jgss,jdk.jfr,jdk.management,jdk.naming.dns,jdk.net"
+  # For a security provider that java.security lists and the runtime lacks, the JVM searches the class path. It
+  # then verifies Bouncy Castle's signed jar, which doubles the time of a start with TLS.
+  local providers=java.security.jgss,java.security.sasl,java.smartcardio,java.xml.crypto,jdk.crypto.cryptoki,jdk.security.jgss
+  echo "$found,$providers,jdk.jfr,jdk.management,jdk.naming.dns,jdk.net"
 }
 
 # add_runtime TREE ARCHITECTURE TARGET_JDK MODULES: writes TREE/jre and TREE/lib/native.
