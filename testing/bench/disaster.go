@@ -301,7 +301,8 @@ func (d *disaster) restore() (point restoredPoint, err error) {
 		initial = append(initial, m.Name+"="+m.PeerURL)
 	}
 	for i, m := range d.cluster.Members {
-		command := exec.Command(d.utl[0], slices.Concat(d.utl[1:], []string{"backup", "restore", "-w", "json", "--data-dir", m.DataDir,
+		// The comparison of hashes needs the history, which a bump would compact.
+		command := exec.Command(d.utl[0], slices.Concat(d.utl[1:], []string{"backup", "restore", "-w", "json", "--bump-revision=0", "--data-dir", m.DataDir,
 			"--name", m.Name, "--initial-advertise-peer-urls", m.PeerURL, "--initial-cluster", strings.Join(initial, ",")}, d.location)...)
 		var stderr strings.Builder
 		command.Env, command.Stderr = append(os.Environ(), s3Environment...), &stderr

@@ -1,18 +1,27 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.mvcc.backend.ZstdLibrary;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.archive.BackupProgress;
+import dev.etcdj.server.backup.archive.BackupRestore;
 import dev.etcdj.server.backup.archive.BackupVerification;
+import dev.etcdj.server.backup.archive.DamagedObjectException;
+import dev.etcdj.server.backup.archive.RestorePlan.Restored;
+import dev.etcdj.server.backup.archive.RestoreTarget;
+import dev.etcdj.server.backup.archive.StateHash;
 import dev.etcdj.server.config.ByteSizes;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ServerConfig;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +44,8 @@ final class UtlBackup {
         names = "--backup-url",
         required = true,
         paramLabel = "string",
-        description = "Required. Location of the backup: s3://bucket/prefix or file:///dir")
+        description =
+            "Required. Location of the backup: s3://bucket/prefix, gs://bucket/prefix or a directory")
     String url = "";
 
     @Option(
@@ -61,12 +71,29 @@ final class UtlBackup {
         throw new UtlFailure(
             UtlFailure.BAD_ARGUMENTS, "unexpected argument \"" + words.getFirst() + "\"");
       }
+      ZstdLibrary.load(Path.of("").toAbsolutePath());
       return Backup.open(
           ServerConfig.builder()
               .backup(backup -> backup.url(url).s3Endpoint(endpoint).s3Region(region))
               .backup(backup -> backup.keyFile(UtlCommands.orNull(keyFile)))
               .build()
               .backup());
+    }
+
+    /// Returns the newest state that a snapshot leads to.
+    RestoreTarget newest(Backup backup) throws UtlFailure, IOException {
+      try {
+        return RestoreTarget.at(backup.newest().orElseThrow(this::empty));
+      } catch (DamagedObjectException e) {
+        throw new UtlFailure(
+            UtlFailure.ERROR,
+            "cannot restore the newest state: "
+                + e.getMessage()
+                + backup
+                    .lastReachable()
+                    .map(point -> "; the last point that can be reached is " + point)
+                    .orElse(""));
+      }
     }
 
     UtlFailure empty() {
@@ -88,7 +115,8 @@ final class UtlBackup {
       try (Backup backup = location.open()) {
         List<String> problems = new ArrayList<>();
         List<Backup.Range> ranges = backup.ranges(damage -> problems.add(damage.getMessage()));
-        report(root, json, location, ranges, problems);
+        print(root, json, ranges);
+        requireNone(location, ranges, problems, false);
       }
     }
   }
@@ -96,17 +124,68 @@ final class UtlBackup {
   @Command(
       name = "verify",
       customSynopsis = "--backup-url {url} [flags]",
-      description = "Reads every object of a backup, and names those that are missing or damaged")
+      description = "Reads every object of a backup, and names gaps and damaged objects")
   static final class Verify implements UtlCommand {
     @Mixin Location location = new Location();
+
+    @Option(
+        names = "--restore",
+        description =
+            "Also restore the newest state to scratch space, and compare its hash with the cluster's")
+    boolean restores;
+
+    @Option(
+        names = "--scratch-dir",
+        paramLabel = "string",
+        description =
+            "Where --restore works; it needs twice the snapshot's size (default: the temporary directory)")
+    Path scratch = UtlCommands.NO_PATH;
 
     @Override
     public void run(UtlRoot root) throws UtlFailure, ConfigException, IOException {
       boolean json = isJson(root);
+      if (!restores && !scratch.equals(UtlCommands.NO_PATH)) {
+        throw new UtlFailure(UtlFailure.BAD_ARGUMENTS, "--scratch-dir needs --restore");
+      }
       try (Backup backup = location.open()) {
         BackupVerification found = BackupVerification.of(backup, progress(root));
-        report(root, json, location, found.ranges(), found.problems());
+        print(root, json, found.ranges());
+        if (restores && found.isNewestRestorable()) {
+          restore(root, json, backup);
+        }
+        requireNone(location, found.ranges(), found.problems(), found.isNewestRestorable());
       }
+    }
+
+    private void restore(UtlRoot root, boolean json, Backup backup) throws UtlFailure, IOException {
+      Path folder =
+          scratch.equals(UtlCommands.NO_PATH)
+              ? Path.of(System.getProperty("java.io.tmpdir"))
+              : scratch;
+      BackupRestore.Trial trial =
+          new BackupRestore(backup, location.newest(backup))
+              .onProgress(progress(root))
+              .trial(folder);
+      StateHash compared = trial.compared();
+      if (json) {
+        root.out.print(
+            "{%s,\"hash\":%s,\"compactRevision\":%s,\"comparedRevision\":%s}\n"
+                .formatted(
+                    jsonFields(trial.restored()),
+                    trial.hash().hash(),
+                    trial.hash().compactRevision(),
+                    compared == null ? null : compared.revision()));
+        return;
+      }
+      root.out.print(describe(trial.restored()));
+      root.out.print(
+          "Its hash is %s, with compact revision %s.\n"
+              .formatted(trial.hash().hash(), trial.hash().compactRevision()));
+      root.out.print(
+          compared == null
+              ? "The backup has no hash to compare; use `etcdctl-j endpoint hashkv --rev`.\n"
+              : "At revision %s the restore has the same hash as the cluster had.\n"
+                  .formatted(compared.revision()));
     }
   }
 
@@ -117,13 +196,7 @@ final class UtlBackup {
     return root.format.equals("json");
   }
 
-  private static void report(
-      UtlRoot root,
-      boolean json,
-      Location location,
-      List<Backup.Range> ranges,
-      List<String> problems)
-      throws UtlFailure {
+  private static void print(UtlRoot root, boolean json, List<Backup.Range> ranges) {
     String row = "%-8s  %-13s  %-24s  %-11s  %-24s  %s\n";
     if (!json && !ranges.isEmpty()) {
       root.out.printf(
@@ -152,22 +225,65 @@ final class UtlBackup {
             ByteSizes.format(bytes));
       }
     }
+  }
+
+  private static void requireNone(
+      Location location,
+      List<Backup.Range> ranges,
+      List<String> problems,
+      boolean isNewestRestorable)
+      throws UtlFailure {
     if (!problems.isEmpty()) {
       throw new UtlFailure(
           UtlFailure.ERROR,
           String.join("\nError: ", problems)
               + (ranges.isEmpty()
                   ? "\nNo point can be reached."
-                  : "\nThe last point that can be reached is " + ranges.getLast().end() + "."));
+                  : isNewestRestorable
+                      ? "\nOnly older states are affected: "
+                          + ranges.getLast().end()
+                          + " can be restored."
+                      : "\nThe last point that can be reached is " + ranges.getLast().end() + "."));
     }
     if (ranges.isEmpty()) {
       throw location.empty();
     }
   }
 
-  static String json(BackupPoint point) {
-    return "{\"timeline\":%s,\"revision\":%s,\"time\":\"%s\"}"
+  private static String json(BackupPoint point) {
+    return "{" + jsonFields(point) + "}";
+  }
+
+  private static String jsonFields(BackupPoint point) {
+    return "\"timeline\":%s,\"revision\":%s,\"time\":\"%s\""
         .formatted(point.timeline(), point.revision(), Instant.ofEpochMilli(point.timeMillis()));
+  }
+
+  static String jsonFields(Restored restored) {
+    BackupPoint beyond = restored.beyond();
+    return "%s,\"ageSeconds\":%s,\"beyond\":%s"
+        .formatted(
+            jsonFields(restored.point()),
+            age(restored).toSeconds(),
+            beyond == null ? null : json(beyond));
+  }
+
+  /// Says what was restored, how old it is, and what the backup has beyond it.
+  static String describe(Restored restored) {
+    Duration age = age(restored);
+    String span = age.abs().toString().substring(2).toLowerCase(Locale.ROOT);
+    BackupPoint beyond = restored.beyond();
+    return "Restored %s\nThat state is %s. %s\n"
+        .formatted(
+            restored.point(),
+            age.isNegative() ? span + " ahead of this machine's clock" : span + " old",
+            beyond == null
+                ? "The backup has nothing beyond it."
+                : "Beyond it, the backup's log goes on to " + beyond + ".");
+  }
+
+  private static Duration age(Restored restored) {
+    return restored.age(InstantSource.system().millis());
   }
 
   static BackupProgress progress(UtlRoot root) {

@@ -1,28 +1,37 @@
 package dev.etcdj.etcdutl;
 
 import dev.etcdj.server.backup.archive.Backup;
-import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.archive.BackupRestore;
-import dev.etcdj.server.backup.archive.DamagedObjectException;
+import dev.etcdj.server.backup.archive.BackupRevisions;
+import dev.etcdj.server.backup.archive.RestorePlan.Restored;
 import dev.etcdj.server.backup.archive.RestoreTarget;
 import dev.etcdj.server.config.ConfigException;
+import dev.etcdj.server.durable.RecoveryRevision;
 import dev.etcdj.server.durable.StartException;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.OffsetDateTime;
-import java.time.format.DateTimeParseException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneId;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /// `backup restore`: turns its flags into a [RestoreTarget], and runs a [BackupRestore].
 @Command(
     name = "restore",
     customSynopsis = "--backup-url {url} (--data-dir {dir} | --snapshot-file {file}) [flags]",
-    description = "Restores a state of a backup to a data directory or a snapshot file")
+    description = {
+      "Restores a state of a backup to a data directory or a snapshot file",
+      "Unless --bump-revision is given, a data directory gets a revision above all that clients may have seen, with the history marked compacted. --bump-revision 0 keeps the history."
+    })
 final class UtlBackupRestore implements UtlCommand {
   @Mixin UtlBackup.Location location = new UtlBackup.Location();
   @Mixin UtlNewMember member = new UtlNewMember();
+  @Spec @Nullable CommandSpec spec;
 
   @Option(
       names = "--revision",
@@ -40,14 +49,15 @@ final class UtlBackupRestore implements UtlCommand {
   @Option(
       names = "--time",
       paramLabel = "string",
-      description = "Restore the state at this time, such as 2026-01-02T15:04:05Z")
-  String time = "";
+      description =
+          "Restore the state at this time: 2026-01-02T15:04:05Z, the output of date, or 10m for ten minutes ago")
+  @Nullable String time;
 
   @Option(
       names = "--timeline",
       paramLabel = "uint",
       converter = UtlValues.Unsigned.class,
-      description = "Timeline of --revision or --time (default: the newest that begins before it)")
+      description = "Timeline of --revision or --time (default: the newest that has it)")
   long timeline;
 
   @Override
@@ -57,45 +67,83 @@ final class UtlBackupRestore implements UtlCommand {
     require(
         toFile == member.dataDir.equals(UtlCommands.NO_PATH),
         "give either --data-dir or --snapshot-file");
-    require(revision == 0 || time.isEmpty(), "give either --revision or --time, not both");
+    require(revision > 0 || !isGiven("--revision"), "--revision must be at least 1");
+    require(revision == 0 || time == null, "give either --revision or --time, not both");
+    require(timeline == 0 || revision > 0 || time != null, "--timeline needs --revision or --time");
+    long bump = member.bump();
+    require(!toFile || bump == 0, "--bump-revision needs --data-dir");
+    boolean isAlone = toFile || member.config().cluster().initialMembers().size() == 1;
     require(
-        timeline == 0 || revision > 0 || !time.isEmpty(), "--timeline needs --revision or --time");
-    require(!toFile || member.bump() == 0, "--bump-revision needs --data-dir");
+        isAlone || time == null || !UtlBackupTime.isRelative(time),
+        "a duration would give each member another state: give --time a time, such as the output"
+            + " of `date -d '10 minutes ago'`");
+    RestoreTarget asked = askedTarget();
     try (Backup backup = location.open()) {
+      RestoreTarget target = asked == null ? location.newest(backup) : asked;
+      long highest = BackupRevisions.highest(backup);
       BackupRestore restore =
-          new BackupRestore(backup, target(backup)).onProgress(UtlBackup.progress(root));
-      BackupPoint point =
-          toFile
-              ? restore.intoSnapshotFile(snapshotFile)
-              : restore.intoDataDir(member.config(), member.bump());
-      root.out.print((json ? UtlBackup.json(point) : "Restored " + point) + "\n");
+          new BackupRestore(backup, target).onProgress(UtlBackup.progress(root));
+      if (toFile || isGiven("--bump-revision")) {
+        Restored restored =
+            toFile
+                ? restore.intoSnapshotFile(snapshotFile)
+                : restore.intoDataDir(member.config(), _ -> bump);
+        report(root, json, restored, restored.point().revision() + bump, highest);
+      } else {
+        long raised =
+            isAlone
+                ? RecoveryRevision.above(highest, InstantSource.system().millis())
+                : BackupRevisions.roundedAbove(highest);
+        // Members whose restores differ in the revision get different cluster IDs, and do not meet.
+        member.token += "-" + raised;
+        Restored restored =
+            restore.intoDataDir(member.config(), point -> raised - point.revision());
+        report(root, json, restored, raised, highest);
+      }
     } catch (StartException e) {
       throw UtlNewMember.refused(e);
     }
   }
 
-  private RestoreTarget target(Backup backup) throws UtlFailure, IOException {
-    if (revision > 0) {
-      return new RestoreTarget(RestoreTarget.Unit.REVISION, revision, timeline);
+  private boolean isGiven(String flag) {
+    return spec != null && spec.commandLine().getParseResult().hasMatchedOption(flag);
+  }
+
+  /// Returns null for the newest state.
+  private @Nullable RestoreTarget askedTarget() throws UtlFailure {
+    if (time == null) {
+      return revision == 0
+          ? null
+          : new RestoreTarget(RestoreTarget.Unit.REVISION, revision, timeline);
     }
-    try {
-      if (!time.isEmpty()) {
-        long millis = OffsetDateTime.parse(time).toInstant().toEpochMilli();
-        return new RestoreTarget(RestoreTarget.Unit.TIME_MILLIS, millis, timeline);
+    Instant at =
+        UtlBackupTime.parse(time, InstantSource.system().instant(), ZoneId.systemDefault());
+    return new RestoreTarget(RestoreTarget.Unit.TIME_MILLIS, at.toEpochMilli(), timeline);
+  }
+
+  /// @param newRevision at which a cluster begins on the result
+  /// @param highest the highest revision that the backup knows of
+  private void report(
+      UtlRoot root, boolean json, Restored restored, long newRevision, long highest) {
+    long restoredRevision = restored.point().revision();
+    if (json) {
+      root.out.print(
+          "{%s,\"newRevision\":%s}\n".formatted(UtlBackup.jsonFields(restored), newRevision));
+    } else {
+      root.out.print(UtlBackup.describe(restored));
+      if (newRevision > restoredRevision) {
+        root.out.print("The revision is raised to " + newRevision + ", and marked compacted.\n");
       }
-      return RestoreTarget.at(backup.newest().orElseThrow(location::empty));
-    } catch (DateTimeParseException | ArithmeticException e) {
-      throw new UtlFailure(
-          UtlFailure.BAD_ARGUMENTS, "--time must be a time such as 2026-01-02T15:04:05Z");
-    } catch (DamagedObjectException e) {
-      throw new UtlFailure(
-          UtlFailure.ERROR,
-          "cannot restore the newest state: "
-              + e.getMessage()
-              + backup
-                  .lastReachable()
-                  .map(point -> "; the last point that can be reached is " + point)
-                  .orElse(""));
+    }
+    if (newRevision <= highest) {
+      root.err.print(
+          "Warning: clients may have seen revision %s or later, which a cluster on this state uses again; %s\n"
+              .formatted(
+                  highest,
+                  snapshotFile.equals(UtlCommands.NO_PATH)
+                      ? "without --bump-revision it would not"
+                      : "give `snapshot restore` --mark-compacted --bump-revision "
+                          + (BackupRevisions.roundedAbove(highest) - restoredRevision)));
     }
   }
 

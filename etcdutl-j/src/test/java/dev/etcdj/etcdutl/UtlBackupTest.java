@@ -16,11 +16,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/// Guarantees: a backup of format 1 can be restored to any point, and damage is named with the last
-/// point that can be reached. `testing/formats/make-backup` made the fixture, and printed its hash.
+/// Guarantees: a backup of any format can be restored to any point, and damage is named with the
+/// last point that can be reached. `testing/formats/make-backup` made the fixtures, and printed
+// their
+/// hashes.
 class UtlBackupTest {
-  private static final Path FIXTURE = Path.of("src/test/resources/dev/etcdj/etcdutl/backup-1");
+  private static final Path FIXTURES = Path.of("src/test/resources/dev/etcdj/etcdutl");
 
   /// The log objects that hold revisions 5 and 7.
   private static final String REVISION_5 = "log/0000000000000006";
@@ -33,20 +37,33 @@ class UtlBackupTest {
 
   @BeforeEach
   void copyFixture() throws IOException {
-    backup = folder.resolve("backup");
     file = folder.resolve("restored.db");
-    try (Stream<Path> all = Files.walk(FIXTURE)) {
+    use("backup-1");
+  }
+
+  private void use(String name) throws IOException {
+    Path fixture = FIXTURES.resolve(name);
+    backup = Files.createTempDirectory(folder, name).resolve("backup");
+    try (Stream<Path> all = Files.walk(fixture)) {
       for (Path path : all.toList()) {
-        Files.copy(path, backup.resolve(FIXTURE.relativize(path)));
+        Files.copy(path, backup.resolve(fixture.relativize(path)));
       }
     }
   }
 
-  @Test
-  void theNewestStateHasTheHashOfTheMemberThatWroteIt() {
+  @ParameterizedTest
+  @CsvSource({
+    "backup-1, 514582051",
+    "backup-1-plain, 2883770031",
+    "backup-1-encrypted, 3276470413",
+    "backup-2, 524547809"
+  })
+  void theNewestStateHasTheHashOfTheMemberThatWroteIt(String fixture, long hash)
+      throws IOException {
+    use(fixture);
     assertHas("\"to\":{\"timeline\":1,\"revision\":7,", backup(0, "verify", "-w", "json"));
     assertHas("Restored revision 7 of timeline 1", restore(0));
-    assertEquals("514582051, 7, 3\n", run(0, List.of("hashkv", file.toString())));
+    assertEquals(hash + ", 7, 3\n", run(0, List.of("hashkv", file.toString())));
     String dataDir = folder.resolve("member").toString();
     run(0, List.of("snapshot", "restore", file.toString(), "--data-dir", dataDir));
     assertHas("holds a member", backup(1, "restore", "--data-dir", dataDir));
@@ -54,9 +71,61 @@ class UtlBackupTest {
 
   @Test
   void aTimeGivesTheRevisionOfThatTime() throws IOException {
-    String time = restore(0, "--revision", "4").replaceAll("(?s).*\\((.*)\\)\n", "$1");
+    String time =
+        restore(0, "--revision", "4").replaceAll("(?s).*Restored [^(]*\\((.*?)\\).*", "$1");
     Files.delete(file);
     assertHas("Restored revision 4 ", restore(0, "--time", time));
+  }
+
+  @Test
+  void aRestoreSaysItsAgeAndWhatLiesBeyond() throws IOException {
+    String text = restore(0, "--revision", "4");
+    assertTrue(text.matches("(?s).*That state is [0-9hms]+ (old|ahead).*"), text);
+    assertHas("Beyond it, the backup's log goes on to revision 7 ", text);
+    assertHas("--mark-compacted --bump-revision 1999999996", text);
+    Files.delete(file);
+    assertHas(",\"beyond\":null,\"newRevision\":7}", restore(0, "-w", "json"));
+  }
+
+  @Test
+  void aDataDirectoryGetsARevisionAboveAllThatTheBackupKnows() throws IOException {
+    Files.createDirectory(backup.resolve("revisions"));
+    Files.createFile(backup.resolve("revisions/0008000000000000007"));
+    assertHas("raised to 8000001000000007,", restoreDir(0, "alone", "--revision=4"));
+    assertEquals("8000001000000007, 8000001000000007\n", revisions("alone"));
+
+    String two = "--initial-cluster=default=http://localhost:2380,b=http://localhost:2381";
+    restoreDir(0, "first", "--revision=4", two);
+    assertEquals("8000002000000000, 8000002000000000\n", revisions("first"));
+    assertHas("each member another state", restoreDir(128, "second", "--time=10m", two));
+
+    assertHas(
+        "Warning: clients may have seen revision 8000000000000007",
+        restoreDir(0, "exact", "--bump-revision=0"));
+    assertEquals("7, 3\n", revisions("exact"));
+  }
+
+  @Test
+  void verifyRestoresToScratchSpaceAndComparesTheHash() throws IOException {
+    String scratch = Files.createDirectory(folder.resolve("scratch")).toString();
+    assertHas("has no hash to compare", backup(0, "verify", "--restore", "--scratch-dir", scratch));
+    use("backup-2");
+    String text = backup(0, "verify", "--restore", "--scratch-dir", scratch);
+    assertHas("Its hash is 524547809, with compact revision 3.", text);
+    assertHas("the restore has the same hash as the cluster had", text);
+    Files.delete(Path.of(scratch));
+    assertHas("is not a directory", backup(1, "verify", "--restore", "--scratch-dir", scratch));
+  }
+
+  private String restoreDir(int status, String name, String... flags) {
+    Stream<String> command = Stream.of("restore", "--data-dir", folder.resolve(name).toString());
+    return backup(status, Stream.concat(command, Stream.of(flags)).toArray(String[]::new));
+  }
+
+  /// Returns the revision and the compact revision of a data directory.
+  private String revisions(String name) {
+    String store = folder.resolve(name).resolve("member/snap/db").toString();
+    return run(0, List.of("hashkv", store)).split(", ", 2)[1];
   }
 
   @Test
@@ -65,6 +134,8 @@ class UtlBackupTest {
     assertHas("can be reached is revision 7 ", restore(1, "--time", "2999-01-01T00:00:00Z"));
     assertHas("the oldest one is at revision 1 ", restore(1, "--time", "2000-01-01T00:00:00Z"));
     assertHas("--time must be", restore(128, "--time", "yesterday"));
+    assertHas("--time must be", restore(128, "--time", ""));
+    assertHas("--revision must be", restore(128, "--revision", "0"));
     assertHas("either --data-dir or --snapshot-file", backup(128, "restore"));
   }
 
@@ -96,7 +167,9 @@ class UtlBackupTest {
 
   private String backup(int status, String... words) {
     List<String> line = new ArrayList<>(List.of("backup", "--backup-url=" + backup.toUri()));
-    line.add("--backup-encryption-key-file=" + backup.resolve("key"));
+    if (Files.exists(backup.resolve("key"))) {
+      line.add("--backup-encryption-key-file=" + backup.resolve("key"));
+    }
     line.addAll(List.of(words));
     return run(status, line);
   }

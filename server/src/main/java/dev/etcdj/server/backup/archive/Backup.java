@@ -12,13 +12,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// The objects under one backup URL. Thread-safe.
 ///
@@ -26,9 +25,11 @@ import org.slf4j.LoggerFactory;
 /// log/<sequence>             a LogHeader, then entries
 /// snapshots/<sequence>       a SnapshotManifest
 /// parts/<sequence>-<number>  a part of that snapshot
+/// revisions/<revision>       see BackupRevisions
 /// ```
 public final class Backup implements AutoCloseable {
-  private static final Logger LOGGER = LoggerFactory.getLogger(Backup.class);
+  /// The format that this release writes.
+  static final long FORMAT = 2;
 
   static final String LOG = "log";
   static final String SNAPSHOTS = "snapshots";
@@ -39,15 +40,25 @@ public final class Backup implements AutoCloseable {
 
   private static final int PARALLEL_PARTS = 4;
 
+  /// One request's worth in S3. A week's log has 600,000 objects, whose names would not fit into a
+  /// small member's heap.
+  static final int PAGE_NAMES = 1_000;
+
   private final ObjectStore store;
   private final Envelope envelope;
+  private final Executor transfers;
   private final LongAdder uploadedBytes = new LongAdder();
 
   /// Read by every thread that sends a request.
   private volatile boolean isAborted;
 
   /// A log object.
-  record LogObject(LogHeader header, List<BackupEntry> entries) {}
+  record LogObject(LogHeader header, List<BackupEntry> entries, int storedBytes) {}
+
+  /// A part of a snapshot.
+  ///
+  /// @param end the last bytes of its object
+  record Part(ByteBuffer contents, ByteBuffer end, int storedBytes) {}
 
   /// The states that a snapshot and the log behind it can restore.
   public record Range(SnapshotManifest snapshot, BackupPoint end) {}
@@ -55,6 +66,13 @@ public final class Backup implements AutoCloseable {
   /// @param keyFile null for no encryption
   /// @throws IOException if the key file cannot be used
   public Backup(ObjectStore store, @Nullable Path keyFile) throws IOException {
+    // Not virtual threads: compression and file access would hold a carrier that calls need.
+    this(store, keyFile, task -> Thread.ofPlatform().daemon().name("backup-transfer").start(task));
+  }
+
+  /// @param transfers runs the requests that may overlap
+  public Backup(ObjectStore store, @Nullable Path keyFile, Executor transfers) throws IOException {
+    this.transfers = transfers;
     this.store = store;
     this.envelope = Envelope.withKeysOf(keyFile);
   }
@@ -81,29 +99,7 @@ public final class Backup implements AutoCloseable {
     if (!damage.isEmpty() && (log.isEmpty() || !header(log.getLast()).follows(snapshot))) {
       throw damage.getFirst();
     }
-    BackupPoint end = end(snapshot, log);
-    unreachableEnd()
-        .ifPresent(
-            lost ->
-                LOGGER
-                    .atWarn()
-                    .addKeyValue("end-of-log", lost.toString())
-                    .addKeyValue("restorable", end.toString())
-                    .log("no snapshot leads to the end of the backup's log"));
-    return Optional.of(end);
-  }
-
-  /// Returns the end of the log if the newest snapshot does not lead there: a gap or a new timeline
-  /// lies between them, and the snapshot behind it is missing.
-  Optional<BackupPoint> unreachableEnd() throws IOException {
-    LogHeader head = newestHeader();
-    SnapshotManifest snapshot = newestSnapshot(_ -> {});
-    return head == null
-            || snapshot == null
-            || head.sequence() <= snapshot.sequence()
-            || head.follows(snapshot)
-        ? Optional.empty()
-        : Optional.of(head.end());
+    return Optional.of(end(snapshot, log));
   }
 
   /// Reads the log behind the newest intact manifest, and returns the last state that it leads to.
@@ -120,12 +116,17 @@ public final class Backup implements AutoCloseable {
     }
   }
 
-  /// Returns a range for each snapshot, oldest first, from the headers alone.
+  /// Returns a range for each snapshot, oldest first, from the names and a few headers.
   public List<Range> ranges(Consumer<DamagedObjectException> damage) throws IOException {
     List<Long> log = sequences(LOG, 0);
     List<Range> ranges = new ArrayList<>();
     for (SnapshotManifest snapshot : snapshots(damage)) {
-      List<Long> later = log.stream().filter(one -> one > snapshot.sequence()).toList();
+      List<Long> later = new ArrayList<>();
+      for (long sequence : log) {
+        if (sequence == snapshot.sequence() + later.size() + 1) {
+          later.add(sequence);
+        }
+      }
       try {
         ranges.add(new Range(snapshot, end(snapshot, later)));
       } catch (DamagedObjectException e) {
@@ -143,6 +144,9 @@ public final class Backup implements AutoCloseable {
     int high = log.size() - 1;
     for (int at = high; low <= high; at = (low + high) >>> 1) {
       LogHeader header = header(log.get(at));
+      if (isForeign(header, snapshot)) {
+        throw DamagedObjectException.foreign(name(LOG, header.sequence()));
+      }
       if (header.follows(snapshot)) {
         end = header.end().index() >= end.index() ? header.end() : end;
         low = at + 1;
@@ -153,15 +157,30 @@ public final class Backup implements AutoCloseable {
     return end;
   }
 
+  /// Such an object must not pass for the start of a gap, before which a restore would end.
+  private static boolean isForeign(LogHeader header, SnapshotManifest snapshot) {
+    return snapshot.timelineId() != 0
+        && header.timelineId() != snapshot.timelineId()
+        && header.end().timeline() <= snapshot.point().timeline();
+  }
+
   /// Returns the sequence numbers of the log objects above `after`, ascending.
   public List<Long> logSequences(long after) throws IOException {
     return sequences(LOG, after);
   }
 
   private List<Long> sequences(String folder, long after) throws IOException {
-    return store().list(folder, after == 0 ? "" : digits(after), Integer.MAX_VALUE).stream()
-        .filter(name -> name.matches("0[0-9]{15}"))
-        .map(Long::parseLong)
+    return sequencesIn(store().list(folder, after == 0 ? "" : digits(after), Integer.MAX_VALUE));
+  }
+
+  static List<Long> sequencesIn(List<String> names) {
+    return names.stream().filter(name -> name.matches("0[0-9]{15}")).map(Long::parseLong).toList();
+  }
+
+  /// Returns the first names in `folder` between `after` and `before`.
+  List<String> page(String folder, String after, String before) throws IOException {
+    return store().list(folder, after, PAGE_NAMES).stream()
+        .filter(name -> name.compareTo(before) < 0)
         .toList();
   }
 
@@ -174,7 +193,7 @@ public final class Backup implements AutoCloseable {
         : LogHeader.decode(sequence, envelope.open(name, 0, ByteBuffer.wrap(bytes)));
   }
 
-  private LogHeader header(long sequence) throws IOException {
+  LogHeader header(long sequence) throws IOException {
     LogHeader header = findHeader(sequence);
     if (header == null) {
       throw DamagedObjectException.missing(name(LOG, sequence));
@@ -183,7 +202,7 @@ public final class Backup implements AutoCloseable {
   }
 
   /// Returns the newest header that is intact, or null.
-  @Nullable LogHeader newestHeader() throws IOException {
+  public @Nullable LogHeader newestHeader() throws IOException {
     SnapshotManifest snapshot = newestSnapshot(_ -> {});
     LogHeader header =
         snapshot == null ? null : lastIntactHeader(sequences(LOG, snapshot.sequence() - 1));
@@ -202,15 +221,29 @@ public final class Backup implements AutoCloseable {
     return null;
   }
 
+  /// Returns the last intact header before the object `sequence`, or null.
+  @Nullable LogHeader lastIntactHeaderBelow(long sequence) throws IOException {
+    LogHeader before = lastIntactHeader(List.of(sequence - 1));
+    return before != null
+        ? before
+        : lastIntactHeader(logSequences(0).stream().filter(one -> one < sequence).toList());
+  }
+
   LogObject readLog(long sequence) throws IOException {
     String name = name(LOG, sequence);
     ByteBuffer in = read(name);
-    LogHeader header = LogHeader.decode(sequence, envelope.open(name, 0, in));
-    List<BackupEntry> entries = BackupEntry.decode(envelope.open(name, 1, in), header.firstIndex());
+    byte[] first = envelope.open(name, 0, in);
+    LogHeader header = LogHeader.decode(sequence, first);
+    byte[] second = envelope.open(name, 1, in);
+    long tag = LogHeader.entriesTag(first);
+    if (in.hasRemaining() || (tag != 0 && tag != Envelope.tag(0, in.array()))) {
+      throw DamagedObjectException.damaged(name, "its entries belong to another object");
+    }
+    List<BackupEntry> entries = BackupEntry.decode(second, header.firstIndex());
     if (header.firstIndex() + entries.size() != header.end().index() + 1) {
       throw DamagedObjectException.damaged(name, "its header names other entries than it holds");
     }
-    return new LogObject(header, entries);
+    return new LogObject(header, entries, in.limit());
   }
 
   /// Writes the log object `header.sequence()` unless it exists.
@@ -218,8 +251,8 @@ public final class Backup implements AutoCloseable {
   /// @return false if it exists
   public boolean append(LogHeader header, List<BackupEntry> entries) throws IOException {
     String name = name(LOG, header.sequence());
-    byte[] first = seal(name, 0, header.encode());
     byte[] second = seal(name, 1, BackupEntry.encode(entries));
+    byte[] first = seal(name, 0, header.encode(Envelope.tag(0, second)));
     byte[] object = Arrays.copyOf(first, first.length + second.length);
     System.arraycopy(second, 0, object, first.length, second.length);
     boolean created = store().create(name, object);
@@ -228,13 +261,15 @@ public final class Backup implements AutoCloseable {
   }
 
   /// Refuses a store that ignores `If-None-Match`, in which two writers would overwrite each other.
-  public void requireConditionalWrites() throws IOException {
-    byte[] text = {'\n'};
-    boolean isFirst = store().create("write-check", text);
-    if (isFirst && store().create("write-check", text)) {
-      throw new IOException(
-          "the object store overwrites objects in spite of If-None-Match, which a backup needs");
-    }
+  ///
+  /// @param token a random number
+  public void requireConditionalWrites(long token) throws IOException {
+    store().requireAtomicCreate(token);
+  }
+
+  /// Makes requests fail where the store would otherwise look empty, as an unmounted share does.
+  public void expectObjects() {
+    store.expectObjects();
   }
 
   /// Returns the intact manifests, oldest first.
@@ -245,6 +280,19 @@ public final class Backup implements AutoCloseable {
         found.add(manifest(sequence));
       } catch (DamagedObjectException e) {
         damage.accept(e);
+      }
+    }
+    return found;
+  }
+
+  /// Returns the intact manifests for which there is a key, oldest first.
+  List<SnapshotManifest> readableSnapshots() throws IOException {
+    List<SnapshotManifest> found = new ArrayList<>();
+    for (long sequence : snapshotSequences()) {
+      try {
+        found.add(manifest(sequence));
+      } catch (DamagedObjectException | WrongKeyException _) {
+        // No restore can begin with it.
       }
     }
     return found;
@@ -269,9 +317,59 @@ public final class Backup implements AutoCloseable {
     return sequences(SNAPSHOTS, 0);
   }
 
+  /// Reads a manifest, and checks that it is of the same timeline as the log around it.
   SnapshotManifest manifest(long sequence) throws IOException {
+    SnapshotManifest snapshot = readManifest(sequence);
+    LogHeader beside = lastIntactHeader(List.of(sequence));
+    if (beside == null) {
+      List<Long> later = sequencesIn(store().list(LOG, digits(sequence), PAGE_NAMES));
+      beside =
+          later.isEmpty() ? lastIntactHeaderBelow(sequence) : lastIntactHeader(later.subList(0, 1));
+      if (beside == null || beside.end().timeline() > snapshot.point().timeline()) {
+        return snapshot;
+      }
+    }
+    if (beside.end().timeline() != snapshot.point().timeline()
+        || (snapshot.timelineId() != 0 && snapshot.timelineId() != beside.timelineId())) {
+      throw new DamagedObjectException(
+          "objects %s and %s belong to different backups"
+              .formatted(name(SNAPSHOTS, sequence), name(LOG, beside.sequence())));
+    }
+    return snapshot.inTimeline(beside.timelineId());
+  }
+
+  SnapshotManifest readManifest(long sequence) throws IOException {
     String name = name(SNAPSHOTS, sequence);
     return SnapshotManifest.decode(sequence, envelope.open(name, 0, read(name)));
+  }
+
+  /// Lists the parts of a snapshot.
+  ///
+  /// @throws DamagedObjectException if one is missing
+  void requireParts(SnapshotManifest snapshot) throws IOException {
+    String after = digits(snapshot.sequence());
+    String before = digits(snapshot.sequence() + 1);
+    for (long found = 0; found < snapshot.contents().parts(); ) {
+      List<String> page = page(PARTS, after, before);
+      if (page.isEmpty()) {
+        throw DamagedObjectException.missing(partName(snapshot.sequence(), found));
+      }
+      for (String name : page) {
+        found += partName(snapshot.sequence(), found).equals(PARTS + "/" + name) ? 1 : 0;
+      }
+      after = page.getLast();
+    }
+  }
+
+  Part readPart(long sequence, long number) throws IOException {
+    String name = partName(sequence, number);
+    ByteBuffer in = read(name);
+    byte[] contents = envelope.open(name, 0, in);
+    if (in.hasRemaining()) {
+      throw DamagedObjectException.damaged(name, "it is longer than its header says");
+    }
+    return new Part(
+        ByteBuffer.wrap(contents), ByteBuffer.wrap(Envelope.end(in.array())), in.limit());
   }
 
   /// Returns the stream that uploads the parts of the snapshot `sequence`.
@@ -283,15 +381,21 @@ public final class Backup implements AutoCloseable {
     return envelope.seal(partName(sequence, number), 0, plain, length);
   }
 
-  void put(String name, byte[] object) throws IOException {
-    store().put(name, object);
+  /// Writes an object, and never replaces one: a share may have been mounted over the directory
+  /// since the upload began.
+  void createOnce(String name, byte[] object) throws IOException {
+    // A request that is repeated after a lost response finds its own object.
+    if (!store().create(name, object)
+        && !Arrays.equals(object, store().get(name, Integer.MAX_VALUE))) {
+      throw new IOException("cannot create object " + name + ", because another one has its name");
+    }
     uploadedBytes.add(object.length);
   }
 
   /// Makes a snapshot whose parts are all uploaded count.
   public void publish(SnapshotManifest manifest) throws IOException {
     String name = name(SNAPSHOTS, manifest.sequence());
-    put(name, seal(name, 0, manifest.encode()));
+    createOnce(name, seal(name, 0, manifest.encode()));
   }
 
   /// Writes the snapshot's bbolt file to `out`.
@@ -301,13 +405,16 @@ public final class Backup implements AutoCloseable {
       throws IOException {
     CRC32C checksum = new CRC32C();
     long bytes = 0;
-    try (Transfers<byte[]> parts = new Transfers<>(PARALLEL_PARTS)) {
+    long tag = 0;
+    try (Transfers<Part> parts = transfers(PARALLEL_PARTS)) {
       for (long next = 0; next < snapshot.contents().parts() || !parts.isEmpty(); ) {
         if (next < snapshot.contents().parts() && !parts.isFull()) {
-          String name = partName(snapshot.sequence(), next++);
-          parts.start(() -> envelope.open(name, 0, read(name)));
+          long number = next++;
+          parts.start(() -> readPart(snapshot.sequence(), number));
         } else {
-          byte[] part = parts.take();
+          Part taken = parts.take();
+          tag = Envelope.tag(tag, taken.end().array());
+          byte[] part = taken.contents().array();
           checksum.update(part);
           out.write(part);
           bytes += part.length;
@@ -316,7 +423,8 @@ public final class Backup implements AutoCloseable {
       }
     }
     if (bytes != snapshot.contents().bytes()
-        || checksum.getValue() != snapshot.contents().checksum()) {
+        || checksum.getValue() != snapshot.contents().checksum()
+        || (snapshot.contents().partsTag() != 0 && snapshot.contents().partsTag() != tag)) {
       throw DamagedObjectException.damaged(
           name(SNAPSHOTS, snapshot.sequence()), "its parts belong to another snapshot");
     }
@@ -325,6 +433,15 @@ public final class Backup implements AutoCloseable {
   /// The size of all objects that this instance has sent.
   public long uploadedBytes() {
     return uploadedBytes.sum();
+  }
+
+  <T> Transfers<T> transfers(int limit) {
+    return new Transfers<>(transfers, limit);
+  }
+
+  /// Returns `count` fields of 8 bytes. Those that an older format lacks are 0.
+  static ByteBuffer fields(byte[] bytes, int count) {
+    return ByteBuffer.wrap(Arrays.copyOf(bytes, count * Long.BYTES));
   }
 
   ObjectStore store() throws IOException {

@@ -7,9 +7,6 @@ import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.server.durable.snapshot.DemandingCommit;
 import dev.etcdj.server.membership.PeerDirectory;
-import dev.etcdj.server.statemachine.agent.AgentThreads;
-import dev.etcdj.server.statemachine.agent.FunctionAgent;
-import dev.etcdj.server.statemachine.agent.Wakeup;
 import dev.etcdj.server.statemachine.state.AlarmStore;
 import dev.etcdj.server.statemachine.state.ClusterMembership;
 import dev.etcdj.server.statemachine.state.Executor;
@@ -18,34 +15,34 @@ import dev.etcdj.server.statemachine.state.ReplicatedState;
 import dev.etcdj.server.statemachine.wire.EntryDecoder;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// Applies entries to a store that holds a snapshot, with the decoder and the [Executor] of a
 /// member. It skips configuration changes, because a restored cluster has its own members.
-final class BackupReplay implements AutoCloseable {
+public final class BackupReplay implements AutoCloseable {
   private static final int COMPACTION_BATCH = 1_000;
 
   private final Backend backend;
   private final ReplicatedState state;
   private final Executor executor;
-  private final CompletableFuture<Void> compactionFailure = new CompletableFuture<>();
-  private final AgentThreads threads = new AgentThreads(compactionFailure::completeExceptionally);
-  private BackupPoint reached;
+  private final Runnable driveBackend;
 
-  /// @param backend holds `snapshot`, and has a thread that commits
-  BackupReplay(Backend backend, SnapshotManifest snapshot) {
+  /// @param backend holds `snapshot`
+  /// @param driveBackend has the backend commit what is due, where no thread does that
+  public BackupReplay(Backend backend, SnapshotManifest snapshot, Runnable driveBackend) {
     this.backend = backend;
-    this.reached = snapshot.point();
-    Wakeup wakeup = new Wakeup();
+    this.driveBackend = driveBackend;
+    AtomicLong fastClock = new AtomicLong();
     LeaseStore leases = new LeaseStore(snapshot.minLeaseSeconds());
     long resultBytes = 0; // nobody reads the results
     KvStore.Options options =
         new KvStore.Options(
             COMPACTION_BATCH,
             0,
-            System::nanoTime,
-            wakeup,
+            // Compaction paces itself for clients. Here there are none, so each pause is over.
+            () -> fastClock.addAndGet(TimeUnit.SECONDS.toNanos(1)),
+            () -> {},
             StoreMetrics.NONE,
             Long.MAX_VALUE,
             resultBytes);
@@ -57,16 +54,13 @@ final class BackupReplay implements AutoCloseable {
             new ClusterMembership(0, 0, Integer.MAX_VALUE, new NoPeers()),
             () -> KvStore.open(backend, leases, (_, _) -> {}, options));
     this.executor = new Executor(state);
-    executor.resume(reached.index());
-    KvStore kv = state.kv();
-    threads.drive(new FunctionAgent("compaction", kv::doWork, kv::nanosUntilDue), wakeup);
+    executor.resume(snapshot.point().index());
   }
 
-  /// @param next the entry after [#reached]
-  /// @throws IOException if it has another effect here than it had in the cluster
-  void apply(BackupEntry next) throws IOException {
+  /// Applies the next entry, and returns the revision after it.
+  public long apply(BackupEntry next) throws IOException {
     if (!backend.hasRoom()) {
-      new DemandingCommit(backend, () -> {}).run();
+      commit();
     }
     Entry entry = next.entry();
     if (entry.type() == EntryType.NORMAL && !entry.data().isEmpty()) {
@@ -80,31 +74,37 @@ final class BackupReplay implements AutoCloseable {
     } else {
       executor.moveIndex(entry.index(), entry.term());
     }
-    if (next.revision() != 0 && next.revision() != state.revision()) {
-      throw new IOException(
-          "entry %d led to revision %d in the cluster and to revision %d here; the last point that can be reached is %s"
-              .formatted(entry.index(), next.revision(), state.revision(), reached));
-    }
-    reached =
-        new BackupPoint(reached.timeline(), entry.index(), state.revision(), next.timeMillis());
+    // One slice of a compaction for each entry keeps the store near the size that it had.
+    var _ = state.kv().doWork();
+    return state.revision();
   }
 
-  BackupPoint reached() {
-    return reached;
+  /// Whether the store has the history from which `other` was computed.
+  boolean canHash(StateHash other) {
+    return state.revision() >= other.revision()
+        && state.kv().compactedRevision() == other.compactRevision();
   }
 
-  /// Waits for the compactions that the entries have begun.
-  void finish() throws IOException {
-    try {
-      CompletableFuture.anyOf(state.kv().compactionIdle(), compactionFailure).join();
-    } catch (CompletionException e) {
-      throw new IOException("compaction failed: " + e.getCause(), e);
+  /// @param revision 0 for the current one
+  public StateHash hash(long revision) {
+    return StateHash.of(state.kv().hash(revision == state.revision() ? 0 : revision));
+  }
+
+  /// Completes the compactions that the entries have begun.
+  public void finish() {
+    while (!state.kv().compactionIdle().isDone()) {
+      if (!state.kv().doWork()) {
+        commit();
+      }
     }
+  }
+
+  private void commit() {
+    new DemandingCommit(backend, driveBackend).run();
   }
 
   @Override
   public void close() {
-    threads.close();
     state.kv().close();
   }
 

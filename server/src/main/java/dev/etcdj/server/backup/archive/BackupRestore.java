@@ -7,6 +7,7 @@ import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.mvcc.bbolt.BboltWriter;
+import dev.etcdj.server.backup.archive.RestorePlan.Restored;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.Folders;
@@ -31,24 +32,32 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
-/// Restores one state of a backup: it downloads a snapshot, loads it into a new store and replays
-/// the log. It restores exactly the target or fails, and then leaves nothing behind.
+/// Carries out a [RestorePlan] on disk: it downloads a snapshot, loads it into a new store and
+/// replays the log. If it fails, it leaves nothing behind.
 public final class BackupRestore {
-  private static final Logger LOG = LoggerFactory.getLogger(BackupRestore.class);
-
   /// Commits cost no sync here, and small ones need less memory.
   private static final long BATCH_BYTES = 2 << 20;
 
   private final Backup backup;
   private final RestoreTarget target;
-  private final List<DamagedObjectException> damage = new ArrayList<>();
   private BackupProgress progress = (_, _, _) -> {};
+
+  /// Decides how much the revision of a restored cluster grows.
+  @FunctionalInterface
+  public interface Bump {
+    /// Is called once, after the replay. The history is marked compacted unless it returns 0.
+    long after(BackupPoint restored) throws IOException;
+  }
+
+  /// The result of a trial restore.
+  ///
+  /// @param hash of the restored state
+  /// @param compared a hash by the cluster that the replay has reproduced; null if the backup has
+  ///     none of the replayed states
+  public record Trial(Restored restored, StateHash hash, @Nullable StateHash compared) {}
 
   public BackupRestore(Backup backup, RestoreTarget target) {
     this.backup = backup;
@@ -60,66 +69,55 @@ public final class BackupRestore {
     return this;
   }
 
-  /// As [#intoDataDir(ServerConfig, InitialCluster, long)], for the cluster that `config` lists.
-  public BackupPoint intoDataDir(ServerConfig config, long bump)
-      throws IOException, StartException {
-    return intoDataDir(config, InitialCluster.of(config), bump);
-  }
-
-  /// Makes the data directory of one member of a new cluster, which may continue the backup with a
-  /// new timeline. It is durable on return.
+  /// Makes the data directory of one member of the new cluster that `config` lists, which may
+  /// continue the backup with a new timeline. It is durable on return.
   ///
-  /// @param bump how much the revision grows, with the history marked compacted; 0: not at all
-  /// @return the state that was restored
   /// @throws StartException if the directory holds a member
-  public BackupPoint intoDataDir(ServerConfig config, InitialCluster cluster, long bump)
-      throws IOException, StartException {
+  public Restored intoDataDir(ServerConfig config, Bump bump) throws IOException, StartException {
+    InitialCluster cluster = InitialCluster.of(config);
     DataDir dir = DataDir.of(config.storage());
     dir.requireFolder();
     if (Files.exists(dir.root().resolve("member"))) {
       throw new StartException("data-dir \"%s\" holds a member".formatted(dir.root()));
     }
-    Folders.delete(dir.restoring());
-    try (RestoredDataDir restored = new RestoredDataDir(config.storage(), cluster)) {
-      DataDir parts = restored.begin();
-      BackupPoint point =
-          build(
-              parts.snap(),
-              parts.root().resolve("snapshot"),
-              backend -> RestoredDataDir.resetCluster(backend, cluster.members(), bump));
+    try (RestoredDataDir made = new RestoredDataDir(config.storage(), cluster)) {
+      DataDir parts = made.begin();
+      Restored restored;
+      try (NewStore store = new NewStore(parts.snap(), parts.root(), StateHash.NONE)) {
+        restored = store.restore();
+        store.replay().close();
+        RestoredDataDir.resetCluster(
+            store.backend(), cluster.members(), bump.after(restored.point()));
+        store.commit();
+      }
       sync(parts.db());
       LogHeader head = backup.newestHeader();
       if (head != null) {
         TimelineClaim.successor(head.timelineId()).write(parts);
       }
-      restored.finish();
-      return point;
+      made.finish();
+      return restored;
     }
   }
 
   /// Writes a file as `etcdctl snapshot save` does. It is durable on return.
-  ///
-  /// @return the state that was restored
-  public BackupPoint intoSnapshotFile(Path file) throws IOException {
+  public Restored intoSnapshotFile(Path file) throws IOException {
     if (Files.exists(file)) {
       throw new IOException(file + " exists");
     }
-    Path folder = file.toAbsolutePath().getParent();
-    if (folder == null || !Files.isDirectory(folder)) {
-      throw new IOException(folder + " is not a directory");
-    }
-    Path work = Files.createTempDirectory(folder, file.getFileName() + ".restoring");
+    Path folder = Objects.requireNonNull(file.toAbsolutePath().getParent());
+    Path work = newFolder(folder, file.getFileName() + ".restoring");
     try {
       Path made = work.resolve("restored");
-      BackupPoint point =
-          build(
-              work,
-              work.resolve("snapshot"),
-              backend -> {
-                try (ReadView view = backend.read()) {
-                  StoreSnapshot.copy(view, BboltWriter.create(made));
-                }
-              });
+      Restored restored;
+      try (NewStore store = new NewStore(work, work, StateHash.NONE)) {
+        restored = store.restore();
+        store.replay().close();
+        try (ReadView view = store.backend().read()) {
+          StoreSnapshot.copy(view, BboltWriter.create(made));
+        }
+        store.commit();
+      }
       byte[] digest;
       try (InputStream in = Files.newInputStream(made)) {
         digest = FileDigest.of(in, Files.size(made), (_, _) -> {});
@@ -129,118 +127,137 @@ public final class BackupRestore {
       sync(made);
       Files.move(made, file);
       new RealFileStore().syncDirectory(folder);
-      return point;
+      return restored;
     } finally {
       Folders.delete(work);
     }
   }
 
-  /// Builds the store in `folder`, and passes it to `last` before it commits and closes it.
+  /// Restores into a new folder in `scratch`, compares the newest hash that the cluster has
+  /// recorded, and deletes the folder.
   ///
-  /// @param download where the snapshot lies until it is loaded
-  private BackupPoint build(Path folder, Path download, Consumer<Backend> last) throws IOException {
-    SnapshotManifest snapshot = download(download);
-    Wakeup wakeup = new Wakeup();
-    BackendOptions options =
-        BackendOptions.of(System::nanoTime, wakeup).withBatchBytes(BATCH_BYTES);
-    LmdbOptions lmdb = StoreMap.forFile(download).withUnsafeNoFsync(true);
-    try (Backend backend = LmdbBackend.open(folder, lmdb, options);
-        // The next use of the backend throws what has ended a commit.
-        AgentThreads threads = new AgentThreads(_ -> {})) {
-      threads.drive(new FunctionAgent("commit", backend::doWork, backend::nanosUntilDue), wakeup);
-      try (BboltReader reader = BboltReader.open(download)) {
-        long total = snapshot.contents().bytes();
-        new StoreReplacement(
-                backend,
-                SnapshotFiles.contents(reader),
-                () -> progress.at(BackupProgress.Step.LOAD, backend.sizeBytes(), total))
-            .run();
-      }
-      Files.delete(download);
-      BackupPoint point = replay(backend, snapshot);
-      last.accept(backend);
-      new DemandingCommit(backend, () -> {}).run();
-      return point;
+  /// @throws IOException also if the hash differs
+  public Trial trial(Path scratch) throws IOException {
+    LogHeader head = backup.newestHeader();
+    StateHash expected =
+        head != null && target.allowsTimelineOf(head.end()) ? head.hash() : StateHash.NONE;
+    Path work = newFolder(scratch, "etcd-j-verify");
+    try (NewStore store = new NewStore(work, work, expected)) {
+      Restored restored = store.restore();
+      StateHash hash = store.replay().hash(0);
+      return new Trial(restored, hash, store.isCompared ? expected : null);
+    } finally {
+      Folders.delete(work);
     }
   }
 
-  /// Downloads the newest intact snapshot from which a replay can lead to the target.
-  private SnapshotManifest download(Path file) throws IOException {
-    SnapshotManifest oldest = null;
-    long timeline = 0;
-    // Older manifests are read only when needed: their key may be gone.
-    for (long sequence : backup.snapshotSequences().reversed()) {
-      SnapshotManifest snapshot;
-      try {
-        snapshot = backup.manifest(sequence);
-      } catch (DamagedObjectException e) {
-        passOver(e);
-        continue;
-      }
-      oldest = snapshot;
-      if (!target.mayStartFrom(snapshot)) {
-        continue;
-      }
-      if (timeline != 0 && snapshot.point().timeline() != timeline) {
-        break;
-      }
-      timeline = snapshot.point().timeline();
-      long total = snapshot.contents().bytes();
-      try (OutputStream out = Files.newOutputStream(file)) {
-        backup.download(
-            snapshot, out, bytes -> progress.at(BackupProgress.Step.DOWNLOAD, bytes, total));
-        return snapshot;
-      } catch (DamagedObjectException e) {
-        passOver(e);
-      }
+  private static Path newFolder(Path parent, String prefix) throws IOException {
+    if (!Files.isDirectory(parent)) {
+      throw new IOException(parent + " is not a directory");
     }
-    throw unreachable(
-        oldest == null || timeline != 0
-            ? "the backup has no intact snapshot that leads there"
-            : "no snapshot leads there; the oldest one is at " + oldest.point());
-  }
-
-  private void passOver(DamagedObjectException problem) {
-    damage.add(problem);
-    LOG.atWarn().addKeyValue("error", problem.getMessage()).log("cannot use a snapshot");
-  }
-
-  private BackupPoint replay(Backend backend, SnapshotManifest snapshot) throws IOException {
-    long total = target.unit() == RestoreTarget.Unit.REVISION ? target.value() : 0;
-    try (BackupReplay replay = new BackupReplay(backend, snapshot);
-        LogWalk walk = new LogWalk(backup, snapshot)) {
-      while (!target.isReached(walk.end())) {
-        List<BackupEntry> entries = walk.next();
-        if (entries == null) {
-          if (walk.obstacle() != null) {
-            damage.add(walk.obstacle());
-          }
-          throw unreachable("the last point that can be reached is " + walk.end());
-        }
-        for (BackupEntry entry : entries) {
-          if (target.stopsBefore(entry, replay.reached())) {
-            // Later entries may have earlier times, because members' clocks differ.
-            replay.finish();
-            return replay.reached();
-          }
-          replay.apply(entry);
-        }
-        progress.at(BackupProgress.Step.REPLAY, replay.reached().revision(), total);
-      }
-      replay.finish();
-      return replay.reached();
-    }
-  }
-
-  private IOException unreachable(String why) {
-    StringBuilder text = new StringBuilder("cannot restore " + target + ": ");
-    damage.forEach(problem -> text.append(problem.getMessage()).append("; "));
-    return new IOException(text + why);
+    return Files.createTempDirectory(parent, prefix);
   }
 
   private static void sync(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       channel.force(true);
+    }
+  }
+
+  /// The store that a restore builds.
+  private final class NewStore implements RestorePlan.Sink, AutoCloseable {
+    private final Path folder;
+    private final Path download;
+    private final StateHash expected;
+
+    // The next use of the backend throws what has ended a commit.
+    private final AgentThreads threads = new AgentThreads(_ -> {});
+    private @Nullable Backend backend;
+    private @Nullable BackupReplay replay;
+    private boolean isCompared;
+
+    /// @param work where the snapshot lies until it is loaded
+    /// @param expected is compared when the replay passes its state
+    NewStore(Path folder, Path work, StateHash expected) {
+      this.folder = folder;
+      this.download = work.resolve("snapshot");
+      this.expected = expected;
+    }
+
+    Restored restore() throws IOException {
+      Restored restored = new RestorePlan(backup, target).onProgress(progress).run(this);
+      replay().finish();
+      return restored;
+    }
+
+    @Override
+    public OutputStream download(SnapshotManifest snapshot) throws IOException {
+      return Files.newOutputStream(download);
+    }
+
+    @Override
+    public void load(SnapshotManifest snapshot) throws IOException {
+      Wakeup wakeup = new Wakeup();
+      BackendOptions options =
+          BackendOptions.of(System::nanoTime, wakeup).withBatchBytes(BATCH_BYTES);
+      LmdbOptions lmdb = StoreMap.forFile(download).withUnsafeNoFsync(true);
+      Backend store = LmdbBackend.open(folder, lmdb, options);
+      backend = store;
+      threads.drive(new FunctionAgent("commit", store::doWork, store::nanosUntilDue), wakeup);
+      try (BboltReader reader = BboltReader.open(download)) {
+        long total = snapshot.contents().bytes();
+        new StoreReplacement(
+                store,
+                SnapshotFiles.contents(reader),
+                () -> progress.at(BackupProgress.Step.LOAD, store.sizeBytes(), total))
+            .run();
+      }
+      Files.delete(download);
+      replay = new BackupReplay(store, snapshot, () -> {});
+      compareHash();
+    }
+
+    @Override
+    public long apply(BackupEntry entry) throws IOException {
+      long revision = replay().apply(entry);
+      compareHash();
+      return revision;
+    }
+
+    private void compareHash() throws IOException {
+      if (isCompared || expected.equals(StateHash.NONE) || !replay().canHash(expected)) {
+        return;
+      }
+      StateHash found = replay().hash(expected.revision());
+      isCompared = found.compactRevision() == expected.compactRevision();
+      if (isCompared && found.hash() != expected.hash()) {
+        throw new IOException(
+            "revision %d had the hash %d in the cluster, and has the hash %d when restored"
+                .formatted(expected.revision(), expected.hash(), found.hash()));
+      }
+    }
+
+    Backend backend() {
+      return Objects.requireNonNull(backend);
+    }
+
+    BackupReplay replay() {
+      return Objects.requireNonNull(replay);
+    }
+
+    void commit() {
+      new DemandingCommit(backend(), () -> {}).run();
+    }
+
+    @Override
+    public void close() {
+      if (replay != null) {
+        replay.close();
+      }
+      threads.close();
+      if (backend != null) {
+        backend.close();
+      }
     }
   }
 }

@@ -3,22 +3,23 @@ package dev.etcdj.server.backup.archive;
 import java.io.IOException;
 import java.util.List;
 
-/// Deletes the objects that only states before a given time need.
+/// Deletes the objects that only states older than the retention need.
+///
+/// Age is the time for which members have followed the backup, by their monotonic clocks. So a wall
+/// clock that jumps ahead deletes nothing, and nothing ages while the cluster is down.
 public final class BackupRetention {
-  /// A week's log has 600,000 objects, whose names would not fit into a small member's heap.
-  private static final int PAGE_NAMES = 2_000;
-
   private BackupRetention() {}
 
-  /// Keeps the newest complete snapshot from before `cutoffMillis`, and everything after it. If
-  /// there is none, it deletes nothing.
-  public static void expire(Backup backup, long cutoffMillis) throws IOException {
-    List<SnapshotManifest> snapshots = backup.snapshots(_ -> {});
-    // A clock that was once behind must not expire the snapshots before that time.
-    List<SnapshotManifest> old =
-        snapshots.stream().takeWhile(one -> one.point().timeMillis() <= cutoffMillis).toList();
-    for (SnapshotManifest base : old.reversed()) {
-      if (isComplete(backup, base)) {
+  /// Keeps the newest complete snapshot that is at least `retentionMillis` older than the newest,
+  /// and everything after it. If there is none, it deletes nothing.
+  public static void expire(Backup backup, long retentionMillis) throws IOException {
+    List<SnapshotManifest> snapshots = backup.readableSnapshots();
+    long ageMillis = 0;
+    for (int at = snapshots.size() - 2; at >= 0; at--) {
+      SnapshotManifest base = snapshots.get(at);
+      // A writer of format 1 sets the count back to 0.
+      ageMillis += Math.max(0, snapshots.get(at + 1).elapsedMillis() - base.elapsedMillis());
+      if (ageMillis >= retentionMillis && isComplete(backup, base)) {
         deleteBefore(backup, Backup.digits(base.sequence()));
         return;
       }
@@ -26,23 +27,20 @@ public final class BackupRetention {
   }
 
   private static boolean isComplete(Backup backup, SnapshotManifest snapshot) throws IOException {
-    long found = 0;
-    String after = Backup.digits(snapshot.sequence());
-    String before = Backup.digits(snapshot.sequence() + 1);
-    for (List<String> page = page(backup, Backup.PARTS, after, before);
-        !page.isEmpty();
-        page = page(backup, Backup.PARTS, page.getLast(), before)) {
-      found += page.stream().filter(name -> name.matches("[0-9]{16}-[0-9]{8}")).count();
+    try {
+      backup.requireParts(snapshot);
+      return true;
+    } catch (DamagedObjectException _) {
+      return false;
     }
-    return found == snapshot.contents().parts();
   }
 
   /// Manifests go first, so that no snapshot is listed that cannot be restored.
   private static void deleteBefore(Backup backup, String firstKept) throws IOException {
     for (String folder : List.of(Backup.SNAPSHOTS, Backup.PARTS, Backup.LOG)) {
-      for (List<String> page = page(backup, folder, "", firstKept);
+      for (List<String> page = backup.page(folder, "", firstKept);
           !page.isEmpty();
-          page = page(backup, folder, page.getLast(), firstKept)) {
+          page = backup.page(folder, page.getLast(), firstKept)) {
         for (String name : page) {
           if (name.matches("[0-9]{16}([-.].*)?")) {
             backup.store().delete(folder + "/" + name);
@@ -50,13 +48,5 @@ public final class BackupRetention {
         }
       }
     }
-  }
-
-  /// Returns the first names between `after` and `before`.
-  private static List<String> page(Backup backup, String folder, String after, String before)
-      throws IOException {
-    return backup.store().list(folder, after, PAGE_NAMES).stream()
-        .filter(name -> name.compareTo(before) < 0)
-        .toList();
   }
 }

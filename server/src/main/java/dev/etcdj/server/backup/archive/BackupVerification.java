@@ -10,12 +10,17 @@ import java.util.Set;
 /// The result of reading every object that a restore could need.
 ///
 /// @param ranges what can be restored, oldest first
-/// @param problems one line for each missing or damaged object
-public record BackupVerification(List<Backup.Range> ranges, List<String> problems) {
+/// @param isNewestRestorable whether the last range leads to the end of the log
+/// @param problems one line for each missing or damaged object, and for each gap
+public record BackupVerification(
+    List<Backup.Range> ranges, boolean isNewestRestorable, List<String> problems) {
   /// @throws IOException if the store cannot be read, or the key does not fit
   public static BackupVerification of(Backup backup, BackupProgress progress) throws IOException {
     Set<String> problems = new LinkedHashSet<>();
     List<Backup.Range> ranges = new ArrayList<>();
+    // It is read first, because a running cluster appends meanwhile.
+    LogHeader head = backup.newestHeader();
+    boolean endsInDamage = false;
     for (SnapshotManifest snapshot : backup.snapshots(e -> problems.add(e.getMessage()))) {
       long total = snapshot.contents().bytes();
       try {
@@ -40,16 +45,23 @@ public record BackupVerification(List<Backup.Range> ranges, List<String> problem
         }
         walk.damage().forEach(e -> problems.add(e.getMessage()));
         ranges.add(new Backup.Range(snapshot, walk.end()));
+        endsInDamage = walk.obstacle() != null;
       }
     }
-    backup
-        .unreachableEnd()
-        .ifPresent(
-            end ->
-                problems.add(
-                    "the log goes on to "
-                        + end
-                        + ", but the snapshot that leads there is missing or still being uploaded"));
-    return new BackupVerification(List.copyOf(ranges), List.copyOf(problems));
+    BackupPoint reached = ranges.isEmpty() ? null : ranges.getLast().end();
+    boolean isNewestRestorable =
+        reached != null
+            && (head == null
+                || reached.timeline() > head.end().timeline()
+                || (reached.timeline() == head.end().timeline()
+                    && reached.index() >= head.end().index()));
+    if (reached != null && head != null && !isNewestRestorable && problems.isEmpty()) {
+      problems.add(
+          "the log goes on to "
+              + head.end()
+              + ", but the snapshot that leads there is missing or still being uploaded");
+    }
+    return new BackupVerification(
+        List.copyOf(ranges), isNewestRestorable && !endsInDamage, List.copyOf(problems));
   }
 }

@@ -14,6 +14,10 @@ public final class DamagedObjectException extends IOException {
     return new DamagedObjectException("object " + name + " is missing");
   }
 
+  static DamagedObjectException foreign(String name) {
+    return new DamagedObjectException("object " + name + " belongs to another backup");
+  }
+
   static DamagedObjectException damaged(String name, String why) {
     return new DamagedObjectException("object " + name + " is damaged: " + why);
   }

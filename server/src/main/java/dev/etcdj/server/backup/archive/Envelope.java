@@ -10,7 +10,10 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.zip.CRC32C;
@@ -31,12 +34,14 @@ import org.jspecify.annotations.Nullable;
 /// The checksum and the tag also cover the object's name and the section's number, so an object
 /// under another name counts as damaged.
 final class Envelope {
+  /// The oldest format whose readers can use a section. Later formats have only added fields.
   static final int FORMAT = 1;
 
   private static final int MAGIC = 0x454a424b;
   private static final int HEAD_BYTES = 14;
   private static final int NONCE_BYTES = 12;
   private static final int TAG_BYTES = 16;
+  private static final int END_BYTES = TAG_BYTES + Integer.BYTES;
   private static final int CIPHER_SLICE_BYTES = 4 << 10;
   private static final int ZSTD_LEVEL = 1;
 
@@ -131,11 +136,11 @@ final class Envelope {
     }
     if (format != FORMAT) {
       throw new IOException(
-          "object %s has backup format %d; this release reads format %d"
-              .formatted(name, format, FORMAT));
+          "object %s has backup format %d; this release reads up to format %d"
+              .formatted(name, format, Backup.FORMAT));
     }
     if (encrypted == keys.isEmpty()) {
-      throw new IOException(
+      throw new WrongKeyException(
           encrypted
               ? "object " + name + " is encrypted: give --backup-encryption-key-file"
               : "object " + name + " is not encrypted, but a key was given");
@@ -167,7 +172,7 @@ final class Envelope {
         throw new IllegalStateException("every JVM has AES-GCM", e);
       }
     }
-    throw new IOException(
+    throw new WrongKeyException(
         "object " + name + " was encrypted with another key, or has been tampered with");
   }
 
@@ -182,6 +187,28 @@ final class Envelope {
       throw DamagedObjectException.damaged(name, String.valueOf(e.getMessage()));
     }
     return plain;
+  }
+
+  /// Extends `tag` by the section that ends where `object` does. The last bytes of a section are
+  // its
+  /// checksum and, if it is encrypted, its GCM tag, which nobody can match without the key.
+  ///
+  /// @param tag 0 for the first section
+  static long tag(long tag, byte[] object) {
+    MessageDigest sha256;
+    try {
+      sha256 = MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JVM has SHA-256", e);
+    }
+    sha256.update(ByteBuffer.allocate(Long.BYTES).putLong(tag).array());
+    sha256.update(object, object.length - END_BYTES, END_BYTES);
+    return ByteBuffer.wrap(sha256.digest()).getLong() | 1;
+  }
+
+  /// Returns as much of the end of `object` as [#tag] reads.
+  static byte[] end(byte[] object) {
+    return Arrays.copyOfRange(object, object.length - END_BYTES, object.length);
   }
 
   private static byte[] label(String name, int section) {

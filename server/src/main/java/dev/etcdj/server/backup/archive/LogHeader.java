@@ -2,8 +2,8 @@ package dev.etcdj.server.backup.archive;
 
 import java.nio.ByteBuffer;
 
-/// The first section of a log object: its components as u64 in their order, without `sequence`,
-/// which is the object's name.
+/// The first section of a log object. `docs/formats/backup.md` has the layout. In format 1 the
+/// components behind `fingerprint` are 0.
 ///
 /// @param sequence numbers all log objects of a backup from 1, across timelines
 /// @param timelineId random, and different for each timeline of any backup
@@ -13,6 +13,8 @@ import java.nio.ByteBuffer;
 /// @param end the state after the last entry
 /// @param replayBytes the size of all entries up to here; the difference between two objects
 ///     estimates the work of a replay
+/// @param minSnapshot a member has found a break between older snapshots and this object
+/// @param hash of a state of this timeline, at or before `end`
 public record LogHeader(
     long sequence,
     long timelineId,
@@ -21,8 +23,12 @@ public record LogHeader(
     long firstIndex,
     BackupPoint end,
     long replayBytes,
-    Fingerprint fingerprint) {
-  private static final int FIELDS = 11;
+    Fingerprint fingerprint,
+    long minSnapshot,
+    Times times,
+    StateHash hash) {
+  private static final int FORMAT_1_FIELDS = 11;
+  private static final int FIELDS = 22;
 
   /// Identifies a Raft log: a hash of its entries from `fromIndex` to the end of the object. The
   /// entry at `fromIndex` is a request, whose ID no other cluster repeats.
@@ -32,22 +38,77 @@ public record LogHeader(
     public static final Fingerprint NONE = new Fingerprint(0, 0);
   }
 
-  /// Whether the log leads from `snapshot` to the end of this object without a gap.
+  /// How far the times of the object can be trusted.
+  ///
+  /// @param elapsedMillis how long members have followed the backup, by their monotonic clocks
+  /// @param lateThrough the entries up to this index may be much older than their times
+  public record Times(long elapsedMillis, long lateThrough, ClockRun run) {
+    public static final Times UNKNOWN = new Times(0, 0, new ClockRun(0, 0, 0));
+  }
+
+  /// The start of the log objects of one timeline between which the wall clock did not jump.
+  ///
+  /// @param sequence of the first of these objects; 0 if jumps were not recorded
+  /// @param firstIndex that of this object
+  /// @param startMillis the earliest time in this object
+  public record ClockRun(long sequence, long firstIndex, long startMillis) {}
+
+  /// A header with only the components of format 1.
+  public LogHeader(
+      long sequence,
+      long timelineId,
+      long writer,
+      long runStart,
+      long firstIndex,
+      BackupPoint end,
+      long replayBytes,
+      Fingerprint fingerprint) {
+    this(
+        sequence,
+        timelineId,
+        writer,
+        runStart,
+        firstIndex,
+        end,
+        replayBytes,
+        fingerprint,
+        0,
+        Times.UNKNOWN,
+        StateHash.NONE);
+  }
+
+  /// Whether the writers have left no gap between `snapshot` and the end of this object.
   public boolean follows(SnapshotManifest snapshot) {
     return end.timeline() == snapshot.point().timeline()
+        && (snapshot.timelineId() == 0 || snapshot.timelineId() == timelineId)
         && runStart <= snapshot.point().index() + 1;
   }
 
-  byte[] encode() {
+  public boolean hasEntries() {
+    return firstIndex <= end.index();
+  }
+
+  /// Whether the log begins again with this object, after a gap or in a new timeline.
+  public boolean isRestart() {
+    return runStart == firstIndex && !hasEntries();
+  }
+
+  /// @param entriesTag binds the object's entries to this header
+  byte[] encode(long entriesTag) {
     ByteBuffer out = ByteBuffer.allocate(FIELDS * Long.BYTES);
     out.putLong(timelineId).putLong(writer).putLong(runStart).putLong(firstIndex);
     out.putLong(end.timeline()).putLong(end.index()).putLong(end.revision());
     out.putLong(end.timeMillis()).putLong(replayBytes);
-    return out.putLong(fingerprint.fromIndex).putLong(fingerprint.hash).array();
+    out.putLong(fingerprint.fromIndex).putLong(fingerprint.hash);
+    out.putLong(Backup.FORMAT).putLong(entriesTag).putLong(minSnapshot);
+    out.putLong(times.elapsedMillis).putLong(times.lateThrough);
+    out.putLong(times.run.sequence).putLong(times.run.firstIndex).putLong(times.run.startMillis);
+    out.putLong(hash.revision()).putLong(hash.compactRevision()).putLong(hash.hash());
+    return out.array();
   }
 
   static LogHeader decode(long sequence, byte[] bytes) {
-    ByteBuffer in = ByteBuffer.wrap(bytes);
+    ByteBuffer in = Backup.fields(bytes, FIELDS);
     return new LogHeader(
         sequence,
         in.getLong(),
@@ -56,6 +117,15 @@ public record LogHeader(
         in.getLong(),
         new BackupPoint(in.getLong(), in.getLong(), in.getLong(), in.getLong()),
         in.getLong(),
-        new Fingerprint(in.getLong(), in.getLong()));
+        new Fingerprint(in.getLong(), in.getLong()),
+        in.position((FORMAT_1_FIELDS + 2) * Long.BYTES).getLong(),
+        new Times(
+            in.getLong(), in.getLong(), new ClockRun(in.getLong(), in.getLong(), in.getLong())),
+        new StateHash(in.getLong(), in.getLong(), in.getLong()));
+  }
+
+  /// Returns 0 for format 1.
+  static long entriesTag(byte[] bytes) {
+    return Backup.fields(bytes, FIELDS).getLong((FORMAT_1_FIELDS + 1) * Long.BYTES);
   }
 }

@@ -12,10 +12,12 @@ final class LogWalk implements AutoCloseable {
 
   private final Backup backup;
   private final long lastSequence;
-  private final Transfers<Backup.LogObject> reads = new Transfers<>(PARALLEL_OBJECTS);
+  private final Transfers<Backup.LogObject> reads;
   private final List<DamagedObjectException> damage = new ArrayList<>();
   private long nextSequence;
+  private long timelineId;
   private BackupPoint end;
+  private @Nullable LogHeader header;
 
   /// The first damaged object behind `end`.
   private @Nullable DamagedObjectException obstacle;
@@ -24,7 +26,9 @@ final class LogWalk implements AutoCloseable {
     this.backup = backup;
     List<Long> log = backup.logSequences(snapshot.sequence());
     this.lastSequence = log.isEmpty() ? 0 : log.getLast();
+    this.reads = backup.transfers(PARALLEL_OBJECTS);
     this.nextSequence = snapshot.sequence() + 1;
+    this.timelineId = snapshot.timelineId();
     this.end = snapshot.point();
   }
 
@@ -41,28 +45,69 @@ final class LogWalk implements AutoCloseable {
       try {
         return accept(reads.take());
       } catch (DamagedObjectException e) {
-        damage.add(e);
-        obstacle = obstacle == null ? e : obstacle;
+        found(e);
       }
     }
   }
 
+  private void found(DamagedObjectException problem) {
+    damage.add(problem);
+    obstacle = obstacle == null ? problem : obstacle;
+  }
+
   private @Nullable List<BackupEntry> accept(Backup.LogObject object) {
-    LogHeader header = object.header();
-    long known = end.index();
-    if (header.end().timeline() != end.timeline() || header.firstIndex() > known + 1) {
+    LogHeader next = object.header();
+    DamagedObjectException problem = joinProblem(end, timelineId, next);
+    if (problem != null) {
+      if (obstacle == null && !isPlannedGap(next)) {
+        found(problem);
+      }
       return null;
     }
+    long known = end.index();
     obstacle = null;
-    if (header.end().index() >= known) {
-      end = header.end();
+    header = next;
+    timelineId = next.timelineId();
+    if (next.end().index() >= known) {
+      end = next.end();
     }
     return object.entries().stream().filter(entry -> entry.index() > known).toList();
+  }
+
+  /// Whether the writer knew that `next` does not join on, so that a snapshot follows it.
+  private boolean isPlannedGap(LogHeader next) {
+    return next.isRestart()
+        && (next.timelineId() == timelineId
+            || timelineId == 0
+            || next.end().timeline() > end.timeline());
+  }
+
+  /// Returns why a replay that has come to `end` cannot go on with `next`, or null if it can.
+  ///
+  /// @param timelineId 0 if unknown
+  static @Nullable DamagedObjectException joinProblem(
+      BackupPoint end, long timelineId, LogHeader next) {
+    String name = Backup.name(Backup.LOG, next.sequence());
+    if (next.end().timeline() != end.timeline()
+        || (timelineId != 0 && next.timelineId() != timelineId)) {
+      return DamagedObjectException.foreign(name);
+    }
+    if (next.firstIndex() > end.index() + 1) {
+      return new DamagedObjectException(
+          "the log has a gap: entries %d to %d are missing before object %s"
+              .formatted(end.index() + 1, next.firstIndex() - 1, name));
+    }
+    return null;
   }
 
   /// The state after all entries that were returned.
   BackupPoint end() {
     return end;
+  }
+
+  /// The header of the entries that were returned last; null before the first.
+  @Nullable LogHeader header() {
+    return header;
   }
 
   /// The object at which the walk has ended, or null if no damage ended it.

@@ -2,6 +2,8 @@ package dev.etcdj.server.backup.archive;
 
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.zip.CRC32C;
 
 /// Cuts a snapshot into parts and uploads them. It holds one part and the compressed parts in
@@ -12,17 +14,20 @@ public final class PartUpload extends OutputStream {
 
   private final Backup backup;
   private final long sequence;
-  private final Transfers<String> transfers = new Transfers<>(PARALLEL_PARTS);
+  private final Transfers<String> transfers;
   private final CRC32C checksum = new CRC32C();
+  private final Queue<String> created = new ConcurrentLinkedQueue<>();
   private final byte[] part;
   private int filled;
   private long parts;
   private long bytes;
+  private long tag;
   private boolean isFinished;
 
   PartUpload(Backup backup, long sequence, int partBytes) {
     this.backup = backup;
     this.sequence = sequence;
+    this.transfers = backup.transfers(PARALLEL_PARTS);
     this.part = new byte[partBytes];
   }
 
@@ -47,13 +52,15 @@ public final class PartUpload extends OutputStream {
   private void send() throws IOException {
     checksum.update(part, 0, filled);
     byte[] object = backup.sealPart(sequence, parts, part, filled);
+    tag = Envelope.tag(tag, object);
     if (transfers.isFull()) {
       transfers.take();
     }
     String name = Backup.partName(sequence, parts++);
     transfers.start(
         () -> {
-          backup.put(name, object);
+          backup.createOnce(name, object);
+          created.add(name);
           return name;
         });
     bytes += filled;
@@ -69,15 +76,18 @@ public final class PartUpload extends OutputStream {
       transfers.take();
     }
     isFinished = true;
-    return new SnapshotManifest.Contents(bytes, parts, checksum.getValue());
+    return new SnapshotManifest.Contents(bytes, parts, checksum.getValue(), tag);
   }
 
-  /// Deletes the parts unless [#finish] has returned. Retention removes those that remain.
+  /// Deletes the parts that it has created, unless [#finish] has returned. Retention removes those
+  // that remain.
   @Override
   public void close() throws IOException {
     transfers.close();
-    for (long number = 0; !isFinished && number < parts; number++) {
-      backup.store().delete(Backup.partName(sequence, number));
+    if (!isFinished) {
+      for (String name : created) {
+        backup.store().delete(name);
+      }
     }
   }
 }

@@ -34,7 +34,10 @@ public record TimelineClaim(Kind kind, long timelineId) {
   /// A file that is absent or damaged claims nothing.
   public static TimelineClaim read(DataDir dir) throws IOException {
     byte[] bytes = new DirectoryStore(dir.snap()).get(FILE, 64);
-    String line = bytes == null ? "" : new String(bytes, StandardCharsets.US_ASCII).strip();
+    return parse(bytes == null ? "" : new String(bytes, StandardCharsets.US_ASCII).strip());
+  }
+
+  static TimelineClaim parse(String line) {
     if (!line.matches("(owner|successor) [0-9a-f]{16}")) {
       return NONE;
     }
@@ -44,13 +47,15 @@ public record TimelineClaim(Kind kind, long timelineId) {
 
   /// The file is durable on return.
   public void write(DataDir dir) throws IOException {
+    new DirectoryStore(dir.snap()).put(FILE, (line() + "\n").getBytes(StandardCharsets.US_ASCII));
+  }
+
+  String line() {
     String id = HexFormat.of().toHexDigits(timelineId);
-    String line =
-        switch (kind) {
-          case NONE -> "none\n";
-          case OWNER -> "owner " + id + "\n";
-          case SUCCESSOR -> "successor " + id + "\n";
-        };
-    new DirectoryStore(dir.snap()).put(FILE, line.getBytes(StandardCharsets.US_ASCII));
+    return switch (kind) {
+      case NONE -> "none";
+      case OWNER -> "owner " + id;
+      case SUCCESSOR -> "successor " + id;
+    };
   }
 }

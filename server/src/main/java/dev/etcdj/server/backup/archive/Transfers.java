@@ -6,15 +6,18 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
 
 /// Runs a few requests to the object store at once, and returns their results in order. For one
 /// thread, which takes a result before it starts more than the limit.
 final class Transfers<T> implements AutoCloseable {
+  private final Executor executor;
   private final int limit;
   private final Queue<FutureTask<T>> running = new ArrayDeque<>();
 
-  Transfers(int limit) {
+  Transfers(Executor executor, int limit) {
+    this.executor = executor;
     this.limit = limit;
   }
 
@@ -29,8 +32,7 @@ final class Transfers<T> implements AutoCloseable {
   void start(Callable<T> request) {
     FutureTask<T> task = new FutureTask<>(request);
     running.add(task);
-    // Not a virtual thread: compression and file access would hold a carrier that calls need.
-    Thread.ofPlatform().daemon().name("backup-transfer").start(task);
+    executor.execute(task);
   }
 
   /// Waits for the oldest request.

@@ -1,13 +1,18 @@
 /// Reads, writes and restores the objects of a continuous backup (ADR 29).
 ///
-/// Read in this order: `Envelope`, [LogHeader], [SnapshotManifest], [Backup]. A
-/// restore is [BackupRestore] and `BackupReplay`. The package `backup.upload` decides what is
-/// uploaded, and by which member.
+/// | topic                  | read in this order                                                 |
+/// |------------------------|--------------------------------------------------------------------|
+/// | the objects            | `Envelope`, [LogHeader], [SnapshotManifest], [Backup]              |
+/// | a restore              | [RestorePlan], `TimeCut`, `LogWalk`, [BackupReplay], [BackupRestore]
+// |
+/// | a restore by auto-join | [FoundingRestore], [BackupRevisions]                               |
+/// | checks and expiry      | [ChainCheck], [BackupVerification], [BackupRetention]              |
+/// | the data directory     | [TimelineClaim], [ClaimFiles]                                      |
 ///
 /// Every call may block on the object store, so no agent makes one.
 ///
-/// Invariants: a log object is never overwritten; a manifest is written after its parts and deleted
-/// before them.
+/// Invariants: no object is overwritten; a manifest is written after its parts and deleted before
+/// them.
 @NullMarked
 package dev.etcdj.server.backup.archive;
 

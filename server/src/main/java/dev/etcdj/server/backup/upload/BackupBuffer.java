@@ -16,39 +16,64 @@ import org.jspecify.annotations.Nullable;
 /// The applied entries that the backup may still lack. Every member keeps them, so that any member
 /// can continue the backup. At the limit the oldest entries are dropped, and the backup then needs
 /// a new snapshot. Thread-safe.
-public final class BackupBuffer {
+///
+/// It also divides the backup's memory. In 64ths, the entries get 32, the upload of a log object
+// 10,
+/// that of a snapshot 15, and the object that a check reads 6.
+final class BackupBuffer {
   /// The objects that hold an entry.
-  private static final int OVERHEAD_BYTES = 100;
+  private static final int OVERHEAD_BYTES = 160;
 
   private static final int MAX_OBJECT_BYTES = 4 << 20;
 
+  private static final long MAX_ENTRY_BYTES = 128L << 20;
+
+  private final long memoryBytes;
   private final long maxBytes;
 
   /// Invariant: contiguous by index.
   @GuardedBy("this")
-  private final ArrayDeque<BackupEntry> entries = new ArrayDeque<>();
+  private final ArrayDeque<Applied> entries = new ArrayDeque<>();
 
   @GuardedBy("this")
   private long bytes;
 
-  public BackupBuffer(long maxBytes) {
-    this.maxBytes = maxBytes;
+  /// An entry, and when this member applied it.
+  ///
+  /// @param isLate whether the cluster may have committed it long before
+  record Applied(BackupEntry entry, BackupClock.Reading at, boolean isLate) {
+    long index() {
+      return entry.index();
+    }
+
+    int bytes() {
+      return entry.bytes();
+    }
+
+    long timeMillis() {
+      return entry.timeMillis();
+    }
+  }
+
+  BackupBuffer(long memoryBytes) {
+    this.memoryBytes = memoryBytes;
+    this.maxBytes = Math.min(memoryBytes / 2, MAX_ENTRY_BYTES);
   }
 
   /// The limit of the entries in one log object. An upload holds about five copies of them.
   int logObjectBytes() {
-    return Math.clamp(maxBytes / 8, 1, MAX_OBJECT_BYTES);
+    return Math.clamp(memoryBytes / 32, 1, MAX_OBJECT_BYTES);
   }
 
   /// The size of a snapshot's parts. An upload holds up to fifteen copies of one: three parts are
   /// in flight, and the HTTP client buffers each again.
-  public int partBytes() {
-    return Math.clamp(maxBytes / 20, 1, MAX_OBJECT_BYTES);
+  int partBytes() {
+    return Math.clamp(memoryBytes / 64, 1, MAX_OBJECT_BYTES);
   }
 
   /// Adds an entry that was applied. It ignores one that it has had.
-  public synchronized void add(BackupEntry next) {
-    BackupEntry last = entries.peekLast();
+  synchronized void add(Applied next) {
+    Applied last = entries.peekLast();
     if (last != null && next.index() <= last.index()) {
       return;
     }
@@ -77,7 +102,7 @@ public final class BackupBuffer {
   }
 
   /// The memory that the entries take.
-  public synchronized long bytes() {
+  synchronized long bytes() {
     return bytes;
   }
 
@@ -86,12 +111,17 @@ public final class BackupBuffer {
     return entries.size() > 1 && bytes > maxBytes / 4;
   }
 
+  /// 0 if there are no entries.
+  synchronized long lastIndex() {
+    return entries.isEmpty() ? 0 : entries.getLast().index();
+  }
+
   synchronized Window window() {
     return new Window(new ArrayList<>(entries));
   }
 
   /// The entries at one moment.
-  record Window(List<BackupEntry> entries) {
+  record Window(List<Applied> entries) {
     /// 0 if there are no entries.
     long lastIndex() {
       return entries.isEmpty() ? 0 : entries.getLast().index();
@@ -102,19 +132,25 @@ public final class BackupBuffer {
     }
 
     BackupEntry get(long index) {
+      return applied(index).entry();
+    }
+
+    Applied applied(long index) {
       return entries.get((int) (index - entries.getFirst().index()));
     }
 
     /// Returns the entries behind `index` that fit into `maxBytes`, and at least one if any exists.
-    List<BackupEntry> after(long index, long maxBytes) {
-      List<BackupEntry> taken = new ArrayList<>();
+    /// They end where the wall clock has jumped.
+    List<Applied> after(long index, long maxBytes) {
+      List<Applied> taken = new ArrayList<>();
       long bytes = 0;
       for (long next = index + 1; has(next); next++) {
         bytes += get(next).bytes();
-        if (bytes > maxBytes && !taken.isEmpty()) {
+        if (!taken.isEmpty()
+            && (bytes > maxBytes || applied(next).at().jumps() != taken.getFirst().at().jumps())) {
           break;
         }
-        taken.add(get(next));
+        taken.add(applied(next));
       }
       return taken;
     }

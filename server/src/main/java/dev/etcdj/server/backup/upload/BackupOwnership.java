@@ -2,17 +2,20 @@ package dev.etcdj.server.backup.upload;
 
 import dev.etcdj.server.backup.archive.LogHeader;
 import dev.etcdj.server.backup.archive.TimelineClaim;
+import dev.etcdj.server.durable.RecoveryRevision;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether this member's cluster may write behind the newest log object. The cluster ID
 /// cannot tell, because a cluster that is restored or created again may have the same.
 ///
-/// The fingerprint of the log decides where this member has the entries. Elsewhere the claim in the
-/// data directory does. For the thread `backup`.
+/// The fingerprint of the log decides where this member has the entries. Elsewhere the claims in
+/// the data directory do. For the thread `backup`.
 final class BackupOwnership {
-  /// How long a timeline must have had no upload before a restored cluster may end it.
-  static final long SILENCE_MILLIS = 15_000;
+  /// Older claims are forgotten. Each mistyped URL and each restore adds one.
+  private static final int MAX_CLAIMS = 32;
 
   /// What this member may do.
   enum Verdict {
@@ -21,28 +24,28 @@ final class BackupOwnership {
     /// The timeline is this cluster's, but the entries that join on are gone.
     CONTINUE_WITH_GAP,
     BEGIN_TIMELINE,
-    /// This member is behind, or the last timeline is not silent yet.
-    WAIT,
+    /// This member has not yet applied the entries that the backup has.
+    CATCH_UP,
+    /// This cluster begins the next timeline when the last one is silent.
+    AWAIT_SILENCE,
     /// The backup is another cluster's.
     REFUSE
   }
 
   private final BackupSource member;
-  private TimelineClaim claim;
 
-  /// The first object that this member has seen of the timeline that it may succeed; 0 if none.
-  private long predecessorSequence;
+  /// Newest first, one for each timeline; null until they are read.
+  private @Nullable List<TimelineClaim> claims;
 
-  BackupOwnership(BackupSource member, TimelineClaim claim) {
+  /// The first object that this member has seen of the timeline that it may succeed.
+  private @Nullable LogHeader predecessor;
+
+  BackupOwnership(BackupSource member) {
     this.member = member;
-    this.claim = claim;
   }
 
-  /// @param head null if the backup is empty
-  /// @param hasSnapshot whether anything can be restored from the backup
-  Verdict judge(
-      @Nullable LogHeader head, boolean hasSnapshot, BackupBuffer.Window log, long nowMillis)
-      throws IOException {
+  Verdict judge(BackupHead known, BackupBuffer.Window log) throws IOException {
+    LogHeader head = known.header();
     if (head == null) {
       return Verdict.BEGIN_TIMELINE;
     }
@@ -50,33 +53,39 @@ final class BackupOwnership {
     TimelineClaim owner = TimelineClaim.owner(head.timelineId());
     TimelineClaim successor = TimelineClaim.successor(head.timelineId());
     Boolean matches = log.matches(head.fingerprint(), end);
-    if (Boolean.TRUE.equals(matches)) {
+    // An entry adds at most one revision, so only a recovery explains many more.
+    boolean isBumped =
+        RecoveryRevision.isLater(
+            log.get(log.lastIndex()).revision(),
+            head.end().revision() + Math.max(0, log.lastIndex() - end));
+    if (Boolean.TRUE.equals(matches) && !isBumped) {
       change(owner);
       return Verdict.CONTINUE;
     }
-    boolean isAhead = end > log.lastIndex();
-    if (claim.equals(owner)) {
-      if (matches == null && !isAhead) {
-        return Verdict.CONTINUE_WITH_GAP;
+    if (claims().contains(owner)) {
+      if (matches == null && !isBumped) {
+        if (end <= log.lastIndex()) {
+          change(owner);
+          return Verdict.CONTINUE_WITH_GAP;
+        }
+        if (!(member.view().isLeader() && member.endsBefore(end))) {
+          return Verdict.CATCH_UP;
+        }
       }
-      if (matches == null && !(member.view().isLeader() && member.endsBefore(end))) {
-        return Verdict.WAIT;
-      }
-      // The logs have forked: by --force-new-cluster, or on a copy of the data directories.
+      // The logs have forked: by a recovery of the quorum, or on a copy of the data directories.
       change(successor);
     }
-    boolean isSilent = nowMillis - head.end().timeMillis() > SILENCE_MILLIS;
-    if (claim.equals(successor)) {
-      if (predecessorSequence == 0) {
-        predecessorSequence = head.sequence();
+    if (claims().contains(successor)) {
+      if (predecessor == null || predecessor.timelineId() != head.timelineId()) {
+        predecessor = head;
       }
-      if (head.sequence() == predecessorSequence) {
-        return isSilent ? Verdict.BEGIN_TIMELINE : Verdict.WAIT;
+      if (head.sequence() <= predecessor.sequence()) {
+        return known.isSilent() ? Verdict.BEGIN_TIMELINE : Verdict.AWAIT_SILENCE;
       }
       // The other cluster is alive. This one must not take its backup when it next pauses.
-      change(TimelineClaim.NONE);
+      save(without(head.timelineId()));
     }
-    return !hasSnapshot && isSilent ? Verdict.BEGIN_TIMELINE : Verdict.REFUSE;
+    return known.snapshot() == null && known.isSilent() ? Verdict.BEGIN_TIMELINE : Verdict.REFUSE;
   }
 
   /// This member has written `header`.
@@ -84,11 +93,38 @@ final class BackupOwnership {
     change(TimelineClaim.owner(header.timelineId()));
   }
 
-  private void change(TimelineClaim next) throws IOException {
-    if (!next.equals(claim)) {
-      claim = next;
-      predecessorSequence = 0;
-      member.save(next);
+  /// The operator wants this cluster to begin the timeline after that of `head`.
+  void claim(LogHeader head) throws IOException {
+    change(TimelineClaim.successor(head.timelineId()));
+  }
+
+  private List<TimelineClaim> claims() throws IOException {
+    if (claims == null) {
+      claims = member.claims();
     }
+    return claims;
+  }
+
+  private void change(TimelineClaim next) throws IOException {
+    if (claims().isEmpty() || !claims().getFirst().equals(next)) {
+      List<TimelineClaim> changed = without(next.timelineId());
+      changed.addFirst(next);
+      save(changed);
+    }
+  }
+
+  private List<TimelineClaim> without(long timelineId) throws IOException {
+    return new ArrayList<>(
+        claims().stream()
+            .filter(claim -> claim.timelineId() != timelineId)
+            .limit(MAX_CLAIMS - 1)
+            .toList());
+  }
+
+  private void save(List<TimelineClaim> changed) throws IOException {
+    // A full data disk must not stop the backup, so the claims count even if the write fails.
+    claims = List.copyOf(changed);
+    predecessor = null;
+    member.save(claims);
   }
 }

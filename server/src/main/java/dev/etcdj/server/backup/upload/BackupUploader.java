@@ -1,17 +1,20 @@
 package dev.etcdj.server.backup.upload;
 
+import dev.etcdj.raft.log.Entry;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupEntry;
-import dev.etcdj.server.backup.archive.BackupPoint;
-import dev.etcdj.server.backup.archive.DamagedObjectException;
+import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.backup.archive.LogHeader;
 import dev.etcdj.server.backup.archive.SnapshotManifest;
-import dev.etcdj.server.backup.archive.TimelineClaim;
+import dev.etcdj.server.backup.upload.BackupBuffer.Applied;
+import dev.etcdj.server.backup.upload.BackupClock.Reading;
 import dev.etcdj.server.backup.upload.BackupOwnership.Verdict;
-import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.backup.upload.NextObject.Upload;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -22,138 +25,288 @@ import org.slf4j.LoggerFactory;
 ///
 /// The leader uploads. Another member does so when the backup has stalled: the leader may be etcd's
 /// or cut off from the store. Members need not agree on that, because only one of them can create
-/// the next object. One thread calls [#step]; the getters are for any thread.
+/// the next object. One thread calls [#step]; the other methods are for any thread.
 public final class BackupUploader {
   private static final Logger LOG = LoggerFactory.getLogger(BackupUploader.class);
 
-  /// An idle cluster writes an empty object this often, which shows that it is alive.
-  static final long HEARTBEAT_NANOS = TimeUnit.SECONDS.toNanos(5);
+  /// How often [#tick] is called.
+  public static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /// A follower takes over when an object is overdue for this long.
   static final long TAKEOVER_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /// What this member knows of the objects is listed again after this time. It is less than the
-  /// shortest retention.
-  private static final long RELIST_NANOS = TimeUnit.SECONDS.toNanos(30);
-
-  private static final int MAX_PROBES = 8;
+  /// A follower that is behind cannot recognize its own cluster's log for about this long.
+  private static final long DOUBT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /// After this many collisions in a row a member waits for the interval before it tries again.
   private static final int MAX_COLLISIONS = 4;
 
-  /// What an entry adds to a replay besides its size.
-  private static final long REPLAY_BYTES_PER_ENTRY = 256;
-
   private final Backup backup;
   private final BackupSource member;
+  private final LongSupplier random;
   private final BackupBuffer buffer;
-  private final BackupSnapshots snapshots;
+  private final BackupClock clock;
+  private final BackupHead known;
   private final BackupOwnership ownership;
-  private final Seams seams;
+  private final BackupReport report;
+  private final BackupSnapshots snapshots;
+  private final ChainMonitor monitor;
+  private final BackupRequest snapshotRequest = new BackupRequest("snapshot");
+  private final BackupRequest claimRequest = new BackupRequest("claim");
 
-  /// The newest intact header; null if there is none.
-  private @Nullable LogHeader head;
+  /// Of the last step; null before the first.
+  private @Nullable Verdict verdict;
 
-  /// The newest log object. It is above that of `head` if the objects between are damaged.
-  private long lastSequence;
+  /// When `verdict` last changed, and the newest log object then.
+  private long verdictNanos;
 
-  private @Nullable SnapshotManifest snapshot;
-  private boolean mustList = true;
+  private long verdictSequence;
 
-  /// Whether the last step found this cluster's log in `head`.
-  private boolean isInStep;
+  /// The last object that this member has written, without its entries.
+  private @Nullable Upload written;
 
-  /// Objects that others have created first since this member last wrote one.
+  /// Whether this member wrote the newest log object, as far as it knows.
+  private boolean isUploader;
+
+  /// This member has found a break, and the log does not say so yet.
+  private boolean isBroken;
+
+  /// Creations that have failed since this member last wrote an object.
   private int collisions;
 
-  private boolean isStoreChecked;
-  private long listedNanos;
+  /// The object of the last collision, and how many there were for it.
+  private long collidedSequence;
 
-  /// When this member first saw `head`.
-  private long headNanos;
+  private int collisionsAtSequence;
+
+  /// This member has just written an object, and has entries that did not fit into it.
+  private boolean isContinuing;
+
+  private boolean isStoreChecked;
+  private boolean isRevisionReserved;
+  private boolean awaitsSnapshot;
+  private boolean isSnapshotForRequest;
+  private boolean isClaimMade;
 
   /// When the backup last had all entries of this member.
   private long caughtUpNanos;
 
-  // Read by scrapes.
-  private volatile boolean isUploader;
-  private volatile boolean isRefused;
-  private volatile long restorableMillis;
+  /// When the last step began.
+  private long stepNanos;
 
   /// @param random draws the IDs of timelines
-  public record Seams(LongSupplier nanoClock, InstantSource wallClock, LongSupplier random) {}
+  /// @param tasks runs snapshots, expiry and checks, each beside the steps and the other tasks
+  public record Seams(
+      LongSupplier nanoClock, InstantSource wallClock, LongSupplier random, Executor tasks) {}
 
-  /// @param claim as read from the data directory
+  /// @param memoryBytes limit of the buffered entries and of all copies that uploads make
   public BackupUploader(
-      Backup backup,
-      BackupSource member,
-      BackupBuffer buffer,
-      BackupSnapshots snapshots,
-      TimelineClaim claim,
-      Seams seams) {
+      Backup backup, BackupSource member, long memoryBytes, long retentionNanos, Seams seams) {
     this.backup = backup;
     this.member = member;
-    this.buffer = buffer;
-    this.snapshots = snapshots;
-    this.ownership = new BackupOwnership(member, claim);
-    this.seams = seams;
-    this.restorableMillis = seams.wallClock().millis();
-    this.headNanos = now();
-    this.caughtUpNanos = headNanos;
+    this.random = seams.random();
+    this.buffer = new BackupBuffer(memoryBytes);
+    this.clock = new BackupClock(member, seams.nanoClock(), seams.wallClock());
+    this.known = new BackupHead(backup, seams.nanoClock());
+    this.ownership = new BackupOwnership(member);
+    this.report = new BackupReport(seams.nanoClock());
+    this.snapshots =
+        new BackupSnapshots(backup, member, retentionNanos, buffer.partBytes(), seams, report);
+    this.monitor = new ChainMonitor(backup, member, buffer, seams, report);
+    this.caughtUpNanos = clock.nanos();
+    this.stepNanos = caughtUpNanos;
   }
 
-  /// Reads what others have uploaded, and uploads at most one log object.
+  /// Buffers an entry that the member has just applied.
+  public void applied(Entry entry, long revision) {
+    add(entry, revision, clock.isLate(entry));
+  }
+
+  /// Buffers an entry that the member applied before it restarted.
+  ///
+  /// @param revision 0 if unknown
+  public void recovered(Entry entry, long revision) {
+    add(entry, revision, true);
+  }
+
+  private void add(Entry entry, long revision, boolean isLate) {
+    Reading now = clock.read();
+    buffer.add(new Applied(new BackupEntry(entry, revision, now.millis()), now, isLate));
+  }
+
+  /// Watches the clocks and the leader. Call it every [#TICK_NANOS], also while a step blocks.
+  public void tick() {
+    clock.tick();
+  }
+
+  /// Reads what others have uploaded, and uploads at most one log object. It logs and counts the
+  /// failure that it throws.
   ///
   /// @param flush uploads the buffered entries whichever member's turn it is
   /// @return whether the next step should follow at once
   public boolean step(boolean flush) throws IOException {
+    long began = clock.nanos();
     try {
-      return attempt(flush);
-    } catch (IOException | RuntimeException e) {
-      mustList = true;
+      boolean isUrgent = attempt(flush);
+      conclude(flush);
+      return isUrgent;
+    } catch (IOException | RuntimeException | LinkageError e) {
+      known.forget();
+      report.stepFailed(e);
+      endRequests(BackupReport.text(e));
       throw e;
+    } finally {
+      stepNanos = began;
+      report.observe(isUploader, known.snapshot());
     }
   }
 
   private boolean attempt(boolean flush) throws IOException {
-    refresh();
-    // The time is read first: an object with all entries of the window is complete up to then.
-    long nowMillis = seams.wallClock().millis();
+    if (!isStoreChecked) {
+      // Every member does it at its start, because it would delay a takeover.
+      backup.requireConditionalWrites(random.getAsLong());
+      isStoreChecked = true;
+    }
+    boolean hasListed = refresh();
+    if (!hasListed && plan(flush) == null) {
+      isContinuing = false;
+      return false;
+    }
+    if (!hasListed && !(isUploader && isContinuing)) {
+      known.confirm(isUploader);
+    }
+    // The entries are taken after the last read, so that the object has all that it can.
+    Upload upload = plan(flush);
+    isContinuing = false;
+    return upload != null && append(upload);
+  }
+
+  /// Brings `known` up to date, with no request if nothing can have changed.
+  ///
+  /// @return whether it has listed the objects
+  private boolean refresh() throws IOException {
+    ChainMonitor.Break found = monitor.takeBreak();
+    if (found != null
+        || (claimRequest.isOpen() && !isClaimMade)
+        || (awaitsSnapshot && !snapshots.isUploading())) {
+      awaitsSnapshot = snapshots.isUploading();
+      known.forget();
+    }
+    boolean hasListed = known.listIfDue();
+    if (found != null) {
+      SnapshotManifest newest = known.snapshot();
+      if (newest == null || newest.sequence() <= found.snapshot().sequence()) {
+        isBroken = true;
+        report.broken(found.reason());
+      }
+    }
+    if (!hasListed && !isUploader && !isQuiet()) {
+      known.probe();
+    }
+    if (!hasListed && !known.isRestorable() && !isQuiet() && !snapshots.isUploading()) {
+      known.readSnapshot();
+    }
+    return hasListed;
+  }
+
+  /// Whether this member has no reason to expect a new object.
+  private boolean isQuiet() {
+    LogHeader head = known.header();
+    if (verdict == Verdict.REFUSE) {
+      return clock.nanos() - verdictNanos > DOUBT_NANOS
+          && known.unreadNanos() < BackupHead.HEARTBEAT_NANOS;
+    }
+    return verdict == Verdict.CONTINUE
+        && head != null
+        && head.end().index() == buffer.lastIndex()
+        && known.isRestorable()
+        && known.overdueNanos() < TAKEOVER_NANOS;
+  }
+
+  /// Returns the object that this member should write, or null. The result holds no other entries
+  /// than its own, so an upload that hangs does not keep the buffer from dropping them.
+  private @Nullable Upload plan(boolean flush) throws IOException {
+    Reading now = clock.read();
+    boolean isCurrent = clock.isCurrent();
     BackupBuffer.Window log = buffer.window();
     if (log.fingerprint(log.lastIndex()).equals(LogHeader.Fingerprint.NONE)) {
       // No member could tell whose object it is.
-      return false;
+      return null;
     }
-    Verdict verdict = ownership.judge(head, snapshot != null, log, nowMillis);
-    noteRefusal(verdict);
-    isInStep = verdict == Verdict.CONTINUE;
-    if (verdict == Verdict.WAIT || verdict == Verdict.REFUSE) {
+    LogHeader head = known.header();
+    // An upload that timed out may have succeeded.
+    isUploader &= head != null && head.writer() == member.view().self();
+    Verdict next = judge(log);
+    NextObject object = new NextObject(known, log, member.view().self(), now, isCurrent, written);
+    if (next == Verdict.CATCH_UP || next == Verdict.AWAIT_SILENCE || next == Verdict.REFUSE) {
       isUploader = false;
-      caughtUpNanos = now();
-      return false;
+      caughtUpNanos = now.nanos();
+      return null;
     }
-    LogHeader last = head;
-    if (last == null || verdict == Verdict.BEGIN_TIMELINE) {
-      return isTurn(0, flush)
-          && append(
-              restart(log, seams.random().getAsLong(), nextTimeline(), nowMillis), List.of(), log);
+    if (head == null || next == Verdict.BEGIN_TIMELINE) {
+      return isTurn(0, flush) ? object.restart(random.getAsLong(), nextTimeline()) : null;
     }
-    if (verdict == Verdict.CONTINUE_WITH_GAP || last.sequence() != lastSequence) {
+    if (next == Verdict.CONTINUE_WITH_GAP || head.sequence() != known.lastSequence()) {
       // Another member may still have the entries.
       return isTurn(isUploader ? 0 : 2 * TAKEOVER_NANOS, flush)
-          && append(
-              restart(log, last.timelineId(), last.end().timeline(), nowMillis), List.of(), log);
+          ? object.restart(head.timelineId(), head.end().timeline())
+          : null;
     }
-    confirm(last);
-    List<BackupEntry> entries = log.after(last.end().index(), buffer.logObjectBytes());
-    boolean isDue = entries.isEmpty() ? isHeartbeatDue(last) : flush || isTurn(0, false);
+    List<Applied> entries = log.after(head.end().index(), buffer.logObjectBytes());
+    confirm(head, log.applied(head.end().index()), entries.isEmpty() && isCurrent);
+    boolean isDue;
     if (entries.isEmpty()) {
-      caughtUpNanos = now();
+      caughtUpNanos = now.nanos();
       collisions = 0;
+      // A member that is not current does not know that nothing has happened.
+      isDue = !flush && isCurrent && isHeartbeatDue();
+    } else {
+      isDue = flush || isTurn(0, false);
     }
-    return isDue
-        && !(flush && entries.isEmpty())
-        && append(extend(last, entries, log, nowMillis), entries, log);
+    return isDue ? object.extend(head, entries, isBroken, monitor.hashed()) : null;
+  }
+
+  private Verdict judge(BackupBuffer.Window log) throws IOException {
+    LogHeader head = known.header();
+    Verdict next = ownership.judge(known, log);
+    boolean isClaimDue = claimRequest.isOpen() && !isClaimMade && clock.isCurrent();
+    if (head != null && next == Verdict.REFUSE && isClaimDue) {
+      isClaimMade = true;
+      LOG.atInfo().addKeyValue("timeline", head.end().timeline()).log("claiming the backup");
+      ownership.claim(head);
+      next = ownership.judge(known, log);
+    }
+    if (next != verdict) {
+      verdict = next;
+      verdictNanos = clock.nanos();
+      verdictSequence = known.lastSequence();
+    }
+    boolean succeeds = next == Verdict.AWAIT_SILENCE || next == Verdict.BEGIN_TIMELINE;
+    if (head != null && succeeds && !isRevisionReserved) {
+      // This cluster may be lost before its first upload, or have lower revisions than the last.
+      BackupRevisions.reserve(backup, Math.max(member.revision(), head.end().revision()));
+    }
+    isRevisionReserved = succeeds;
+    return next;
+  }
+
+  /// `head` is known to hold this cluster's log.
+  ///
+  /// @param last this member's copy of the entry at which `head` ends
+  /// @param isNewest whether the cluster has no later entry
+  private void confirm(LogHeader head, Applied last, boolean isNewest) {
+    buffer.dropBefore(head.fingerprint().fromIndex());
+    if (!known.isRestorable() || isBroken || (isUploader && monitor.failure() != null)) {
+      return;
+    }
+    if (isNewest
+        && known.overdueNanos() < 2 * TAKEOVER_NANOS
+        && last.at().nanos() - stepNanos <= 0) {
+      // By now this member has heard of all that was committed before the last step.
+      report.restorable(head, stepNanos);
+    } else if (!last.isLate()) {
+      report.restorable(head, last.at().nanos());
+    }
   }
 
   /// Whether this member uploads what the backup lacks.
@@ -161,221 +314,229 @@ public final class BackupUploader {
   /// @param delayNanos how much longer than usual the backup must have stalled
   /// @param flush the member stops: a follower leaves a new snapshot to the others
   private boolean isTurn(long delayNanos, boolean flush) {
-    long stalledNanos = Math.min(now() - headNanos, now() - caughtUpNanos);
+    long stalledNanos = Math.min(known.ageNanos(), clock.nanos() - caughtUpNanos);
     return hasRole()
         ? stalledNanos >= delayNanos
         : !flush && stalledNanos >= delayNanos + TAKEOVER_NANOS;
   }
 
   private boolean hasRole() {
-    return isUploader || member.view().isLeader();
+    return isUploader || isBroken || isClaimMade || wantsSnapshot() || member.view().isLeader();
   }
 
-  private boolean isHeartbeatDue(LogHeader last) {
-    if (!member.view().hasLeader()) {
-      // This member does not know that nothing has happened.
-      return false;
-    }
+  private boolean wantsSnapshot() {
+    return snapshotRequest.isOpen() && !isSnapshotForRequest && !snapshots.isUploading();
+  }
+
+  private boolean isHeartbeatDue() {
     // A snapshot begins only behind an object of this member.
-    return (hasRole() && snapshots.isDue(last, snapshot) && !snapshots.isUploading())
-        || now() - headNanos >= HEARTBEAT_NANOS + (hasRole() ? 0 : TAKEOVER_NANOS);
-  }
-
-  /// @return whether the next step should follow at once
-  private boolean append(LogHeader next, List<BackupEntry> entries, BackupBuffer.Window log)
-      throws IOException {
-    if (member.isCorrupt()) {
-      isUploader = false;
-      return false;
-    }
-    if (!isStoreChecked) {
-      backup.requireConditionalWrites();
-      isStoreChecked = true;
-    }
-    if (!backup.append(next, entries)) {
-      isUploader = false;
-      collisions++;
-      return collisions < MAX_COLLISIONS;
-    }
-    collisions = 0;
-    wrote(next);
-    return next.end().index() < log.lastIndex();
-  }
-
-  private LogHeader extend(
-      LogHeader last, List<BackupEntry> entries, BackupBuffer.Window log, long nowMillis) {
-    long end = last.end().index() + entries.size();
-    BackupEntry newest = log.get(end);
-    long replayBytes =
-        entries.stream().mapToLong(entry -> entry.bytes() + REPLAY_BYTES_PER_ENTRY).sum();
-    return new LogHeader(
-        lastSequence + 1,
-        last.timelineId(),
-        member.view().self(),
-        last.runStart(),
-        last.end().index() + 1,
-        new BackupPoint(
-            last.end().timeline(),
-            end,
-            Math.max(newest.revision(), last.end().revision()),
-            end == log.lastIndex() ? nowMillis : newest.timeMillis()),
-        last.replayBytes() + replayBytes,
-        log.fingerprint(end));
-  }
-
-  /// Returns the header of an empty object behind which the log begins again. Older entries are of
-  /// no use, since no snapshot leads to them.
-  private LogHeader restart(
-      BackupBuffer.Window log, long timelineId, long timeline, long nowMillis) {
-    long end = log.lastIndex();
-    return new LogHeader(
-        lastSequence + 1,
-        timelineId,
-        member.view().self(),
-        end + 1,
-        end + 1,
-        new BackupPoint(timeline, end, log.get(end).revision(), nowMillis),
-        head == null ? 0 : head.replayBytes(),
-        log.fingerprint(end));
+    return isBroken
+        || wantsSnapshot()
+        || (hasRole() && snapshots.isDue(known))
+        || known.overdueNanos() >= (hasRole() ? 0 : TAKEOVER_NANOS);
   }
 
   private long nextTimeline() {
+    LogHeader head = known.header();
+    SnapshotManifest snapshot = known.snapshot();
     return 1
         + Math.max(
             head == null ? 0 : head.end().timeline(),
             snapshot == null ? 0 : snapshot.point().timeline());
   }
 
-  private void wrote(LogHeader header) throws IOException {
-    boolean isGapless =
-        head != null
-            && head.timelineId() == header.timelineId()
-            && head.runStart() == header.runStart();
-    if (!isUploader || !isGapless) {
+  /// @return whether the next step should follow at once
+  private boolean append(Upload upload) throws IOException {
+    if (member.isCorrupt()) {
+      isUploader = false;
+      return false;
+    }
+    LogHeader header = upload.header();
+    if (!backup.append(header, upload.entries())) {
+      collided(header.sequence());
+      return collisions < MAX_COLLISIONS;
+    }
+    wrote(upload.withoutEntries());
+    isContinuing = upload.hasMore();
+    return isContinuing;
+  }
+
+  private void collided(long sequence) throws IOException {
+    isUploader = false;
+    collisions++;
+    collisionsAtSequence = sequence == collidedSequence ? collisionsAtSequence + 1 : 1;
+    collidedSequence = sequence;
+    if (collisionsAtSequence > 2) {
+      throw new IOException(
+          "the object store refuses to create log object %d, although it has no such object"
+              .formatted(sequence));
+    }
+    known.probe();
+  }
+
+  private void wrote(Upload upload) throws IOException {
+    LogHeader header = upload.header();
+    if (header.isRestart() && known.header() == null && written != null) {
+      report.broken("its objects are gone");
+    }
+    if (!isUploader || header.isRestart()) {
       LOG.atInfo()
           .addKeyValue("timeline", header.end().timeline())
           .addKeyValue("first-index", header.firstIndex())
-          .addKeyValue("needs-snapshot", !isGapless)
+          .addKeyValue("needs-snapshot", header.minSnapshot() == header.sequence())
           .log("uploading to the backup");
     }
     isUploader = true;
-    head = header;
-    lastSequence = header.sequence();
-    headNanos = now();
+    isBroken = false;
+    collisions = 0;
+    written = upload;
+    verdict = Verdict.CONTINUE;
+    known.saw(header);
     ownership.wrote(header);
-    confirm(header);
-    if (!snapshots.isUploading() && snapshots.isDue(header, snapshot)) {
-      // This member or another one may have finished one since the last listing.
-      snapshot = backup.newestSnapshot(_ -> {});
-      if (snapshots.isDue(header, snapshot)) {
-        snapshots.begin(header);
-      }
-    }
-  }
-
-  /// `header` is known to hold this cluster's log.
-  private void confirm(LogHeader header) {
     buffer.dropBefore(header.fingerprint().fromIndex());
-    if (isRestorable(header)) {
-      restorableMillis = header.end().timeMillis();
+    if (known.isRestorable() && monitor.failure() == null) {
+      upload.asOfNanos().ifPresent(nanos -> report.restorable(header, nanos));
+    }
+    if (snapshots.isDue(known)) {
+      // Another member may have finished one since the last listing.
+      known.readSnapshot();
+    }
+    if (wantsSnapshot() || snapshots.isDue(known)) {
+      isSnapshotForRequest = snapshotRequest.isOpen();
+      awaitsSnapshot = true;
+      snapshots.begin(header);
     }
   }
 
-  private boolean isRestorable(LogHeader header) {
-    return snapshot != null && header.follows(snapshot);
-  }
-
-  private void noteRefusal(Verdict verdict) {
-    // A member that is behind cannot recognize its own cluster's log yet.
-    RaftView view = member.view();
-    boolean refused = verdict == Verdict.REFUSE && (isRefused || view.isLeader());
-    if (refused && !isRefused) {
-      LOG.error(
-          "the backup belongs to another cluster, so this one is not backed up: give it another"
-              + " --backup-url, or restore it with `etcdutl-j backup restore --data-dir`");
-    }
-    isRefused = refused;
-  }
-
-  /// Brings `head` and `snapshot` up to date.
-  private void refresh() throws IOException {
-    if (mustList || now() - listedNanos > RELIST_NANOS) {
-      list();
-      return;
-    }
-    if (head == null || !isRestorable(head)) {
-      snapshot = backup.newestSnapshot(_ -> {});
-    }
-    // Reading the next names costs less than a listing.
-    for (int probes = 0; probes < MAX_PROBES; probes++) {
-      LogHeader next;
-      try {
-        next = backup.findHeader(lastSequence + 1);
-      } catch (DamagedObjectException e) {
-        break;
+  /// Reports how the backup stands after a step, and starts the checks that are due.
+  private void conclude(boolean flush) {
+    LogHeader head = known.header();
+    SnapshotManifest snapshot = known.snapshot();
+    String checkFailure = isUploader ? monitor.failure() : null;
+    if (verdict == null || verdict == Verdict.CATCH_UP) {
+      report.waiting("this member is behind the backup", "let it catch up with the leader");
+    } else if (head != null && verdict == Verdict.AWAIT_SILENCE) {
+      report.awaitsSilence(head);
+    } else if (head != null && verdict == Verdict.REFUSE) {
+      concludeRefusal(head);
+    } else if (verdict != Verdict.CONTINUE || isBroken || !known.isRestorable()) {
+      if (verdict == Verdict.CONTINUE && head != null && !head.isRestart() && hasBreak(head)) {
+        report.lost();
       }
-      if (next == null) {
-        return;
+      report.needsSnapshot(snapshots.failure());
+    } else if (head != null && snapshot != null) {
+      if (checkFailure == null) {
+        report.healthy();
+      } else {
+        report.failing("cannot check the backup: " + checkFailure);
       }
-      lastSequence = next.sequence();
-      saw(next);
+      if (isUploader && !flush) {
+        monitor.run(snapshot, head);
+      }
     }
-    list();
+    report.observe(isUploader, snapshot);
+    concludeRequests();
   }
 
-  private void list() throws IOException {
-    long began = now();
-    snapshot = backup.newestSnapshot(_ -> {});
-    long base = snapshot == null ? 0 : snapshot.sequence();
-    List<Long> log = backup.logSequences(Math.max(0, (head == null ? base : head.sequence()) - 1));
-    LogHeader newest = backup.lastIntactHeader(log);
-    if (newest == null) {
-      log = backup.logSequences(0);
-      newest = backup.lastIntactHeader(log);
-    }
-    if (newest == null && snapshot != null) {
-      throw new IOException(
-          "the backup has snapshots but no intact log object, so its owner is unknown: use another"
-              + " --backup-url");
-    }
-    lastSequence = Math.max(base, log.isEmpty() ? 0 : log.getLast());
-    if (newest == null) {
-      head = null;
-    } else if (!newest.equals(head)) {
-      saw(newest);
-    }
-    listedNanos = began;
-    mustList = false;
+  /// Whether the writers have left no gap before `head`, but one has found damage.
+  private boolean hasBreak(LogHeader head) {
+    SnapshotManifest snapshot = known.snapshot();
+    return snapshot == null || head.follows(snapshot);
   }
 
-  private void saw(LogHeader header) {
-    head = header;
-    headNanos = now();
-    // An upload that timed out may have succeeded.
-    isUploader &= header.writer() == member.view().self();
+  private void concludeRefusal(LogHeader head) {
+    boolean isCertain =
+        report.isRefused()
+            || member.view().isLeader()
+            || (clock.isCurrent() && (isClaimMade || clock.nanos() - verdictNanos > DOUBT_NANOS));
+    if (isCertain) {
+      boolean isAlive = (isClaimMade || head.sequence() > verdictSequence) && !known.isSilent();
+      report.refused(head, isAlive, member.revision());
+    } else {
+      report.waiting(
+          "this member does not know yet whose backup it is", "let it catch up with the leader");
+    }
   }
 
-  private long now() {
-    return seams.nanoClock().getAsLong();
+  private void concludeRequests() {
+    BackupHealth health = report.health();
+    String problem = health.reason() + "; " + health.remedy();
+    if (member.isCorrupt()) {
+      endRequests("this member has a CORRUPT alarm; ask another one");
+    } else if (!member.view().hasLeader()) {
+      endRequests("this member has no leader; ask another one, or restore the quorum");
+    } else if (health.state() == BackupHealth.State.REFUSED) {
+      snapshotRequest.end("the backup belongs to another cluster: " + problem);
+      if (isClaimMade) {
+        isClaimMade = false;
+        claimRequest.end("the backup belongs to another cluster: " + problem);
+      }
+    } else if (verdict == Verdict.CONTINUE && !awaitsSnapshot) {
+      if (isSnapshotForRequest) {
+        isSnapshotForRequest = false;
+        snapshotRequest.end(snapshots.failure());
+      }
+      if (known.isRestorable() || snapshots.failure() != null) {
+        isClaimMade = false;
+        claimRequest.end(known.isRestorable() ? null : problem);
+      }
+    }
   }
 
-  /// Whether the buffer fills so fast that the next step should not wait for the interval.
+  private void endRequests(String failure) {
+    isClaimMade = false;
+    isSnapshotForRequest = false;
+    claimRequest.end(failure);
+    snapshotRequest.end(failure);
+  }
+
+  /// Has this member upload a snapshot of a state after this call.
+  ///
+  /// @return completes when it is in the backup; fails with an `IOException` that names the cause
+  public CompletableFuture<Void> requestSnapshot() {
+    return snapshotRequest.make();
+  }
+
+  /// Lets this cluster continue another cluster's backup with a new timeline, unless that cluster
+  /// still uploads. It deletes nothing.
+  ///
+  /// @return completes when this cluster can be restored from the backup; fails with an
+  ///     `IOException` that names the cause
+  public CompletableFuture<Void> requestClaim() {
+    return claimRequest.make();
+  }
+
+  /// Whether the buffer fills so fast that the next step should not wait for the interval. For the
+  /// thread that steps.
   public boolean isUrgent() {
-    return isInStep && buffer.isFilling();
+    return verdict == Verdict.CONTINUE && buffer.isFilling();
   }
 
-  /// Whether this member wrote the newest log object.
-  public boolean isUploader() {
-    return isUploader;
+  public boolean isUploadingSnapshot() {
+    return snapshots.isUploading();
   }
 
-  /// Whether this member has found, as the leader, that the backup is another cluster's.
+  public BackupHealth status() {
+    return report.health();
+  }
+
+  /// Whether this member has found that the backup is another cluster's.
   public boolean isRefused() {
-    return isRefused;
+    return report.isRefused();
   }
 
-  /// The age of the newest state that can be restored, or the time since this member started.
-  public double ageSeconds() {
-    return Math.max(0, seams.wallClock().millis() - restorableMillis) / 1e3;
+  /// The memory that the buffered entries take.
+  public long bufferBytes() {
+    return buffer.bytes();
+  }
+
+  /// The failed steps, snapshots, checks and expiries.
+  public long failures() {
+    return report.failures();
+  }
+
+  /// How often this member has found that the backup could not be restored.
+  public long breaks() {
+    return report.breaks();
   }
 }

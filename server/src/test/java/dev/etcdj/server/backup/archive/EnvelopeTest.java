@@ -82,7 +82,7 @@ class EnvelopeTest {
 
   private static String refusal(Envelope envelope, byte[] sealed) {
     IOException thrown = assertThrows(IOException.class, () -> open(envelope, sealed));
-    assertEquals(IOException.class, thrown.getClass());
+    assertEquals(WrongKeyException.class, thrown.getClass());
     return thrown.getMessage();
   }
 }

@@ -41,7 +41,7 @@ class MetricsReferenceTest {
   void thePageIsUpToDate() throws IOException {
     Metrics.About about = new Metrics.About(1, "", "", () -> "", Map.of(), true);
     try (Metrics metrics = new Metrics(about, () -> 0)) {
-      metrics.add(new BackupMetrics(() -> 0, () -> false, () -> false, () -> 0, () -> 0, () -> 0));
+      metrics.add(new BackupMetrics(() -> null, () -> false, () -> 0, () -> 0, () -> 0, () -> 0));
       String page = page(metrics.families());
       if (Boolean.getBoolean("rewrite")) {
         Files.writeString(PAGE, page);

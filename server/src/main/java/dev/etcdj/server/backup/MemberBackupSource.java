@@ -1,60 +1,66 @@
-package dev.etcdj.server.member;
+package dev.etcdj.server.backup;
 
 import dev.etcdj.proto.etcdserverpb.AlarmType;
+import dev.etcdj.server.backup.ContinuousBackup.Host;
+import dev.etcdj.server.backup.archive.ClaimFiles;
+import dev.etcdj.server.backup.archive.StateHash;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.upload.BackupSource;
-import dev.etcdj.server.cluster.raftnode.RaftHandle;
 import dev.etcdj.server.cluster.raftnode.RaftView;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.durable.DataDir;
-import dev.etcdj.server.durable.snapshot.SnapshotSource;
-import dev.etcdj.server.member.replica.StateMachine;
 import dev.etcdj.server.statemachine.state.LeaseStore;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.time.InstantSource;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.function.Supplier;
 
 /// Gives the backup what it needs from a running member.
-record MemberBackupSource(
-    ServerConfig config,
-    RaftHandle raft,
-    StateMachine machine,
-    Supplier<CompletableFuture<SnapshotSource>> snapshots)
+record MemberBackupSource(ServerConfig config, Host host, ClaimFiles files, InstantSource wallClock)
     implements BackupSource {
 
   @Override
   public RaftView view() {
-    return raft.view();
+    return host.raft().view();
   }
 
   @Override
   public long revision() {
-    return machine.state().revision();
+    return host.state().revision();
   }
 
   @Override
   public boolean isCorrupt() {
-    return machine.state().alarms().isActive(machine.membership().self(), AlarmType.CORRUPT);
+    return host.state().alarms().isActive(host.state().membership().self(), AlarmType.CORRUPT);
   }
 
   @Override
   public boolean endsBefore(long index) {
     try {
-      machine.reads().ready().get();
+      catchUp().get();
     } catch (ExecutionException noQuorum) {
       return false;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
     }
-    return machine.applier().appliedIndex() < index;
+    return host.applier().appliedIndex() < index;
+  }
+
+  @Override
+  public CompletableFuture<?> catchUp() {
+    return host.reads().ready();
+  }
+
+  @Override
+  public StateHash hash() {
+    return StateHash.of(host.state().kv().hash(0));
   }
 
   @Override
   public long storeBytes() {
-    return machine.state().backend().sizeInUseBytes();
+    return host.state().backend().sizeInUseBytes();
   }
 
   @Override
@@ -67,13 +73,12 @@ record MemberBackupSource(
   @Override
   public Taken snapshot() throws IOException {
     CompletableFuture<Taken> taken =
-        machine
-            .applyLoop()
+        host.applyLoop()
             .atBoundary(
                 _ -> {
                   long revision = revision();
-                  long nowMillis = System.currentTimeMillis();
-                  return snapshots
+                  long nowMillis = wallClock.millis();
+                  return host.snapshots()
                       .get()
                       .thenApply(source -> new Taken(source, revision, nowMillis));
                 })
@@ -90,11 +95,16 @@ record MemberBackupSource(
   }
 
   @Override
-  public void save(TimelineClaim claim) throws IOException {
+  public List<TimelineClaim> claims() throws IOException {
+    return files.read();
+  }
+
+  @Override
+  public void save(List<TimelineClaim> claims) throws IOException {
     if (Thread.currentThread().isInterrupted()) {
       // The data directory may have another owner by now.
       throw new InterruptedIOException("the member has stopped");
     }
-    claim.write(DataDir.of(config.storage()));
+    files.write(claims);
   }
 }

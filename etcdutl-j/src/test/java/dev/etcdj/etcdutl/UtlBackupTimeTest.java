@@ -1,0 +1,76 @@
+package dev.etcdj.etcdutl;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Instant;
+import java.time.ZoneId;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Guarantee: `--time` reads what GNU `date` prints, and never guesses a zone.
+class UtlBackupTimeTest {
+  private static final Instant NOW = Instant.parse("2026-01-02T16:34:05Z");
+  private static final ZoneId UTC = ZoneId.of("UTC");
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "2026-01-02T15:04:05Z",
+        "2026-01-02T17:04:05+02:00",
+        "2026-01-02T15:04:05,000000000+00:00",
+        "2026-01-02 15:04:05+00:00",
+        "2026-01-02 10:04:05.000 -0500",
+        "2026-01-02 15:04:05 UTC",
+        "Fri Jan  2 15:04:05 UTC 2026",
+        "Fri Jan  2 16:04:05 CET 2026",
+        "Fri Jan  2 18:04:05 +03 2026",
+        "Fri Jan  2 03:04:05 PM UTC 2026",
+        "Fri 02 Jan 2026 07:04:05 AM PST",
+        "Fri  2 Jan 15:04:05 GMT 2026",
+        "Fri, 02 Jan 2026 15:04:05 +0000",
+        "1767366245",
+        "@1767366245.0",
+        "90m",
+        "1h30m ago",
+        "90 minutes ago",
+        "-5400s"
+      })
+  void allSpellingsGiveTheSameTime(String value) throws UtlFailure {
+    assertEquals(Instant.parse("2026-01-02T15:04:05Z"), UtlBackupTime.parse(value, NOW, UTC));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "''                           | must be",
+        "10                           | must be",
+        "10ms                         | must be",
+        "2026-01-02                   | must be",
+        "2026-02-30T15:04:05Z         | must be",
+        "Sat Jan  2 15:04:05 UTC 2026 | must be",
+        "2026-01-02T15:04:05+25:00    | must be",
+        "2026-01-02 15:04:05          | has no zone",
+        "Fri Jan  2 03:04:05 PM 2026  | has no zone",
+        "Fri Jan  2 15:04:05 CST 2026 | several meanings"
+      })
+  void anUnclearValueIsRefused(String value, String why) {
+    UtlFailure failure = assertThrows(UtlFailure.class, () -> UtlBackupTime.parse(value, NOW, UTC));
+    assertTrue(failure.text().contains(why), failure.text());
+  }
+
+  @Test
+  void theMachinesZoneDecidesWhatItsAbbreviationMeans() throws UtlFailure {
+    String printed = "Fri Jan  2 15:04:05 CST 2026";
+    assertEquals(
+        Instant.parse("2026-01-02T21:04:05Z"),
+        UtlBackupTime.parse(printed, NOW, ZoneId.of("America/Chicago")));
+    assertEquals(
+        Instant.parse("2026-01-02T07:04:05Z"),
+        UtlBackupTime.parse(printed, NOW, ZoneId.of("Asia/Shanghai")));
+  }
+}

@@ -1,0 +1,238 @@
+package dev.etcdj.server.backup.upload;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.server.backup.archive.BackupPoint;
+import dev.etcdj.server.backup.archive.LogHeader;
+import dev.etcdj.server.backup.archive.SnapshotManifest;
+import dev.etcdj.server.backup.archive.WrongKeyException;
+import dev.etcdj.server.backup.upload.BackupHealth.State;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Keeps a member's [BackupHealth], and logs it, so that logs, metrics and `backup status` say the
+/// same. Thread-safe; it never waits for the store.
+final class BackupReport {
+  private static final Logger LOG = LoggerFactory.getLogger(BackupReport.class);
+  private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long REFUSAL_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  /// More than a takeover by another member needs.
+  private static final double BEHIND_SECONDS = 10;
+
+  private static final String CHECK_STORE =
+      "make the object store at --backup-url readable and writable for this member";
+
+  private final LongSupplier nanoClock;
+  private final long startNanos;
+
+  /// When each message was last logged.
+  @GuardedBy("this")
+  private final Map<String, Long> loggedNanos = new HashMap<>();
+
+  @GuardedBy("this")
+  private Finding finding =
+      new Finding(State.WAITING, "the member has not read the backup yet", "wait a moment");
+
+  @GuardedBy("this")
+  private long restorableNanos;
+
+  @GuardedBy("this")
+  private @Nullable BackupPoint restorable;
+
+  @GuardedBy("this")
+  private @Nullable BackupPoint snapshot;
+
+  @GuardedBy("this")
+  private boolean isUploader;
+
+  @GuardedBy("this")
+  private boolean isRefused;
+
+  @GuardedBy("this")
+  private long failures;
+
+  @GuardedBy("this")
+  private long breaks;
+
+  private record Finding(State state, String reason, String remedy) {}
+
+  BackupReport(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.startNanos = nanoClock.getAsLong();
+    this.restorableNanos = startNanos;
+  }
+
+  /// The backup holds this cluster's log up to `head`, and a snapshot leads there.
+  ///
+  /// @param asOfNanos the cluster had that state then
+  synchronized void restorable(LogHeader head, long asOfNanos) {
+    restorable = head.end();
+    restorableNanos += Math.max(0, asOfNanos - restorableNanos);
+  }
+
+  /// What this member took for restorable is not.
+  synchronized void lost() {
+    restorable = null;
+    restorableNanos = startNanos;
+  }
+
+  synchronized void healthy() {
+    if (finding.state == State.FAILING || finding.state == State.UNRESTORABLE) {
+      if (isDue("restorable", WARNING_INTERVAL_NANOS)) {
+        LOG.info("the backup can be restored");
+      }
+    }
+    set(new Finding(State.HEALTHY, "", ""));
+  }
+
+  /// @param failure why the last snapshot has failed; null if it has not
+  synchronized void needsSnapshot(@Nullable String failure) {
+    String reason = "no complete snapshot leads to the newest writes";
+    set(
+        failure == null
+            ? new Finding(State.UNRESTORABLE, reason, "wait until a member has uploaded one")
+            : new Finding(State.UNRESTORABLE, reason + ": " + failure, CHECK_STORE));
+  }
+
+  synchronized void broken(String reason) {
+    breaks++;
+    lost();
+    LOG.atError()
+        .addKeyValue("reason", reason)
+        .addKeyValue("remedy", "none is needed; find out what removes or changes objects")
+        .log("the backup cannot be restored, so a new snapshot follows");
+  }
+
+  synchronized void waiting(String reason, String remedy) {
+    set(new Finding(State.WAITING, reason, remedy));
+  }
+
+  synchronized void awaitsSilence(LogHeader head) {
+    String reason =
+        "the cluster that wrote timeline %d may still run".formatted(head.end().timeline());
+    String remedy = "keep that cluster stopped; this one takes over within 40 s";
+    if (!finding.reason.equals(reason) && isDue(reason, REFUSAL_INTERVAL_NANOS)) {
+      LOG.atInfo()
+          .addKeyValue("reason", reason)
+          .addKeyValue("remedy", remedy)
+          .log("waiting to begin a new timeline in the backup");
+    }
+    waiting(reason, remedy);
+  }
+
+  /// @param isAlive whether this member has seen the other cluster upload, and not stop
+  /// @param revision this cluster's
+  synchronized void refused(LogHeader head, boolean isAlive, long revision) {
+    String reason;
+    String remedy;
+    if (isAlive) {
+      reason = "another cluster is uploading to it, and has reached " + head.end();
+      remedy = "give this cluster a --backup-url of its own";
+    } else if (revision < head.end().revision()) {
+      reason =
+          "it ends at %s, and this cluster, at revision %d, does not continue that history"
+              .formatted(head.end(), revision);
+      remedy =
+          "if the backup has the data that you want, stop this cluster and run `etcdutl-j backup"
+              + " restore`; if this cluster has it, run `etcdctl-j backup claim`";
+    } else {
+      reason =
+          "it ends at %s, and no data directory of this cluster is known to have written that"
+              .formatted(head.end());
+      remedy = "if the URL is meant for this cluster, run `etcdctl-j backup claim`";
+    }
+    if (isDue(remedy, REFUSAL_INTERVAL_NANOS)) {
+      LOG.atError()
+          .addKeyValue("reason", reason)
+          .addKeyValue("remedy", remedy)
+          .log("the backup belongs to another cluster, so this one is not backed up");
+    }
+    lost();
+    set(new Finding(State.REFUSED, reason, remedy));
+  }
+
+  synchronized void failing(String reason) {
+    finding = new Finding(State.FAILING, reason, CHECK_STORE);
+  }
+
+  /// A step of the uploader has failed.
+  synchronized void stepFailed(Throwable why) {
+    failed("failed to update the backup", why);
+    finding = new Finding(State.FAILING, text(why), remedy(why));
+  }
+
+  /// Counts the failure, and logs each `what` at most every 30 s.
+  synchronized void failed(String what, Throwable why) {
+    failures++;
+    if (isDue(what, WARNING_INTERVAL_NANOS)) {
+      LOG.atWarn().addKeyValue("error", text(why)).addKeyValue("remedy", remedy(why)).log(what);
+    }
+  }
+
+  static String text(Throwable why) {
+    boolean isPlain = why.getClass() == IOException.class || why instanceof WrongKeyException;
+    return isPlain ? String.valueOf(why.getMessage()) : why.toString();
+  }
+
+  private static String remedy(Throwable why) {
+    return why instanceof WrongKeyException
+        ? "give --backup-encryption-key-file the backup's keys; to turn encryption on or off, use"
+            + " another --backup-url"
+        : CHECK_STORE;
+  }
+
+  @GuardedBy("this")
+  private void set(Finding next) {
+    finding = next;
+    isRefused = next.state == State.REFUSED;
+  }
+
+  @GuardedBy("this")
+  private boolean isDue(String message, long intervalNanos) {
+    long now = nanoClock.getAsLong();
+    loggedNanos.values().removeIf(then -> now - then >= REFUSAL_INTERVAL_NANOS);
+    Long last = loggedNanos.get(message);
+    if (last != null && now - last < intervalNanos) {
+      return false;
+    }
+    loggedNanos.put(message, now);
+    return true;
+  }
+
+  synchronized void observe(boolean uploads, @Nullable SnapshotManifest newest) {
+    isUploader = uploads;
+    snapshot = newest == null ? null : newest.point();
+  }
+
+  synchronized BackupHealth health() {
+    double ageSeconds = (nanoClock.getAsLong() - restorableNanos) / 1e9;
+    Finding now =
+        finding.state == State.HEALTHY && ageSeconds > BEHIND_SECONDS
+            ? new Finding(
+                State.BEHIND,
+                "the object store is slow, or this member has lost touch with the cluster",
+                "check the object store and `etcdctl-j endpoint health`")
+            : finding;
+    return new BackupHealth(
+        now.state, now.reason, now.remedy, ageSeconds, isUploader, restorable, snapshot);
+  }
+
+  /// It stays true while the store cannot be read.
+  synchronized boolean isRefused() {
+    return isRefused;
+  }
+
+  synchronized long failures() {
+    return failures;
+  }
+
+  synchronized long breaks() {
+    return breaks;
+  }
+}

@@ -1,0 +1,151 @@
+package dev.etcdj.server.backup.upload;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.etcdj.server.backup.archive.BackupRevisions;
+import dev.etcdj.server.backup.archive.FoundingRestore;
+import dev.etcdj.server.backup.upload.BackupHealth.State;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Guarantees: a cluster gets back into its own backup, takes another's only when that one has
+/// stopped, and no recovery uses a revision again.
+class BackupClaimTest extends BackupWorld {
+  @Test
+  void aClusterContinuesItsBackupWhenAMistypedUrlIsRolledBack() throws IOException {
+    Node member = new Node(1, "a").leads();
+    run(3, member);
+    NavigableMap<String, byte[]> right = objects;
+    objects = new TreeMap<>();
+    member = member.restarted(1);
+    run(20, member);
+    objects = right;
+    member = member.restarted(1);
+    run(8, member);
+    assertEquals(List.of("1:1-3", "1:30-31"), ranges());
+  }
+
+  @Test
+  void membersThatClaimASilentBackupAtOnceBeginOneTimeline() throws IOException {
+    run(3, new Node(1, "a").leads());
+    Node leader = new Node(1, "b").leads();
+    Node follower = new Node(2, "b");
+    run(60, leader, follower);
+    assertEquals(State.REFUSED, follower.state());
+    assertTrue(leader.uploader.status().remedy().contains("`etcdctl-j backup claim`"));
+
+    CompletableFuture<Void> first = follower.uploader.requestClaim();
+    CompletableFuture<Void> second = leader.uploader.requestClaim();
+    run(3, follower, leader);
+    first.resultNow();
+    second.resultNow();
+    assertEquals(List.of("1:1-3", "2:61-63"), ranges());
+  }
+
+  @Test
+  void aClaimFailsWhileTheOwnerLivesEvenIfItIsIdle() throws IOException {
+    Node owner = new Node(1, "a").leads();
+    run(3, owner);
+    idle(6, owner);
+    Node other = new Node(1, "b").leads();
+    other.apply(1);
+    other.clockOffsetMillis = 86_400_000;
+    CompletableFuture<Void> claim = other.uploader.requestClaim();
+    idle(25, owner, other);
+    assertFalse(claim.isDone());
+    idle(10, owner, other);
+    assertTrue(claim.exceptionNow().getMessage().endsWith("a --backup-url of its own"));
+    idle(100, other);
+    assertEquals(List.of("1:1-3"), ranges());
+  }
+
+  @Test
+  void aRestoredClusterWhoseClockIsBehindStillBeginsItsTimeline() throws IOException {
+    Node old = new Node(1, "a").leads();
+    run(3, old);
+    Node restored = old.successor("b");
+    restored.clockOffsetMillis = -86_400_000;
+    run(20, restored);
+    assertEquals(List.of("1:1-3", "2:17-20"), ranges());
+  }
+
+  @Test
+  void aClusterWhoseRevisionWasRaisedBeginsATimelineAlthoughItsEntriesJoinOn() throws IOException {
+    Node member = new Node(1, "a").leads();
+    run(3, member);
+    member = member.restarted(3);
+    member.bump = 1_000_000_000;
+    run(20, member);
+    assertEquals(List.of("1:1-3", "2:1000000020-1000000023"), ranges());
+  }
+
+  @Test
+  void aSecondRestoreGoesAboveAFirstThatNeverUploaded() throws IOException {
+    run(3, new Node(1, "a").leads());
+    FoundingRestore.Plan first = FoundingRestore.plan(reader(), 0).orElseThrow();
+    assertEquals(3 + BackupRevisions.MARGIN, first.newRevision());
+    first.reserve(reader());
+    FoundingRestore.Plan second = FoundingRestore.plan(reader(), 0).orElseThrow();
+    assertEquals(first.target(), second.target());
+    assertEquals(3 + 2 * BackupRevisions.MARGIN, second.newRevision());
+  }
+
+  @Test
+  void aRestoredMemberRecordsItsRevisionAndThatOfTheTimelineBefore() throws IOException {
+    Node old = new Node(1, "a").leads();
+    run(50, old);
+    Node lower = old.successor("b");
+    run(20, lower);
+    assertEquals(50, BackupRevisions.highest(reader()));
+    Node raised = lower.successor("c");
+    raised.bump = 5_000;
+    run(1, raised);
+    assertEquals(State.WAITING, raised.state());
+    assertEquals(5_001, BackupRevisions.highest(reader()));
+  }
+
+  /// Both backups have the same key, and the same names, indexes and snapshot bytes.
+  @ParameterizedTest
+  @ValueSource(strings = {"log/0000000000000003", "log/0000000000000005", "parts/", "s", "entries"})
+  void anEncryptedObjectOfAnotherBackupIsNotRestored(String prefix, @TempDir Path folder)
+      throws IOException {
+    keyFile = Files.writeString(folder.resolve("key"), "1".repeat(64));
+    run(5, new Node(1, "b").leads());
+    NavigableMap<String, byte[]> other = objects;
+    objects = new TreeMap<>();
+    run(5, new Node(1, "a").leads());
+    assertEquals(5, restoreNewest());
+
+    if (prefix.equals("entries")) {
+      objects.put(log(3), splice(objects.get(log(3)), other.get(log(3))));
+    } else {
+      objects.putAll(other.subMap(prefix, prefix + "~"));
+    }
+    String text = assertThrows(IOException.class, this::restoreNewest).getMessage();
+    assertTrue(text.contains("belong"), text);
+    assertFalse(verify().isNewestRestorable());
+  }
+
+  /// Returns the first section of one object with the second section of another.
+  private static byte[] splice(byte[] one, byte[] other) {
+    int first = 18 + ByteBuffer.wrap(one).getInt(10);
+    int second = 18 + ByteBuffer.wrap(other).getInt(10);
+    return ByteBuffer.allocate(first + other.length - second)
+        .put(one, 0, first)
+        .put(other, second, other.length - second)
+        .array();
+  }
+}
