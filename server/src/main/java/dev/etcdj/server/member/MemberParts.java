@@ -10,6 +10,8 @@ import dev.etcdj.server.api.service.Pipeline;
 import dev.etcdj.server.api.service.ServiceContext;
 import dev.etcdj.server.api.service.StatusReporter;
 import dev.etcdj.server.api.service.TokenAuthenticator;
+import dev.etcdj.server.backup.ContinuousBackup;
+import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.cluster.join.RemoteCluster;
 import dev.etcdj.server.cluster.memory.MemoryBudget;
 import dev.etcdj.server.cluster.memory.MemoryShare;
@@ -34,6 +36,7 @@ import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
 import dev.etcdj.server.member.RunningMember.StorageOpener;
+import dev.etcdj.server.member.metrics.BackupMetrics;
 import dev.etcdj.server.member.metrics.Metrics;
 import dev.etcdj.server.member.replica.Limits;
 import dev.etcdj.server.member.replica.Replica;
@@ -65,6 +68,7 @@ final class MemberParts {
   final SlowWork slowWork = new SlowWork();
   final Certificates certificates;
   final EventLoops peerLoops;
+  final MemberLog log;
   final Metrics metrics;
   // Null if tracing is off, so that its classes are not loaded.
   final @Nullable RequestTracing tracing;
@@ -118,6 +122,7 @@ final class MemberParts {
       peerLoops.close();
       throw e;
     }
+    this.log = storage.log();
     long self = storage.log().metadata().nodeId();
     long clusterId = storage.log().metadata().clusterId();
 
@@ -236,6 +241,29 @@ final class MemberParts {
     clients.whenLost(lifecycle::fail);
     peerLoops.whenLost(lifecycle::fail);
     this.threads = new AgentThreads(lifecycle::fail);
+  }
+
+  /// Call it before any agent runs.
+  ContinuousBackup attachBackup(ServerConfig config, Backup objects, MemoryBudget memory) {
+    StateMachine machine = replica.machine();
+    ContinuousBackup backup =
+        ContinuousBackup.attach(
+            config,
+            objects,
+            new ContinuousBackup.Host(
+                replica.raft(),
+                machine.state(),
+                machine.applier(),
+                machine.applyLoop(),
+                machine.reads(),
+                machine.timers(),
+                log,
+                context.snapshots()),
+            memory.bytes(MemoryShare.BACKUP),
+            new ContinuousBackup.Seams(
+                System::nanoTime, InstantSource.system(), new SecureRandom()::nextLong));
+    metrics.add(BackupMetrics.of(backup));
+    return backup;
   }
 
   static Dialer dialer(ServerConfig config, EventLoops loops, Certificates certificates) {

@@ -2,6 +2,8 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.server.api.login.TokenOptions;
+import dev.etcdj.server.backup.ContinuousBackup;
+import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.cluster.compactor.AutoCompactor;
 import dev.etcdj.server.cluster.memory.MemoryBudget;
 import dev.etcdj.server.cluster.memory.ProcessMemory;
@@ -111,11 +113,9 @@ public final class RunningMember implements AutoCloseable {
     AutoJoinWiring autoJoin =
         config.cluster().autoJoin().enabled() ? new AutoJoinWiring(config, lifecycle) : null;
     StorageOpener opener = autoJoin == null ? storage : autoJoin.awaitDecision(storage);
-    BackupStart backing = config.backup().enabled() ? new BackupStart(config, opener) : null;
-    MemberParts parts =
-        new MemberParts(
-            config, tokens, memory, nanoClock, backing == null ? opener : backing, lifecycle);
-    ContinuousBackup backup = backing == null ? null : backing.attach(parts, memory);
+    Backup objects = config.backup().enabled() ? ContinuousBackup.open(config) : null;
+    MemberParts parts = new MemberParts(config, tokens, memory, nanoClock, opener, lifecycle);
+    ContinuousBackup backup = objects == null ? null : parts.attachBackup(config, objects, memory);
     if (autoJoin != null) {
       autoJoin.attach(parts, nanoClock);
     }

@@ -203,7 +203,7 @@ class AutoJoinTest {
     RangeRequest history = RangeRequest.newBuilder().setKey(KEY).setRevision(revision).build();
     for (String name : peers.keySet()) {
       assertEquals(revision, get(name).getKvs(0).getModRevision());
-      assertEquals(revision + FoundingRestore.REVISION_BUMP, get(name).getHeader().getRevision());
+      assertTrue(RecoveryRevision.isLater(get(name).getHeader().getRevision(), revision));
       StatusRuntimeException compacted =
           assertThrows(
               StatusRuntimeException.class,
@@ -220,7 +220,7 @@ class AutoJoinTest {
     setSize(1);
     start("m0");
     long revision = put("m0");
-    long seen = revision + FoundingRestore.REVISION_BUMP + 7;
+    long seen = 8_000_000_000_000_000L; // ahead of the clock
     try (Backup objects = Backup.open(config("m0").backup())) {
       while (objects.newest().filter(point -> point.revision() == revision).isEmpty()) {
         Thread.sleep(100);
@@ -231,7 +231,7 @@ class AutoJoinTest {
     }
     start("m0");
     assertEquals(revision, get("m0").getKvs(0).getModRevision());
-    assertEquals(seen + FoundingRestore.REVISION_BUMP, get("m0").getHeader().getRevision());
+    assertEquals(seen + RecoveryRevision.BUMP, get("m0").getHeader().getRevision());
   }
 
   @Test

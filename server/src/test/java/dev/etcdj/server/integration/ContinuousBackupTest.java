@@ -28,6 +28,7 @@ import dev.etcdj.server.backup.archive.BackupRestore;
 import dev.etcdj.server.backup.archive.LogHeader;
 import dev.etcdj.server.backup.archive.RestoreTarget;
 import dev.etcdj.server.backup.archive.SnapshotManifest;
+import dev.etcdj.server.backup.archive.StateHash;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.store.DirectoryStore;
 import dev.etcdj.server.config.ServerConfig;
@@ -41,6 +42,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -73,7 +75,7 @@ class ContinuousBackupTest {
     BackupPoint newest = backup.newest().orElseThrow();
     assertEquals(9, newest.revision());
 
-    new BackupRestore(backup, RestoreTarget.at(newest)).intoDataDir(config("second"), 0);
+    new BackupRestore(backup, RestoreTarget.at(newest)).intoDataDir(config("second"), _ -> 0);
     assertEquals(TimelineClaim.successor(claim("first").timelineId()), claim("second"));
     try (Client second = start("second", url)) {
       assertEquals(hash, second.hash());
@@ -91,7 +93,7 @@ class ContinuousBackupTest {
     }
 
     new BackupRestore(backup, new RestoreTarget(RestoreTarget.Unit.REVISION, 6, 0))
-        .intoDataDir(config("third"), 1_000);
+        .intoDataDir(config("third"), _ -> 1_000);
     try (Client third = start("third", folder.resolve("other"))) {
       assertEquals("v6", third.valueAt(1_006));
       assertTrue(
@@ -99,6 +101,52 @@ class ContinuousBackupTest {
               .getMessage()
               .contains("compacted"));
     }
+  }
+
+  @Test
+  void aTrialRestoreComparesTheHashThatTheMemberRecorded() throws Exception {
+    Backup backup = new Backup(new DirectoryStore(folder.resolve("backup")), null);
+    int hash;
+    try (Client member = start("member", folder.resolve("backup"))) {
+      TestMember.await(() -> hasSnapshot(backup));
+      for (int revision = 2; revision <= 6; revision++) {
+        member.kv().put(PutRequest.newBuilder().setKey(KEY).build());
+      }
+      member.kv().compact(CompactionRequest.newBuilder().setRevision(4).build());
+      hash = member.hash();
+    }
+    LogHeader head = backup.newestHeader();
+    StateHash right = new StateHash(6, 4, Integer.toUnsignedLong(hash));
+    BackupRestore restore = new BackupRestore(backup, RestoreTarget.at(head.end()));
+    assertEquals(right, restore.trial(folder).hash());
+
+    head = appendHash(backup, head, right);
+    assertEquals(right, restore.trial(folder).compared());
+    appendHash(backup, head, new StateHash(6, 4, 1));
+    String text = assertThrows(IOException.class, () -> restore.trial(folder)).getMessage();
+    assertTrue(text.startsWith("revision 6 had the hash 1 in the cluster"), text);
+    try (Stream<Path> left = Files.list(folder)) {
+      assertEquals(2, left.count());
+    }
+  }
+
+  private static LogHeader appendHash(Backup backup, LogHeader last, StateHash hash)
+      throws IOException {
+    LogHeader next =
+        new LogHeader(
+            last.sequence() + 1,
+            last.timelineId(),
+            1,
+            last.runStart(),
+            last.end().index() + 1,
+            last.end(),
+            0,
+            last.fingerprint(),
+            0,
+            last.times(),
+            hash);
+    assertTrue(backup.append(next, List.of()));
+    return next;
   }
 
   @Test
@@ -111,7 +159,8 @@ class ContinuousBackupTest {
     appendEmptyEntry(backup, next, time + 2, time + 20);
 
     RestoreTarget target = new RestoreTarget(RestoreTarget.Unit.TIME_MILLIS, time + 5, 0);
-    BackupPoint restored = new BackupRestore(backup, target).intoSnapshotFile(folder.resolve("db"));
+    BackupPoint restored =
+        new BackupRestore(backup, target).intoSnapshotFile(folder.resolve("db")).point();
     assertEquals(head.end().index(), restored.index());
   }
 
@@ -121,11 +170,11 @@ class ContinuousBackupTest {
     Path key = Files.writeString(folder.resolve("key"), "0".repeat(64));
     SnapshotManifest newest = backup.newestSnapshot(_ -> {});
     new Backup(new DirectoryStore(folder.resolve("backup")), key)
-        .publish(new SnapshotManifest(0, newest.point(), 0, 0, newest.contents()));
+        .publish(new SnapshotManifest(0, newest.point(), 0, 0, newest.contents(), 0, 0));
 
     BackupPoint point = backup.newest().orElseThrow();
     BackupRestore restore = new BackupRestore(backup, RestoreTarget.at(point));
-    assertEquals(2, restore.intoSnapshotFile(folder.resolve("db")).revision());
+    assertEquals(2, restore.intoSnapshotFile(folder.resolve("db")).point().revision());
   }
 
   private Backup stoppedMembersBackup() throws Exception {
