@@ -1,11 +1,14 @@
 package dev.etcdj.server.cluster.lease;
 
+import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.server.cluster.peer.PeerCalls;
 import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.cluster.raftnode.RaftView;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.membership.Membership;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,6 +31,13 @@ public final class LeaseHandOver {
   private final Timers timers;
   private final long electionNanos;
 
+  /// The times that were sent, until the next leader is known.
+  @OwnedBy("raft-loop")
+  private @Nullable RemainingTimes pending;
+
+  @OwnedBy("raft-loop")
+  private long sentTo;
+
   public LeaseHandOver(
       Lessor lessor, Membership membership, PeerCalls peers, Timers timers, long electionNanos) {
     this.lessor = lessor;
@@ -43,7 +53,27 @@ public final class LeaseHandOver {
   /// @return completes when the times are sent, or after half an election timeout
   public CompletableFuture<Void> send(long successor) {
     RemainingTimes times = lessor.resign();
-    Member member = membership.member(successor);
+    pending = times;
+    sentTo = successor;
+    return send(times, successor);
+  }
+
+  /// Gives the times to the winner if the successor has lost the election. Raft loop.
+  public void leadershipChanged(RaftView view) {
+    RemainingTimes times = pending;
+    if (times == null || !view.hasLeader()) {
+      return;
+    }
+    pending = null;
+    if (view.isLeader()) {
+      var _ = lessor.inherit(times);
+    } else if (view.leader() != sentTo) {
+      var _ = send(times, view.leader());
+    }
+  }
+
+  private CompletableFuture<Void> send(RemainingTimes times, long to) {
+    Member member = membership.member(to);
     if (times.leases().isEmpty() || member == null) {
       return CompletableFuture.completedFuture(null);
     }

@@ -52,7 +52,15 @@ public final class Lessor implements LeaseListener {
   @GuardedBy("this")
   private long ledTerm;
 
-  /// What a previous leader sent before this member was promoted; all of one term.
+  /// The latest term whose first entry this member has applied since it loaded its store, or 0.
+  @GuardedBy("this")
+  private long begunTerm;
+
+  /// The term that had a primary before `begunTerm`. If that is unknown, the term just before.
+  @GuardedBy("this")
+  private long previousTerm;
+
+  /// What a previous leader sent before this member was promoted.
   @GuardedBy("this")
   private final List<RemainingTimes> received = new ArrayList<>();
 
@@ -85,9 +93,6 @@ public final class Lessor implements LeaseListener {
       if (view.isLeader()) {
         ledTerm = view.term();
       }
-      // The times are of no use once the next term is over, or has another leader.
-      long lastLost = view.hasLeader() && !view.isLeader() ? view.term() : view.term() - 1;
-      received.removeIf(times -> times.term() + 1 <= lastLost);
     }
     stranded.forEach(renewal -> renewal.done(Renewed.NOT_PRIMARY, 0));
   }
@@ -116,18 +121,18 @@ public final class Lessor implements LeaseListener {
   }
 
   /// Takes what a leader's [#resign] returned, or a part of it. It takes effect if this member
-  /// leads in the very next term: a leader in between may have renewed any lease. Any thread.
+  /// is the next primary: one in between may have renewed any lease. Any thread.
   ///
   /// @return false if the times are too old, or are for more leases than this member can know
   boolean inherit(RemainingTimes times) {
     int maxParts = leases.count() / RemainingTimes.MAX_PER_REQUEST + 2;
     synchronized (this) {
-      if (primary && times.term() + 1 == ledTerm) {
+      if (primary && times.term() == previousTerm) {
         shorten(times);
         return true;
       }
       received.removeIf(earlier -> earlier.term() < times.term());
-      if (times.term() + 1 < ledTerm || received.size() >= maxParts) {
+      if (times.term() < begunTerm || received.size() >= maxParts) {
         return false;
       }
       received.add(times);
@@ -181,14 +186,18 @@ public final class Lessor implements LeaseListener {
     // Only the apply loop changes them, so none comes or goes before the deadlines are set.
     List<LeaseRecord> all = leases.all();
     synchronized (this) {
-      if (ledTerm != term) {
-        return false;
+      if (term != begunTerm) {
+        // A leader becomes the primary only after its first entry is committed, so the log shows
+        // every term that had one.
+        previousTerm = begunTerm != 0 ? begunTerm : term - 1;
+        begunTerm = term;
       }
-      if (!primary) {
+      if (ledTerm == term && !primary) {
         primary = true;
         promote(all);
       }
-      return true;
+      received.removeIf(times -> times.term() < term);
+      return ledTerm == term;
     }
   }
 
@@ -211,11 +220,10 @@ public final class Lessor implements LeaseListener {
       schedule(lease, expiry).provisional = true;
     }
     for (RemainingTimes times : received) {
-      if (times.term() + 1 == ledTerm) {
+      if (times.term() == previousTerm) {
         shorten(times);
       }
     }
-    received.clear();
   }
 
   @GuardedBy("this")
@@ -258,6 +266,7 @@ public final class Lessor implements LeaseListener {
   public void replaced() {
     List<Renewal> stranded;
     synchronized (this) {
+      begunTerm = 0;
       stranded = demote();
     }
     stranded.forEach(renewal -> renewal.done(Renewed.NOT_PRIMARY, 0));

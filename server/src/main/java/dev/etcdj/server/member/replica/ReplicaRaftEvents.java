@@ -32,6 +32,7 @@ final class ReplicaRaftEvents implements RaftEvents {
   public void changed(RaftView before, RaftView now) {
     LeaderNews.of(before, now).ifPresent(line -> trace.event(now.self(), now.term(), line));
     machine.get().changed(before, now);
+    leases.get().leadershipChanged(now);
   }
 
   @Override

@@ -137,7 +137,7 @@ class LeaseHandOverTest {
     next.lead(2);
     assertEquals(60, next.lessor.renewAtOnce(LEASE));
     transfer();
-    assertExpiresAfter(60);
+    assertEquals(60, next.lessor.timeToLive(LEASE, false).remainingSeconds());
   }
 
   @Test
@@ -150,9 +150,45 @@ class LeaseHandOverTest {
 
   @Test
   void aLeaderInBetweenMayHaveRenewedTheLease() {
+    assertFalse(next.lessor.termBegan(1));
     transfer();
+    assertFalse(next.lessor.termBegan(2));
     next.lead(3);
     assertExpiresAfter(61);
+  }
+
+  @Test
+  void aTermWithoutALeaderChangesNothing() {
+    assertFalse(next.lessor.termBegan(1));
+    transfer();
+    next.lead(4);
+    assertExpiresAfter(20);
+  }
+
+  @Test
+  void aSnapshotMayHideALeaderInBetween() {
+    assertFalse(next.lessor.termBegan(1));
+    transfer();
+    next.restart();
+    next.lead(3);
+    assertExpiresAfter(61);
+  }
+
+  @Test
+  void theTimesGoToWhoeverWinsTheElection() {
+    var _ = old.handOver.send(3);
+    old.handOver.leadershipChanged(new RaftView(1, 2, Role.FOLLOWER, 2, 0, 0));
+    timers.doWork();
+    next.lead(2);
+    assertExpiresAfter(20);
+  }
+
+  @Test
+  void aLeaderThatIsElectedAgainKeepsItsOwnTimes() {
+    transfer();
+    old.handOver.leadershipChanged(new RaftView(1, 1, Role.LEADER, 3, 0, 0));
+    old.lead(3);
+    assertEquals(20, old.lessor.timeToLive(LEASE, false).remainingSeconds());
   }
 
   @Test
