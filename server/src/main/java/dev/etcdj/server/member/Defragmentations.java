@@ -6,6 +6,7 @@ import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.member.metrics.Metrics;
 import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.statemachine.space.AutoDefragmentation;
 import dev.etcdj.server.statemachine.space.Defragmentation;
 import java.util.function.Consumer;
@@ -13,6 +14,14 @@ import java.util.function.LongSupplier;
 
 /// Wires the defragmentation of a member's store as its settings say.
 final class Defragmentations {
+  /// All members compact together, so an automatic run is due on all at once. Each waits this long
+  /// for every member with a lower ID, so that they do not all load their disks together.
+  static final long STAGGER_NANOS = 30_000_000_000L;
+
+  /// Bound during an automatic run. Probes are not told of one, because runs may overlap and no
+  /// member would seem to serve.
+  private static final ScopedValue<Boolean> AUTOMATIC = ScopedValue.newInstance();
+
   private Defragmentations() {}
 
   /// @param serving tells probes whether clients are well served here (MAINT-7)
@@ -31,26 +40,41 @@ final class Defragmentations {
             nanoClock,
             new Reports(metrics, tellProbes ? serving : _ -> {}));
     if (config.compaction().autoDefrag()) {
+      Runnable run = () -> ScopedValue.where(AUTOMATIC, true).run(defragmentation::attempt);
+      Runnable start = () -> Thread.ofPlatform().daemon().name("auto-defrag").start(run);
       AutoDefragmentation auto =
           new AutoDefragmentation(
               backend::space,
-              () ->
-                  Thread.ofPlatform().daemon().name("auto-defrag").start(defragmentation::attempt));
+              () -> machine.timers().after(delayNanos(machine.membership()), start));
       machine.timers().every(AutoDefragmentation.LOOK_NANOS, auto::look);
     }
     return defragmentation;
+  }
+
+  /// How long this member waits before an automatic run.
+  static long delayNanos(Membership membership) {
+    return STAGGER_NANOS
+        * membership.members().stream()
+            .filter(member -> Long.compareUnsigned(member.id(), membership.self()) < 0)
+            .count();
   }
 
   private record Reports(Metrics metrics, Consumer<Boolean> serving)
       implements Defragmentation.Listener {
     @Override
     public void began() {
-      serving.accept(false);
+      tell(false);
     }
 
     @Override
     public void ended() {
-      serving.accept(true);
+      tell(true);
+    }
+
+    private void tell(boolean isServing) {
+      if (!AUTOMATIC.isBound()) {
+        serving.accept(isServing);
+      }
     }
 
     @Override
