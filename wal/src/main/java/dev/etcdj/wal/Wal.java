@@ -104,6 +104,11 @@ public final class Wal implements AutoCloseable {
     }
   }
 
+  /// Whether a WAL gives this name to a file. Anything else in its directory is the operator's.
+  public static boolean isOwnFile(String name) {
+    return isLeftover(name) || name.matches("\\p{XDigit}{16}-\\p{XDigit}{16}\\.wal(\\.broken)?");
+  }
+
   /// Whether a WAL gives this name to a segment that is not in place yet.
   private static boolean isLeftover(String name) {
     return name.matches("\\d+\\.tmp|\\p{XDigit}{16}-\\p{XDigit}{16}\\.wal\\.tmp");
@@ -505,7 +510,7 @@ public final class Wal implements AutoCloseable {
     try {
       // A segment goes after what belongs to it: while one is left, this is still a log.
       for (String name : files.list(directory).reversed()) {
-        if (!FileStore.belongsToVolume(name)) {
+        if (isOwnFile(name)) {
           files.delete(directory.resolve(name));
           syncNames(directory);
         }

@@ -260,8 +260,10 @@ class DamageTest {
   void aDiscardedLogLeavesWhatBelongsToTheVolume() throws IOException {
     Path dir = Path.of("/new/wal");
     files.createDirectories(dir.resolve("lost+found"));
-    Wal.create(files, dir, METADATA, CONFIG).discard();
-    assertEquals(List.of("lost+found"), files.list(dir));
+    Wal wal = Wal.create(files, dir, METADATA, CONFIG);
+    files.createDirectories(dir.resolve("notes"));
+    wal.discard();
+    assertEquals(List.of("lost+found", "notes"), files.list(dir));
   }
 
   private WalRecovery readAndClose() {

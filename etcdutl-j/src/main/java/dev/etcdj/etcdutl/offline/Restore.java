@@ -65,6 +65,11 @@ public final class Restore {
       throw new OfflineException("cannot write " + target.root() + ": " + e.getMessage(), e);
     }
     log("restored snapshot", target);
+    if (bump == 0) {
+      LOG.warn(
+          "the revision was not raised, so clients that have seen a later one miss changes; if there"
+              + " are any, restore with --bump-revision and --mark-compacted");
+    }
   }
 
   private void requireFree(DataDir target) throws OfflineException {

@@ -60,13 +60,6 @@ public record DataDir(Path root, Path wal) {
     return root.resolve("restoring");
   }
 
-  /// Tells the operator how to get the data out of a directory on which no member can run.
-  public String restoreAdvice() {
-    return ("To make a new cluster of it, run `etcdutl-j snapshot restore %s --skip-hash-check"
-            + " --bump-revision %d --mark-compacted` with a new --data-dir")
-        .formatted(db(), RecoveryRevision.BUMP);
-  }
-
   /// Refuses a data directory in which a restore was interrupted. A member would find no data there
   /// and start a new, empty cluster.
   ///

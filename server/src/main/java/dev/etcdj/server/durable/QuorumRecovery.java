@@ -88,9 +88,13 @@ final class QuorumRecovery {
   }
 
   private StartException refusal(String reason) {
+    long revision = OfflineKeys.open(backend).revision();
+    long bump = RecoveryRevision.above(revision, InstantSource.system().millis()) - revision;
     return new StartException(
-        "cannot force a new cluster: %s. Nothing was changed, and this may be the last copy of the data. %s"
-            .formatted(reason, DataDir.of(config.storage()).restoreAdvice()));
+        ("cannot force a new cluster: %s. Keep this data directory, which may be the last copy. If no"
+                + " other member has the data, run `etcdutl-j snapshot restore %s --skip-hash-check"
+                + " --bump-revision %d --mark-compacted` with a new --data-dir")
+            .formatted(reason, DataDir.of(config.storage()).db(), bump));
   }
 
   private WalRecovery raiseRevision(WalRecovery log, long applied) {

@@ -48,8 +48,6 @@ import org.slf4j.LoggerFactory;
 /// nor acknowledges anything. A crash at any moment makes the next start begin again.
 final class Refetch {
   private static final Logger LOG = LoggerFactory.getLogger(Refetch.class);
-  private static final Pattern WAL_FILE =
-      Pattern.compile("\\p{XDigit}{16}-\\p{XDigit}{16}\\.wal(\\.broken|\\.tmp)?|\\d+\\.tmp");
 
   /// The store, and the files that describe it. A copy such as `db.bak` is the operator's.
   private static final Pattern STORE_FILE =
@@ -107,7 +105,7 @@ final class Refetch {
     var _ = new SnapshotFiles(dir.snap()).keep(state.index(), copy, () -> 0);
     String kept = "%016x.snap.db".formatted(state.index());
     removeFiles(dir.snap(), name -> !name.equals(kept) && STORE_FILE.matcher(name).matches());
-    removeFiles(dir.wal(), WAL_FILE.asMatchPredicate());
+    removeFiles(dir.wal(), Wal::isOwnFile);
     try (Wal wal =
         Wal.create(files, dir.wal(), new WalMetadata(self.id(), taken.clusterId()), walConfig)) {
       WalSnapshot begin =
@@ -184,7 +182,7 @@ final class Refetch {
   /// A new WAL needs an empty directory, and what else lies in `--wal-dir` is the operator's.
   private void requireOnlyWalFiles() throws StartException {
     for (String name : Wal.otherFiles(files, dir.wal())) {
-      if (!WAL_FILE.matcher(name).matches()) {
+      if (!Wal.isOwnFile(name)) {
         throw new StartException(
             "cannot refetch, because %s is not a part of the WAL: move it elsewhere"
                 .formatted(dir.wal().resolve(name)));

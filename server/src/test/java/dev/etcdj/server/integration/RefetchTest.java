@@ -139,8 +139,10 @@ class RefetchTest {
   @Test
   void aDamagedStoreIsReplaced() throws Exception {
     Files.write(member().resolve("snap/db"), new byte[100_000]);
+    Path operatorsCopy = Files.writeString(member().resolve("snap/db.bak"), "kept");
     assertTrue(refetch());
     expectEverything();
+    assertTrue(Files.exists(operatorsCopy));
   }
 
   @Test

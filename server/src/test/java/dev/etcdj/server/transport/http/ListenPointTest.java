@@ -52,6 +52,9 @@ class ListenPointTest {
     }
     point.requireFree();
     assertTrue(Files.notExists(file));
+    Files.writeString(file, "not a socket");
+    assertThrows(IOException.class, point::requireFree);
+    assertTrue(Files.exists(file));
   }
 
   @Test

@@ -1,0 +1,195 @@
+package dev.etcdj.server.durable;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.mvcc.KvStore;
+import dev.etcdj.mvcc.backend.BackendOptions;
+import dev.etcdj.mvcc.backend.MemoryBackend;
+import dev.etcdj.mvcc.backend.ReadView;
+import dev.etcdj.mvcc.backend.WriteBatch;
+import dev.etcdj.mvcc.schema.Meta;
+import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.raft.confchange.ConfChange;
+import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.raft.log.Entry;
+import dev.etcdj.raft.log.EntryType;
+import dev.etcdj.raft.log.HardState;
+import dev.etcdj.server.config.Feature;
+import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.snapshot.SnapshotFiles;
+import dev.etcdj.server.durable.snapshot.SnapshotInstall;
+import dev.etcdj.server.membership.Member;
+import dev.etcdj.server.statemachine.state.ClusterMembership;
+import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
+import dev.etcdj.wal.Wal;
+import dev.etcdj.wal.WalConfig;
+import dev.etcdj.wal.WalRecovery;
+import dev.etcdj.wal.io.MemoryFileStore;
+import dev.etcdj.wal.record.WalMetadata;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/// Guarantee: a member that continues alone (CLUS-30) keeps its committed writes and uses no
+/// revision again, wherever it crashes. One that cannot continue keeps its data as it is.
+///
+/// Method: one member of three, whose committed entries are in its WAL but not yet in its store.
+class QuorumRecoveryTest {
+  private static final WalConfig WAL = new WalConfig(1 << 16, false);
+  private static final DataDir DIR = new DataDir(Path.of("/absent"));
+  private static final BackendOptions OPTIONS = BackendOptions.of(() -> 0, () -> {});
+  private static final long FLOOR = 5_000_000_000L;
+
+  private MemoryFileStore files = new MemoryFileStore();
+  private MemoryBackend backend = new MemoryBackend(OPTIONS);
+  private long self;
+
+  private static ServerConfig config(Consumer<ServerConfig.Builder> settings) throws Exception {
+    ServerConfig.Builder builder =
+        ServerConfig.builder()
+            .storage(c -> c.dataDir(DIR.root()))
+            .cluster(
+                c -> c.initialMembers("default=http://localhost:2380,b=http://b:1,c=http://c:1"));
+    settings.accept(builder);
+    return builder.build();
+  }
+
+  /// The log adds three members and puts a key, and then removes this member if `removed`.
+  private void createLog(boolean removed) throws Exception {
+    files = new MemoryFileStore();
+    backend = new MemoryBackend(OPTIONS);
+    InitialCluster cluster = InitialCluster.of(config(_ -> {}));
+    self = cluster.self();
+    List<Entry> entries = new ArrayList<>(cluster.firstEntries());
+    InternalRaftRequest put =
+        InternalRaftRequest.newBuilder()
+            .setPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")))
+            .build();
+    entries.add(new Entry(1, 4, EntryType.NORMAL, Bytes.wrap(put.toByteArray())));
+    if (removed) {
+      ConfChange change = ConfChange.single(ConfChange.Kind.REMOVE_NODE, self, 0, Bytes.EMPTY);
+      entries.add(
+          new Entry(1, 5, EntryType.CONF_CHANGE, new RaftpbConfChangeCodec().encode(change)));
+    }
+    WalMetadata metadata = new WalMetadata(self, cluster.clusterId());
+    Wal.create(files, DIR.wal(), metadata, WAL, entries, new HardState(1, 0, entries.size()))
+        .close();
+  }
+
+  private MemberLog open(Consumer<ServerConfig.Builder> settings) throws Exception {
+    SnapshotInstall install = new SnapshotInstall(backend, new SnapshotFiles(DIR.snap()), () -> {});
+    MemberLog log =
+        MemberStorage.open(config(settings), null, files, WAL, 1 << 20, backend, install).log();
+    log.wal().close();
+    return log;
+  }
+
+  private static void forced(ServerConfig.Builder settings) {
+    settings.cluster(c -> c.forceNew(true));
+  }
+
+  private void crash() {
+    files.crash(new MemoryFileStore.Survival.Nothing());
+    backend = backend.crash(OPTIONS, null);
+  }
+
+  private long assertRecovered(MemberLog log) {
+    try (ReadView view = backend.read()) {
+      assertEquals(
+          List.of(self), ClusterMembership.members(view).stream().map(Member::id).toList());
+    }
+    // A member that joined from these entries would not get the new revision.
+    assertEquals(log.applied() + 1, log.memory().firstIndex());
+    assertFalse(new RecoveryMark(files, DIR).exists());
+    KvStore keys = OfflineKeys.open(backend);
+    assertEquals(keys.revision(), keys.compactedRevision());
+    assertEquals(2, keys.keyCount(), "the key, and the empty row that carries the revision");
+    return keys.revision();
+  }
+
+  @Test
+  void aMarkedMemberRecoversWhicheverSyncFails() throws Exception {
+    boolean failed = true;
+    for (int sync = 0; failed; sync++) {
+      createLog(false);
+      new RecoveryMark(files, DIR).write(FLOOR);
+      files.failSync(sync);
+      try {
+        var _ = open(_ -> {});
+        failed = false;
+        assertEquals(FLOOR, OfflineKeys.open(backend).revision());
+        assertTrue(sync >= 2, "the entries and the snapshot record are synced");
+      } catch (StorageException expected) {
+        // The member stops.
+      }
+      crash();
+      files = files.durableCopy();
+      assertTrue(assertRecovered(open(_ -> {})) >= FLOOR, "sync " + sync);
+    }
+  }
+
+  @Test
+  void theFlagRaisesTheRevisionOnlyOnce() throws Exception {
+    createLog(false);
+    long revision = assertRecovered(open(QuorumRecoveryTest::forced));
+    assertTrue(RecoveryRevision.isLater(revision, 2));
+    crash();
+    assertEquals(revision, assertRecovered(open(QuorumRecoveryTest::forced)));
+  }
+
+  @Test
+  void theGateKeepsTheRevisionAsEtcdDoes() throws Exception {
+    createLog(false);
+    MemberLog log =
+        open(
+            all -> forced(all.features(c -> c.set(Map.of(Feature.FORCE_NEW_CLUSTER_BUMP, false)))));
+    assertEquals(6, log.memory().lastIndex());
+    assertEquals(1, OfflineKeys.open(backend).revision());
+  }
+
+  @Test
+  void aRemovedMemberIsRefusedAndKeepsItsData() throws Exception {
+    createLog(true);
+    assertRefused("the cluster has removed this member", 5);
+  }
+
+  @Test
+  void aStoreThatIsAheadOfTheWalIsRefusedBeforeAnythingIsWritten() throws Exception {
+    createLog(false);
+    WriteBatch batch = backend.begin();
+    Meta.putApplied(batch, 9, 1);
+    batch.publish();
+    assertRefused("its WAL ends at index 4", 4);
+  }
+
+  private void assertRefused(String cause, int entries) {
+    String message =
+        String.valueOf(
+            assertThrows(StartException.class, () -> open(QuorumRecoveryTest::forced))
+                .getMessage());
+    assertTrue(message.contains(cause) && message.contains("snapshot restore"), message);
+    WalRecovery log = Wal.open(files, DIR.wal(), WAL, Long.MAX_VALUE);
+    log.wal().close();
+    assertEquals(entries, log.entries().size());
+    assertFalse(new RecoveryMark(files, DIR).exists());
+  }
+
+  @Test
+  void aSecondRecoveryGoesAboveOneThatLeftNoTrace() {
+    long now = 1_800_000_000_000L;
+    long seen = RecoveryRevision.above(12, now) + 100_000;
+    assertTrue(RecoveryRevision.above(12, now + 1_000) > seen);
+    for (long wrongClock : new long[] {-1, 0, now, Long.MAX_VALUE}) {
+      assertEquals(seen + RecoveryRevision.BUMP, RecoveryRevision.above(seen, wrongClock));
+    }
+  }
+}
