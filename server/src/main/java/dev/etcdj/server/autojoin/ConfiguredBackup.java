@@ -2,6 +2,7 @@ package dev.etcdj.server.autojoin;
 
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupPoint;
+import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.backup.archive.FoundingRestore;
 import dev.etcdj.server.config.BackupConfig;
 import dev.etcdj.server.config.ServerConfig;
@@ -23,16 +24,29 @@ final class ConfiguredBackup implements JoinBackup {
 
   @Override
   public long newestRevision() throws IOException {
-    try (Backup backup = Backup.open(config)) {
+    try (Backup backup = open()) {
       return backup.newest().map(BackupPoint::revision).orElse(0L);
     }
   }
 
   @Override
   public long highestRevision() throws IOException {
-    return newestRevision();
+    try (Backup backup = open()) {
+      return BackupRevisions.highest(backup);
+    }
   }
 
   @Override
-  public void reserve(long revision) throws IOException {}
+  public void reserve(long revision) throws IOException {
+    try (Backup backup = open()) {
+      BackupRevisions.reserve(backup, revision);
+    }
+  }
+
+  /// For a member with data. A share that is not mounted must not pass for an empty backup.
+  private Backup open() throws IOException {
+    Backup backup = Backup.open(config);
+    backup.expectObjects();
+    return backup;
+  }
 }
