@@ -117,6 +117,9 @@ public record ListenPoint(String name, SocketAddress address, List<URI> urls, bo
     try (SocketChannel living = SocketChannel.open(file)) {
       throw new IOException("Address already in use: " + living.getRemoteAddress());
     } catch (java.net.ConnectException nobodyThere) {
+      if (Files.isRegularFile(path) || Files.isDirectory(path)) {
+        throw new IOException(path + " exists and is not a socket", nobodyThere);
+      }
       Files.delete(path);
     }
   }
