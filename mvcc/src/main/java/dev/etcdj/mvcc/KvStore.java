@@ -3,6 +3,7 @@ package dev.etcdj.mvcc;
 import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.WriteBatch;
+import dev.etcdj.mvcc.bbolt.BboltPages;
 import dev.etcdj.mvcc.compaction.CompactionMarks;
 import dev.etcdj.mvcc.compaction.Compactor;
 import dev.etcdj.mvcc.hash.BackendHash;
@@ -52,6 +53,7 @@ public final class KvStore implements AutoCloseable {
 
   private final CompactionHashes hashes = new CompactionHashes();
   private final Compactor compactor;
+  private final BboltSize bboltSize;
 
   /// Written by the apply loop, read by every reader.
   private volatile StoreState state;
@@ -118,6 +120,7 @@ public final class KvStore implements AutoCloseable {
     this.events = events;
     this.options = options;
     this.index = restored.index();
+    this.bboltSize = new BboltSize(restored.pages());
     CompactionMarks marks = restored.marks();
     this.state = new StoreState(index.freeze(), restored.revision(), marks.compacted());
     this.pruned = marks.finished();
@@ -155,6 +158,11 @@ public final class KvStore implements AutoCloseable {
     }
 
     @Override
+    public void measured(BboltPages kept, long removedRowBytes) {
+      bboltSize.compacted(kept, removedRowBytes);
+    }
+
+    @Override
     public void finished(long revision, long nanos) {
       options.metrics().compacted(revision, nanos);
     }
@@ -163,8 +171,8 @@ public final class KvStore implements AutoCloseable {
   /// Opens over `backend`: rebuilds the index, reports the live keys' leases to `leases`
   /// (LEASE-24), resumes an interrupted compaction (KV-107).
   ///
-  /// @throws StorageException if a stored row cannot be read, or there are more than fit into
-  ///     memory
+  /// @throws StorageException if a stored row cannot be read
+  /// @throws IndexTooLargeException if there are more than fit into memory
   public static KvStore open(
       Backend backend, LeaseAttachments leases, EventSink events, Options options) {
     return new KvStore(
@@ -310,6 +318,11 @@ public final class KvStore implements AutoCloseable {
   /// thread.
   public long indexBytes() {
     return state.index().bytes();
+  }
+
+  /// About what the keys and their changes would take in etcd's file. Any thread.
+  public long bboltBytes() {
+    return bboltSize.bytes();
   }
 
   /// What one version of a key takes on average, uncompressed, or more: a revision that changed
@@ -548,6 +561,7 @@ public final class KvStore implements AutoCloseable {
   void publish(long revision, List<StoreEvent> changes) {
     state = new StoreState(index.freeze(), revision, state.compacted());
     open = null;
+    bboltSize.appended(changes);
     events.committed(revision, changes);
   }
 

@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.backend.RowHead;
+import dev.etcdj.mvcc.bbolt.BboltPages;
 import dev.etcdj.mvcc.compaction.CompactionMarks;
 import dev.etcdj.mvcc.index.KeyIndex;
 import dev.etcdj.mvcc.schema.KeyRows;
@@ -17,7 +18,8 @@ import java.util.Map;
 /// What one pass over the stored rows yields when the store is opened.
 ///
 /// @param revision the current revision (KV-107)
-record RestoredState(KeyIndex index, long revision, CompactionMarks marks) {
+/// @param pages that the rows would fill in etcd
+record RestoredState(KeyIndex index, long revision, CompactionMarks marks, BboltPages pages) {
 
   /// Reads the heads of all rows and attaches the live keys to their leases, in the order of the
   /// puts.
@@ -41,12 +43,13 @@ record RestoredState(KeyIndex index, long revision, CompactionMarks marks) {
           }
         });
     long revision = Math.max(Math.max(1, loader.lastMain), marks.compacted());
-    return new RestoredState(loader.index, revision, marks);
+    return new RestoredState(loader.index, revision, marks, loader.pages);
   }
 
   private static final class Loader implements ReadView.HeadVisitor {
     private final KeyIndex index = new KeyIndex();
     private final Map<ByteString, Long> leaseOf = new LinkedHashMap<>();
+    private final BboltPages pages = new BboltPages();
     private final long mostIndexBytes;
     private long lastMain;
 
@@ -57,6 +60,7 @@ record RestoredState(KeyIndex index, long revision, CompactionMarks marks) {
     @Override
     public boolean visit(byte[] row, RowHead head) {
       WireKeyValue kv = KeyRows.parse(row, head.bytes(), head.length());
+      pages.add(row.length, head.valueLength());
       boolean tombstone = RevisionKey.isTombstone(row);
       lastMain = RevisionKey.main(row);
       if (head.length() == 0 && !tombstone) {

@@ -4,6 +4,7 @@ import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.backend.WriteBatch;
+import dev.etcdj.mvcc.bbolt.BboltPages;
 import dev.etcdj.mvcc.hash.RowHash;
 import dev.etcdj.mvcc.index.IndexView;
 import dev.etcdj.mvcc.schema.RevisionKey;
@@ -23,6 +24,8 @@ final class CompactionRun {
   private final RowHash hash = new RowHash();
   private final CompactionPace pace;
   private final KeptRows kept;
+  private final BboltPages keptPages = new BboltPages();
+  private long removedRowBytes;
   private int removed;
   private byte[] from = RevisionKey.encode(0, 0, false);
 
@@ -46,6 +49,16 @@ final class CompactionRun {
     return hash.value();
   }
 
+  /// The rows walked that stay.
+  BboltPages keptPages() {
+    return keptPages;
+  }
+
+  /// What the other rows walked would take in etcd's leaves.
+  long removedRowBytes() {
+    return removedRowBytes;
+  }
+
   /// Rows that the last slice removed.
   int removed() {
     return removed;
@@ -66,8 +79,11 @@ final class CompactionRun {
           (key, head) -> {
             byte[] changed = WireKeyValue.parse(head.bytes(), head.length()).keyBytes();
             boolean stays = kept.stays(index, key, changed);
-            if (!stays) {
+            if (stays) {
+              keptPages.add(key.length, head.valueLength());
+            } else {
               gone.add(key);
+              removedRowBytes += BboltPages.rowBytes(key.length, head.valueLength());
             }
             if (isHashed(stays, key)) {
               hash.add(key, head);

@@ -2,6 +2,7 @@ package dev.etcdj.mvcc.compaction;
 
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.WriteBatch;
+import dev.etcdj.mvcc.bbolt.BboltPages;
 import dev.etcdj.mvcc.index.IndexView;
 import dev.etcdj.proto.check.OwnedBy;
 import java.util.Set;
@@ -76,6 +77,11 @@ public final class Compactor {
     /// @param hash over the rows walked, as HashKV of `revision` relative to `previous`
     /// @param previous compacted revision before this one
     void hashed(int hash, long previous, long revision);
+
+    /// A compaction has walked all rows up to its revision.
+    ///
+    /// @param removedRowBytes see [BboltPages#rowBytes(int, int)]
+    void measured(BboltPages kept, long removedRowBytes);
 
     /// A compaction is complete.
     ///
@@ -294,6 +300,7 @@ public final class Compactor {
     if (job.hashed) {
       listener.hashed(run.hash(), job.previous, job.revision);
     }
+    listener.measured(run.keptPages(), run.removedRowBytes());
     finished = job.revision;
     running = null;
     listener.finished(job.revision, nanoClock.getAsLong() - runBeganNanos);

@@ -4,10 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.DowngradeInfo;
 import dev.etcdj.proto.etcdserverpb.DowngradeRequest;
 import dev.etcdj.proto.etcdserverpb.DowngradeRequest.DowngradeAction;
+import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.StatusRequest;
 import dev.etcdj.proto.etcdserverpb.StatusResponse;
 import io.grpc.ManagedChannel;
@@ -84,6 +87,37 @@ class DowngradeTest {
     assertEquals("3.6", call(DowngradeAction.CANCEL, ""));
     assertEquals(DowngradeInfo.getDefaultInstance(), status().getDowngradeInfo());
     awaitStorageVersion("3.7.0");
+  }
+
+  @Test
+  void theValidationNamesTheQuotaThatEtcdWouldNeed(@TempDir Path folder) throws Exception {
+    try (DiskCluster cluster = new DiskCluster(folder, 1)) {
+      cluster.start(config -> config.limits(limits -> limits.quotaBackendBytes(8 << 20)));
+      ManagedChannel channel = cluster.channel(0);
+      try {
+        var maintenance = MaintenanceGrpc.newBlockingStub(channel);
+        StatusRequest status = StatusRequest.getDefaultInstance();
+        TestMember.await(() -> maintenance.status(status).getStorageVersion().equals("3.7.0"));
+        DowngradeRequest.Builder request = DowngradeRequest.newBuilder().setVersion("3.6");
+        assertEquals("3.7", maintenance.downgrade(request.build()).getVersion());
+
+        ByteString zeros = ByteString.copyFrom(new byte[1 << 20]);
+        for (int i = 0; i < 7; i++) {
+          PutRequest put =
+              PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setValue(zeros).build();
+          var _ = KVGrpc.newBlockingStub(channel).put(put);
+          TestMember.await(() -> maintenance.status(status).getDbSizeInUse() < 4 << 20);
+        }
+        String said =
+            assertThrows(StatusRuntimeException.class, () -> maintenance.downgrade(request.build()))
+                .getMessage();
+        assertTrue(said.matches("FAILED_PRECONDITION: .*--quota-backend-bytes=9\\d{6} .*"), said);
+        var _ = maintenance.downgrade(request.setAction(DowngradeAction.ENABLE).build());
+        assertTrue(maintenance.status(status).getDowngradeInfo().getEnabled());
+      } finally {
+        channel.shutdownNow();
+      }
+    }
   }
 
   /// CLUS-114: an older member asks any of them before it joins.

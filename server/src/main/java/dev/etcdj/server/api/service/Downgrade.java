@@ -4,15 +4,20 @@ import dev.etcdj.proto.etcdserverpb.DowngradeRequest;
 import dev.etcdj.proto.etcdserverpb.DowngradeResponse;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.membershippb.DowngradeInfoSetRequest;
+import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.cluster.version.ReleaseNumber;
 import dev.etcdj.server.statemachine.auth.Permission;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// `Maintenance.Downgrade` (CLUS-140..143): lets the cluster go to the version before its own, or
 /// says whether it could. The leader then does what is left (RAFT-165).
 final class Downgrade extends UnaryOperation<DowngradeRequest> {
+  private static final Logger LOG = LoggerFactory.getLogger(Downgrade.class);
+
   private final ServiceContext context;
 
   Downgrade(ServiceContext context) {
@@ -55,8 +60,16 @@ final class Downgrade extends UnaryOperation<DowngradeRequest> {
     if (running != null) {
       throw RpcError.DOWNGRADE_IN_PROCESS.exception();
     }
+    // The response has no place for a warning, so the validation fails. The downgrade itself goes
+    // on, because the operator can start etcd with a larger quota than this member has.
+    String shortage = context.state().space().etcdQuota().shortage();
     if (request.getAction() == DowngradeRequest.DowngradeAction.ENABLE) {
+      if (shortage != null) {
+        LOG.atWarn().addKeyValue("reason", shortage).log("raise the quota before you start etcd");
+      }
       propose(call, target);
+    } else if (shortage != null) {
+      throw new EtcdException(RpcError.Code.FAILED_PRECONDITION, "etcdserver: " + shortage);
     } else {
       reply(call);
     }

@@ -10,7 +10,6 @@ import dev.etcdj.server.cluster.admission.MaintenanceTask;
 import dev.etcdj.server.cluster.read.ReadCallback;
 import dev.etcdj.server.config.ByteSizes;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
-import dev.etcdj.server.statemachine.space.StoreSpace;
 import dev.etcdj.server.statemachine.wire.WireMessage;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -155,14 +154,12 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
     }
   }
 
-  /// The quota counts compressed bytes here, and the bytes of the backup in etcd.
   private void warnIfAboveQuota(long bytes) {
-    long configured = context.limits().quotaConfiguredBytes();
-    long quota = configured == 0 ? StoreSpace.DEFAULT_QUOTA_BYTES : configured;
-    if (quota > 0 && bytes > quota) {
+    String shortage = context.state().space().etcdQuota().shortage();
+    if (shortage != null) {
       LOG.atWarn()
           .addKeyValue("total-bytes", bytes)
-          .addKeyValue("quota-backend-bytes", quota)
+          .addKeyValue("reason", shortage)
           .addKeyValue("remedy", "raise --quota-backend-bytes on an etcd that restores this backup")
           .log("the backup would exceed the quota in etcd, which does not compress values");
     }

@@ -8,6 +8,7 @@ import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.ReadView;
+import dev.etcdj.mvcc.bbolt.BboltPages;
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.mvcc.bbolt.BboltWriter;
 import dev.etcdj.mvcc.schema.Meta;
@@ -23,6 +24,8 @@ import dev.etcdj.server.durable.snapshot.BackgroundSync;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.SnapshotInstall;
 import dev.etcdj.server.membership.V2Store;
+import dev.etcdj.server.statemachine.space.EtcdQuota;
+import dev.etcdj.server.statemachine.space.StoreSpace;
 import dev.etcdj.server.statemachine.state.ClusterMembership;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
@@ -43,6 +46,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /// Converts the data directory of a stopped member into one that a given etcd release starts on.
 ///
@@ -184,7 +188,9 @@ public final class DirectoryExport {
     List<Entry> entries = log == null ? List.of() : log.entries();
     boolean forced = check(entries.stream().filter(entry -> entry.index() > index).toList());
     setVersions(rows);
-    StoreDigest digest = StoreDigest.of(rows);
+    BboltPages pages = new BboltPages();
+    StoreDigest digest = StoreDigest.of(rows, (_, key, _, length) -> pages.add(key.length, length));
+    logQuota(EtcdQuota.neededBytes(pages.pageBytes()));
     ConversionFiles.removeUnused(dir, "{tmp*,db.tmp*}");
     requireSpace(digest, log != null);
     LOG.atInfo()
@@ -215,6 +221,14 @@ public final class DirectoryExport {
     } else {
       LOG.atInfo().addKeyValue("new-storage-version", target.full()).log("updated storage version");
     }
+  }
+
+  /// The member's flags are not known here, so only etcd's default can be compared.
+  private static void logQuota(long neededBytes) {
+    LOG.atLevel(neededBytes > StoreSpace.DEFAULT_QUOTA_BYTES ? Level.WARN : Level.INFO)
+        .addKeyValue("quota-backend-bytes", neededBytes)
+        .addKeyValue("default-quota-backend-bytes", StoreSpace.DEFAULT_QUOTA_BYTES)
+        .log("etcd does not compress values: start it with at least this quota");
   }
 
   /// @return whether a check failed and is overridden

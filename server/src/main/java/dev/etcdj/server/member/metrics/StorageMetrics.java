@@ -30,6 +30,7 @@ public final class StorageMetrics {
   public final Gauge mvccDbTotalSizeInUseInBytes;
   public final Gauge mvccDbLogicalSizeInBytes;
   public final Gauge mvccIndexBytes;
+  public final Gauge mvccEtcdQuotaNeededBytes;
   /// Nanoseconds. Hash of the whole store.
   public final Histogram mvccHashDuration;
   /// Nanoseconds. Hash up to a revision.
@@ -224,6 +225,10 @@ public final class StorageMetrics {
         registry.gauge(
             "etcdj_mvcc_index_bytes",
             "The heap that the key index and the leases take of the memory share index.");
+    mvccEtcdQuotaNeededBytes =
+        registry.gauge(
+            "etcdj_mvcc_etcd_quota_needed_bytes",
+            "The lowest --quota-backend-bytes with which etcd would take writes on this data.");
     mvccHashDuration =
         registry.histogram(
             "etcd_mvcc_hash_duration_seconds",

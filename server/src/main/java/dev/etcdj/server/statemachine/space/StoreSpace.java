@@ -34,6 +34,7 @@ public final class StoreSpace {
   private final LogDisk logDisk;
   private final long quotaBytes;
   private final IndexSpace index;
+  private final EtcdQuota etcdQuota;
   private final NoSpaceAlarm alarm;
   private final Runnable wakeApply;
 
@@ -69,6 +70,7 @@ public final class StoreSpace {
     this.logDisk = logDisk;
     this.quotaBytes = configuredQuotaBytes == 0 ? DEFAULT_QUOTA_BYTES : configuredQuotaBytes;
     this.index = index;
+    this.etcdQuota = new EtcdQuota(state, quotaBytes);
     this.alarm = alarm;
     this.wakeApply = wakeApply;
   }
@@ -89,6 +91,11 @@ public final class StoreSpace {
   public boolean fitsQuota(long cost) {
     boolean fits = quotaBytes < 0 || state.backend().sizeInUseBytes() + cost < quotaBytes;
     return cost == 0 || (fits && index.shortage() != Shortage.SHARED);
+  }
+
+  /// The quota that etcd would need for the same data.
+  public EtcdQuota etcdQuota() {
+    return etcdQuota;
   }
 
   /// The memory for the key index.
@@ -175,6 +182,7 @@ public final class StoreSpace {
   /// again.
   public synchronized void look() {
     index.look();
+    etcdQuota.look();
     String found = shortage();
     boolean before = wasShort;
     wasShort = found != null;

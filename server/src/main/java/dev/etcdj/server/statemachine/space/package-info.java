@@ -2,8 +2,9 @@
 ///
 /// Read in this order: [StoreSpace] (checks the quota, the index memory and the disks, and raises
 /// NOSPACE), [IndexSpace] (decides whether a full index concerns the cluster), [IndexMemory] (names
-/// the memory limit that a store needs), [Defragmentation] (returns free pages to the file system),
-/// [AutoDefragmentation] (decides when to run it).
+/// the memory limit that a store needs), [EtcdQuota] (names the quota that etcd would need),
+/// [Defragmentation] (returns free pages to the file system), [AutoDefragmentation] (decides when
+/// to run it).
 ///
 /// Any thread may ask for space. A defragmentation blocks its caller, and only one runs at a time.
 @NullMarked
