@@ -108,6 +108,7 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
     storage.mvccDbTotalSizeInUseInBytes.bind(() -> stores.backend().sizeInUseBytes());
     storage.mvccDbLogicalSizeInBytes.bind(() -> stores.backend().logicalSizeBytes());
     storage.mvccIndexBytes.bind(machine.space().index()::usedBytes);
+    storage.mvccEtcdQuotaNeededBytes.bind(machine.space().etcdQuota()::neededBytes);
     storage.mvccDbOpenReadTransactions.bind(() -> stores.backend().openViews());
     storage.diskDefragInflight.bind(() -> stores.backend().isDefragmenting() ? 1 : 0);
     storage.mvccCurrentRevision.bind(() -> stores.kv().revision());
