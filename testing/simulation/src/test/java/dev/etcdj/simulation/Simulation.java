@@ -23,7 +23,11 @@ public final class Simulation {
 
   /// Runs one seed to its end or to the first broken promise.
   public static Outcome run(long seed) {
-    World world = new World(seed);
+    return run(seed, new World(seed));
+  }
+
+  /// Runs the world that was made from `seed`.
+  static Outcome run(long seed, World world) {
     try {
       world.run();
       return new Outcome(seed, world.trace().hash(), null, "", world.stats());

@@ -32,6 +32,7 @@ public final class MemoryFileStore implements FileStore {
   private final MemoryDirectory root = new MemoryDirectory();
   private long freeBytes = Long.MAX_VALUE;
   private int syncs;
+  private long syncNanos;
   private int writes;
   private int syncsUntilFailure = -1;
   private long bytesUntilWriteFailure = -1;
@@ -82,6 +83,11 @@ public final class MemoryFileStore implements FileStore {
   /// Runs before every sync of a file or directory, outside any lock, so that it may stall.
   public synchronized void beforeSync(Consumer<Path> hook) {
     beforeSync = hook;
+  }
+
+  /// Each sync of a file reports that it took `nanos`. It does not wait.
+  public synchronized void reportSyncsOf(long nanos) {
+    syncNanos = nanos;
   }
 
   /// How many syncs of file contents were asked for.
@@ -333,7 +339,7 @@ public final class MemoryFileStore implements FileStore {
         if (!ignoresSyncs) {
           node.sync();
         }
-        return 0;
+        return syncNanos;
       }
     }
 

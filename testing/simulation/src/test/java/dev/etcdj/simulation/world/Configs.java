@@ -29,6 +29,8 @@ final class Configs {
   }
 
   static ServerConfig of(Scenario scenario, int number) {
+    SharedCondition shared = scenario.shared();
+    boolean smallQuota = shared != null && shared.kind() == SharedCondition.Kind.FULL_QUOTA;
     boolean joins = number > scenario.members();
     SequencedMap<String, List<URI>> cluster = new LinkedHashMap<>();
     for (int i = 1; i <= (joins ? number : scenario.members()); i++) {
@@ -53,6 +55,7 @@ final class Configs {
                       .heartbeatMillis(HEARTBEAT_MILLIS)
                       .electionMillis(ELECTION_MILLIS)
                       .preVote(scenario.preVote())
+                      .leaderPriority(shared != null && shared.priorities() ? 10 * number : 50)
                       .leaseCheckpointNanos(1_000 * MILLI)
                       .watchProgressNotifyNanos(2_000 * MILLI))
           .features(
@@ -65,6 +68,7 @@ final class Configs {
                       .snapshotCatchupEntries(scenario.catchupEntries())
                       .backendBatchLimit(scenario.tinyBatches() ? 5 : 10_000)
                       .walSegmentBytes(scenario.segmentBytes()))
+          .limits(limits -> limits.quotaBackendBytes(smallQuota ? 10_000 : 0))
           .compaction(compaction -> compaction.batchLimit(7).sleepNanos(5 * MILLI))
           .build();
     } catch (ConfigException impossible) {

@@ -378,6 +378,22 @@ public final class Member {
     backendPace.slow(nanos);
   }
 
+  /// As [#stallDisk], and the WAL measures that its syncs take that long.
+  void slowSyncs(long nanos) {
+    stallDisk(nanos);
+    disk.files().reportSyncsOf(nanos);
+  }
+
+  /// The store alone takes so much longer for everything, 0 to end that.
+  void stallStore(long nanos) {
+    backendPace.slow(nanos);
+  }
+
+  /// The apply loop takes so much longer for each step, 0 to end that.
+  void stallApply(long nanos) {
+    applyPace.slow(nanos);
+  }
+
   void failed(Throwable cause) {
     if (failure == null && !(cause instanceof CrashNow)) {
       failure = cause;

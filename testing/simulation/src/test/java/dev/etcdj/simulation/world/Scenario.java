@@ -20,6 +20,7 @@ import java.util.random.RandomGenerator;
 /// @param checkpoints whether the log keeps how much time is left of leases, every second
 /// @param replaces whether a member is replaced by a new one
 /// @param losesData whether a member loses data that were durable
+/// @param shared what happens in place of the faults; null in the main simulation
 public record Scenario(
     int members,
     long faultNanos,
@@ -47,7 +48,8 @@ public record Scenario(
     Limits limits,
     boolean replaces,
     boolean losesData,
-    boolean checkpoints) {
+    boolean checkpoints,
+    SharedCondition shared) {
   private static final long SECOND = 1_000_000_000L;
 
   static Scenario of(RandomGenerator random) {
@@ -81,7 +83,55 @@ public record Scenario(
         limits(random, cutsOften),
         members >= 3 && incident < 2,
         members >= 3 && incident == 2,
-        random.nextBoolean());
+        random.nextBoolean(),
+        null);
+  }
+
+  /// A healthy cluster whose limits `shared` reaches soon. Its checkpoints are off, as they are in
+  /// effect for a lease of less than five minutes.
+  static Scenario of(SharedCondition shared, RandomGenerator random) {
+    SharedCondition.Kind kind = shared.kind();
+    Limits drawn = limits(random, false, kind == SharedCondition.Kind.FULL_LOG_MEMORY);
+    Limits limits =
+        new Limits(
+            drawn.queues(),
+            drawn.requests(),
+            drawn.raft(),
+            drawn.watch(),
+            kind == SharedCondition.Kind.FULL_INDEX
+                ? new Limits.Index(1_000, Long.MAX_VALUE)
+                : drawn.index(),
+            drawn.admission());
+    return new Scenario(
+        new int[] {2, 3, 3, 3, 5}[random.nextInt(5)],
+        0,
+        0,
+        0,
+        0,
+        1,
+        false,
+        1,
+        // Their requests bypass admission, and would use up the reserve of a full WAL.
+        kind == SharedCondition.Kind.FULL_WAL ? 0 : 1,
+        8,
+        0,
+        0,
+        true,
+        0.001,
+        false,
+        false,
+        false,
+        kind == SharedCondition.Kind.STALLED_STORE,
+        10_000,
+        5_000,
+        16_384,
+        3,
+        true,
+        limits,
+        false,
+        false,
+        false,
+        shared);
   }
 
   /// Members that there ever are.
@@ -91,7 +141,10 @@ public record Scenario(
 
   /// Small limits, so that short runs reach them.
   public static Limits limits(RandomGenerator random, boolean cutsOften) {
-    boolean tight = random.nextInt(4) == 0;
+    return limits(random, cutsOften, random.nextInt(4) == 0);
+  }
+
+  private static Limits limits(RandomGenerator random, boolean cutsOften, boolean tight) {
     return new Limits(
         new Limits.Queues(
             tight ? 16 : 128, tight ? 2_048 : 1 << 20, tight ? 4 : 64, tight ? 2 : 32),

@@ -18,7 +18,8 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
 /// A cluster, its clients and its faults on one thread, all drawn from one seed. A run has a
-/// phase with faults, one with a full disk alone, one without any, and the last checks.
+/// phase with faults, one with a full disk alone, one without any, and the last checks. With
+/// a [SharedCondition], that takes the place of the first two.
 public final class World {
   private static final long MILLI = 1_000_000L;
   private static final long SECOND = 1_000 * MILLI;
@@ -32,6 +33,7 @@ public final class World {
   private static final long LOOK_NANOS = 50 * MILLI;
 
   private enum Phase {
+    SHARED_CONDITION,
     FAULTS,
     REPLACEMENT,
     REPAIR,
@@ -56,12 +58,25 @@ public final class World {
   private final Replacement replacement;
   private final DataLoss dataLoss;
   private final SplittableRandom joins;
-  private Phase phase = Phase.FAULTS;
+  private final SharedConditionRun sharedRun;
+  private Phase phase;
   private long phaseSince;
 
   public World(long seed) {
+    this(seed, false);
+  }
+
+  /// A world whose members all have the same condition, and no other fault.
+  public static World withSharedCondition(long seed) {
+    return new World(seed, true);
+  }
+
+  private World(long seed, boolean shared) {
     SplittableRandom random = new SplittableRandom(seed * 0x9e3779b97f4a7c15L + 1);
-    this.scenario = Scenario.of(random.split());
+    this.scenario =
+        shared
+            ? Scenario.of(SharedCondition.of(seed, random), random.split())
+            : Scenario.of(random.split());
     this.network = new Network(this, scenario.places(), random.split());
     this.checks = new Checks(this, scenario.members(), scenario.places());
     this.restarts = random.split();
@@ -81,6 +96,8 @@ public final class World {
     this.replacement = new Replacement(this, random.split(), scenario.places());
     this.joins = random.split();
     this.dataLoss = new DataLoss(this, random.split());
+    this.sharedRun = shared ? new SharedConditionRun(this, scenario.shared(), random) : null;
+    this.phase = shared ? Phase.SHARED_CONDITION : Phase.FAULTS;
   }
 
   /// Runs to the end.
@@ -107,6 +124,12 @@ public final class World {
     disarm();
     long inPhase = time.now() - phaseSince;
     switch (phase) {
+      case SHARED_CONDITION -> {
+        if (sharedRun.look()) {
+          mend();
+          enter(Phase.CALM);
+        }
+      }
       case FAULTS -> {
         if (inPhase >= scenario.faultNanos()) {
           mend();
