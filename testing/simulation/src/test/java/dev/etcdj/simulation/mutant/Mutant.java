@@ -11,6 +11,9 @@ public record Mutant(String kind, Catcher catcher, List<Edit> edits) {
     /// Whole members.
     SIMULATION("dev.etcdj.simulation.Seeds"),
 
+    /// Whole members that all have the same condition.
+    SHARED_CONDITION("dev.etcdj.simulation.SharedConditionTest"),
+
     /// Whole members with auto-join.
     AUTO_JOIN("dev.etcdj.simulation.autojoin.JoinSimulationTest"),
 
@@ -45,6 +48,10 @@ public record Mutant(String kind, Catcher catcher, List<Edit> edits) {
               fileOriginalReplacement[i + 2]));
     }
     return new Mutant(kind, Catcher.SIMULATION, List.copyOf(edits));
+  }
+
+  static Mutant ofSharedCondition(String kind, String... fileOriginalReplacement) {
+    return new Mutant(kind, Catcher.SHARED_CONDITION, of(kind, fileOriginalReplacement).edits());
   }
 
   static Mutant ofRaft(String kind, String... fileOriginalReplacement) {

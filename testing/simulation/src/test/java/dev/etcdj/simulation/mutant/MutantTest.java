@@ -29,7 +29,8 @@ class MutantTest {
   private static final String WANTED = System.getProperty("mutants", "all");
 
   static final List<Mutant> ALL =
-      Stream.of(Mutants.ALL, ClusterMutants.ALL, ClusterMutants.OF_ETCDS_HISTORY)
+      Stream.of(
+              Mutants.ALL, ClusterMutants.ALL, ClusterMutants.OF_ETCDS_HISTORY, ReactionMutants.ALL)
           .flatMap(List::stream)
           .filter(mutant -> WANTED.equals("all") || mutant.kind().contains(WANTED))
           .toList();

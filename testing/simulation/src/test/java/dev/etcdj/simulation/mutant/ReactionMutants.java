@@ -1,0 +1,41 @@
+package dev.etcdj.simulation.mutant;
+
+import static dev.etcdj.simulation.mutant.Mutants.SERVER;
+
+import java.util.List;
+
+/// Faults in what members do on their own when disks or connections have trouble.
+final class ReactionMutants {
+  private static final String HAND_OVER = SERVER + "member/replica/DiskHandOver.java";
+  private static final String LESSOR = SERVER + "cluster/lease/Lessor.java";
+
+  static final List<Mutant> ALL =
+      List.of(
+          Mutant.ofSharedCondition(
+              "reaction: hand over to a member that is no better",
+              HAND_OVER,
+              "if (isTrusted(candidate, own, matches)) {",
+              "if (candidate.id() != 0) {"),
+          Mutant.ofSharedCondition(
+              "reaction: keep leading as the only slow member",
+              SERVER + "member/replica/DiskWatch.java",
+              "if (slow >= SlowSyncs.SECONDS) {",
+              "if (slow > SlowSyncs.SECONDS) {"),
+          Mutant.ofSharedCondition(
+              "reaction: elect early at every false alarm",
+              SERVER + "cluster/raftnode/LeaderLoss.java",
+              "if (falseAlarms < MAX_FALSE_ALARMS) {",
+              "if (falseAlarms <= MAX_FALSE_ALARMS) {"),
+          Mutant.ofSharedCondition(
+              "reaction: restart all leases at a transfer",
+              LESSOR,
+              "if (left < deadline.expiryNanos - now) {",
+              "if (left < 0) {"),
+          Mutant.of(
+              "reaction: pass on too little of a lease's time",
+              LESSOR,
+              "Math.max(0, deadline.expiryNanos - now)",
+              "0"));
+
+  private ReactionMutants() {}
+}
