@@ -47,7 +47,7 @@ class ArchitecturePictureTest {
   private static final List<String> WITH_PACKAGES =
       List.of("raft", "wal", "mvcc", "server", "client", "etcdctl");
 
-  private static final List<String> WAYS = List.of("A put", "A watch event", "A gateway call");
+  private static final List<String> WAYS = List.of("A put", "A watch event", "A JSON gateway call");
 
   /// A numbered step of the tour: the room or module that it names, and its text.
   private static final Pattern STEP =
