@@ -15,7 +15,7 @@ public record Mutant(String kind, Catcher catcher, List<Edit> edits) {
     SHARED_CONDITION("dev.etcdj.simulation.SharedConditionTest"),
 
     /// Whole members with auto-join.
-    AUTO_JOIN("dev.etcdj.simulation.autojoin.JoinSimulationTest"),
+    AUTO_JOIN("dev.etcdj.simulation.disaster.JoinSimulationTest"),
 
     /// Clusters of raft alone. They also enter joint configurations, which no member proposes.
     RAFT("dev.etcdj.raft.cluster.ClusterPropertyTest");

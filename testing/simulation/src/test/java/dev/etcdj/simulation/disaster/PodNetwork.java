@@ -1,4 +1,6 @@
-package dev.etcdj.simulation.autojoin;
+package dev.etcdj.simulation.disaster;
+
+import static dev.etcdj.simulation.disaster.PodWorld.MILLI;
 
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.cluster.peer.PeerCalls;
@@ -15,16 +17,14 @@ import java.util.SplittableRandom;
 /// The network between the pods. Messages go to a URL, where any process may listen by then. While
 /// faults are on, a call may arrive seconds after its caller has given up.
 final class PodNetwork {
-  private static final long MILLI = 1_000_000L;
-
-  private final JoinWorld world;
+  private final PodWorld world;
   private final SplittableRandom random;
   private final Map<Long, Pod> podOfMember = new HashMap<>();
 
   /// One bit for each pod on the other side of the partition.
   int partition;
 
-  PodNetwork(JoinWorld world, SplittableRandom random) {
+  PodNetwork(PodWorld world, SplittableRandom random) {
     this.world = world;
     this.random = random;
   }
@@ -37,7 +37,7 @@ final class PodNetwork {
     return world.faulty && random.nextInt(12) == 0 ? random.nextLong(4_000 * MILLI) : delayNanos();
   }
 
-  private boolean passes(Pod from, Pod to) {
+  boolean passes(Pod from, Pod to) {
     return (partition >> from.index & 1) == (partition >> to.index & 1);
   }
 
@@ -45,14 +45,14 @@ final class PodNetwork {
     return world.pods.get(url.charAt("http://m".length()) - '0');
   }
 
-  PeerCalls calls(Pod from) {
+  PeerCalls calls(PodProcess caller) {
+    Pod from = caller.pod;
     return (url, path, body, timeoutNanos, answer) -> {
       Pod to = podAt(url);
-      int life = from.life;
       boolean[] answered = {false};
       PeerCalls.Answer once =
           (status, response) -> {
-            if (!answered[0] && from.life == life) {
+            if (!answered[0] && caller.isAlive()) {
               answered[0] = true;
               answer.done(status, response);
             }
@@ -68,7 +68,7 @@ final class PodNetwork {
         world.time.after(
             callDelayNanos(),
             () -> {
-              PeerServer.Answering route = to.routes.get(path);
+              PeerServer.Answering route = to.process == null ? null : to.process.routes.get(path);
               if (route == null) {
                 back.done(0, new byte[0]);
               } else {
@@ -79,9 +79,10 @@ final class PodNetwork {
     };
   }
 
-  PeerTransport transport(Pod pod) {
-    long clusterId = pod.volume.clusterId;
-    long self = pod.volume.memberId;
+  PeerTransport transport(PodProcess process) {
+    Pod pod = process.pod;
+    long clusterId = process.data.clusterId;
+    long self = process.data.memberId;
     podOfMember.put(self, pod);
     return new PeerTransport() {
       @Override
@@ -119,7 +120,7 @@ final class PodNetwork {
 
   private static void deliver(Pod to, long clusterId, Message message) {
     if (to.runsAs(clusterId, message.to()) && !to.membership().isRemoved(message.from())) {
-      boolean _ = to.replica.raft().step(message);
+      int _ = to.replica().receive(List.of(message));
     }
   }
 
@@ -128,18 +129,19 @@ final class PodNetwork {
     for (var member : from.membership().members()) {
       Pod to = podAt(member.peerUrls().getFirst());
       if (to != from
-          && to.replica != null
-          && to.volume.clusterId == from.volume.clusterId
+          && to.runs()
+          && to.data().clusterId == from.data().clusterId
           && passes(from, to)
-          && to.membership().isRemoved(from.volume.memberId)) {
-        from.removed();
+          && to.membership().isRemoved(from.data().memberId)) {
+        from.process.removed();
       }
     }
   }
 
   private void sendSnapshot(Pod from, Pod to, Message.InstallSnapshot message) {
-    StateMachine machine = from.replica.machine();
-    long clusterId = from.volume.clusterId;
+    PodProcess sender = from.process;
+    StateMachine machine = sender.replica.machine();
+    long clusterId = from.data().clusterId;
     var _ =
         new SnapshotTaker(machine.applyLoop(), machine.state())
             .take()
@@ -149,15 +151,15 @@ final class PodNetwork {
                   var install =
                       new Message.InstallSnapshot(
                           message.from(), message.to(), message.term(), snapshot.metadata());
-                  from.after(
+                  sender.after(
                       random.nextLong(400 * MILLI),
                       () -> {
                         boolean arrived = passes(from, to) && to.runsAs(clusterId, message.to());
                         if (arrived) {
-                          to.volume.disk.snapshots().put(snapshot.metadata().index(), contents);
+                          to.data().disk.snapshots().put(snapshot.metadata().index(), contents);
                           deliver(to, clusterId, install);
                         }
-                        from.replica.raft().reportSnapshot(message.to(), !arrived);
+                        from.replica().raft().reportSnapshot(message.to(), !arrived);
                       });
                 });
   }

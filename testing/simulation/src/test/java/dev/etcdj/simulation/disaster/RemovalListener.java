@@ -1,16 +1,17 @@
-package dev.etcdj.simulation.autojoin;
+package dev.etcdj.simulation.disaster;
 
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
 import dev.etcdj.server.member.replica.ReplicaListener;
 import dev.etcdj.server.statemachine.apply.ApplyListener;
 import dev.etcdj.server.statemachine.state.LeaseListener;
-import dev.etcdj.simulation.check.Broken;
 import dev.etcdj.wal.WalWriter;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
-/// Passes on that a replica was removed, fails the run if it fails, and ignores the rest.
-record RemovalListener(Runnable onRemoved) implements ReplicaListener, WalWriter.WalMetrics {
+/// Passes on that a replica was removed or has failed, and ignores the rest.
+record RemovalListener(Runnable onRemoved, Consumer<Throwable> onFailed)
+    implements ReplicaListener, WalWriter.WalMetrics {
   @Override
   public void removed() {
     onRemoved.run();
@@ -18,7 +19,7 @@ record RemovalListener(Runnable onRemoved) implements ReplicaListener, WalWriter
 
   @Override
   public void failed(Throwable cause) {
-    throw new Broken("the product's own invariants", cause);
+    onFailed.accept(cause);
   }
 
   @Override

@@ -1,0 +1,230 @@
+package dev.etcdj.simulation.disaster;
+
+import static dev.etcdj.simulation.disaster.PodWorld.SECOND;
+
+import dev.etcdj.server.autojoin.Advice;
+import dev.etcdj.server.autojoin.AutoJoinFiles;
+import dev.etcdj.server.autojoin.OperatorRequest;
+import dev.etcdj.server.backup.archive.Backup;
+import dev.etcdj.server.backup.archive.BackupPoint;
+import dev.etcdj.server.backup.archive.BackupRevisions;
+import dev.etcdj.server.backup.archive.BackupVerification;
+import dev.etcdj.server.backup.archive.LogHeader;
+import dev.etcdj.server.backup.archive.RestoreTarget;
+import dev.etcdj.server.backup.archive.TimelineClaim;
+import dev.etcdj.server.backup.upload.BackupHealth;
+import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.RecoveryRevision;
+import dev.etcdj.server.durable.StartException;
+import java.io.IOException;
+import java.util.List;
+
+/// Does what each member's log and backup status say, a few seconds later and without comparing
+/// them. It repairs nothing that they do not name.
+final class Operator {
+  private final PodWorld world;
+
+  /// While false, lines are logged and nobody reads them.
+  boolean isWatching = true;
+
+  private boolean hasActed;
+  private int shares;
+
+  Operator(PodWorld world) {
+    this.world = world;
+  }
+
+  /// Whether it has run a command that changes a data directory.
+  boolean hasActed() {
+    return hasActed;
+  }
+
+  private void later(Runnable step) {
+    if (isWatching) {
+      world.time.after(world.random.nextLong(3 * SECOND), step);
+    }
+  }
+
+  void read(Pod pod, Advice advice) {
+    world.note(pod + " logs: " + advice.reason() + "; " + advice.remedy());
+    if (advice.step() != Advice.Step.WAIT) {
+      later(() -> follow(pod, advice));
+    }
+  }
+
+  private void follow(Pod author, Advice advice) {
+    List<Pod> named = advice.members().stream().map(world::pod).toList();
+    switch (advice.step()) {
+      case WAIT, FINISH_RESTORE -> {}
+      case START_MEMBERS -> {
+        named.stream().filter(pod -> !pod.exists && pod.index < world.size).forEach(this::start);
+        if (named.stream().anyMatch(pod -> !world.network.passes(author, pod))) {
+          repairNetwork();
+        }
+      }
+      case FIX_NETWORK -> repairNetwork();
+      case FIX_SIZE -> {
+        if (world.isSizeMistyped) {
+          world.happened("operator corrects the size", author);
+          world.isSizeMistyped = false;
+        }
+      }
+      case FIX_SETTINGS -> correctSettings();
+      case FIX_BACKUP -> repairBackup(author, advice.reason());
+      case RECOVER_QUORUM ->
+          ask(named.getFirst(), OperatorRequest.RECOVER_QUORUM, "operator runs recover-quorum");
+      case SET_ASIDE -> ask(named.getFirst(), OperatorRequest.SET_ASIDE, "operator runs set-aside");
+    }
+  }
+
+  private void start(Pod pod) {
+    world.happened("operator starts a member", pod);
+    pod.create(world.settings);
+  }
+
+  private void repairNetwork() {
+    if (world.network.partition != 0) {
+      world.happened("operator repairs the network", world.network.partition);
+      world.network.partition = 0;
+    }
+  }
+
+  private void correctSettings() {
+    for (Pod pod : world.wanted()) {
+      if (pod.exists && !pod.settings.token().equals(world.settings.token())) {
+        world.happened("operator corrects a token", pod);
+        pod.create(world.settings);
+      }
+    }
+  }
+
+  /// Runs `etcdutl-j recover-quorum` or `set-aside` beside a running member.
+  void ask(Pod pod, OperatorRequest request, String kind) {
+    try {
+      files(pod).request(request, false);
+      hasActed = true;
+      world.happened(kind, pod);
+    } catch (StartException refused) {
+      world.note(refused.getMessage());
+    }
+  }
+
+  private static AutoJoinFiles files(Pod pod) {
+    return new AutoJoinFiles(pod.volume.files, Volume.DIR.root());
+  }
+
+  /// A member has exited because its data is an older copy, and has said to replace it.
+  void readRollback(Pod pod, Volume.Data data) {
+    world.note(pod + " exits: its data directory is an older copy");
+    later(
+        () -> {
+          if (pod.data() == data) {
+            pod.exited();
+            try {
+              world.happened("operator replaces an old copy", files(pod).setAside());
+            } catch (IOException e) {
+              throw world.fail(e);
+            }
+          }
+        });
+  }
+
+  private void repairBackup(Pod founder, String reason) {
+    Share share = founder.settings.share();
+    if (reason.contains("backup restore")) {
+      restoreOlderState(founder, share);
+    } else if (reason.contains("another --backup-url")) {
+      useNewUrl(share);
+    } else if (reason.contains(share.toString())) {
+      repairStore(share);
+    }
+  }
+
+  /// The store does not work, or the URL is wrong.
+  private void repairStore(Share share) {
+    if (share != world.settings.share()) {
+      rollOut("operator corrects a backup URL");
+    } else if (share.fault() != Share.Fault.NONE) {
+      world.happened("operator repairs the store", share);
+      share.set(Share.Fault.NONE);
+    }
+  }
+
+  private void useNewUrl(Share old) {
+    if (old == world.settings.share()) {
+      world.backupChecks.hasUsedOtherUrl = true;
+      world.settings = world.settings.withShare(new Share(world, "new-store-" + ++shares));
+    }
+    rollOut("operator takes a new backup URL");
+  }
+
+  /// Replaces the pods that have other settings than the StatefulSet.
+  void rollOut(String kind) {
+    for (Pod pod : world.wanted()) {
+      if (pod.exists && !pod.settings.equals(world.settings)) {
+        world.happened(kind, pod);
+        pod.create(world.settings);
+      }
+    }
+  }
+
+  /// Runs `backup verify`, and `backup restore --revision` for the last state that it lists.
+  private void restoreOlderState(Pod founder, Share share) {
+    if (founder.data() != null || world.wanted().stream().anyMatch(pod -> pod.data() != null)) {
+      return;
+    }
+    Backup backup = share.open(null);
+    try {
+      List<Backup.Range> ranges = BackupVerification.of(backup, (_, _, _) -> {}).ranges();
+      if (ranges.isEmpty()) {
+        useNewUrl(share);
+        return;
+      }
+      BackupPoint end = ranges.getLast().end();
+      RestoreTarget target =
+          new RestoreTarget(RestoreTarget.Unit.REVISION, end.revision(), end.timeline());
+      MemoryRestore restore = new MemoryRestore(world, backup, target);
+      long raised = RecoveryRevision.above(BackupRevisions.highest(backup), founder.clock.millis());
+      ServerConfig config = founder.config;
+      LogHeader head = backup.newestHeader();
+      restore.install(
+          founder,
+          config.withCluster(config.cluster().founding(config.identity(), "etcd-" + raised)),
+          raised,
+          head == null ? TimelineClaim.NONE : TimelineClaim.successor(head.timelineId()));
+      hasActed = true;
+      world.checks.restored(founder, "operator restores an older state", restore);
+    } catch (IOException e) {
+      world.require(false, Rule.HEALTH, () -> "verify lists a state, but " + e.getMessage());
+    } catch (StartException refused) {
+      world.note(refused.getMessage());
+    }
+  }
+
+  /// Runs `etcdctl-j backup status` on all members.
+  void readBackupStatus() {
+    for (Pod pod : world.wanted()) {
+      if (!pod.serves()) {
+        continue;
+      }
+      BackupHealth health = pod.process.backup.uploader.status();
+      String remedy = health.remedy();
+      Share share = pod.settings.share();
+      world.require(
+          health.state() == BackupHealth.State.HEALTHY
+              || !(remedy.isEmpty() || health.reason().isEmpty()),
+          Rule.EXITS,
+          () -> pod + " says " + health);
+      if (remedy.contains("backup claim")) {
+        world.happened("operator claims a backup", pod + ": " + health.reason());
+        var _ = pod.process.backup.uploader.requestClaim();
+      } else if (remedy.contains("--backup-url of its own")
+          || remedy.contains("another --backup-url")) {
+        world.note(pod + " says: " + health.reason());
+        useNewUrl(share);
+      } else if (remedy.contains("object store")) {
+        repairStore(share);
+      }
+    }
+  }
+}

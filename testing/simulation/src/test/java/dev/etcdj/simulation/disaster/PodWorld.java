@@ -1,0 +1,183 @@
+package dev.etcdj.simulation.disaster;
+
+import dev.etcdj.server.autojoin.WantedSize;
+import dev.etcdj.server.member.replica.Limits;
+import dev.etcdj.server.membership.Member;
+import dev.etcdj.simulation.check.Broken;
+import dev.etcdj.simulation.world.Scenario;
+import dev.etcdj.simulation.world.Timeline;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/// The StatefulSet of one run, with its network, its object stores, a client and the checks.
+final class PodWorld {
+  static final long MILLI = 1_000_000L;
+  static final long SECOND = 1_000 * MILLI;
+  static final int MAX_SIZE = 5;
+
+  private static final boolean PRINTS = Boolean.getBoolean("printEvents");
+
+  final Timeline time = new Timeline();
+  final SplittableRandom random;
+  final List<Pod> pods = new ArrayList<>();
+  final WriteTree writes = new WriteTree();
+  final ClusterChecks checks = new ClusterChecks(this);
+  final BackupChecks backupChecks = new BackupChecks(this);
+  final Operator operator = new Operator(this);
+  final PodNetwork network;
+  final Limits limits;
+  final int maxLearners;
+  final long retentionNanos;
+
+  /// What a new pod gets.
+  Pod.Settings settings = new Pod.Settings(MAX_SIZE, "etcd", null);
+
+  /// Without a size URL, each pod wants the members of its list.
+  boolean hasSizeUrl = true;
+
+  int size;
+
+  /// The size URL gives 0.
+  boolean isSizeMistyped;
+
+  /// Calls between members may be slow, and the size URL may fail.
+  boolean faulty;
+
+  /// Is told when an empty member has decided to join or to form a cluster.
+  Consumer<Pod> onDecision = _ -> {};
+
+  private final Map<String, Long> counts;
+  private final List<String> events = new ArrayList<>();
+
+  /// The first failure. The product catches what is thrown through it, so each step throws again.
+  private Broken failure;
+
+  /// @param counts receives how often each kind of event happened
+  PodWorld(long seed, Map<String, Long> counts) {
+    this.random = new SplittableRandom(seed * 0x9e3779b97f4a7c15L + 1);
+    this.counts = counts;
+    this.network = new PodNetwork(this, random.split());
+    this.limits = Scenario.limits(random.split(), true);
+    this.maxLearners = 1 + random.nextInt(2);
+    this.retentionNanos = (random.nextInt(3) == 0 ? 60 : 86_400) * SECOND;
+    for (int index = 0; index < MAX_SIZE; index++) {
+      pods.add(new Pod(this, index, random.split()));
+    }
+    time.after(0, this::tick);
+  }
+
+  private void tick() {
+    for (Pod pod : pods) {
+      if (pod.runs()) {
+        network.dialStreams(pod);
+      }
+    }
+    checks.write(anyPod());
+    time.after(random.nextLong(SECOND), this::tick);
+  }
+
+  void count(String kind) {
+    counts.merge(kind, 1L, Long::sum);
+  }
+
+  /// Counts an event, and records it for the report of a failure.
+  void happened(String kind, Object detail) {
+    count(kind);
+    note(kind + ": " + detail);
+  }
+
+  void note(String event) {
+    events.add(time.now() / MILLI + " ms " + event);
+    if (PRINTS) {
+      System.out.println(events.getLast());
+    }
+  }
+
+  List<String> events() {
+    return events;
+  }
+
+  void require(boolean holds, String check, Supplier<String> how) {
+    if (!holds) {
+      throw fail(new Broken(check, how.get()));
+    }
+  }
+
+  /// Returns the first failure of the run.
+  Broken fail(Throwable cause) {
+    if (failure == null) {
+      failure =
+          cause instanceof Broken broken
+              ? broken
+              : new Broken("the product's own invariants", cause);
+    }
+    return failure;
+  }
+
+  /// Runs the next event.
+  void step() {
+    try {
+      var _ = time.step();
+    } catch (RuntimeException | Error thrown) {
+      throw fail(thrown);
+    }
+    if (failure != null) {
+      throw failure;
+    }
+  }
+
+  void runFor(long nanos) {
+    for (long end = time.now() + nanos; time.now() < end; ) {
+      step();
+    }
+  }
+
+  List<Pod> wanted() {
+    return pods.subList(0, size);
+  }
+
+  Pod anyPod() {
+    return pods.get(random.nextInt(Math.max(1, size)));
+  }
+
+  Pod pod(String name) {
+    return pods.get(name.charAt(1) - '0');
+  }
+
+  int readSize() {
+    return isSizeMistyped || (faulty && random.nextInt(10) == 0) ? WantedSize.UNKNOWN : size;
+  }
+
+  void grow(int to) {
+    size = to;
+    wanted().stream().filter(pod -> !pod.exists).forEach(pod -> pod.create(settings));
+  }
+
+  /// Whether the wanted members all serve, and know each other as the voters.
+  boolean isSettled() {
+    if (!wanted().stream().allMatch(Pod::serves)) {
+      return false;
+    }
+    List<Long> ids = wanted().stream().map(pod -> pod.data().memberId).sorted().toList();
+    for (Pod pod : wanted()) {
+      List<Member> members = pod.membership().members();
+      if (members.stream().anyMatch(Member::learner)
+          || !members.stream().map(Member::id).sorted().toList().equals(ids)
+          || !pod.replica().raft().view().hasLeader()) {
+        return false;
+      }
+    }
+    return wanted().stream().anyMatch(pod -> pod.replica().raft().view().isLeader());
+  }
+
+  @Override
+  public String toString() {
+    StringBuilder text = new StringBuilder("size " + size + " at " + time.now() / MILLI + " ms");
+    pods.stream().filter(pod -> pod.exists).forEach(pod -> text.append('\n').append(pod.state()));
+    return text.toString();
+  }
+}

@@ -1,0 +1,13 @@
+package dev.etcdj.simulation.disaster;
+
+/// The names of the checks for the six rules of recovery.
+public final class Rule {
+  public static final String DELETES = "nothing is deleted without a durable replacement";
+  public static final String HEALTH = "a healthy backup can be restored";
+  public static final String RESTORES = "a restore gives what was asked, or fails";
+  public static final String REVISIONS = "a revision never means two things";
+  public static final String ADVICE = "doing what the logs say is safe";
+  public static final String EXITS = "the logs lead out of every dead end";
+
+  private Rule() {}
+}
