@@ -49,7 +49,7 @@ class SharedWalTest {
     try (Wal _ = threeEntries()) {
       Path segment = dir.resolve(new SegmentName(0, 0).fileName());
       byte[] before = Files.readAllBytes(segment);
-      WalContents found = Wal.read(files, dir, SMALL.segmentBytes(), entry -> entry.index() == 2);
+      WalContents found = Wal.read(files, dir, Long.MAX_VALUE, entry -> entry.index() == 2);
       assertEquals(
           List.of(0, 1, 0), found.entries().stream().map(entry -> entry.data().length()).toList());
       assertArrayEquals(before, Files.readAllBytes(segment));

@@ -93,6 +93,7 @@ public final class SwapCheck {
             checkNewMember(config, dir);
           }
         }
+        case WAL_ONLY -> add(Severity.WARN, dir.root() + " has a WAL but has lost its store");
         case ETCD -> describeConversion(report, dir);
         case ETCD_J -> add(Severity.NOTE, dir.root() + " holds etcd-j's data");
       }

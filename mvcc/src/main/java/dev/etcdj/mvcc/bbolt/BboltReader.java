@@ -40,12 +40,12 @@ public final class BboltReader implements AutoCloseable {
     void read(long offset, long bytes);
   }
 
-  private BboltReader(Path file, FileChannel channel) throws IOException {
+  private BboltReader(Path file, FileChannel channel, boolean whole) throws IOException {
     this.file = file;
     this.channel = channel;
     this.meta = newestMeta();
     long needed = meta.pages() * meta.pageBytes();
-    if (channel.size() < needed) {
+    if (whole && channel.size() < needed) {
       throw unexpected(channel.size(), "a file of " + needed + " bytes or more", "its end");
     }
     Cursor names = new Cursor(true, page(meta.root(), 0, null));
@@ -59,10 +59,20 @@ public final class BboltReader implements AutoCloseable {
 
   /// @throws StorageException when the file cannot be read or is no whole bbolt file
   public static BboltReader open(Path file) {
+    return open(file, true);
+  }
+
+  /// As [#open], but the file may lack free pages at its end, as bbolt allows. A page that is in
+  /// use and missing fails when it is read.
+  public static BboltReader openStore(Path file) {
+    return open(file, false);
+  }
+
+  private static BboltReader open(Path file, boolean whole) {
     try {
       FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
       try {
-        return new BboltReader(file, channel);
+        return new BboltReader(file, channel, whole);
       } catch (Throwable failure) {
         channel.close();
         throw failure;

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Opens a log's directory: locks all segments and reads them. Only when everything is accepted
@@ -35,6 +36,16 @@ public final class LogOpener {
   private final List<Segment> segments = new ArrayList<>();
 
   private Predicate<Entry> needsData = _ -> true;
+
+  /// Whether a damaged end that etcd would cut off counts as a torn tail, and whether one was
+  /// found.
+  private boolean asEtcd;
+
+  private boolean damagedEnd;
+
+  /// An empty file in the place of the last segment, which etcd reads past.
+  private @Nullable Path emptySegment;
+
   private @Nullable WalRecord lastRecord;
   private long lastRecordOffset;
   private int crcBeforeLastRecord;
@@ -80,26 +91,52 @@ public final class LogOpener {
     }
   }
 
-  /// Reads a log without locking or changing it. A torn tail is ignored.
+  /// What [#read] found.
   ///
+  /// @param damagedEnd whether [#open] refuses the log until [#repair] has run
+  public record Read(LogReplay.Outcome outcome, boolean damagedEnd) {}
+
+  /// Reads a log as etcd does, without locking or changing it. A torn tail is ignored, and so is a
+  /// damaged end that etcd would cut off.
+  ///
+  /// @param maxSnapshotIndex snapshot records above it are not used
   /// @param needsData chooses the entries that keep their data
-  /// @throws StorageException when the log is damaged or cannot be read
-  public static LogReplay.Outcome read(
-      FileStore files, Path directory, long segmentBytes, Predicate<Entry> needsData) {
-    LogOpener opener = new LogOpener(files, directory, segmentBytes, false);
+  /// @throws StorageException when the log has other damage or cannot be read
+  public static Read read(
+      FileStore files, Path directory, long maxSnapshotIndex, Predicate<Entry> needsData) {
+    LogOpener opener = new LogOpener(files, directory, Long.MAX_VALUE, false);
     opener.needsData = needsData;
+    return opener.asEtcd(
+        () -> {
+          opener.openAll(FileStore.Access.READ);
+          return new Read(
+              opener.replay(ReplayLimits.all(maxSnapshotIndex)).outcome(), opener.damagedEnd);
+        });
+  }
+
+  /// Cuts off the end that [#read] ignores, and keeps a copy of the segment as [#open] does.
+  ///
+  /// @throws StorageException when the log is locked, has other damage, or the disk fails
+  public static void repair(FileStore files, Path directory, long segmentBytes) {
+    LogOpener opener = new LogOpener(files, directory, segmentBytes, false);
+    opener.needsData = _ -> false;
+    var _ = opener.asEtcd(() -> opener.open(ReplayLimits.all(Long.MAX_VALUE)));
+  }
+
+  /// Runs `work` with etcd's tolerance, and closes the segments.
+  private <T> T asEtcd(Supplier<T> work) {
+    asEtcd = true;
     try {
-      opener.openAll(FileStore.Access.READ);
-      LogReplay.Outcome outcome = opener.replay(ReplayLimits.all(Long.MAX_VALUE)).outcome();
-      for (Segment segment : opener.segments) {
+      T result = work.get();
+      for (Segment segment : segments) {
         segment.file().close();
       }
-      return outcome;
+      return result;
     } catch (IOException failure) {
-      opener.closeAll(failure);
+      closeAll(failure);
       throw new StorageException(directory, -1, "cannot be closed", failure);
     } catch (RuntimeException | Error failure) {
-      opener.closeAll(failure);
+      closeAll(failure);
       throw failure;
     }
   }
@@ -128,12 +165,19 @@ public final class LogOpener {
       switch (stop) {
         case Step.Good good -> throw new AssertionError(good);
         case Step.End() -> {}
-        case Step.Damaged(String expected, String found) ->
-            throw new StorageException(segment.path(), end, expected, found);
-        case Step.Torn(String expected, String found, boolean endsFile) -> {
-          if (!segment.equals(last) || (endsFile && isShort(segment))) {
+        case Step.Damaged(String expected, String found) -> {
+          if (!asEtcd || !segment.equals(last) || !reader.endsLogForEtcd()) {
             throw new StorageException(segment.path(), end, expected, found);
           }
+          damagedEnd = true;
+          torn = true;
+        }
+        case Step.Torn(String expected, String found, boolean endsFile) -> {
+          boolean truncated = endsFile && isShort(segment);
+          if (!segment.equals(last) || (truncated && !asEtcd)) {
+            throw new StorageException(segment.path(), end, expected, found);
+          }
+          damagedEnd |= truncated;
           torn = true;
         }
       }
@@ -182,6 +226,11 @@ public final class LogOpener {
         if (access == FileStore.Access.WRITE && !file.tryLock()) {
           throw new StorageException(path, -1, "in use by another process");
         }
+      }
+      if (asEtcd && segments.size() > 1 && segments.getLast().file().size() == 0) {
+        emptySegment = segments.getLast().path();
+        segments.removeLast().file().close();
+        damagedEnd = true;
       }
     } catch (IOException failure) {
       throw new StorageException(
@@ -265,6 +314,9 @@ public final class LogOpener {
     try {
       if (torn) {
         keepAside(last);
+      }
+      if (emptySegment != null) {
+        files.delete(emptySegment);
       }
       file.truncate(end);
       file.preallocate(segmentBytes);

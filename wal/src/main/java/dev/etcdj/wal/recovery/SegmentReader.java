@@ -50,6 +50,7 @@ final class SegmentReader {
   private long windowStart;
   private long position;
   private long frameStart;
+  private boolean brokenWithZeroSector;
 
   /// @param crc the checksum up to this segment; each record continues it
   SegmentReader(Path path, StoredFile file, RunningCrc crc) {
@@ -71,6 +72,18 @@ final class SegmentReader {
   /// Offset at which the last good record's frame begins.
   long frameStart() {
     return frameStart;
+  }
+
+  /// Whether etcd would end the log at the frame that [#next] has just rejected: its length is zero
+  /// or reaches beyond the file, or its record is broken and is zero in one of its sectors.
+  boolean endsLogForEtcd() {
+    long left = size - position - FRAME_HEAD_BYTES;
+    if (left < 0) {
+      return true;
+    }
+    long word = window.getLong(at(position));
+    long padded = (word & 0x00ff_ffff_ffff_ffffL) + (word < 0 ? word >>> 56 & 7 : 0);
+    return word == 0 || padded > left || brokenWithZeroSector;
   }
 
   /// Reads the next frame. The reader moves on only after a `Good` one.
@@ -168,6 +181,7 @@ final class SegmentReader {
   }
 
   private Step broken(String expected, String found, int start, int length, int pad) {
+    brokenWithZeroSector = endOfZeroSector(start, length) >= 0;
     if (holdsShorterRecord(start, length)) {
       return new Step.Damaged("a record of " + length + " bytes", "a whole one that is shorter");
     }
@@ -198,15 +212,20 @@ final class SegmentReader {
   /// not written, unless it holds nothing but padding. A record may itself end with zeros: what
   /// follows it in its last sector counts, too.
   private boolean hasUnwrittenSector(int start, int length) {
-    byte[] bytes = window.array();
+    int end = endOfZeroSector(start, length);
+    long record = position + FRAME_HEAD_BYTES;
+    return end >= 0 && isZeroInFile(record + length, Math.min(record + end, size));
+  }
+
+  /// Where the first sector ends in which the record has only zeros, counted from `start`; or -1.
+  private int endOfZeroSector(int start, int length) {
     int untilBoundary = SECTOR_BYTES - (int) ((position + FRAME_HEAD_BYTES) % SECTOR_BYTES);
     for (int from = 0, to = untilBoundary; from < length; from = to, to += SECTOR_BYTES) {
-      if (isZero(bytes, start + from, start + Math.min(to, length))) {
-        long record = position + FRAME_HEAD_BYTES;
-        return isZeroInFile(record + length, Math.min(record + to, size));
+      if (isZero(window.array(), start + from, start + Math.min(to, length))) {
+        return to;
       }
     }
-    return false;
+    return -1;
   }
 
   /// A write may have stopped at any byte. Then at least the last byte of this record is missing,

@@ -1,5 +1,6 @@
 package dev.etcdj.server.durable.convert;
 
+import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.wal.io.FullDisk;
@@ -9,6 +10,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFileAttributeView;
@@ -65,11 +67,46 @@ final class ConversionFiles {
     }
   }
 
+  /// Deletes the copy that a conversion has made. The store that it was made from is still there.
+  static void removeTemporary(DataDir dir) {
+    removeUnused(dir, TEMPORARY + "{,.db,.meta}");
+  }
+
+  /// Clears away etcd's `.snap` files once its store is converted, because a later etcd would read
+  /// them beside a WAL that has moved on. One that may hold more than the store does is renamed.
+  static void retireSnapFiles(DataDir dir) {
+    String name = "[0-9a-f]".repeat(16);
+    try (DirectoryStream<Path> files =
+        Files.newDirectoryStream(dir.snap(), name + "-" + name + ".snap")) {
+      for (Path file : files) {
+        if (isRedundant(file)) {
+          Files.delete(file);
+        } else {
+          Path kept = Files.move(file, file.resolveSibling(file.getFileName() + ".kept"));
+          LOG.atWarn()
+              .addKeyValue("path", kept)
+              .log("renamed a snapshot file of etcd that is damaged or has data of the v2 API");
+        }
+      }
+    } catch (IOException e) {
+      LOG.atWarn().addKeyValue("error", e.toString()).log("cannot clear away a snapshot file");
+    }
+  }
+
+  private static boolean isRedundant(Path snapFile) {
+    try {
+      byte[] v2Store = SnapFile.read(snapFile);
+      return v2Store.length == 0 || V2Membership.hasOnlyMembership(v2Store);
+    } catch (StorageException damaged) {
+      return false;
+    }
+  }
+
   /// Deletes files beside the store that neither program needs, so a failure is only logged.
   static void removeUnused(DataDir dir, String glob) {
     try (DirectoryStream<Path> unused = Files.newDirectoryStream(dir.snap(), glob)) {
       for (Path path : unused) {
-        if (Files.isDirectory(path)) {
+        if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
           try (DirectoryStream<Path> contents = Files.newDirectoryStream(path)) {
             for (Path file : contents) {
               Files.delete(file);

@@ -103,7 +103,7 @@ public final class DirectoryExport {
       throw new StartException("the member is marked to refetch its data: start it first");
     }
     try {
-      if (BboltReader.isBbolt(dir.db())) {
+      if (EtcdDirectory.hasStoreOfEtcd(dir)) {
         fromEtcd();
       } else {
         fromOwnStore();
@@ -115,12 +115,15 @@ public final class DirectoryExport {
   }
 
   private void fromEtcd() throws StartException, IOException {
-    try (EtcdDirectory etcd = EtcdDirectory.read(dir, walConfig.segmentBytes())) {
+    try (EtcdDirectory etcd = EtcdDirectory.read(dir)) {
       if (etcd.version().equals(target) && !isClusterNewer(etcd.rows())) {
         LOG.atInfo()
             .addKeyValue("storage-version", target.toString())
             .log("storage version up-to-date");
         return;
+      }
+      if (etcd.damagedWalEnd()) {
+        EtcdDirectory.repairWal(dir, walConfig.segmentBytes());
       }
       WalRecovery log = Wal.open(files, dir.wal(), walConfig, etcd.rows().consistentIndex(), 0);
       try (Wal _ = log.wal()) {
@@ -191,7 +194,7 @@ public final class DirectoryExport {
     BboltPages pages = new BboltPages();
     StoreDigest digest = StoreDigest.of(rows, (_, key, _, length) -> pages.add(key.length, length));
     logQuota(EtcdQuota.neededBytes(pages.pageBytes()));
-    ConversionFiles.removeUnused(dir, "{tmp*,db.tmp*}");
+    ConversionFiles.removeTemporary(dir);
     requireSpace(digest, log != null);
     LOG.atInfo()
         .addKeyValue("path", dir.db())
@@ -208,7 +211,7 @@ public final class DirectoryExport {
       }
       ConversionFiles.replace(dir.db(), file);
     } finally {
-      ConversionFiles.removeUnused(dir, ConversionFiles.TEMPORARY + "*");
+      ConversionFiles.removeTemporary(dir);
     }
     LOG.atInfo()
         .addKeyValue("path", dir.db())

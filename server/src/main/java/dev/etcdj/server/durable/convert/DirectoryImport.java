@@ -6,7 +6,6 @@ import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.mvcc.backend.ReadView;
-import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
@@ -33,7 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Converts etcd's data directory when a member starts on it. The new store is built in a temporary
-/// directory and renamed over etcd's. Nothing else of etcd's is written, not even the WAL.
+/// directory and renamed over etcd's. The WAL is written only to cut off a damaged end.
 public final class DirectoryImport {
   private static final Logger LOG = LoggerFactory.getLogger(DirectoryImport.class);
 
@@ -70,7 +69,9 @@ public final class DirectoryImport {
       long heapBytes)
       throws StartException {
     DataDir dir = DataDir.of(config.storage());
-    if (!config.storage().convertDataDir() || !BboltReader.isBbolt(dir.db())) {
+    boolean converts = config.storage().convertDataDir();
+    StoreRebuild lost = converts ? StoreRebuild.find(dir) : null;
+    if (!converts || (lost == null && !EtcdDirectory.hasStoreOfEtcd(dir))) {
       return MemberStorage.open(config, options, logBytes, peers);
     }
     // The lock is kept until the member holds the WAL. An etcd that started in between would run on
@@ -80,7 +81,12 @@ public final class DirectoryImport {
         if (wal == null) {
           throw new StartException("it is in use by another process: stop etcd first");
         }
-        new DirectoryImport(config, options.nanoClock(), peers).run(heapBytes);
+        DirectoryImport conversion = new DirectoryImport(config, options.nanoClock(), peers);
+        if (lost == null) {
+          conversion.run(wal, heapBytes);
+        } else {
+          conversion.rebuild(lost, wal, heapBytes);
+        }
       } catch (StartException
           | IOException
           | StorageException
@@ -95,16 +101,18 @@ public final class DirectoryImport {
     }
   }
 
-  private void run(long heapBytes) throws StartException, IOException {
+  private void run(WalLock wal, long heapBytes) throws StartException, IOException {
     long began = nanoClock.getAsLong();
-    try (EtcdDirectory etcd = EtcdDirectory.read(dir, config.storage().walSegmentBytes())) {
+    try (EtcdDirectory etcd = EtcdDirectory.read(dir)) {
       MemberStorage.requireFewLearners(etcd.rows().members(), config);
-      requireNoOldPeer(etcd);
+      if (etcd.needsWholeCluster()) {
+        requireNoOldPeer(etcd.rows().members());
+      }
       etcd.rows().setStorageVersion(null);
       IndexMemory.Estimator index = new IndexMemory.Estimator();
       StoreDigest digest = StoreDigest.of(etcd.rows(), index::add);
       requireMemory(index.result(), heapBytes);
-      ConversionFiles.removeUnused(dir, "{tmp*,db.tmp*}");
+      ConversionFiles.removeTemporary(dir);
       ConversionFiles.requireSpace(dir.snap(), digest.neededBytes());
       LOG.atInfo()
           .addKeyValue("path", etcd.file())
@@ -113,14 +121,11 @@ public final class DirectoryImport {
           .addKeyValue("total-bytes", digest.bytes())
           .addKeyValue("needed-bytes", digest.neededBytes())
           .log("converting etcd's store");
-      Path building = dir.snap().resolve(ConversionFiles.TEMPORARY);
-      try {
-        build(etcd, digest, building);
-        ConversionFiles.replace(dir.db(), building.resolve("db"));
-      } finally {
-        ConversionFiles.removeUnused(dir, ConversionFiles.TEMPORARY);
-      }
-      ConversionFiles.removeUnused(dir, "{*.snap,watermarks}");
+      install(
+          StoreMap.forFile(etcd.file()),
+          wal,
+          etcd.damagedWalEnd(),
+          backend -> copy(etcd, digest, backend));
       LOG.atInfo()
           .addKeyValue("path", dir.db())
           .addKeyValue("verified", digest.toString())
@@ -136,9 +141,8 @@ public final class DirectoryImport {
     }
   }
 
-  private void requireNoOldPeer(EtcdDirectory etcd) throws StartException {
-    List<Member> old =
-        etcd.needsWholeCluster() ? peers.running().tooOld(etcd.rows().members()) : List.of();
+  private void requireNoOldPeer(List<Member> members) throws StartException {
+    List<Member> old = peers.running().tooOld(members);
     if (!old.isEmpty()) {
       throw new StartException(
           ("member %s still runs etcd 3.5, which cannot share a cluster with etcd-j: upgrade the"
@@ -147,25 +151,76 @@ public final class DirectoryImport {
     }
   }
 
-  private void build(EtcdDirectory etcd, StoreDigest digest, Path folder) throws IOException {
+  private void rebuild(StoreRebuild lost, WalLock wal, long heapBytes)
+      throws StartException, IOException {
+    LOG.atWarn()
+        .addKeyValue("path", dir.db())
+        .addKeyValue("index", lost.index())
+        .log("the store is missing, so it is rebuilt from the WAL, as etcd would");
+    dir.prepare();
+    dir.syncParents(new RealFileStore());
+    ConversionFiles.removeTemporary(dir);
+    install(
+        StoreMap.forFile(dir.db()),
+        wal,
+        lost.damagedWalEnd(),
+        backend -> {
+          List<Member> members = lost.run(backend, config, heapBytes);
+          if (lost.version().equals(StorageVersion.OLDEST) && members.size() > 1) {
+            requireNoOldPeer(members);
+          }
+        });
+  }
+
+  /// Fills a new store, whose commits are not synced.
+  private interface Filler {
+    void fill(Backend backend) throws StartException, IOException;
+  }
+
+  /// Builds a store in the temporary directory, and renames it over `db`.
+  private void install(LmdbOptions map, WalLock wal, boolean damagedWalEnd, Filler filler)
+      throws StartException, IOException {
+    try {
+      build(map, filler);
+      if (damagedWalEnd) {
+        // It comes before the rename, because only a conversion accepts such an end.
+        wal.close();
+        EtcdDirectory.repairWal(dir, config.storage().walSegmentBytes());
+      }
+      ConversionFiles.replace(dir.db(), building().resolve("db"));
+    } finally {
+      ConversionFiles.removeTemporary(dir);
+    }
+    ConversionFiles.retireSnapFiles(dir);
+    ConversionFiles.removeUnused(dir, "watermarks");
+  }
+
+  private Path building() {
+    return dir.snap().resolve(ConversionFiles.TEMPORARY);
+  }
+
+  private void build(LmdbOptions map, Filler filler) throws StartException, IOException {
+    Path folder = building();
     new RealFileStore().createDirectories(folder);
     Wakeup wakeup = new Wakeup();
     BackendOptions options = BackendOptions.of(nanoClock, wakeup).withBatchBytes(BATCH_BYTES);
     LmdbOptions lmdb =
-        StoreMap.forFile(etcd.file())
-            .withUnsafeNoFsync(true)
-            .withCompression(config.storage().compressValues());
+        map.withUnsafeNoFsync(true).withCompression(config.storage().compressValues());
     try (Backend backend = LmdbBackend.open(folder, lmdb, options);
         // The next use of the backend throws whatever ended a commit.
         AgentThreads threads = new AgentThreads(_ -> {});
         BackgroundSync sync = new BackgroundSync(folder.resolve("db"))) {
       threads.drive(new FunctionAgent("commit", backend::doWork, backend::nanosUntilDue), wakeup);
-      Source source = new Source(etcd, new ConversionProgress(digest.bytes()));
-      new StoreReplacement(backend, source, () -> {}).checkingKeys().run();
-      try (ReadView view = backend.read()) {
-        digest.verify(StoreRows.of(view), folder.resolve("db"));
-      }
+      filler.fill(backend);
       sync.finish();
+    }
+  }
+
+  private void copy(EtcdDirectory etcd, StoreDigest digest, Backend backend) {
+    Source source = new Source(etcd, new ConversionProgress(digest.bytes()));
+    new StoreReplacement(backend, source, () -> {}).checkingKeys().run();
+    try (ReadView view = backend.read()) {
+      digest.verify(StoreRows.of(view), building().resolve("db"));
     }
   }
 

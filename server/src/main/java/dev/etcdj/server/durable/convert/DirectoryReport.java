@@ -1,10 +1,10 @@
 package dev.etcdj.server.durable.convert;
 
 import dev.etcdj.mvcc.backend.LmdbBackend;
-import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.membership.Member;
@@ -15,6 +15,8 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Whose a data directory is, and what a start on it would do. Making a report changes nothing.
 ///
@@ -39,9 +41,13 @@ public record DirectoryReport(
     long heapBytes,
     List<String> refusals) {
 
+  private static final Logger LOG = LoggerFactory.getLogger(DirectoryReport.class);
+
   /// The program whose store is in a directory.
   public enum Owner {
     NONE,
+    /// The store is lost, and the WAL is there.
+    WAL_ONLY,
     ETCD,
     ETCD_J
   }
@@ -53,8 +59,17 @@ public record DirectoryReport(
       dir.requireFolder();
       dir.requireRestoreFinished();
       long freeBytes = new RealFileStore().usableBytes(dir.snap());
-      if (BboltReader.isBbolt(dir.db())) {
+      if (EtcdDirectory.hasStoreOfEtcd(dir)) {
         return ofEtcd(config, dir, freeBytes);
+      }
+      if (StoreRebuild.isStoreLost(dir)) {
+        boolean starts =
+            StoreRebuild.missingSnapshot(dir) == 0
+                || (config.storage().convertDataDir() && StoreRebuild.find(dir) != null);
+        String refusal =
+            "failed to find database snapshot file: %s is missing or empty; %s"
+                .formatted(dir.db(), MemberLog.REPAIR_MEMBER);
+        return brief(Owner.WAL_ONLY, freeBytes, starts ? List.of() : List.of(refusal));
       }
       if (Files.notExists(dir.db())) {
         return brief(Owner.NONE, freeBytes, List.of());
@@ -87,9 +102,12 @@ public record DirectoryReport(
     long neededBytes = 0;
     IndexMemory index = null;
     long heapBytes = MemberHeap.bytes(config);
-    try (EtcdDirectory etcd = EtcdDirectory.read(dir, config.storage().walSegmentBytes())) {
+    try (EtcdDirectory etcd = EtcdDirectory.read(dir)) {
       version = etcd.version().toString();
       members = etcd.rows().members();
+      if (etcd.damagedWalEnd() && !inUse) {
+        LOG.warn("the WAL has a damaged end, which would be cut off as etcd would");
+      }
       needsWholeCluster = etcd.needsWholeCluster();
       // This estimate stays if etcd overwrites a page during the walk.
       neededBytes = etcd.reader().sizeBytes();

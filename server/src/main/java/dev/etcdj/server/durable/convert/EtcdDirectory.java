@@ -1,6 +1,7 @@
 package dev.etcdj.server.durable.convert;
 
 import dev.etcdj.mvcc.backend.Bucket;
+import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.Entry;
@@ -9,6 +10,7 @@ import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.statemachine.wire.V2Requests;
 import dev.etcdj.wal.Wal;
+import dev.etcdj.wal.WalConfig;
 import dev.etcdj.wal.WalContents;
 import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.io.RealFileStore;
@@ -18,6 +20,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// The state that etcd would recover from its data directory. Reading it changes nothing.
 ///
@@ -25,26 +29,44 @@ import org.jspecify.annotations.Nullable;
 /// @param reader reads `file`
 /// @param rows those of `file`, with the corrections that the WAL and the v2 store call for
 /// @param version the storage version
-record EtcdDirectory(Path file, BboltReader reader, StoreRows rows, StorageVersion version)
+/// @param damagedWalEnd see [WalContents#damagedEnd]
+record EtcdDirectory(
+    Path file, BboltReader reader, StoreRows rows, StorageVersion version, boolean damagedWalEnd)
     implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(EtcdDirectory.class);
+  private static final FileStore FILES = new RealFileStore();
 
   /// The cluster version of any release until the first leader has reached all members.
   private static final StorageVersion UNDECIDED = new StorageVersion(3, 0);
 
+  /// Whether the directory's store is etcd's. bbolt goes by its second meta page if the first one
+  /// is damaged, so the file's first bytes do not decide.
+  static boolean hasStoreOfEtcd(DataDir dir) {
+    if (BboltReader.isBbolt(dir.db())) {
+      return true;
+    }
+    try {
+      if (LmdbBackend.isStore(dir.db()) || !Files.exists(dir.db())) {
+        return false;
+      }
+      BboltReader.openStore(dir.db()).close();
+      return true;
+    } catch (StorageException notBbolt) {
+      return false;
+    }
+  }
+
   /// @throws StartException with the reason why the directory cannot be converted
   /// @throws StorageException if a file is damaged
-  static EtcdDirectory read(DataDir dir, long walSegmentBytes) throws StartException, IOException {
+  static EtcdDirectory read(DataDir dir) throws StartException, IOException {
     Path file = dir.db();
-    BboltReader reader = BboltReader.open(file);
+    BboltReader reader = BboltReader.openStore(file);
     try {
       // The store comes first. While etcd runs, it would overtake a WAL that was read before it.
       StoreRows rows = StoreRows.of(reader);
       List.of(Bucket.META, Bucket.CLUSTER, Bucket.MEMBERS).forEach(rows::edit);
-      FileStore files = new RealFileStore();
-      WalContents log =
-          Wal.exists(files, dir.wal())
-              ? Wal.read(files, dir.wal(), walSegmentBytes, EtcdDirectory::changesMembership)
-              : null;
+      WalContents log = Wal.exists(FILES, dir.wal()) ? readWal(dir, Long.MAX_VALUE) : null;
       if (log != null && rows.consistentIndex() < log.snapshot().index()) {
         file = receivedStore(dir, log.snapshot().index());
         BboltReader outdated = reader;
@@ -58,11 +80,23 @@ record EtcdDirectory(Path file, BboltReader reader, StoreRows rows, StorageVersi
       } else {
         align(rows, log, dir);
       }
-      return new EtcdDirectory(file, reader, rows, version);
+      return new EtcdDirectory(file, reader, rows, version, log != null && log.damagedEnd());
     } catch (StartException | IOException | RuntimeException e) {
       reader.close();
       throw e;
     }
+  }
+
+  private static WalContents readWal(DataDir dir, long maxSnapshotIndex) {
+    return Wal.read(FILES, dir.wal(), maxSnapshotIndex, EtcdDirectory::changesMembership);
+  }
+
+  /// Cuts off the damaged end of the WAL that etcd would cut off.
+  static void repairWal(DataDir dir, long segmentBytes) {
+    LOG.atWarn()
+        .addKeyValue("wal-dir", dir.wal())
+        .log("cutting off the damaged end of the WAL as etcd would; a copy is kept as *.broken");
+    Wal.repair(FILES, dir.wal(), new WalConfig(segmentBytes, false));
   }
 
   private static boolean changesMembership(Entry entry) {
@@ -126,11 +160,31 @@ record EtcdDirectory(Path file, BboltReader reader, StoreRows rows, StorageVersi
     WalSnapshot snapshot = log.snapshot();
     rows.setTerm(termAt(rows.consistentIndex(), snapshot, log.entries()));
     if (rows.storageVersion() == null && StorageVersion.OLDEST.equals(rows.clusterVersion())) {
-      V2Membership.replace(
-          rows,
-          snapshot.index() == 0 ? null : SnapFile.read(SnapFile.path(dir.snap(), snapshot)),
-          log.entries());
+      replaceMembers(rows, log, dir);
     }
+  }
+
+  /// etcd 3.5 starts from the newest snapshot record whose file it can read, or from index 1.
+  private static void replaceMembers(StoreRows rows, WalContents newest, DataDir dir)
+      throws StartException, IOException {
+    WalContents log = newest;
+    byte[] v2Store = null;
+    while (v2Store == null && log.snapshot().index() > 0) {
+      try {
+        v2Store = SnapFile.read(SnapFile.path(dir.snap(), log.snapshot()));
+      } catch (StorageException unusable) {
+        try {
+          log = readWal(dir, log.snapshot().index() - 1);
+        } catch (StorageException noOlderSnapshot) {
+          unusable.addSuppressed(noOlderSnapshot);
+          throw unusable;
+        }
+        LOG.atWarn()
+            .addKeyValue("error", unusable.getMessage())
+            .log("cannot read a snapshot file, so an older one is used, as etcd would");
+      }
+    }
+    V2Membership.replace(rows, v2Store, log.entries());
   }
 
   /// The term of the entry at a store's consistent index.

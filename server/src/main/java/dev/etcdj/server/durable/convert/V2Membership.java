@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
 /// promoted member that is still listed as a learner.
 final class V2Membership {
   /// etcd 3.5 rejects a second learner when it applies the entry, so the WAL may contain one.
-  private static final int MAX_LEARNERS = 1;
+  static final int MAX_LEARNERS = 1;
 
-  private static final PeerDirectory NO_PEERS =
+  static final PeerDirectory NO_PEERS =
       new PeerDirectory() {
         @Override
         public void memberAt(long id, List<String> peerUrls) {}
@@ -88,7 +88,8 @@ final class V2Membership {
     }
   }
 
-  private static Command command(Entry entry) throws StartException, IOException {
+  /// @throws StartException for a request of a client of the v2 API
+  static Command command(Entry entry) throws StartException, IOException {
     try {
       return EntryDecoder.command(entry.data().unsafeArray());
     } catch (InvariantViolation fromClient) {
@@ -113,6 +114,17 @@ final class V2Membership {
       }
     } catch (JsonParseException | IllegalStateException e) {
       throw new IOException("the v2 store is not valid: " + e.getMessage(), e);
+    }
+  }
+
+  /// Whether a v2 store has only what the v3 store has too.
+  static boolean hasOnlyMembership(byte[] v2Store) {
+    try {
+      JsonObject store = JsonParser.parseString(new String(v2Store, UTF_8)).getAsJsonObject();
+      requireNoClientData(children(store.get("Root")));
+      return true;
+    } catch (StartException | JsonParseException | IllegalStateException e) {
+      return false;
     }
   }
 

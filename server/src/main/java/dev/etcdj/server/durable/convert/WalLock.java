@@ -37,8 +37,8 @@ final class WalLock implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    for (StoredFile segment : segments) {
-      segment.close();
+    while (!segments.isEmpty()) {
+      segments.removeLast().close();
     }
   }
 }

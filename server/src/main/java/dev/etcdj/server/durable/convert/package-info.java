@@ -4,7 +4,7 @@
 ///
 /// Read in this order: `EtcdDirectory` (reads etcd's directory), [DirectoryImport] (converts it at
 /// the start), [DirectoryExport] (converts it back), [DirectoryReport] (tells what a start would
-/// do). `V2Membership` and `SnapFile` handle etcd's v2 store.
+/// do). `V2Membership` and `SnapFile` handle etcd's v2 store. `StoreRebuild` replaces a lost store.
 ///
 /// Invariant: the only step that changes which program owns the directory is one rename over `db`.
 /// The new file is verified and durable before that rename, and the old owner can start after each

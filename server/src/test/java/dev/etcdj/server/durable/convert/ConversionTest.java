@@ -3,6 +3,7 @@ package dev.etcdj.server.durable.convert;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -42,11 +43,14 @@ import dev.etcdj.wal.WalConfig;
 import dev.etcdj.wal.io.RealFileStore;
 import dev.etcdj.wal.record.WalMetadata;
 import dev.etcdj.wal.record.WalSnapshot;
+import dev.etcdj.wal.segment.SegmentName;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
@@ -59,6 +63,8 @@ import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Guarantee: a conversion recovers what etcd would recover, keeps every row, and refuses without a
 /// change what it cannot take. Method: directories in states that real etcd is hard to stop in,
@@ -340,6 +346,127 @@ class ConversionTest {
   void aStoreWithoutAWalIsRefused() throws Exception {
     writeStore(dir().db());
     assertReportedAndRefused("check --wal-dir");
+  }
+
+  private static void overwrite(Path file, long offset, byte[] bytes) throws IOException {
+    try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
+      open.seek(offset);
+      open.write(bytes);
+    }
+  }
+
+  @Test
+  void theSecondMetaPageStandsInForTheFirst() throws Exception {
+    writeDirectory();
+    overwrite(dir().db(), 0, new byte[4096]);
+    assertEquals(DirectoryReport.Owner.ETCD, DirectoryReport.of(config()).owner());
+    assertEquals(10, start(StoreRows::consistentIndex));
+  }
+
+  private Path walCutInsideEntry11() throws IOException {
+    writeDirectory(new Entry(2, 11, EntryType.NORMAL, Bytes.wrap(new byte[20_000])));
+    Path segment = dir().wal().resolve(new SegmentName(0, 0).fileName());
+    Files.write(segment, Arrays.copyOf(Files.readAllBytes(segment), 10_000));
+    return segment;
+  }
+
+  @Test
+  void aTruncatedWalIsRepairedAndACopyIsKept() throws Exception {
+    Path segment = walCutInsideEntry11();
+    byte[] damaged = Files.readAllBytes(segment);
+    assertEquals(List.of(), DirectoryReport.of(config()).refusals());
+    assertArrayEquals(damaged, Files.readAllBytes(segment));
+    assertEquals(10, start(StoreRows::consistentIndex));
+    assertArrayEquals(damaged, Files.readAllBytes(Path.of(segment + ".broken")));
+  }
+
+  @Test
+  void aWalThatHasLostAnAppliedEntryIsNotRepaired() throws Exception {
+    put(Bucket.META, "consistent_index", number(11));
+    Path segment = walCutInsideEntry11();
+    assertReportedAndRefused("the store ends at index 11");
+    assertEquals(10_000, Files.size(segment));
+  }
+
+  @Test
+  void aDamagedSnapFileOf35GivesWayToAnOlderOneAndIsKept() throws Exception {
+    put(Bucket.META, "consistent_index", number(11));
+    writeDirectoryOf35(
+        V2Store.encode(List.of(SELF), Set.of(), "3.5.0"),
+        change(11, ConfChange.Kind.ADD_LEARNER_NODE, member(2, true), false));
+    WalSnapshot newest = new WalSnapshot(11, 2, AT_10.confState());
+    WalConfig config = new WalConfig(SEGMENT_BYTES, false);
+    try (Wal wal = Wal.open(new RealFileStore(), dir().wal(), config, Long.MAX_VALUE).wal()) {
+      wal.append(newest, List.of(), new HardState(2, 1, 11));
+      wal.sync();
+    }
+    Files.writeString(SnapFile.path(dir().snap(), newest), "damaged");
+    assertEquals(List.of(SELF, member(2, true)), start(StoreRows::members));
+    assertEquals(
+        "damaged", Files.readString(Path.of(SnapFile.path(dir().snap(), newest) + ".kept")));
+    assertFalse(Files.exists(SnapFile.path(dir().snap(), AT_10)));
+  }
+
+  @Test
+  void filesThatAConversionDidNotMakeStay() throws Exception {
+    writeDirectory();
+    Path backup = Files.writeString(dir().snap().resolve("backup.snap"), "data");
+    Path elsewhere = Files.createDirectory(root.resolve("elsewhere"));
+    Path linked = Files.writeString(elsewhere.resolve("file"), "data");
+    Files.createSymbolicLink(dir().snap().resolve(ConversionFiles.TEMPORARY), elsewhere);
+    assertEquals(10, start(StoreRows::consistentIndex));
+    Path copy = Files.writeString(dir().snap().resolve("tmp-copy-of-db"), "data");
+    migrate(V3_6, false);
+    assertTrue(Files.exists(backup) && Files.exists(linked) && Files.exists(copy));
+  }
+
+  /// A WAL from index 1 with 8 puts of 1 MiB, which are read in two windows, and no store.
+  private void writeWholeWal(String clusterVersion, boolean restored) {
+    Entry founding = change(1, ConfChange.Kind.ADD_NODE, SELF, false);
+    List<Entry> entries = new ArrayList<>();
+    for (long index = 2; index <= 10; index++) {
+      InternalRaftRequest.Builder request = InternalRaftRequest.newBuilder();
+      if (index == 2) {
+        request.getClusterVersionSetBuilder().setVer(clusterVersion);
+      } else {
+        request.getPutBuilder().setKey(ByteString.copyFromUtf8("k" + index));
+        request.getPutBuilder().setValue(ByteString.copyFrom(new byte[1 << 20]));
+      }
+      entries.add(new Entry(2, index, EntryType.NORMAL, Bytes.wrap(request.build().toByteArray())));
+    }
+    try (Wal wal =
+        Wal.create(
+            new RealFileStore(),
+            dir().wal(),
+            new WalMetadata(1, 9),
+            new WalConfig(SEGMENT_BYTES, false),
+            List.of(new Entry(1, 1, founding.type(), founding.data())),
+            new HardState(1, 0, 1))) {
+      WalSnapshot ofRestore = restored ? new WalSnapshot(1, 1, AT_10.confState()) : null;
+      wal.append(ofRestore, entries, new HardState(2, 1, 10));
+      wal.append(AT_10, List.of(), null);
+      wal.sync();
+    }
+  }
+
+  @Test
+  void aLostStoreOf36IsRebuiltFromAWholeWal() throws Exception {
+    writeWholeWal("3.6.0", false);
+    Files.delete(dir().snap());
+    assertEquals(List.of(), DirectoryReport.of(config()).refusals());
+    assertEquals(8, (int) start(store -> store.edit(Bucket.KEY).size()));
+    assertEquals(List.of(SELF), start(StoreRows::members));
+  }
+
+  /// etcd 3.7 refuses too. etcd 3.6 would start without the backup's data.
+  @ParameterizedTest
+  @CsvSource({"3.7.0, false", "3.6.0, true"})
+  void aLostStoreOf37OrOfARestoreIsNotRebuilt(String version, boolean restored) throws Exception {
+    writeWholeWal(version, restored);
+    String reason = "failed to find database snapshot file";
+    assertTrue(DirectoryReport.of(config()).refusals().toString().contains(reason));
+    String said = assertThrows(StartException.class, () -> start(_ -> 0)).getMessage();
+    assertTrue(said.contains(reason), said);
   }
 
   @Test
