@@ -256,14 +256,23 @@ public final class Wal implements AutoCloseable {
         opened.repaired());
   }
 
-  /// Reads a log that may belong to another process. It is neither locked nor changed.
+  /// Reads a log that may belong to another process, as etcd does. It is neither locked nor
+  /// changed.
   ///
+  /// @param maxSnapshotIndex snapshot records above it are not used
   /// @param needsData chooses the entries that keep their data
-  /// @throws StorageException on damage other than a torn tail
+  /// @throws StorageException on damage other than an end that etcd would cut off
   public static WalContents read(
-      FileStore files, Path dir, long segmentBytes, Predicate<Entry> needsData) {
-    var found = LogOpener.read(files, dir, segmentBytes, needsData);
-    return new WalContents(found.snapshot(), found.entries());
+      FileStore files, Path dir, long maxSnapshotIndex, Predicate<Entry> needsData) {
+    var read = LogOpener.read(files, dir, maxSnapshotIndex, needsData);
+    return new WalContents(read.outcome().snapshot(), read.outcome().entries(), read.damagedEnd());
+  }
+
+  /// Cuts off a [WalContents#damagedEnd], durably. The segment is first copied to `NAME.broken`.
+  ///
+  /// @throws StorageException when the log is locked, has other damage, or the disk fails
+  public static void repair(FileStore files, Path dir, WalConfig config) {
+    LogOpener.repair(files, dir, config.segmentBytes());
   }
 
   /// The agent that keeps the next segment ready. The log also works when no thread runs it.
