@@ -26,11 +26,11 @@ final class HistoryReader {
     this.visitor = visitor;
   }
 
-  void run(long fromMain, long toMain) {
+  void run(long fromMain, long fromSub, long toMain) {
     if (fromMain > toMain) {
       return;
     }
-    byte[] from = RevisionKey.encode(Math.max(0, fromMain), 0, false);
+    byte[] from = RevisionKey.encode(Math.max(0, fromMain), fromSub, false);
     byte[] to = RevisionKey.encode(toMain + 1, 0, false);
     while (true) {
       List<StoreEvent> slice = new ArrayList<>();

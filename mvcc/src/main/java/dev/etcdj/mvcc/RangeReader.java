@@ -9,12 +9,9 @@ import dev.etcdj.mvcc.schema.WireKeyValue;
 import dev.etcdj.mvcc.txn.RangeCost;
 import dev.etcdj.mvcc.txn.RangeQuery;
 import dev.etcdj.mvcc.txn.RangeQuery.SortOrder;
-import dev.etcdj.mvcc.txn.RangeQuery.SortTarget;
 import dev.etcdj.mvcc.txn.RangeResult;
 import dev.etcdj.proto.status.RpcError;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 
 /// Answers a [RangeQuery]. Whatever can be decided by the index is: filters, every order but that
@@ -23,6 +20,9 @@ final class RangeReader {
   /// A limit up to this is estimate enough: to count the keys as well would only cost.
   private static final long UNCOUNTED_LIMIT = 1_000;
 
+  /// The slots of a pinned value, and the object for one that is compressed.
+  private static final int PINNED_BYTES = 96;
+
   private static final RangeCost ONE_KEY = new RangeCost(1, 0);
   private static final RangeCost NO_KEY = new RangeCost(0, 0);
 
@@ -30,10 +30,11 @@ final class RangeReader {
   private final RangeQuery query;
   private final IndexRange range;
   private final long at;
+  private final ReadBudget budget;
   private final Collector collector;
 
   /// Takes the key-values of an answer, in their order.
-  private interface Collector {
+  interface Collector {
     /// The change that is stored at that revision.
     void addStored(long main, int sub);
 
@@ -80,109 +81,117 @@ final class RangeReader {
     return query.filter().isNone() && query.sort().isKeyOrder();
   }
 
-  private RangeReader(ReadTxn from, RangeQuery query, long at, Collector collector) {
-    this.from = from;
-    this.query = query;
-    this.range = IndexRange.of(query.key(), query.rangeEnd());
-    this.at = at;
-    this.collector = collector;
-  }
-
   /// @throws dev.etcdj.proto.status.EtcdException FUTURE_REV, COMPACTED (KV-36)
-  static RangeResult read(ReadTxn from, RangeQuery query) {
-    List<byte[]> kvs = new ArrayList<>();
-    Totals totals = answer(from, query, new CopyCollector(from, kvs));
-    return new RangeResult(from.revision(), kvs, totals.count(), totals.more());
-  }
-
-  /// See [KvStore#rangeChunk].
-  static RangeResult readChunk(ReadTxn from, RangeQuery query) {
-    List<byte[]> kvs = new ArrayList<>();
-    boolean more = reader(from, query, new CopyCollector(from, kvs)).collectPage();
-    return new RangeResult(from.revision(), kvs, kvs.size(), more);
-  }
-
-  /// The same as [#read] without copying what is stored.
-  ///
-  /// @return to be closed, which closes `from`
-  static RangeView open(SnapshotReadTxn from, RangeQuery query) {
-    PinnedValues kvs = new PinnedValues();
-    Totals totals = answer(from, query, new PinCollector(from, kvs));
-    return new RangeView(from, totals, kvs);
-  }
-
-  private record CopyCollector(ReadTxn from, List<byte[]> kvs) implements Collector {
-    @Override
-    public void addStored(long main, int sub) {
-      kvs.add(from.value(main, sub));
-    }
-
-    @Override
-    public void add(byte[] keyValue) {
-      kvs.add(keyValue);
-    }
-
-    @Override
-    public int size() {
-      return kvs.size();
-    }
-  }
-
-  private record PinCollector(SnapshotReadTxn from, PinnedValues kvs) implements Collector {
-    @Override
-    public void addStored(long main, int sub) {
-      from.pin(main, sub, kvs);
-    }
-
-    @Override
-    public void add(byte[] keyValue) {
-      kvs.add(keyValue);
-    }
-
-    @Override
-    public int size() {
-      return kvs.size();
-    }
-  }
-
-  private static Totals answer(ReadTxn from, RangeQuery query, Collector into) {
-    return reader(from, query, into).run();
-  }
-
-  private static RangeReader reader(ReadTxn from, RangeQuery query, Collector into) {
+  RangeReader(ReadTxn from, RangeQuery query, ReadBudget budget, Collector collector) {
     if (query.revision() > from.revision()) {
       throw RpcError.FUTURE_REV.exception();
     }
     if (query.revision() > 0 && query.revision() < from.compacted()) {
       throw RpcError.COMPACTED.exception();
     }
-    long at = query.revision() <= 0 ? IndexView.NEWEST : query.revision();
-    return new RangeReader(from, query, at, into);
+    this.from = from;
+    this.query = query;
+    this.range = IndexRange.of(query.key(), query.rangeEnd());
+    this.at = query.revision() <= 0 ? IndexView.NEWEST : query.revision();
+    this.budget = budget;
+    this.collector = collector;
   }
 
-  private Totals run() {
+  /// @throws dev.etcdj.proto.status.EtcdException FUTURE_REV, COMPACTED (KV-36)
+  /// @throws ReadTooLargeException if the answer exceeds the budget
+  static RangeResult read(ReadTxn from, RangeQuery query, ReadBudget budget) {
+    List<byte[]> kvs = new ArrayList<>();
+    Totals totals =
+        new RangeReader(from, query, budget, new CopyCollector(from, budget, kvs)).run();
+    return new RangeResult(from.revision(), kvs, totals.count(), totals.more());
+  }
+
+  /// See [KvStore#rangeChunk].
+  static RangeResult readChunk(ReadTxn from, RangeQuery query, long maxBytes, boolean counts) {
+    List<byte[]> kvs = new ArrayList<>();
+    ReadBudget budget = new ReadBudget(maxBytes);
+    RangeReader reader = new RangeReader(from, query, budget, new CopyCollector(from, budget, kvs));
+    boolean more = !query.countOnly() && reader.collectPage(true);
+    return new RangeResult(from.revision(), kvs, counts ? reader.count() : kvs.size(), more);
+  }
+
+  /// The same as [#read] without copying what is stored.
+  ///
+  /// @return to be closed, which closes `from`
+  static RangeView open(SnapshotReadTxn from, RangeQuery query, ReadBudget budget) {
+    PinnedValues kvs = new PinnedValues();
+    Totals totals = new RangeReader(from, query, budget, new PinCollector(from, budget, kvs)).run();
+    return new RangeView(from, totals, kvs);
+  }
+
+  private record CopyCollector(ReadTxn from, ReadBudget budget, List<byte[]> kvs)
+      implements Collector {
+    @Override
+    public void addStored(long main, int sub) {
+      add(from.value(main, sub));
+    }
+
+    @Override
+    public void add(byte[] keyValue) {
+      budget.take(ReadBudget.ARRAY_BYTES + keyValue.length);
+      kvs.add(keyValue);
+    }
+
+    @Override
+    public int size() {
+      return kvs.size();
+    }
+  }
+
+  private record PinCollector(SnapshotReadTxn from, ReadBudget budget, PinnedValues kvs)
+      implements Collector {
+    @Override
+    public void addStored(long main, int sub) {
+      budget.take(PINNED_BYTES);
+      from.pin(main, sub, kvs);
+    }
+
+    @Override
+    public void add(byte[] keyValue) {
+      budget.take(2L * ReadBudget.ARRAY_BYTES + keyValue.length);
+      kvs.add(keyValue);
+    }
+
+    @Override
+    public int size() {
+      return kvs.size();
+    }
+  }
+
+  Totals run() {
     if (query.countOnly()) {
       return new Totals(count(), false);
     }
-    return isPage(query) ? page() : arranged();
+    return query.sort().isKeyOrder() ? page() : sorted();
   }
 
-  /// Keys in order up to the limit: O(log n + limit).
+  /// Keys in order up to the limit: O(log n + limit) without a filter.
   private Totals page() {
-    boolean more = collectPage();
-    return new Totals(more ? count() : collector.size(), more);
+    boolean more = collectPage(false);
+    return new Totals(more || !query.filter().isNone() ? count() : collector.size(), more);
   }
 
+  /// @param endsWithBudget whether the page ends where the budget is used up, as at the limit
   /// @return whether a key follows the last one that was collected
-  private boolean collectPage() {
+  private boolean collectPage(boolean endsWithBudget) {
     long limit = query.limit();
+    boolean filters = !query.filter().isNone();
     boolean[] more = {false};
     from.index()
         .scan(
             range,
             at,
             entry -> {
-              more[0] = limit > 0 && collector.size() == limit;
+              if (filters && !passes(entry)) {
+                return true;
+              }
+              more[0] =
+                  (limit > 0 && collector.size() == limit) || (endsWithBudget && budget.isUsedUp());
               if (!more[0]) {
                 add(entry);
               }
@@ -191,78 +200,36 @@ final class RangeReader {
     return more[0];
   }
 
-  private Totals arranged() {
-    List<IndexEntry> entries = collect();
-    boolean more = query.limit() > 0 && entries.size() > query.limit();
-    if (query.sort().target() == SortTarget.VALUE) {
-      addByValue(entries);
-    } else {
-      sortByIndex(entries);
-      for (IndexEntry entry : cut(entries)) {
-        add(entry);
-      }
-    }
-    return new Totals(count(), more);
-  }
-
-  /// All keys that pass the filters; without an explicit order only the first limit + 1 (KV-48).
-  private List<IndexEntry> collect() {
+  /// Sorts all keys that pass the filters; without an explicit order only the first limit + 1
+  /// (KV-48).
+  private Totals sorted() {
     long limit = query.limit();
     boolean firstOnly =
         query.sort().order() == SortOrder.NONE && query.filter().isNone() && limit > 0;
-    List<IndexEntry> entries = new ArrayList<>();
+    SortedEntries entries = new SortedEntries(from, query, budget);
     from.index()
         .scan(
             range,
             at,
             entry -> {
               if (passes(entry)) {
-                entries.add(entry.copy());
+                entries.add(entry);
               }
-              return !firstOnly || entries.size() <= limit;
+              return !firstOnly || entries.added() <= limit;
             });
-    return entries;
+    for (SortedEntries.Row row : entries.finish()) {
+      WireKeyValue parsed = row.parsed();
+      if (parsed != null && query.keysOnly()) {
+        collector.add(parsed.withoutValue());
+      } else {
+        add(row.entry());
+      }
+    }
+    return new Totals(count(), limit > 0 && entries.added() > limit);
   }
 
   private boolean passes(IndexEntry entry) {
     return query.filter().accepts(entry.modMain(), entry.create());
-  }
-
-  /// Ties stay in key order, whatever the direction: every member answers alike.
-  private void sortByIndex(List<IndexEntry> entries) {
-    Comparator<IndexEntry> order =
-        switch (query.sort().target()) {
-          case VERSION -> Comparator.comparingLong(IndexEntry::version);
-          case CREATE -> Comparator.comparingLong(IndexEntry::create);
-          case MOD -> Comparator.comparingLong(IndexEntry::modMain);
-          case KEY, VALUE -> null;
-        };
-    boolean descending = query.sort().order() == SortOrder.DESCEND;
-    if (order != null) {
-      entries.sort(descending ? order.reversed() : order);
-    } else if (descending) {
-      Collections.reverse(entries);
-    }
-  }
-
-  /// Reads the values of all entries, those beyond the limit too, because the order is by value.
-  private void addByValue(List<IndexEntry> entries) {
-    record Row(byte[] raw, WireKeyValue parsed) {}
-    List<Row> rows = new ArrayList<>(entries.size());
-    for (IndexEntry entry : entries) {
-      byte[] raw = from.value(entry.modMain(), entry.modSub());
-      rows.add(new Row(raw, WireKeyValue.parse(raw)));
-    }
-    Comparator<Row> order = (a, b) -> a.parsed.compareValue(b.parsed);
-    rows.sort(query.sort().order() == SortOrder.DESCEND ? order.reversed() : order);
-    for (Row row : cut(rows)) {
-      collector.add(query.keysOnly() ? row.parsed.withoutValue() : row.raw);
-    }
-  }
-
-  private <T> List<T> cut(List<T> all) {
-    long limit = query.limit();
-    return limit > 0 && all.size() > limit ? all.subList(0, (int) limit) : all;
   }
 
   /// KV-41: without the value, the index knows all but the lease.

@@ -1,6 +1,5 @@
 package dev.etcdj.mvcc;
 
-import dev.etcdj.mvcc.index.IndexView;
 import dev.etcdj.mvcc.txn.RangeQuery;
 import dev.etcdj.mvcc.txn.RangeResult;
 import dev.etcdj.proto.check.OwnedBy;
@@ -11,16 +10,16 @@ import java.util.List;
 /// cluster for good. Once the limit is exceeded nothing more is read, so one value of any size
 /// fits.
 @OwnedBy("apply-loop")
-final class ResultReader implements ReadTxn {
+final class ResultReader {
   private static final byte[] NOT_READ = {};
 
   private final ReadTxn from;
-  private long bytesLeft;
+  private final ReadBudget budget;
   private boolean incomplete;
 
   ResultReader(ReadTxn from, long maxBytes) {
     this.from = from;
-    this.bytesLeft = maxBytes;
+    this.budget = new ReadBudget(maxBytes);
   }
 
   /// Whether something was not read, so that the result must not be used.
@@ -29,43 +28,27 @@ final class ResultReader implements ReadTxn {
   }
 
   private boolean skipsNextRead() {
-    incomplete |= bytesLeft < 0;
+    incomplete |= budget.isUsedUp();
     return incomplete;
   }
 
   RangeResult range(RangeQuery query) {
-    if (skipsNextRead()) {
-      return new RangeResult(revision(), List.of(), 0, false);
+    try {
+      if (!skipsNextRead()) {
+        return RangeReader.read(from, query, budget);
+      }
+    } catch (ReadTooLargeException e) {
+      incomplete = true;
     }
-    RangeResult result = RangeReader.read(this, query);
-    if (query.keysOnly()) {
-      result.kvs().forEach(key -> bytesLeft -= key.length);
-    }
-    return result;
+    return new RangeResult(from.revision(), List.of(), 0, false);
   }
 
-  @Override
-  public byte[] value(long main, int sub) {
+  byte[] value(long main, int sub) {
     if (skipsNextRead()) {
       return NOT_READ;
     }
     byte[] value = from.value(main, sub);
-    bytesLeft -= value.length;
+    budget.take(ReadBudget.ARRAY_BYTES + value.length);
     return value;
-  }
-
-  @Override
-  public IndexView index() {
-    return from.index();
-  }
-
-  @Override
-  public long revision() {
-    return from.revision();
-  }
-
-  @Override
-  public long compacted() {
-    return from.compacted();
   }
 }

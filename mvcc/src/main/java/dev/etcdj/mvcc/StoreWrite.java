@@ -18,7 +18,6 @@ import dev.etcdj.proto.check.Check;
 import dev.etcdj.proto.check.InvariantViolation;
 import dev.etcdj.proto.check.OwnedBy;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 /// because a change is never taken back.
 @OwnedBy("apply-loop")
 final class StoreWrite implements WriteTxn, ReadTxn {
+  /// A deletion takes this many keys from the index at a time.
+  private static final int DELETE_SLICE = 1_000;
+
   private final KvStore store;
   private final StoreState before;
   private final KeyIndex index;
@@ -35,8 +37,7 @@ final class StoreWrite implements WriteTxn, ReadTxn {
   private final WriteBatch batch;
   private final ResultReader results;
 
-  /// The change with sub revision i is at i.
-  private final List<StoreEvent> events = new ArrayList<>(1);
+  private final WriteEvents events;
 
   private @Nullable ReadView view;
   private boolean ended;
@@ -54,6 +55,7 @@ final class StoreWrite implements WriteTxn, ReadTxn {
     this.backend = backend;
     this.leases = leases;
     this.batch = backend.begin();
+    this.events = new WriteEvents(newMain());
     this.results = new ResultReader(this, maxResultBytes);
   }
 
@@ -113,7 +115,7 @@ final class StoreWrite implements WriteTxn, ReadTxn {
     if (events.isEmpty()) {
       store.endUnchanged();
     } else {
-      store.publish(newMain(), Collections.unmodifiableList(events));
+      store.publish(newMain(), events);
     }
     return position;
   }
@@ -195,30 +197,35 @@ final class StoreWrite implements WriteTxn, ReadTxn {
   private OpResult.DeleteRange execute(TxnOp.DeleteRange delete) {
     List<byte[]> keys = new ArrayList<>();
     List<byte[]> previous = new ArrayList<>();
-    index
-        .working()
-        .scan(
-            IndexRange.of(delete.key(), delete.rangeEnd()),
-            IndexView.NEWEST,
-            entry -> {
-              keys.add(entry.key());
-              if (delete.prevKv()) {
-                previous.add(results.value(entry.modMain(), entry.modSub()));
-              }
-              return true;
-            });
-    for (byte[] key : keys) {
-      ByteString shared = UnsafeByteOperations.unsafeWrap(key);
-      leases.attach(shared, 0);
-      delete(shared, key);
-    }
-    return new OpResult.DeleteRange(revision(), keys.size(), previous);
+    int earlier = events.size();
+    ByteString from = delete.key();
+    do {
+      keys.clear();
+      index
+          .working()
+          .scan(
+              IndexRange.of(from, delete.rangeEnd()),
+              IndexView.NEWEST,
+              entry -> {
+                keys.add(entry.key());
+                if (delete.prevKv()) {
+                  previous.add(results.value(entry.modMain(), entry.modSub()));
+                }
+                return keys.size() < DELETE_SLICE;
+              });
+      for (byte[] key : keys) {
+        from = UnsafeByteOperations.unsafeWrap(key);
+        leases.attach(from, 0);
+        delete(from, key);
+      }
+    } while (keys.size() == DELETE_SLICE);
+    return new OpResult.DeleteRange(revision(), events.size() - earlier, previous);
   }
 
   private void record(ByteString key, boolean delete, boolean created, byte[] raw) {
     int sub = events.size();
     batch.put(Bucket.KEY, RevisionKey.encode(newMain(), sub, delete), raw);
-    events.add(new StoreEvent(key, new Revision(newMain(), sub), delete, created, raw));
+    events.append(key, delete, created, raw);
   }
 
   private long newMain() {

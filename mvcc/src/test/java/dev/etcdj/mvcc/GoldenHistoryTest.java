@@ -126,7 +126,7 @@ class GoldenHistoryTest {
     boolean readOnly =
         txn.success().stream().allMatch(TxnOp.Range.class::isInstance)
             && txn.failure().stream().allMatch(TxnOp.Range.class::isInstance);
-    return show(readOnly ? fixture.store.readOnlyTxn(txn) : fixture.txn(txn));
+    return show(readOnly ? fixture.store.readOnlyTxn(txn, Long.MAX_VALUE) : fixture.txn(txn));
   }
 
   private static Txn txn(String line) {

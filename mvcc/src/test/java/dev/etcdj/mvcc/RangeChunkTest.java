@@ -24,7 +24,7 @@ final class RangeChunkTest {
     for (int limit = 1; limit <= 6; limit++) {
       RangeQuery query =
           RangeQuery.of(bytes("k"), bytes("l")).withRevision(revision).withLimit(limit);
-      RangeResult chunk = fixture.store.rangeChunk(query);
+      RangeResult chunk = fixture.store.rangeChunk(query, Long.MAX_VALUE, false);
       assertArrayEquals(fixture.store.range(query).kvs().toArray(), chunk.kvs().toArray());
       assertEquals(limit < 5, chunk.more());
       assertEquals(Math.min(limit, 5), chunk.count());

@@ -124,7 +124,7 @@ class RangeViewTest {
 
   private void compare(RangeQuery query) {
     RangeResult copied = store.range(query);
-    try (RangeView range = store.openRange(query)) {
+    try (RangeView range = store.openRange(query, Long.MAX_VALUE)) {
       assertEquals(read(copied), read(range), query.toString());
       assertEquals(copied.count(), range.count());
       assertEquals(copied.more(), range.more());
@@ -189,8 +189,8 @@ class RangeViewTest {
     }
     long revision = store.revision();
     List<ByteString> before = read(store.range(everything(0)));
-    try (RangeView now = store.openRange(everything(0));
-        RangeView old = store.openRange(everything(revision - 50))) {
+    try (RangeView now = store.openRange(everything(0), Long.MAX_VALUE);
+        RangeView old = store.openRange(everything(revision - 50), Long.MAX_VALUE)) {
       List<ByteString> oldBefore = read(old);
       for (int round = 0; round < 20; round++) {
         for (int i = 0; i < 300; i++) {
@@ -219,30 +219,30 @@ class RangeViewTest {
     sync();
     compact(3);
     for (int i = 0; i < 10 * MAX_READERS; i++) {
-      store.openRange(everything(0)).close();
+      store.openRange(everything(0), Long.MAX_VALUE).close();
       EtcdException future =
-          assertThrows(EtcdException.class, () -> store.openRange(everything(99)));
+          assertThrows(EtcdException.class, () -> store.openRange(everything(99), Long.MAX_VALUE));
       assertEquals(RpcError.FUTURE_REV.text(), future.text());
       EtcdException compacted =
-          assertThrows(EtcdException.class, () -> store.openRange(everything(2)));
+          assertThrows(EtcdException.class, () -> store.openRange(everything(2), Long.MAX_VALUE));
       assertEquals(RpcError.COMPACTED.text(), compacted.text());
     }
     WriteBatch batch = backend.begin();
     batch.delete(Bucket.KEY, RevisionKey.encode(2, 0, false));
     batch.publish();
     for (int i = 0; i < 10 * MAX_READERS; i++) {
-      assertThrows(InvariantViolation.class, () -> store.openRange(everything(0)));
+      assertThrows(InvariantViolation.class, () -> store.openRange(everything(0), Long.MAX_VALUE));
     }
     store.close();
     for (int i = 0; i < 10 * MAX_READERS; i++) {
       EtcdException replaced =
-          assertThrows(EtcdException.class, () -> store.openRange(everything(0)));
+          assertThrows(EtcdException.class, () -> store.openRange(everything(0), Long.MAX_VALUE));
       assertEquals(RpcError.LEADER_CHANGED.text(), replaced.text());
     }
     List<RangeView> all = new ArrayList<>();
     RangeQuery newer = RangeQuery.of(StoreFixture.bytes("b"), ByteString.EMPTY);
     for (int i = 0; i < MAX_READERS - 2; i++) {
-      all.add(store.openRange(newer));
+      all.add(store.openRange(newer, Long.MAX_VALUE));
     }
     all.forEach(RangeView::close);
     assertTrue(all.stream().allMatch(range -> range.size() == 1));
@@ -252,7 +252,7 @@ class RangeViewTest {
   void aClosedRangeIsNotRead() {
     put("a", StoreFixture.bytes("1"));
     sync();
-    RangeView range = store.openRange(everything(0));
+    RangeView range = store.openRange(everything(0), Long.MAX_VALUE);
     range.close();
     range.close();
     assertEquals(1, range.size());

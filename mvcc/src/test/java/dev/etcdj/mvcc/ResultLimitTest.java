@@ -59,7 +59,7 @@ class ResultLimitTest {
     List<OpResult> results = write.txn(new Txn(List.of(), ops, List.of())).responses();
     assertTrue(write.isResultTooLarge());
     write.commit();
-    assertEquals(3, valuesIn(((OpResult.Range) results.get(0)).result().kvs()));
+    assertEquals(0, valuesIn(((OpResult.Range) results.get(0)).result().kvs()));
     assertEquals(0, valuesIn(((OpResult.Range) results.get(1)).result().kvs()));
     WireKeyValue kept = WireKeyValue.parse(fixture.store.range(ALL).kvs().getLast());
     assertEquals(2, kept.version());

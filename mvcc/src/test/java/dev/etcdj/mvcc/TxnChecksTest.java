@@ -194,7 +194,10 @@ class TxnChecksTest {
   }
 
   private boolean holds(TxnCompare compare) {
-    return fixture.store.readOnlyTxn(new Txn(List.of(compare), List.of(), List.of())).succeeded();
+    return fixture
+        .store
+        .readOnlyTxn(new Txn(List.of(compare), List.of(), List.of()), Long.MAX_VALUE)
+        .succeeded();
   }
 
   private WireKeyValue kv(String key) {

@@ -135,6 +135,7 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
         activeSinceNanos = options.nanoClock().getAsLong();
       }
       writes.forEach(filling);
+      filling.entryBytes += writes.entryBytes;
       position = ++published;
       Memtable view = filling.view(position);
       boolean freeze = isActiveFull() && state.frozen == null;
@@ -169,7 +170,7 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   @GuardedBy("lock")
   private boolean isActiveFull() {
     return filling.operations() >= options.batchOperations()
-        || filling.bytes() >= options.batchBytes();
+        || Math.max(filling.bytes(), filling.entryBytes) >= options.batchBytes();
   }
 
   @Override

@@ -21,6 +21,9 @@ final class MemtableBuilder implements WriteBatch.Changes {
 
   private long bytes;
 
+  /// The size of the log entries that made the changes.
+  long entryBytes;
+
   int operations() {
     return operations;
   }

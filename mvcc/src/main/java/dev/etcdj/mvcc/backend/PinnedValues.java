@@ -77,6 +77,14 @@ public final class PinnedValues {
     return size++;
   }
 
+  /// Forgets all values.
+  public void clear() {
+    if (others != null) {
+      Arrays.fill(others, 0, size, null);
+    }
+    size = 0;
+  }
+
   /// Values added so far.
   public int size() {
     return size;

@@ -18,6 +18,10 @@ public final class WriteBatch {
 
   private int size;
   private boolean published;
+
+  /// See [#setEntryBytes].
+  long entryBytes;
+
   private @Nullable Runnable afterwards;
 
   WriteBatch(BatchedBackend backend) {
@@ -50,6 +54,13 @@ public final class WriteBatch {
     fields[at + 1] = key;
     fields[at + 2] = value;
     size++;
+  }
+
+  /// Tells the size of the log entry that made these changes. A memtable is also full when its
+  /// entries are that large, because a restart reads them into the heap however little they
+  /// changed.
+  public void setEntryBytes(long bytes) {
+    entryBytes = bytes;
   }
 
   /// Operations so far.

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// One client's watchers. All of it belongs to the stream's event loop, which takes message after
@@ -15,6 +16,10 @@ import org.jspecify.annotations.Nullable;
 final class ClientStream implements WatchStream {
   /// Control answers and progress requests that may wait (WATCH-81).
   private static final int MAX_CONTROL = 16;
+
+  /// While a stream waits for memory, which other clients hold, it does not count as the server's
+  /// backlog for this long.
+  private static final long MEMORY_WAIT_NANOS = 60_000_000_000L;
 
   static final String EMPTY_RANGE = "mvcc: watcher range is empty";
   static final String DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
@@ -39,13 +44,20 @@ final class ClientStream implements WatchStream {
 
   private boolean closed;
   private final WatchHub hub;
+  private final LongPredicate memory;
+
+  /// Whether `memory` has refused a message in this poll.
+  private boolean waitsForMemory;
 
   /// The event loop.
   private final OwnerThread owner = new OwnerThread();
 
   /// @param number order of opening
   /// @param wake see [WatchStream#poll]
-  ClientStream(WatchHub hub, long number, Runnable wake, long progressIntervalNanos) {
+  /// @param memory see [WatchHub#openStream(Runnable, LongPredicate)]
+  ClientStream(
+      WatchHub hub, long number, Runnable wake, LongPredicate memory, long progressIntervalNanos) {
+    this.memory = memory;
     this.hub = hub;
     this.group = hub.group;
     this.inbox = new StreamInbox(wake);
@@ -83,6 +95,13 @@ final class ClientStream implements WatchStream {
   }
 
   private void join(StoreWatcher watcher) {
+    if (!hub.takeWatcherBytes(watcher.heapBytes())) {
+      refuse(
+          WatchStream.TOO_MANY_WATCHERS
+              + " of %d bytes; cancel some watchers, or raise --memory-limit"
+                  .formatted(hub.options.watcherBytes()));
+      return;
+    }
     SyncedGroup.Joined joined = group.join(watcher, marked);
     watchers.put(watcher.id, watcher);
     watcher.next = joined.next();
@@ -110,6 +129,7 @@ final class ClientStream implements WatchStream {
       return;
     }
     group.leave(watcher.entry);
+    hub.giveBackWatcherBytes(watcher.heapBytes());
     watcher.cancelled = true;
     periodicProgress.remove(watcher);
     answer(new WatchMessage.Cancelled(watchId, group.last()));
@@ -150,6 +170,7 @@ final class ClientStream implements WatchStream {
     assert owner.isCurrent() : owner;
     inbox.disarm();
     clientReady();
+    waitsForMemory = false;
     while (!closed) {
       long told = marked.marked();
       WatchMessage message = next();
@@ -163,11 +184,18 @@ final class ClientStream implements WatchStream {
         return message;
       }
       inbox.arm();
+      if (waitsForMemory) {
+        clientFull(MEMORY_WAIT_NANOS);
+        return null;
+      }
       if (unsyncedSender.yielded()) {
         inbox.signal();
         return null;
       }
-      boolean more = !inbox.isEmpty() || syncedSender.hasMore(limit());
+      boolean more =
+          unsyncedSender.isBetweenParts()
+              ? inbox.hasGrant()
+              : !inbox.isEmpty() || syncedSender.hasMore(limit());
       if (!more || !inbox.tryDisarm()) {
         marked.sentAll(told);
         return null;
@@ -197,6 +225,9 @@ final class ClientStream implements WatchStream {
   }
 
   private @Nullable WatchMessage next() {
+    if (unsyncedSender.isBetweenParts()) {
+      return unsyncedSender.next();
+    }
     WatchMessage message = fragments.next();
     if (message == null) {
       message = control.poll();
@@ -209,11 +240,14 @@ final class ClientStream implements WatchStream {
     }
     syncedSender.take(inbox.takeMarks());
     message = syncedCreditBytes <= 0 ? nextUnsynced() : null;
-    if (message == null) {
+    if (message == null && !waitsForMemory) {
       message = syncedSender.next(limit());
       if (syncedCreditBytes > 0 && message instanceof WatchMessage.Events events) {
         syncedCreditBytes -= Fragments.encodedBytes(events);
       }
+    }
+    if (waitsForMemory) {
+      return null;
     }
     if (message == null) {
       message = askedProgress();
@@ -240,6 +274,21 @@ final class ClientStream implements WatchStream {
   private @Nullable WatchMessage askedProgress() {
     Long asked = progressAsked.poll();
     return asked == null ? null : new WatchMessage.Progress(-1, asked);
+  }
+
+  /// Reserves the memory for a message with these events. If that fails, the caller leaves its
+  /// watcher where it is, and this poll ends.
+  boolean reserve(List<EncodedEvent> wires) {
+    return wires.isEmpty() || reserve(Fragments.encodedBytes(wires));
+  }
+
+  boolean reserve(long bytes) {
+    waitsForMemory = !memory.test(bytes);
+    return !waitsForMemory;
+  }
+
+  boolean waitsForMemory() {
+    return waitsForMemory;
   }
 
   /// Makes a message of gathered events; of a large one the first fragment.
@@ -271,6 +320,7 @@ final class ClientStream implements WatchStream {
     hub.streamClosed(marked);
     inbox.close();
     group.leaveAll(watchers.values());
+    hub.giveBackWatcherBytes(watchers.values().stream().mapToLong(StoreWatcher::heapBytes).sum());
     watchers.clear();
     periodicProgress.close();
     unsyncedSender.close();

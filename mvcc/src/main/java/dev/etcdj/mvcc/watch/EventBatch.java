@@ -15,13 +15,16 @@ final class EventBatch {
   private final StoreWatcher watcher;
   private final int maxRevisions;
   private final long compacted;
+  private final long largeBytes;
   private final List<EncodedEvent> wires = new ArrayList<>();
   private int revisions;
   private long bytes;
   private boolean lacksPrevious;
+  private boolean foundLarge;
 
   /// @param compacted revision below which nothing can be read, previous values included
-  EventBatch(StoreWatcher watcher, int maxRevisions, long compacted) {
+  EventBatch(StoreWatcher watcher, int maxRevisions, long compacted, long largeBytes) {
+    this.largeBytes = largeBytes;
     this.watcher = watcher;
     this.maxRevisions = maxRevisions;
     this.compacted = compacted;
@@ -30,21 +33,28 @@ final class EventBatch {
   /// Adds what the watcher wants of `at`.
   ///
   /// @param withPrevious gives an event with prev_kv, or null when that is not at hand
-  /// @return false when nothing of `at` was taken, because the batch is full or a previous value
-  ///     must be looked up first
+  /// @return false when nothing of `at` was taken, because the batch is full, the revision is
+  ///     large, or a previous value must be looked up first
   boolean take(RevisionEvents at, Function<WatchEvent, @Nullable EncodedEvent> withPrevious) {
     if (revisions == maxRevisions || bytes >= MAX_BYTES) {
       return false;
     }
+    if (at.isLargeFor(watcher.filter)) {
+      foundLarge = true;
+      return false;
+    }
+    long revisionBytes = 0;
     int before = wires.size();
     for (WatchEvent event : at.events) {
       if (!watcher.filter.wants(event)) {
         continue;
       }
       EncodedEvent wire = watcher.prevKv ? withPrevious.apply(event) : event.wire();
-      if (wire == null) {
+      revisionBytes += wire == null ? 0 : wire.size();
+      if (wire == null || revisionBytes > largeBytes) {
         wires.subList(before, wires.size()).clear();
-        lacksPrevious = true;
+        lacksPrevious = wire == null;
+        foundLarge = wire != null;
         return false;
       }
       if (watcher.prevKv && at.revision - 1 < compacted) {
@@ -67,6 +77,11 @@ final class EventBatch {
   /// Whether [#take] refused because a previous value is not known yet.
   boolean lacksPrevious() {
     return lacksPrevious;
+  }
+
+  /// Whether [#take] refused because the revision has to be sent in parts.
+  boolean foundLarge() {
+    return foundLarge;
   }
 
   List<EncodedEvent> wires() {

@@ -50,9 +50,14 @@ final class Fragments {
 
   /// Size of the encoded `WatchResponse`, never below the real one.
   static long encodedBytes(WatchMessage.Events message) {
-    long bytes = fixedBytes(message);
-    for (EncodedEvent event : message.events()) {
-      bytes += eventBytes(event);
+    return fixedBytes(message) + encodedBytes(message.events());
+  }
+
+  /// What the events add to a response.
+  static long encodedBytes(List<EncodedEvent> events) {
+    long bytes = 0;
+    for (int i = 0; i < events.size(); i++) {
+      bytes += eventBytes(events.get(i));
     }
     return bytes;
   }

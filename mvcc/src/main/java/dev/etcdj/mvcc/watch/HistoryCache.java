@@ -84,6 +84,11 @@ final class HistoryCache {
     return !shortOfRoom;
   }
 
+  /// Whether previous values have added half of the limit.
+  synchronized boolean isOverfull() {
+    return bytes - maxBytes > maxBytes / 2;
+  }
+
   synchronized boolean isShortOfRoom() {
     return shortOfRoom;
   }

@@ -70,12 +70,27 @@ final class HistoryLoader {
     if (oldest == null) {
       return readAhead();
     }
+    if (oldest.large() != null) {
+      waiting.remove();
+      if (oldest.large().read(history)) {
+        oldest.inbox().grant(new HistoryGrant(null));
+      } else {
+        waiting.add(oldest);
+      }
+      return true;
+    }
     long from = oldest.from();
     // In the order in which the stream will look: it looks at the recent events first, and must
     // find the previous values there.
     if (group.recent.get(from) != null) {
       grantRecent(oldest);
       return true;
+    }
+    // Previous values make a chunk grow without bound, so that even this one may have to go.
+    if (oldest.forPrevious() != null
+        && cache.isOverfull()
+        && !cache.makeRoom(nanoClock.getAsLong())) {
+      return false;
     }
     HistoryChunk chunk = cache.find(from);
     if (chunk == null) {
@@ -117,7 +132,7 @@ final class HistoryLoader {
     ahead =
         chunk == null || --chunksAheadLeft == 0
             ? null
-            : new HistoryRequest(request.inbox(), chunk.through + 1, request.forPrevious());
+            : new HistoryRequest(request.inbox(), chunk.through + 1, request.forPrevious(), null);
     return true;
   }
 
@@ -148,7 +163,8 @@ final class HistoryLoader {
 
   private @Nullable HistoryChunk load(long from) {
     long to = Math.min(from + chunkRevisions - 1, group.last());
-    HistoryChunk chunk = history.load(from, Math.min(to, cache.nextCovered(from) - 1), chunkBytes);
+    HistoryChunk chunk =
+        history.load(from, Math.min(to, cache.nextCovered(from) - 1), chunkBytes, group.largeBytes);
     if (chunk != null) {
       cache.add(chunk);
     }
@@ -176,8 +192,10 @@ final class HistoryLoader {
         continue;
       }
       EventFilter forPrevious = request.forPrevious();
-      boolean serves = chunk.covers(request.from());
-      if (!serves || (forPrevious != null && lookups >= LOOKUPS_PER_STEP)) {
+      boolean serves = request.large() == null && chunk.covers(request.from());
+      if (!serves
+          || (forPrevious != null
+              && (lookups >= LOOKUPS_PER_STEP || (lookups > 0 && cache.isOverfull())))) {
         waiting.add(request);
         continue;
       }
@@ -202,28 +220,35 @@ final class HistoryLoader {
     int looked = 0;
     long bytes = 0;
     for (int i = chunk.indexOf(from); i < chunk.revisions.length && bytes < chunkBytes; i++) {
-      for (WatchEvent event : chunk.revisions[i].events) {
-        if (filter.wants(event)) {
-          bytes += event.resolvePrevious(history);
-          looked++;
-        }
-      }
+      bytes += resolve(filter, chunk.revisions[i]);
+      looked += chunk.revisions[i].events.length;
     }
     cache.charge(chunk, bytes);
     return looked;
+  }
+
+  /// Stops where the stream will find that the revision is large for this watcher.
+  ///
+  /// @return bytes that the events grew by
+  private long resolve(EventFilter filter, RevisionEvents at) {
+    long grownBytes = 0;
+    long responseBytes = 0;
+    for (int i = 0; i < at.events.length && responseBytes <= group.largeBytes; i++) {
+      if (filter.wants(at.events[i])) {
+        grownBytes += at.events[i].resolvePrevious(history);
+        EncodedEvent wire = at.events[i].knownWithPrevious();
+        responseBytes += wire == null ? 0 : wire.size();
+      }
+    }
+    return grownBytes;
   }
 
   /// A stream looks previous values of recent events up by itself, except while the store is being
   /// replaced. This lookup waits for the new store.
   private void resolveRecent(EventFilter filter, long from) {
     RevisionEvents at = group.recent.get(from);
-    if (at == null) {
-      return;
-    }
-    for (WatchEvent event : at.events) {
-      if (filter.wants(event)) {
-        group.recent.charge(event.resolvePrevious(history));
-      }
+    if (at != null) {
+      group.recent.charge(resolve(filter, at));
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.etcdj.mvcc.watch;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.CachedValues;
+import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreEvent;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,14 +64,24 @@ final class HistorySource implements WatchEvent.Values {
   /// Reads `from` to at most `to`, whole revisions, fewer once `maxBytes` are reached.
   ///
   /// @return null if `from` fell below the compacted revision before all was read
-  @Nullable HistoryChunk load(long from, long to, long maxBytes) {
+  @Nullable HistoryChunk load(long from, long to, long maxBytes, long largeBytes) {
     use.readLock().lock();
     try {
       WatchableStore history = attached();
-      Loader loader = new Loader(to, maxBytes);
+      Loader loader = new Loader(to, maxBytes, largeBytes);
       history.scan(from, to, loader::visit);
       // Compaction is announced before it removes anything: what was read above it is complete.
       return from < history.compactedRevision() ? null : loader.chunk(from);
+    } finally {
+      use.readLock().unlock();
+    }
+  }
+
+  /// See [WatchableStore#scanRevision].
+  void scanRevision(long revision, long fromSub, KvStore.HistoryVisitor visitor) {
+    use.readLock().lock();
+    try {
+      attached().scanRevision(revision, fromSub, visitor);
     } finally {
       use.readLock().unlock();
     }
@@ -86,26 +97,30 @@ final class HistorySource implements WatchEvent.Values {
 
   private static final class Loader {
     private final List<RevisionEvents> done = new ArrayList<>();
-    private final List<StoreEvent> open = new ArrayList<>();
     private final long maxBytes;
-    private long openRevision;
+    private final long largeBytes;
+    private RevisionEvents.@Nullable Builder open;
     private long through;
     private long bytes;
 
-    Loader(long to, long maxBytes) {
+    /// As `bytes`, with the events of large revisions, which were read and dropped.
+    private long readBytes;
+
+    Loader(long to, long maxBytes, long largeBytes) {
       this.through = to;
       this.maxBytes = maxBytes;
+      this.largeBytes = largeBytes;
     }
 
     boolean visit(StoreEvent event) {
       long revision = event.revision().main();
-      if (revision != openRevision) {
+      if (open == null || revision != open.revision) {
         finishOpen();
-        if (bytes >= maxBytes) {
+        if (readBytes >= maxBytes) {
           through = revision - 1;
           return false;
         }
-        openRevision = revision;
+        open = new RevisionEvents.Builder(revision, largeBytes);
       }
       open.add(event);
       return true;
@@ -117,11 +132,12 @@ final class HistorySource implements WatchEvent.Values {
     }
 
     private void finishOpen() {
-      if (!open.isEmpty()) {
-        RevisionEvents made = new RevisionEvents(openRevision, open);
+      if (open != null) {
+        RevisionEvents made = open.build();
         done.add(made);
         bytes += made.weight();
-        open.clear();
+        readBytes += Math.max(made.weight(), open.bytes());
+        open = null;
       }
     }
   }

@@ -55,9 +55,12 @@ final class RecentEvents {
     }
   }
 
-  /// Wire form of an event with prev_kv, looked up once for all that ask.
+  /// Wire form of an event with prev_kv, looked up once for all that ask. Only a commit makes room,
+  /// so previous values are not kept once they have added half of the limit.
   EncodedEvent wireWithPrevious(WatchEvent event, WatchEvent.Values values) {
-    charge(event.resolvePrevious(values));
+    if (bytes.get() - maxBytes <= maxBytes / 2) {
+      charge(event.resolvePrevious(values));
+    }
     EncodedEvent known = event.knownWithPrevious();
     return known != null ? known : event.encodeWithPrevious(values);
   }

@@ -45,6 +45,12 @@ final class StoreWatcher {
     this.fragment = spec.fragment();
   }
 
+  /// The heap that it takes, with its entry and its place in the group's index.
+  long heapBytes() {
+    WatchRange range = filter.range();
+    return 320L + range.start.length + (range.end == null ? 0 : range.end.length);
+  }
+
   /// Whether commits still leave their marks for this watcher.
   boolean isSynced() {
     SyncedEntry held = entry;

@@ -122,6 +122,10 @@ final class StreamInbox {
     return pushed != null;
   }
 
+  boolean hasGrant() {
+    return granted != null;
+  }
+
   boolean isEmpty() {
     return pushed == null && granted == null && !ticked;
   }

@@ -58,7 +58,11 @@ final class SyncedGroup {
 
   private final LongSupplier nanoClock;
 
-  SyncedGroup(RecentEvents recent, LongSupplier nanoClock) {
+  /// See [WatchHub.Options#largeRevisionBytes].
+  final long largeBytes;
+
+  SyncedGroup(RecentEvents recent, long largeBytes, LongSupplier nanoClock) {
+    this.largeBytes = largeBytes;
     this.nanoClock = nanoClock;
     this.recent = recent;
   }
@@ -91,10 +95,11 @@ final class SyncedGroup {
       last = revision;
       return List.of();
     }
-    RevisionEvents made = new RevisionEvents(revision, events);
+    RevisionEvents made = RevisionEvents.of(revision, events, largeBytes);
     recent.add(made);
     if (index.size() > 0) {
-      for (WatchEvent event : made.events) {
+      for (int i = 0; i < events.size(); i++) {
+        WatchEvent event = made.isLarge() ? new WatchEvent(events.get(i)) : made.events[i];
         index.collect(event, concerned);
         for (WatcherSet set : concerned) {
           mark(set, event);

@@ -52,7 +52,7 @@ final class SyncedSender {
     }
     for (Marks each = ready.poll(); each != null; each = ready.poll()) {
       WatchMessage message = each.watcher.cancelled ? null : next(each, limit);
-      if (message != null) {
+      if (message != null || stream.waitsForMemory()) {
         return message;
       }
     }
@@ -78,6 +78,10 @@ final class SyncedSender {
         toUnsynced(watcher);
         return null;
       }
+      if (!stream.reserve(wires)) {
+        ready.add(marks);
+        return null;
+      }
       watcher.next++;
       if (!wires.isEmpty()) {
         marks.countSent();
@@ -90,16 +94,17 @@ final class SyncedSender {
   }
 
   /// Null when previous values cannot be looked up because the store is being replaced, which may
-  /// take long: watch-sync waits for the new one, not the event loop.
+  /// take long: watch-sync waits for the new one, not the event loop. Also null for a revision that
+  /// has to be sent in parts.
   private @Nullable List<EncodedEvent> wires(RevisionEvents at, StoreWatcher watcher) {
     if (!watcher.prevKv) {
-      return at.wiresFor(watcher.filter, false, group.recent, history);
+      return at.wiresFor(watcher.filter, false, group.recent, history, group.largeBytes);
     }
     if (!history.tryHold()) {
       return null;
     }
     try {
-      return at.wiresFor(watcher.filter, true, group.recent, history);
+      return at.wiresFor(watcher.filter, true, group.recent, history, group.largeBytes);
     } finally {
       history.release();
     }

@@ -3,6 +3,7 @@ package dev.etcdj.mvcc.watch;
 import dev.etcdj.proto.check.OwnedBy;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The unsynced watchers of a stream. Sends them what they missed, one watcher after the other, a
@@ -16,6 +17,9 @@ final class UnsyncedSender {
   /// Recent revisions looked through per slice.
   private static final int RECENT_SLICE = 1024;
 
+  /// The largest fragment of a [LargeRevision].
+  private static final int MAX_PART_BYTES = 1 << 20;
+
   private final ClientStream stream;
   private final WatchHub hub;
   private final SyncedGroup group;
@@ -28,6 +32,11 @@ final class UnsyncedSender {
 
   private boolean yielded;
   private long readAheadFrom;
+
+  /// What the first of `unsynced` is being sent in parts, and whether one of them is on its way.
+  private @Nullable LargeRevision large;
+
+  private boolean sentPart;
 
   /// How many of `unsynced` are following watchers.
   private int following;
@@ -54,6 +63,12 @@ final class UnsyncedSender {
     return !unsynced.isEmpty();
   }
 
+  /// Whether a fragment was sent and the next one is due. Clients join the fragments of a stream
+  /// without regard to their watcher, so nothing else may be sent in between.
+  boolean isBetweenParts() {
+    return sentPart && !unsynced.element().cancelled;
+  }
+
   /// Whether there is work that [#next] would not do in one turn.
   boolean yielded() {
     return yielded;
@@ -76,18 +91,22 @@ final class UnsyncedSender {
   }
 
   private @Nullable WatchMessage slices() {
-    for (int i = 0; i < MAX_SLICES && !asked; i++) {
+    for (int i = 0; i < MAX_SLICES && !asked && !stream.waitsForMemory(); i++) {
       StoreWatcher watcher = unsynced.poll();
       if (watcher == null) {
         return null;
       }
       following -= watcher.following ? 1 : 0;
-      WatchMessage message = watcher.cancelled ? null : slice(watcher);
+      if (watcher.cancelled) {
+        endLarge();
+        continue;
+      }
+      WatchMessage message = large == null ? slice(watcher) : nextPart(watcher, large);
       if (message != null) {
         return message;
       }
     }
-    yielded = !asked && !unsynced.isEmpty();
+    yielded = !asked && !stream.waitsForMemory() && !unsynced.isEmpty();
     return null;
   }
 
@@ -99,7 +118,9 @@ final class UnsyncedSender {
     if (watcher.next < compacted) {
       return new WatchMessage.Compacted(watcher.id, compacted);
     }
-    EventBatch batch = new EventBatch(watcher, hub.options.catchUpRevisions(), compacted);
+    EventBatch batch =
+        new EventBatch(watcher, hub.options.catchUpRevisions(), compacted, group.largeBytes);
+    long from = watcher.next;
     boolean found = true;
     if (group.recent.get(watcher.next) != null) {
       gatherRecent(watcher, batch, group.last());
@@ -111,13 +132,59 @@ final class UnsyncedSender {
         gather(watcher, batch, chunk);
       }
     }
-    if (!found || (batch.lacksPrevious() && batch.isEmpty())) {
+    if (!stream.reserve(batch.wires())) {
+      watcher.next = from;
+      addFirst(watcher);
+      return null;
+    }
+    if (batch.foundLarge() && batch.isEmpty()) {
+      long partBytes = Math.min(MAX_PART_BYTES, hub.options.maxResponseBytes() / 2);
+      large = new LargeRevision(watcher.next, watcher, partBytes);
+      addFirst(watcher);
+    } else if (!found || (batch.lacksPrevious() && batch.isEmpty())) {
       ask(watcher);
     } else if (!tryMarkSynced(watcher)) {
       add(watcher);
     }
     // The revision is read last: history may just have been read to the end.
     return batch.isEmpty() ? null : stream.events(watcher, group.last(), batch.wires());
+  }
+
+  private @Nullable WatchMessage nextPart(StoreWatcher watcher, LargeRevision reading) {
+    // Compaction is announced before it removes anything, so a part that was read before is whole.
+    long compacted = hub.history.compactedRevision();
+    if (reading.revision < compacted) {
+      endLarge();
+      return new WatchMessage.Compacted(watcher.id, compacted);
+    }
+    if (!reading.hasPart()) {
+      if (stream.reserve(reading.maxPartBytes)) {
+        ask(watcher);
+      } else {
+        addFirst(watcher);
+      }
+      return null;
+    }
+    List<EncodedEvent> part = reading.takePart();
+    boolean more = !reading.isComplete();
+    boolean silent = part.isEmpty() && !sentPart;
+    if (more) {
+      sentPart = true;
+      addFirst(watcher);
+    } else {
+      endLarge();
+      watcher.next = reading.revision + 1;
+      if (!tryMarkSynced(watcher)) {
+        add(watcher);
+      }
+    }
+    watcher.sentSinceTick |= !silent;
+    return silent ? null : new WatchMessage.Events(watcher.id, reading.revision, part, more);
+  }
+
+  private void endLarge() {
+    large = null;
+    sentPart = false;
   }
 
   private boolean tryMarkSynced(StoreWatcher watcher) {
@@ -165,10 +232,14 @@ final class UnsyncedSender {
 
   /// Waits for history; the watcher goes first when it comes.
   private void ask(StoreWatcher watcher) {
-    unsynced.addFirst(watcher);
-    following += watcher.following ? 1 : 0;
+    addFirst(watcher);
     asked = true;
     hub.requests.ask(request(watcher, watcher.next));
+  }
+
+  private void addFirst(StoreWatcher watcher) {
+    unsynced.addFirst(watcher);
+    following += watcher.following ? 1 : 0;
   }
 
   /// Lets watch-sync read the next chunk while this one is sent.
@@ -180,7 +251,7 @@ final class UnsyncedSender {
   }
 
   private HistoryRequest request(StoreWatcher watcher, long from) {
-    return new HistoryRequest(inbox, from, watcher.prevKv ? watcher.filter : null);
+    return new HistoryRequest(inbox, from, watcher.prevKv ? watcher.filter : null, large);
   }
 
   private void release(HistoryGrant grant) {

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// previous value up at once, one result is thrown away.
 final class WatchEvent {
   private static final VarHandle WITH_PREVIOUS;
+  private static final long OVERHEAD_BYTES = 176;
   private static final byte KEY_TAG = 0x0a;
   private static final byte MOD_REVISION_TAG = 0x18;
 
@@ -92,7 +93,12 @@ final class WatchEvent {
 
   /// Bytes it may hold, previous value not included.
   long weight() {
-    return 176L + keyValue.length + keyLength;
+    return OVERHEAD_BYTES + keyValue.length + keyLength;
+  }
+
+  /// The [#weight] that `event` would have.
+  static long weightOf(StoreEvent event) {
+    return OVERHEAD_BYTES + event.keyValue().length + event.key().size();
   }
 
   int compareKey(byte[] other) {

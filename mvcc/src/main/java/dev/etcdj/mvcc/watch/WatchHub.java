@@ -8,6 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntUnaryOperator;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -23,12 +24,34 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
   /// @param progressIntervalNanos pause between progress notifications (WATCH-71)
   /// @param catchUpRevisions most distinct revisions in a response to an unsynced watcher
   ///     (WATCH-46)
+  /// @param largeRevisionBytes a revision whose events take more is not held in memory, and is sent
+  ///     in fragments
+  /// @param watcherBytes heap for the watchers of all streams; beyond it a create fails
   public record Options(
       long ringBytes,
       int ringRevisions,
       int maxResponseBytes,
       long progressIntervalNanos,
-      int catchUpRevisions) {}
+      int catchUpRevisions,
+      long largeRevisionBytes,
+      long watcherBytes) {
+    /// For revisions of any size, and any number of watchers.
+    public Options(
+        long ringBytes,
+        int ringRevisions,
+        int maxResponseBytes,
+        long progressIntervalNanos,
+        int catchUpRevisions) {
+      this(
+          ringBytes,
+          ringRevisions,
+          maxResponseBytes,
+          progressIntervalNanos,
+          catchUpRevisions,
+          Long.MAX_VALUE,
+          Long.MAX_VALUE);
+    }
+  }
 
   /// [#backlogNanos] reuses its result for this long, and longer with thousands of streams.
   private static final long SAMPLE_NANOS = 1_000_000;
@@ -52,6 +75,7 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
 
   private final IntUnaryOperator randomInt;
   private final AtomicLong streams = new AtomicLong();
+  private final AtomicLong watcherBytes = new AtomicLong();
   private final Set<MarkedStream> openStreams = ConcurrentHashMap.newKeySet();
   private final LongAdder sentEvents = new LongAdder();
 
@@ -64,7 +88,10 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
     this.randomInt = randomInt;
     this.wakeSync = wakeSync;
     this.group =
-        new SyncedGroup(new RecentEvents(options.ringRevisions(), options.ringBytes()), nanoClock);
+        new SyncedGroup(
+            new RecentEvents(options.ringRevisions(), options.ringBytes()),
+            options.largeRevisionBytes(),
+            nanoClock);
     this.cache = new HistoryCache(options.ringBytes());
     this.history = new HistorySource(new EventValues(group.recent, cache));
     this.requests = new HistoryRequests(wakeSync);
@@ -98,10 +125,18 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
 
   /// @param wake see [WatchStream#poll]; called from any thread, must be cheap and not block
   public WatchStream openStream(Runnable wake) {
+    return openStream(wake, _ -> true);
+  }
+
+  /// As [#openStream(Runnable)], for a caller whose memory is limited.
+  ///
+  /// @param memory reserves the bytes of a message before it is made. If it refuses,
+  ///     [WatchStream#poll] returns null, and the caller polls again when there is room
+  public WatchStream openStream(Runnable wake, LongPredicate memory) {
     long interval = Math.max(1, options.progressIntervalNanos());
     int tenthMicros = (int) Math.min(Integer.MAX_VALUE, interval / 10_000);
     long extra = tenthMicros > 0 ? randomInt.applyAsInt(tenthMicros) * 1000L : 0;
-    return new ClientStream(this, streams.incrementAndGet(), wake, interval + extra);
+    return new ClientStream(this, streams.incrementAndGet(), wake, memory, interval + extra);
   }
 
   /// Runs on the apply loop.
@@ -148,6 +183,18 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
   /// The limits that this hub was created with.
   public Options options() {
     return options;
+  }
+
+  boolean takeWatcherBytes(long bytes) {
+    if (watcherBytes.addAndGet(bytes) <= options.watcherBytes()) {
+      return true;
+    }
+    giveBackWatcherBytes(bytes);
+    return false;
+  }
+
+  void giveBackWatcherBytes(long bytes) {
+    watcherBytes.addAndGet(-bytes);
   }
 
   void streamOpened(MarkedStream stream) {

@@ -1,6 +1,7 @@
 package dev.etcdj.mvcc.watch;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -14,9 +15,10 @@ final class WatchRange {
   final byte @Nullable [] end;
 
   private WatchRange(ByteString key, boolean single, byte @Nullable [] end) {
-    this.key = key;
     this.single = single;
     this.start = key.toByteArray();
+    // The key that was given may keep a whole request in the heap.
+    this.key = UnsafeByteOperations.unsafeWrap(start);
     this.end = end;
   }
 
@@ -37,6 +39,13 @@ final class WatchRange {
   boolean contains(WatchEvent event) {
     int order = event.compareKey(start);
     return single ? order == 0 : order >= 0 && event.isBelow(end);
+  }
+
+  /// Whether a key from `first` through `last` may be inside.
+  boolean overlaps(byte[] first, byte[] last) {
+    boolean endsBefore =
+        single ? Arrays.compareUnsigned(start, first) < 0 : compareEnds(end, first) <= 0;
+    return !endsBefore && Arrays.compareUnsigned(start, last) <= 0;
   }
 
   /// Order of the range tree: by start, then by end, "no end" last.

@@ -6,6 +6,9 @@ import org.jspecify.annotations.Nullable;
 /// its watchers only. The stream belongs to one thread, the call's event loop, which alone calls
 /// its methods.
 public interface WatchStream extends AutoCloseable {
+  /// How the reason of a failed create begins if the watchers have used up their memory.
+  String TOO_MANY_WATCHERS = "etcdserver: the watcher exceeds the member's limit \"watchers\"";
+
   /// Answered by [WatchMessage.Created] or [WatchMessage.CreateFailed] in call order.
   void create(WatchSpec spec);
 

@@ -15,6 +15,9 @@ interface WatchableStore {
   /// Changes with `from` ≤ main ≤ `to` in revision order, until the visitor returns false.
   void scan(long from, long to, KvStore.HistoryVisitor visitor);
 
+  /// The changes of one revision from `fromSub` on, until the visitor returns false.
+  void scanRevision(long revision, long fromSub, KvStore.HistoryVisitor visitor);
+
   /// Wire-form value of `key` at `revision`, null when absent or compacted.
   byte @Nullable [] valueAt(ByteString key, long revision, CachedValues cache);
 
@@ -33,6 +36,11 @@ interface WatchableStore {
       @Override
       public void scan(long from, long to, KvStore.HistoryVisitor visitor) {
         store.history(from, to, visitor);
+      }
+
+      @Override
+      public void scanRevision(long revision, long fromSub, KvStore.HistoryVisitor visitor) {
+        store.changesOf(revision, fromSub, visitor);
       }
 
       @Override

@@ -44,7 +44,8 @@
 /// Bounds: recent events by revisions and bytes; chunks of history by bytes, and while streams
 /// claim all of them no further one is read, for at most 100 ms; marks by one place per watcher;
 /// requests by one per stream; control answers by [WatchStream#acceptsControl]; a response to an
-/// unsynced watcher by revisions and bytes.
+/// unsynced watcher by revisions and bytes; watchers by bytes. A revision that is too large for one
+/// response is in neither container: `LargeRevision` reads it from the store in parts.
 ///
 /// Invariants:
 /// - `last` of the group reaches a revision only when every synced watcher it concerns is marked.

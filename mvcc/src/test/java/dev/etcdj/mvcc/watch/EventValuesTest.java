@@ -22,7 +22,7 @@ class EventValuesTest {
     StoreEvent older = put("a", 5, 0);
     StoreEvent newer = put("a", 20, 1);
     addHistory(older);
-    recent.add(new RevisionEvents(20, List.of(put("b", 20, 0), newer)));
+    recent.add(RevisionEvents.of(20, List.of(put("b", 20, 0), newer), Long.MAX_VALUE));
 
     assertSame(older.keyValue(), find("a", 5, 0));
     assertSame(newer.keyValue(), find("a", 20, 1));
@@ -45,7 +45,7 @@ class EventValuesTest {
 
   /// Adds a chunk of the revisions 4 to 6, in which only revision 5 has events.
   private void addHistory(StoreEvent... events) {
-    RevisionEvents[] revisions = {new RevisionEvents(5, List.of(events))};
+    RevisionEvents[] revisions = {RevisionEvents.of(5, List.of(events), Long.MAX_VALUE)};
     history.add(new HistoryChunk(4, 6, revisions, 1));
   }
 

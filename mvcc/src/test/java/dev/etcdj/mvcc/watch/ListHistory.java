@@ -152,6 +152,11 @@ final class ListHistory implements WatchableStore {
     }
   }
 
+  @Override
+  public void scanRevision(long main, long fromSub, KvStore.HistoryVisitor visitor) {
+    scan(main, main, event -> event.revision().sub() < fromSub || visitor.visit(event));
+  }
+
   private int firstAt(long main) {
     int low = 0;
     int high = stored.size();

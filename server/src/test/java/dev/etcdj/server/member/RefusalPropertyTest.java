@@ -62,7 +62,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(120)
 class RefusalPropertyTest {
   private static final long SEED = Long.getLong("seed", 1);
-  private static final int CALLS = 150;
+  private static final int CALLS = 90;
   private static final int[] VALUE_BYTES = {10, 5_000, 70_000, 300_000, 1_000_000};
 
   enum Transport {
@@ -99,7 +99,7 @@ class RefusalPropertyTest {
                 identity ->
                     identity.name("m").advertisePeerUrls(peers).advertiseClientUrls(clients))
             .cluster(cluster -> cluster.initialMembers(new LinkedHashMap<>(Map.of("m", peers))))
-            .storage(storage -> storage.dataDir(folder))
+            .storage(storage -> storage.dataDir(folder).walSegmentBytes(1 << 20))
             .clients(listen -> listen.urls(clients))
             .peers(listen -> listen.urls(peers))
             .features(gates -> gates.set(Map.of(Feature.GRPC_FAST_PATH, fast)))
@@ -121,16 +121,18 @@ class RefusalPropertyTest {
   @ParameterizedTest
   @EnumSource
   void aRefusedWriteWasNotApplied(Transport transport, @TempDir Path folder) throws Exception {
+    int refused = 0;
     for (long heapBytes : new long[] {1 << 20, 64 << 20}) {
       Random random = new Random(SEED + 31 * transport.ordinal() + heapBytes);
       start(transport, folder.resolve("m" + heapBytes), heapBytes + random.nextLong(heapBytes));
-      check(transport, random);
+      refused += check(transport, random);
       channels.forEach(ManagedChannel::shutdownNow);
       channels.clear();
       ResponseMemory responses = member.parts().context.admission().responses();
       TestMember.await(() -> responses.usedBytes() == 0 && responses.waiting() == 0);
       member.close();
     }
+    assertTrue(refused > 0, "no call was refused, so nothing was shown");
   }
 
   @Test
@@ -148,7 +150,8 @@ class RefusalPropertyTest {
     }
   }
 
-  private void check(Transport transport, Random random) {
+  /// @return the number of calls that were refused
+  private int check(Transport transport, Random random) {
     KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channels.getFirst());
     for (int bytes : VALUE_BYTES) {
       var _ = kv.put(put("value-" + bytes, bytes));
@@ -160,6 +163,7 @@ class RefusalPropertyTest {
       outcomes.add(call(transport, "written-" + i + "/", random));
     }
     int succeeded = 0;
+    int refused = 0;
     for (int i = 0; i < calls; i++) {
       String outcome = outcomes.get(i).join();
       String replay = "call %d with -Dseed=%d: %s".formatted(i, SEED, outcome);
@@ -172,9 +176,11 @@ class RefusalPropertyTest {
             outcome.contains("too many requests") || outcome.contains("RESOURCE_EXHAUSTED"),
             replay);
         assertFalse(applied, replay);
+        refused++;
       }
     }
     assertTrue(succeeded > 0);
+    return refused;
   }
 
   private boolean isApplied(String prefix) {

@@ -16,6 +16,12 @@ final class GatewayErrors {
     return new EtcdException(RpcError.Code.DEADLINE_EXCEEDED, "context deadline exceeded");
   }
 
+  static EtcdException silent() {
+    return new EtcdException(
+        RpcError.Code.DEADLINE_EXCEEDED,
+        "the rest of the request did not arrive within 10 seconds");
+  }
+
   /// The request is malformed.
   static EtcdException invalid(String text) {
     return new EtcdException(RpcError.Code.INVALID_ARGUMENT, text);

@@ -54,9 +54,19 @@ record GatewayMethod<Q extends MessageLite>(
   }
 
   /// A buffer for the body of `call`, whose permit pays for it.
-  JsonBody newBody(CallLifecycle call) {
+  JsonBody newBody(CallLifecycle call, Pipeline pipeline) {
     // A third for base64, and room for names and white space.
-    return new JsonBody(2 * maxBytes, bytes -> call.permit().reserveRequestHeap(bytes));
+    return new JsonBody(
+        2 * maxBytes,
+        pipeline.admission().sizes().requestFields(),
+        bytes -> {
+          if (bytes > 0) {
+            call.permit().reserveRequestHeap(bytes);
+          } else if (operation instanceof StreamOperation) {
+            // The request of a unary call lives on in its proposal.
+            call.permit().releaseRequestHeap(-bytes);
+          }
+        });
   }
 
   /// As [#request]; an empty body is an empty request.

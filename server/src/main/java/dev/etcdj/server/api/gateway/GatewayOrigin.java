@@ -2,6 +2,7 @@ package dev.etcdj.server.api.gateway;
 
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.api.eventloop.CallLoop;
+import dev.etcdj.server.api.service.Call;
 import dev.etcdj.server.api.service.CallOrigin;
 import dev.etcdj.server.api.service.Caller;
 import dev.etcdj.server.cluster.admission.ConnectionCalls;
@@ -19,12 +20,14 @@ import org.jspecify.annotations.Nullable;
 /// What the headers of an HTTP request say about its caller, as the metadata of a gRPC call would.
 final class GatewayOrigin implements CallOrigin {
   private static final Pattern TIMEOUT = Pattern.compile("([0-9]{1,8})([HMSmun])");
+  private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final String METADATA = "Grpc-Metadata-";
 
   private final HttpHeaders headers;
   private final Route.Exchange exchange;
   private final CallLoop loop = CallLoop.current();
   private @Nullable ScheduledFuture<?> deadline;
+  private @Nullable ScheduledFuture<?> silence;
 
   GatewayOrigin(HttpHeaders headers, Route.Exchange exchange) {
     this.headers = headers;
@@ -58,8 +61,25 @@ final class GatewayOrigin implements CallOrigin {
     }
   }
 
+  /// Ends `call` unless its client sends more within ten seconds. Otherwise half a request could
+  /// hold its memory for as long as the connection lasts.
+  ///
+  /// @param awaitsRest whether a long request is incomplete; if not, the client may be silent
+  void limitSilence(Call call, boolean awaitsRest) {
+    if (silence != null) {
+      silence.cancel(false);
+    }
+    silence =
+        awaitsRest && !call.hasEnded()
+            ? loop.schedule(() -> call.fail(GatewayErrors.silent()), SILENCE_NANOS)
+            : null;
+  }
+
   /// The call has ended.
   void cancelDeadline() {
+    if (silence != null) {
+      silence.cancel(false);
+    }
     Future<?> running = deadline;
     if (running != null) {
       running.cancel(false);

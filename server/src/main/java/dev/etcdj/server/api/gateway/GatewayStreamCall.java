@@ -27,12 +27,15 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
   private final StreamLifecycle<Q> call;
   private final JsonBody body;
 
-  /// Null until something was sent.
-  private Route.@Nullable Answer response;
+  private final JsonSender sender;
+
+  /// The status of the response, which HTTP sends with the first line. It may be that of an error.
+  private int status = 200;
 
   private int queuedBytes = 32 << 10;
   private boolean full;
   private int wantedRequests;
+  private boolean admitted;
   private boolean opened;
   private boolean delivering;
 
@@ -55,7 +58,8 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
     this.exchange = exchange;
     this.origin = origin;
     this.call = new StreamLifecycle<>(pipeline, operation, origin, this);
-    this.body = method.newBody(call);
+    this.body = method.newBody(call, pipeline);
+    this.sender = new JsonSender(origin.loop(), this::begin, this::partSent);
     call.onClose(origin::cancelDeadline);
   }
 
@@ -64,7 +68,8 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
   @Override
   public void content(HttpContent piece) {
     awaitsPiece = false;
-    if (call.hasEnded() || (!opened && !call.admit())) {
+    origin.limitSilence(call, false);
+    if (!admit()) {
       return;
     }
     try {
@@ -86,6 +91,24 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
       failMalformed(e);
     }
     deliverRequests();
+  }
+
+  /// Admits the call the first time, and tells whether it goes on.
+  private boolean admit() {
+    admitted = admitted || (!call.hasEnded() && call.admit());
+    return !call.hasEnded();
+  }
+
+  @Override
+  public void buffered(int bytes) {
+    try {
+      if (admit()) {
+        body.expect(bytes);
+        origin.limitSilence(call, body.isCounted());
+      }
+    } catch (EtcdException e) {
+      failMalformed(e);
+    }
   }
 
   /// Delivers the requests that are wanted and have arrived. A request may cause the next to be
@@ -130,6 +153,7 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
   private void awaitPiece() {
     if (!awaitsPiece) {
       awaitsPiece = true;
+      origin.limitSilence(call, !halfClosed && body.isCounted());
       exchange.read();
     }
   }
@@ -154,6 +178,7 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
 
   @Override
   public void aborted() {
+    sender.close();
     call.close();
   }
 
@@ -167,7 +192,7 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
 
   @Override
   public boolean isReady() {
-    return response == null || response.unsentBytes() < queuedBytes;
+    return sender.holdsLessThan(queuedBytes);
   }
 
   @Override
@@ -177,28 +202,34 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
 
   @Override
   public void send(WireMessage message) {
-    byte[] line =
-        new JsonEncoder()
-            .append("{\"result\":")
-            .message(method.read(message))
-            .append("}\n")
-            .toByteArray();
-    response(200).write(line);
+    if (message.serializedSize() <= JsonSender.MAX_WHOLE_BYTES) {
+      sender.text(
+          new JsonEncoder()
+              .append("{\"result\":")
+              .message(method.read(message))
+              .append("}\n")
+              .toByteArray());
+    } else {
+      sendInPieces(message);
+    }
     full = !isReady();
   }
 
-  /// HTTP sends its headers with the first line, because their status may be that of an error.
-  private Route.Answer response(int status) {
-    Route.Answer begun = response;
-    if (begun == null) {
-      HttpReply head = HttpReply.of(status, GatewayErrors.JSON, new byte[0]);
-      begun =
-          exchange.begin(
-              status == 200 ? head.with("Grpc-Metadata-Content-Type", "application/grpc") : head,
-              this::partSent);
-      response = begun;
+  private void sendInPieces(WireMessage message) {
+    sender.text("{\"result\":".getBytes(StandardCharsets.UTF_8));
+    try {
+      sender.message(method.answer(), message, false);
+      sender.text("}\n".getBytes(StandardCharsets.UTF_8));
+    } catch (EtcdException noMemory) {
+      sender.abort();
+      call.close();
     }
-    return begun;
+  }
+
+  private Route.Answer begin(Runnable room) {
+    HttpReply head = HttpReply.of(status, GatewayErrors.JSON, new byte[0]);
+    return exchange.begin(
+        status == 200 ? head.with("Grpc-Metadata-Content-Type", "application/grpc") : head, room);
   }
 
   private void partSent() {
@@ -210,16 +241,16 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
 
   @Override
   public void sendStatus(@Nullable EtcdException error) {
-    call.close();
-    if (response == null && (error == null || malformed)) {
+    if (!sender.hasBegun() && (error == null || malformed)) {
+      call.close();
       exchange.reply(error == null ? HttpReply.empty(200) : GatewayErrors.reply(error));
       return;
     }
-    Route.Answer last = response(error == null ? 200 : GatewayErrors.status(error.code()));
     if (error != null) {
+      status = GatewayErrors.status(error.code());
       String line = "{\"error\":" + GatewayErrors.body(error) + "}\n";
-      last.write(line.getBytes(StandardCharsets.UTF_8));
+      sender.text(line.getBytes(StandardCharsets.UTF_8));
     }
-    last.end();
+    sender.end(call::close);
   }
 }

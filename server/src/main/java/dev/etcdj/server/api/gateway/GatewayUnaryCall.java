@@ -22,11 +22,13 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
   private final GatewayOrigin origin;
   private final UnaryLifecycle<Q> call;
   private final JsonBody body;
+  private final JsonSender sender;
+
   private boolean begun;
   private boolean started;
 
-  /// A large read may deliver its response after the deadline's error was sent.
-  private boolean replied;
+  /// The client is gone; the thread of a large read may not know it yet.
+  private boolean gone;
 
   GatewayUnaryCall(
       GatewayMethod<Q> method,
@@ -38,17 +40,16 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
     this.exchange = exchange;
     this.origin = origin;
     this.call = new UnaryLifecycle<>(pipeline, operation, origin, this);
-    this.body = method.newBody(call);
+    this.body = method.newBody(call, pipeline);
+    this.sender =
+        new JsonSender(origin.loop(), room -> exchange.begin(ok(new byte[0]), room), () -> {});
     call.onClose(origin::cancelDeadline);
+    call.onClose(sender::close);
   }
 
   @Override
   public void content(HttpContent piece) {
-    if (!begun) {
-      begun = true;
-      var _ = call.admit();
-    }
-    if (call.hasEnded()) {
+    if (!admitted()) {
       return;
     }
     if (started) {
@@ -62,6 +63,7 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
         body.complete();
         start();
       } else {
+        origin.limitSilence(call, body.isCounted());
         exchange.read();
       }
     } catch (EtcdException e) {
@@ -69,40 +71,87 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
     }
   }
 
+  /// Admits the call the first time, and tells whether it goes on.
+  private boolean admitted() {
+    if (!begun) {
+      begun = true;
+      var _ = call.admit();
+    }
+    return !call.hasEnded();
+  }
+
   private void start() {
     started = true;
+    origin.limitSilence(call, false);
     Q request = method.requestOrEmpty(body.next());
     origin.startDeadline(() -> call.fail(GatewayErrors.tooLate()));
     call.onRequest(request, null);
-    if (!replied) {
+    if (!call.hasEnded() || sender.hasBegun()) {
       exchange.awaitEnd();
     }
   }
 
   @Override
   public void sendResponse(WireMessage response) {
-    byte[] json = new JsonEncoder().message(method.read(response)).toByteArray();
-    HttpReply reply =
-        HttpReply.of(200, GatewayErrors.JSON, json)
-            .with("Grpc-Metadata-Content-Type", "application/grpc");
-    origin.loop().execute(() -> send(reply));
+    if (response.serializedSize() > JsonSender.MAX_WHOLE_BYTES) {
+      sendInPieces(response, false);
+    } else {
+      HttpReply reply = ok(new JsonEncoder().message(method.read(response)).toByteArray());
+      origin.loop().execute(() -> send(reply));
+    }
+  }
+
+  @Override
+  public boolean canPace() {
+    return true;
+  }
+
+  @Override
+  public void sendPaced(WireMessage response) {
+    sendInPieces(response, true);
+  }
+
+  private void sendInPieces(WireMessage response, boolean paced) {
+    sender.message(method.answer(), response, paced);
+    origin.loop().execute(() -> sender.end(call::close));
+  }
+
+  private static HttpReply ok(byte[] json) {
+    return HttpReply.of(200, GatewayErrors.JSON, json)
+        .with("Grpc-Metadata-Content-Type", "application/grpc");
   }
 
   @Override
   public void sendError(EtcdException error) {
-    send(GatewayErrors.reply(error));
+    if (sender.hasBegun()) {
+      sender.abort();
+      call.close();
+    } else {
+      send(GatewayErrors.reply(error));
+    }
   }
 
   private void send(HttpReply reply) {
-    if (!replied) {
-      replied = true;
+    if (!gone) {
       exchange.reply(reply, call::close);
     }
   }
 
   @Override
+  public void buffered(int bytes) {
+    try {
+      if (admitted()) {
+        body.expect(bytes);
+        origin.limitSilence(call, !started && body.isCounted());
+      }
+    } catch (EtcdException e) {
+      call.fail(e);
+    }
+  }
+
+  @Override
   public void aborted() {
-    replied = true;
+    gone = true;
     call.close();
   }
 }

@@ -2,6 +2,7 @@ package dev.etcdj.server.api.gateway;
 
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.cluster.admission.RefusalReason;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -25,6 +26,7 @@ final class JsonBody {
   private static final int COUNTED_BYTES = 4 << 10;
 
   private final int maxBytes;
+  private final long maxFields;
   private final IntConsumer reserve;
   private int countedBytes;
   private byte[] bytes = new byte[0];
@@ -35,13 +37,17 @@ final class JsonBody {
   private int end;
   // The state at `seen`.
   private int depth;
+  private int fields;
   private boolean inString;
   private boolean escaped;
   private boolean complete;
 
   /// @param maxBytes held at most
-  /// @param reserve reserves this many more bytes of the heap, or throws the refusal
-  JsonBody(int maxBytes, IntConsumer reserve) {
+  /// @param maxFields values in one object, nested ones included
+  /// @param reserve reserves this many more bytes of the heap, or throws the refusal. A negative
+  ///     number gives bytes back
+  JsonBody(int maxBytes, long maxFields, IntConsumer reserve) {
+    this.maxFields = maxFields;
     this.maxBytes = maxBytes;
     this.reserve = reserve;
   }
@@ -69,18 +75,46 @@ final class JsonBody {
     end += more;
   }
 
+  /// Reserves memory for a piece of which the transport holds `bytes` already.
+  ///
+  /// @throws EtcdException when the memory is used up
+  void expect(int bytes) {
+    count(end - begin + bytes);
+  }
+
   private void grow(int size) {
+    count(size);
+    bytes = Arrays.copyOf(bytes, size);
+  }
+
+  /// An open stream must not keep the memory of its longest request.
+  private void shrink() {
+    if (countedBytes > 0 && end - begin <= COUNTED_BYTES) {
+      bytes = Arrays.copyOfRange(bytes, begin, end);
+      seen -= begin;
+      end -= begin;
+      begin = 0;
+      reserve.accept(-countedBytes);
+      countedBytes = 0;
+    }
+  }
+
+  private void count(int size) {
     int further = size - countedBytes;
     if (size > COUNTED_BYTES && further > 0) {
       reserve.accept(further);
       countedBytes = size;
     }
-    bytes = Arrays.copyOf(bytes, size);
   }
 
   /// There are no more pieces.
   void complete() {
     complete = true;
+  }
+
+  /// Whether it has reserved memory.
+  boolean isCounted() {
+    return countedBytes > 0;
   }
 
   boolean isComplete() {
@@ -101,6 +135,8 @@ final class JsonBody {
       } else if (closesObject(next)) {
         byte[] object = Arrays.copyOfRange(bytes, begin, seen);
         begin = seen;
+        fields = 0;
+        shrink();
         return object;
       }
     }
@@ -123,6 +159,8 @@ final class JsonBody {
       escaped = !escaped && next == '\\';
     } else if (next == '"') {
       inString = true;
+    } else if ((next == ',' || next == '{') && ++fields > maxFields) {
+      throw RefusalReason.tooManyFields(maxFields);
     } else if (next == '}' || next == ']') {
       depth--;
     } else if ((next == '{' || next == '[') && ++depth > MAX_DEPTH) {

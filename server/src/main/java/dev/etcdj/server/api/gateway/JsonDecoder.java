@@ -12,6 +12,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.util.JsonFormat;
 import dev.etcdj.proto.status.EtcdException;
 import java.io.ByteArrayInputStream;
@@ -22,6 +23,7 @@ import java.io.Reader;
 import java.io.StringReader;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -188,6 +190,16 @@ final class JsonDecoder {
   }
 
   private void merge(FieldDescriptor field, JsonElement value, Message.Builder message) {
+    if (field.getJavaType() == JavaType.BYTE_STRING && !field.isRepeated()) {
+      // On its way through `JsonFormat` a long value is copied five times.
+      try {
+        byte[] bytes = Base64.getDecoder().decode(value.getAsString());
+        message.setField(field, UnsafeByteOperations.unsafeWrap(bytes));
+        return;
+      } catch (IllegalArgumentException notStandardBase64) {
+        // `JsonFormat` knows the other forms.
+      }
+    }
     try {
       PARSER.merge("{\"" + field.getName() + "\":" + value + "}", message);
     } catch (InvalidProtocolBufferException e) {

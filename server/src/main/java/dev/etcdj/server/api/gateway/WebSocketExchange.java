@@ -25,6 +25,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.cookie.Cookie;
 import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
 import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.ContinuationWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
@@ -37,6 +38,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -87,8 +89,7 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
     pipeline.replace(http.handler(), "web-socket", socket);
     String codec = pipeline.context(HttpServerCodec.class).name();
     pipeline.addAfter(codec, "web-socket-encoder", new WebSocket13FrameEncoder(false));
-    pipeline.addAfter(
-        codec, "web-socket-decoder", new WebSocket13FrameDecoder(true, false, maxBytes));
+    pipeline.addAfter(codec, "web-socket-decoder", socket.new FrameDecoder(maxBytes));
     pipeline.remove(codec);
     socket.body = opener.apply(socket);
     socket.read();
@@ -151,14 +152,15 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
   public void channelRead(ChannelHandlerContext context, Object message) {
     try {
       switch (message) {
-        case PingWebSocketFrame ping -> {
-          context.writeAndFlush(new PongWebSocketFrame(ping.content().retain()));
-          context.read();
-        }
+        // The next frame is read once the pong is sent, so that pongs do not pile up.
+        case PingWebSocketFrame ping ->
+            context
+                .writeAndFlush(new PongWebSocketFrame(ping.content().retain()))
+                .addListener(_ -> context.read());
         case CloseWebSocketFrame close ->
             context.writeAndFlush(close.retain()).addListener(ChannelFutureListener.CLOSE);
         case PongWebSocketFrame _ -> context.read();
-        case WebSocketFrame frame -> content(frame.content());
+        case WebSocketFrame frame -> content(frame.content(), frame.isFinalFragment());
         // The end of the request that became the socket.
         default -> context.read();
       }
@@ -167,10 +169,32 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
     }
   }
 
-  private void content(ByteBuf text) {
+  /// Netty collects a whole frame before it hands it on, so the call has to pay for it meanwhile.
+  private final class FrameDecoder extends WebSocket13FrameDecoder {
+    FrameDecoder(int maxBytes) {
+      super(true, false, maxBytes);
+    }
+
+    @Override
+    protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out)
+        throws Exception {
+      if (body == null) {
+        in.skipBytes(in.readableBytes());
+        return;
+      }
+      super.decode(context, in, out);
+      if (out.isEmpty() && in.isReadable() && body != null) {
+        body.buffered(in.readableBytes());
+      }
+    }
+  }
+
+  private void content(ByteBuf text, boolean endsMessage) {
     if (body != null) {
       HttpContent piece =
-          oneMessage ? new DefaultLastHttpContent(text) : new DefaultHttpContent(text);
+          oneMessage && endsMessage
+              ? new DefaultLastHttpContent(text)
+              : new DefaultHttpContent(text);
       body.content(piece);
     }
   }
@@ -221,7 +245,9 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
   public void reply(HttpReply reply, Runnable sent) {
     body = null;
     if (reply.body().length > 0) {
-      socket().write(message(reply.body())).addListener(_ -> sent.run());
+      socket()
+          .write(new TextWebSocketFrame(withoutNewline(reply.body())))
+          .addListener(_ -> sent.run());
     } else {
       sent.run();
     }
@@ -234,11 +260,12 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
         .addListener(ChannelFutureListener.CLOSE);
   }
 
-  /// Without the newline that ends a line.
-  private static TextWebSocketFrame message(byte[] line) {
-    int last = line.length - 1;
-    return new TextWebSocketFrame(
-        Unpooled.wrappedBuffer(line, 0, line[last] == '\n' ? last : line.length));
+  private static boolean endsLine(byte[] part) {
+    return part[part.length - 1] == '\n';
+  }
+
+  private static ByteBuf withoutNewline(byte[] part) {
+    return Unpooled.wrappedBuffer(part, 0, endsLine(part) ? part.length - 1 : part.length);
   }
 
   @Override
@@ -256,15 +283,23 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
     private final Runnable room;
     private int unsentBytes;
 
+    /// Whether a line has begun, whose message the next part continues.
+    private boolean inMessage;
+
     Messages(Runnable room) {
       this.room = room;
     }
 
     @Override
     public void write(byte[] part) {
+      WebSocketFrame frame =
+          inMessage
+              ? new ContinuationWebSocketFrame(endsLine(part), 0, withoutNewline(part))
+              : new TextWebSocketFrame(endsLine(part), 0, withoutNewline(part));
+      inMessage = !endsLine(part);
       unsentBytes += part.length;
       socket()
-          .writeAndFlush(message(part))
+          .writeAndFlush(frame)
           .addListener(
               _ -> {
                 unsentBytes -= part.length;
@@ -280,7 +315,15 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
     @Override
     public void end() {
       body = null;
+      if (inMessage) {
+        socket().write(new ContinuationWebSocketFrame(true, 0, Unpooled.EMPTY_BUFFER));
+      }
       WebSocketExchange.this.end();
+    }
+
+    @Override
+    public void abort() {
+      socket().close();
     }
   }
 

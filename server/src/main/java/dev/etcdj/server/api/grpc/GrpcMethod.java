@@ -29,7 +29,9 @@ final class GrpcMethod {
     ServerCallHandler<Incoming<Q>, WireMessage> handler =
         (stream, metadata) -> new GrpcUnaryCall<>(pipeline, operation, stream, metadata).begin();
     return ServerMethodDefinition.create(
-        MethodDescriptors.of(MethodType.UNARY, operation.name(), operation.example()), handler);
+        MethodDescriptors.of(
+            MethodType.UNARY, operation.name(), operation.example(), maxFields(pipeline)),
+        handler);
   }
 
   private static <Q extends MessageLite> ServerMethodDefinition<Incoming<Q>, WireMessage> stream(
@@ -41,6 +43,11 @@ final class GrpcMethod {
         (stream, metadata) ->
             new GrpcStreamCall<>(pipeline, operation, stream, metadata, meter).begin();
     return ServerMethodDefinition.create(
-        MethodDescriptors.of(type, operation.name(), operation.example()), handler);
+        MethodDescriptors.of(type, operation.name(), operation.example(), maxFields(pipeline)),
+        handler);
+  }
+
+  private static long maxFields(Pipeline pipeline) {
+    return pipeline.admission().sizes().requestFields();
   }
 }

@@ -50,7 +50,11 @@ final class GrpcStreamCall<Q extends MessageLite> extends GrpcOrigin<Q> implemen
 
   @Override
   public void onMessage(Incoming<Q> message) {
-    lifecycle.onRequest(message.message());
+    if (message.refusal() != null) {
+      lifecycle.fail(message.refusal());
+    } else {
+      lifecycle.onRequest(message.message());
+    }
   }
 
   @Override

@@ -9,6 +9,7 @@ import dev.etcdj.server.api.service.UnaryLifecycle;
 import dev.etcdj.server.api.service.UnaryOperation;
 import dev.etcdj.server.api.service.UnaryTransport;
 import dev.etcdj.server.statemachine.wire.WireMessage;
+import dev.etcdj.server.transport.call.SendWindow;
 import dev.etcdj.server.transport.call.Statuses;
 import io.grpc.Context;
 import io.grpc.Metadata;
@@ -56,6 +57,8 @@ final class GrpcUnaryCall<Q extends MessageLite> extends GrpcOrigin<Q>
     request = null;
     if (received == null) {
       violated("half-closed without a request");
+    } else if (received.refusal() != null) {
+      lifecycle.fail(received.refusal());
     } else {
       lifecycle.onRequest(received.message(), received.bytes());
     }
@@ -85,6 +88,18 @@ final class GrpcUnaryCall<Q extends MessageLite> extends GrpcOrigin<Q>
     call.sendHeaders(new Metadata());
     call.sendMessage(response);
     call.close(Status.OK, new Metadata());
+  }
+
+  /// gRPC's own server takes a message only as a whole.
+  @Override
+  public boolean canPace() {
+    return call instanceof SendWindow.Paced;
+  }
+
+  @Override
+  public void sendPaced(WireMessage response) {
+    ((SendWindow.Paced) call).pace();
+    sendResponse(response);
   }
 
   @Override

@@ -1,10 +1,14 @@
 package dev.etcdj.server.api.grpc;
 
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.etcdj.proto.etcdserverpb.TxnRequest;
+import dev.etcdj.server.cluster.admission.RefusalReason;
 import dev.etcdj.server.statemachine.wire.WireMessage;
 import dev.etcdj.server.transport.grpcnetty.WireStream;
 import io.grpc.KnownLength;
@@ -18,17 +22,21 @@ import java.io.UncheckedIOException;
 /// themselves.
 final class MethodDescriptors {
   /// Deep enough for the deepest transaction that the operation limit allows.
-  private static final int MAX_DEPTH = 1_000;
+  static final int MAX_DEPTH = 1_000;
 
   private MethodDescriptors() {}
 
   /// @param name service and method
   /// @param example of the request's type, for its parser
+  /// @param maxFields a request with more is refused unparsed
   static <Q extends MessageLite> MethodDescriptor<Incoming<Q>, WireMessage> of(
-      MethodType type, String name, Q example) {
+      MethodType type, String name, Q example, long maxFields) {
+    // Unknown fields take many times their length in the heap.
     @SuppressWarnings("unchecked") // a message's parser parses its own type
-    Parser<Q> parser = (Parser<Q>) example.getParserForType();
-    return MethodDescriptor.<Incoming<Q>, WireMessage>newBuilder(new Requests<>(parser), RESPONSES)
+    Parser<Q> parser =
+        (Parser<Q>) DiscardUnknownFieldsParser.wrap(((Message) example).getParserForType());
+    return MethodDescriptor.<Incoming<Q>, WireMessage>newBuilder(
+            new Requests<>(parser, example, maxFields), RESPONSES)
         .setType(type)
         .setFullMethodName(name)
         .setSampledToLocalTracing(false)
@@ -48,7 +56,7 @@ final class MethodDescriptors {
         }
       };
 
-  private record Requests<Q extends MessageLite>(Parser<Q> parser)
+  private record Requests<Q extends MessageLite>(Parser<Q> parser, Q example, long maxFields)
       implements MethodDescriptor.Marshaller<Incoming<Q>> {
     @Override
     public InputStream stream(Incoming<Q> value) {
@@ -58,6 +66,9 @@ final class MethodDescriptors {
     @Override
     public Incoming<Q> parse(InputStream stream) {
       byte[] bytes = readAll(stream);
+      if (FieldCount.exceeds(bytes, example instanceof TxnRequest, maxFields)) {
+        return new Incoming<>(example, bytes, RefusalReason.tooManyFields(maxFields));
+      }
       // Protobuf aliases only the bytes of a ByteString; from a bare array it copies each value.
       CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
       in.enableAliasing(true);
@@ -65,7 +76,7 @@ final class MethodDescriptors {
       try {
         Q message = parser.parseFrom(in);
         in.checkLastTagWas(0);
-        return new Incoming<>(message, bytes);
+        return new Incoming<>(message, bytes, null);
       } catch (InvalidProtocolBufferException e) {
         // The port answers it, with the text that clients know.
         throw new UncheckedIOException(e);

@@ -1,5 +1,6 @@
 package dev.etcdj.server.api.service;
 
+import dev.etcdj.mvcc.ReadTooLargeException;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
@@ -11,6 +12,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// Runs reads of large ranges off the event loops. The reading thread also writes the response into
 /// the transport's buffers, so no loop stalls, and the read transaction never waits for the client.
@@ -18,8 +20,11 @@ import java.util.function.Consumer;
 /// A read reserves a quarter of its [ResponseMemory] until it knows the size of its response. If
 /// that size does not fit, the read closes its transaction and runs again when there is room.
 /// Beyond `maxWaiting` a read is refused.
+///
+/// A response that would take most of the memory passes through the quarter instead: a virtual
+/// thread reads it in pages, as fast as the client takes them.
 public final class BigReads {
-  /// @param maxResponseBytes the largest response; it has to fit into memory in one piece
+  /// @param maxResponseBytes the largest response on a transport that cannot send it in pieces
   /// @param cachedStoreBytes a larger store may not be in the page cache, so that each value that a
   ///     read touches may have to come from the disk
   public record Limits(int maxWaiting, long maxResponseBytes, long cachedStoreBytes) {
@@ -58,11 +63,15 @@ public final class BigReads {
 
   /// Responds to `call` with what `read` builds, when its turn comes. From here on nothing else
   /// responds to it. On the call's loop.
-  void submit(UnaryCall<?> call, Read read) {
+  ///
+  /// @param paged builds the same response without its key-values, which it reads when it is
+  ///     written. It is used if the response is very large, or if `read` throws
+  ///     [ReadTooLargeException]
+  void submit(UnaryCall<?> call, Read read, Supplier<WireMessage> paged) {
     if (memory.waiting() >= limits.maxWaiting()) {
       throw RefusalReason.READ_QUEUE.exception();
     }
-    Job job = new Job(call, read);
+    Job job = new Job(call, read, paged);
     call.onClose(job::callClosed);
     if (job.reservation.reserve(memory.limit() / 4, 0)) {
       job.granted();
@@ -72,6 +81,7 @@ public final class BigReads {
   private final class Job implements Waiter, Runnable {
     private final UnaryCall<?> call;
     private final Read read;
+    private final Supplier<WireMessage> paged;
     private final ResponseMemory.Reservation reservation;
 
     /// One for the open call and one for each run; the last one releases the reservation. A reader
@@ -81,7 +91,11 @@ public final class BigReads {
     // Written by the call's loop, read by the reader.
     private volatile boolean closed;
 
-    Job(UnaryCall<?> call, Read read) {
+    /// Whether `read` has turned out to be too large. Used by one run at a time.
+    private boolean needsPages;
+
+    Job(UnaryCall<?> call, Read read, Supplier<WireMessage> paged) {
+      this.paged = paged;
       this.call = call;
       this.read = read;
       this.reservation = memory.newReservation(call.connection(), call::disconnect, this);
@@ -107,7 +121,7 @@ public final class BigReads {
     public void run() {
       try {
         if (!closed) {
-          read.run(this::send);
+          respond();
         }
       } catch (EtcdException e) {
         reservation.release();
@@ -120,6 +134,59 @@ public final class BigReads {
       }
     }
 
+    private void respond() {
+      if (!needsPages && readInPlace()) {
+        return;
+      }
+      needsPages = true;
+      WireMessage response = paged.get();
+      if (isSentInPieces(response)) {
+        sendInPieces(response);
+      } else {
+        send(response);
+      }
+    }
+
+    /// @return false if the response has to be read in pages
+    private boolean readInPlace() {
+      boolean[] tooLarge = {false};
+      try {
+        read.run(
+            response -> {
+              tooLarge[0] = isSentInPieces(response);
+              if (!tooLarge[0]) {
+                send(response);
+              }
+            });
+      } catch (ReadTooLargeException e) {
+        return false;
+      }
+      return !tooLarge[0];
+    }
+
+    private boolean isSentInPieces(WireMessage response) {
+      return call.canPace() && response.serializedSize() > memory.limit() / 4 * 3;
+    }
+
+    private void sendInPieces(WireMessage response) {
+      // A run after a wait holds the size of the response that it saw before.
+      if (!reservation.resize(memory.limit() / 4)) {
+        return;
+      }
+      users.incrementAndGet();
+      reservation.sending(response.serializedSize());
+      Thread.ofVirtual()
+          .name("paged-read")
+          .start(
+              () -> {
+                try {
+                  call.replyHere(response, true);
+                } finally {
+                  leave();
+                }
+              });
+    }
+
     private void send(WireMessage response) {
       long bytes = response.serializedSize();
       if (bytes > limits.maxResponseBytes()) {
@@ -129,7 +196,7 @@ public final class BigReads {
                 .formatted(bytes, limits.maxResponseBytes()));
       }
       if (!closed && reservation.resize(bytes)) {
-        call.replyHere(response);
+        call.replyHere(response, false);
         reservation.sending();
       }
     }

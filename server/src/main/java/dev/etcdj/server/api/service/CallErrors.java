@@ -15,18 +15,22 @@ final class CallErrors {
 
   /// Ends `call` because of what was thrown while it was served; nothing else is harmed.
   static void thrown(Call call, String operation, RuntimeException cause) {
+    call.fail(of(operation, cause));
+  }
+
+  /// The error for what was thrown. Logs it unless it is meant for the client.
+  static EtcdException of(String operation, RuntimeException cause) {
     if (cause instanceof EtcdException error) {
-      call.fail(error);
-    } else {
-      var line = LOG.atError();
-      // What a disk has done is told by its words.
-      line =
-          cause instanceof StorageException
-              ? line.addKeyValue("error", cause.getMessage())
-              : line.setCause(cause);
-      line.log("call {} failed", operation);
-      call.fail(new EtcdException(RpcError.Code.INTERNAL, "internal error"));
+      return error;
     }
+    var line = LOG.atError();
+    // What a disk has done is told by its words.
+    line =
+        cause instanceof StorageException
+            ? line.addKeyValue("error", cause.getMessage())
+            : line.setCause(cause);
+    line.log("call {} failed", operation);
+    return new EtcdException(RpcError.Code.INTERNAL, "internal error");
   }
 
   /// The member is stopping, or the state that the call waited on is gone with no other in its

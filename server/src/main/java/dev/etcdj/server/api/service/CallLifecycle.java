@@ -6,6 +6,7 @@ import dev.etcdj.server.cluster.admission.ConnectionCalls;
 import dev.etcdj.server.cluster.admission.Permit;
 import dev.etcdj.server.cluster.admission.RequestClass;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /// What unary and streaming calls share, on every transport: a call is admitted, finishes once with
@@ -19,7 +20,9 @@ public abstract sealed class CallLifecycle implements Call permits UnaryLifecycl
   private final CallOrigin origin;
   private @Nullable Permit permit;
   private @Nullable Runnable onClose;
-  private boolean finished;
+
+  /// Set once, by the loop or by the thread of a large read, whichever ends the call.
+  private final AtomicBoolean finished = new AtomicBoolean();
 
   CallLifecycle(Pipeline pipeline, Operation<?> operation, CallOrigin origin) {
     this.pipeline = pipeline;
@@ -54,6 +57,7 @@ public abstract sealed class CallLifecycle implements Call permits UnaryLifecycl
   public final void close() {
     var _ = finish();
     release();
+    releaseSent();
     if (permit != null) {
       permit.release();
     }
@@ -68,6 +72,9 @@ public abstract sealed class CallLifecycle implements Call permits UnaryLifecycl
   /// Ends what the call waits for and runs [#runCloseActions]. May be called again.
   abstract void release();
 
+  /// Gives back the memory of what the transport was sending. May be called again.
+  abstract void releaseSent();
+
   final void runCloseActions() {
     Runnable actions = onClose;
     onClose = null;
@@ -76,11 +83,11 @@ public abstract sealed class CallLifecycle implements Call permits UnaryLifecycl
     }
   }
 
+  /// Any thread.
+  ///
   /// @return true the first time: the caller then sends the end of the call
   final boolean finish() {
-    boolean first = !finished;
-    finished = true;
-    return first;
+    return !finished.get() && finished.compareAndSet(false, true);
   }
 
   /// Ends the call because its operation threw.
@@ -90,7 +97,7 @@ public abstract sealed class CallLifecycle implements Call permits UnaryLifecycl
 
   @Override
   public final boolean hasEnded() {
-    return finished;
+    return finished.get();
   }
 
   @Override

@@ -1,10 +1,12 @@
 package dev.etcdj.server.api.service;
 
+import dev.etcdj.mvcc.watch.WatchStream;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.api.concurrency.RecipeClient;
 import dev.etcdj.server.cluster.admission.RequestClass;
 import dev.etcdj.server.statemachine.wire.WireMessage;
@@ -59,8 +61,15 @@ final class InProcessWatch implements StreamTransport, RecipeClient.Watching {
 
   @Override
   public void send(WireMessage message) {
-    if (!closed) {
-      listener.received(InProcessClient.parse(message, WatchResponse.parser()));
+    if (closed) {
+      return;
+    }
+    WatchResponse response = InProcessClient.parse(message, WatchResponse.parser());
+    if (response.getCancelReason().startsWith(WatchStream.TOO_MANY_WATCHERS)) {
+      // A listener takes a cancellation for a compaction, and would watch again at once.
+      sendStatus(new EtcdException(RpcError.Code.RESOURCE_EXHAUSTED, response.getCancelReason()));
+    } else {
+      listener.received(response);
     }
   }
 

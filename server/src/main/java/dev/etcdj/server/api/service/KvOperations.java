@@ -1,7 +1,9 @@
 package dev.etcdj.server.api.service;
 
 import dev.etcdj.mvcc.KvStore;
+import dev.etcdj.mvcc.PagedRange;
 import dev.etcdj.mvcc.RangeView;
+import dev.etcdj.mvcc.ReadTooLargeException;
 import dev.etcdj.mvcc.TxnView;
 import dev.etcdj.mvcc.txn.OpResult;
 import dev.etcdj.mvcc.txn.RangeQuery;
@@ -14,24 +16,48 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RequestOp;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.cluster.admission.RefusalReason;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.auth.Permission;
 import dev.etcdj.server.statemachine.auth.Permissions;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.server.statemachine.state.Command;
 import dev.etcdj.server.statemachine.wire.Commands;
+import dev.etcdj.server.statemachine.wire.PagedReplies;
 import dev.etcdj.server.statemachine.wire.Replies;
 import dev.etcdj.server.statemachine.wire.ResponseHeaders;
 import dev.etcdj.server.statemachine.wire.WireMessage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// `etcdserverpb.KV`.
 final class KvOperations {
   private KvOperations() {}
 
   // ---- reads ------------------------------------------------------------------------------------
+
+  /// Responds with what `read` builds on the event loop.
+  ///
+  /// @return false if the read was only estimated to be small
+  private static boolean replied(UnaryCall<?> call, Supplier<WireMessage> read) {
+    try {
+      call.reply(read.get());
+      return true;
+    } catch (ReadTooLargeException e) {
+      return false;
+    }
+  }
+
+  private static long smallReadBytes(ServiceContext context) {
+    return Math.min(2 * ReadSize.SMALL_BYTES, context.readBytes());
+  }
+
+  private static EtcdException readTooLarge(ServiceContext context) {
+    return RefusalReason.exceeds(
+        "the read", "read", context.readBytes() + " bytes", "set a limit, or read in key order");
+  }
 
   static final class Range extends UnaryOperation<RangeRequest> {
     private final ServiceContext context;
@@ -67,19 +93,34 @@ final class KvOperations {
     @Override
     void read(UnaryCall<RangeRequest> call, AuthInfo who) {
       RangeQuery query = Commands.query(call.request());
-      if (ReadSize.isSmall(context.stores().kv(), query, context.mayBeCold())) {
-        var result = context.stores().kv().range(query);
-        Access.requireCurrent(who, context.stores());
-        call.reply(new Replies.Range(context.headers().encode(result.revision()), result));
-      } else {
-        context.bigReads().submit(call, send -> readInPlace(query, who, send));
+      if (!ReadSize.isSmall(context.stores().kv(), query, context.mayBeCold())
+          || !replied(call, () -> read(query, who))) {
+        context
+            .bigReads()
+            .submit(call, send -> readInPlace(query, who, send), () -> readInPages(query, who));
       }
     }
 
+    private WireMessage read(RangeQuery query, AuthInfo who) {
+      var result = context.stores().kv().range(query, smallReadBytes(context));
+      Access.requireCurrent(who, context.stores());
+      return new Replies.Range(context.headers().encode(result.revision()), result);
+    }
+
     private void readInPlace(RangeQuery query, AuthInfo who, Consumer<WireMessage> send) {
-      try (RangeView range = context.stores().kv().openRange(query)) {
+      try (RangeView range = context.stores().kv().openRange(query, context.readBytes())) {
         Access.requireCurrent(who, context.stores());
         send.accept(new Replies.RangeInPlace(context.headers().encode(range.revision()), range));
+      }
+    }
+
+    private WireMessage readInPages(RangeQuery query, AuthInfo who) {
+      try {
+        PagedRange range = context.stores().kv().pageRange(query, context.readBytes());
+        Access.requireCurrent(who, context.stores());
+        return PagedReplies.range(context.headers().encode(range.revision()), range);
+      } catch (ReadTooLargeException e) {
+        throw readTooLarge(context);
       }
     }
   }
@@ -286,23 +327,33 @@ final class KvOperations {
       var txn = Commands.convert(call.request());
       KvStore kv = context.stores().kv();
       boolean cold = context.mayBeCold();
-      if (ReadSize.isSmall(kv, txn.success(), cold) && ReadSize.isSmall(kv, txn.failure(), cold)) {
-        call.reply(read(txn, who));
-      } else {
-        context.bigReads().submit(call, send -> readInPlace(txn, who, send));
+      if (!ReadSize.isSmall(kv, txn, cold) || !replied(call, () -> read(txn, who))) {
+        context
+            .bigReads()
+            .submit(call, send -> readInPlace(txn, who, send), () -> readInPages(txn, who));
       }
     }
 
     private WireMessage read(dev.etcdj.mvcc.txn.Txn txn, AuthInfo who) {
-      OpResult.Nested result = context.stores().kv().readOnlyTxn(txn);
+      OpResult.Nested result = context.stores().kv().readOnlyTxn(txn, smallReadBytes(context));
       Access.requireCurrent(who, context.stores());
       return new Replies.Txn(context.headers().encode(result.revision()), result);
     }
 
     private void readInPlace(dev.etcdj.mvcc.txn.Txn txn, AuthInfo who, Consumer<WireMessage> send) {
-      try (TxnView result = context.stores().kv().openTxn(txn)) {
+      try (TxnView result = context.stores().kv().openTxn(txn, context.readBytes())) {
         Access.requireCurrent(who, context.stores());
         send.accept(new Replies.Txn(context.headers().encode(result.revision()), result));
+      }
+    }
+
+    private WireMessage readInPages(dev.etcdj.mvcc.txn.Txn txn, AuthInfo who) {
+      try {
+        PagedRange.Txn result = context.stores().kv().pageTxn(txn, context.readBytes());
+        Access.requireCurrent(who, context.stores());
+        return PagedReplies.txn(context.headers().encode(result.revision()), result);
+      } catch (ReadTooLargeException e) {
+        throw readTooLarge(context);
       }
     }
 

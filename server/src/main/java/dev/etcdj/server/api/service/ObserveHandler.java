@@ -1,9 +1,12 @@
 package dev.etcdj.server.api.service;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.proto.v3electionpb.LeaderRequest;
 import dev.etcdj.proto.v3electionpb.LeaderResponse;
 import dev.etcdj.server.api.concurrency.LeaderObserver;
+import dev.etcdj.server.cluster.admission.Admission;
 import dev.etcdj.server.statemachine.wire.WireMessage;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// One `Observe` stream. For a client that does not read only the newest leader is kept (CONC-48).
@@ -13,6 +16,12 @@ final class ObserveHandler implements StreamHandler<LeaderRequest>, LeaderObserv
   private @Nullable LeaderObserver observer;
   private @Nullable LeaderResponse newest;
 
+  /// Whether a large value was dropped, because it could not be sent. The leader is read again when
+  /// there is room.
+  private boolean paused;
+
+  private ByteString name = ByteString.EMPTY;
+
   ObserveHandler(InProcessClient client, StreamCall call) {
     this.client = client;
     this.call = call;
@@ -21,7 +30,12 @@ final class ObserveHandler implements StreamHandler<LeaderRequest>, LeaderObserv
 
   @Override
   public void onRequest(LeaderRequest request) {
-    LeaderObserver begun = new LeaderObserver(client, request.getName(), this);
+    name = request.getName();
+    observe();
+  }
+
+  private void observe() {
+    LeaderObserver begun = new LeaderObserver(client, name, this);
     observer = begun;
     begun.start();
   }
@@ -37,15 +51,31 @@ final class ObserveHandler implements StreamHandler<LeaderRequest>, LeaderObserv
 
   private void sendNewest() {
     LeaderResponse leader = newest;
-    if (leader != null && call.isReady()) {
+    if (leader == null) {
+      return;
+    }
+    if (!paused && call.isReady() && call.reserve(leader.getSerializedSize())) {
       newest = null;
       call.send(WireMessage.of(leader));
+    } else if (paused || leader.getSerializedSize() > Admission.UNCOUNTED_BYTES) {
+      newest = null;
+      paused = true;
+      Objects.requireNonNull(observer).close();
+    }
+  }
+
+  private void resume() {
+    if (paused && !call.hasEnded()) {
+      paused = false;
+      observe();
+    } else {
+      sendNewest();
     }
   }
 
   @Override
   public void onReady() {
-    call.loop().enqueue(this::sendNewest);
+    call.loop().enqueue(this::resume);
   }
 
   /// Without an error (CONC-49).

@@ -119,7 +119,10 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
     }
     RangeQuery chunk = chunk(asked, Math.min(chunkKeys, left));
     KvStore store = context.stores().kv();
-    Supplier<RangeResult> read = begun ? () -> store.rangeChunk(chunk) : () -> store.range(chunk);
+    // The sizes of earlier chunks say nothing about the next values.
+    long maxBytes = Math.min(2L * context.limits().maxRequestBytes(), context.readBytes() / 2);
+    boolean counts = !begun;
+    Supplier<RangeResult> read = () -> store.rangeChunk(chunk, maxBytes, counts);
     if (context.mayBeCold()) {
       reading = true;
       context.bigReads().coldChunks().submit(() -> readOffLoop(asked, read));
@@ -156,8 +159,13 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
       return;
     }
     try {
-      sendChunk(asked, read.get());
-      onReady();
+      RangeResult result = read.get();
+      // Without memory the chunk is dropped, and read again when there is room.
+      if (call.reserve(result.kvs().stream().mapToLong(kv -> kv.length).sum())) {
+        sendChunk(asked, result);
+        call.releaseUnused();
+        onReady();
+      }
     } catch (RuntimeException e) {
       CallErrors.thrown(call, operation.name(), e);
     }

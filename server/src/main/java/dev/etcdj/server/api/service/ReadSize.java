@@ -3,6 +3,8 @@ package dev.etcdj.server.api.service;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.txn.RangeCost;
 import dev.etcdj.mvcc.txn.RangeQuery;
+import dev.etcdj.mvcc.txn.Txn;
+import dev.etcdj.mvcc.txn.TxnCompare;
 import dev.etcdj.mvcc.txn.TxnOp;
 import java.util.List;
 
@@ -15,7 +17,7 @@ final class ReadSize {
   private static final int COUNTED_KEYS = 100_000;
 
   /// And so is one whose values are about this long together.
-  private static final long SMALL_BYTES = 2 << 20;
+  static final long SMALL_BYTES = 2 << 20;
 
   /// In a store that may be cold, each key can cost the loop a read from the disk.
   private static final int SMALL_COLD_KEYS = 8;
@@ -27,6 +29,17 @@ final class ReadSize {
   /// @param cold see [BigReads#mayBeCold]
   static boolean isSmall(KvStore kv, RangeQuery query, boolean cold) {
     return query.rangeEnd().isEmpty() || share(kv, query, cold) <= 1;
+  }
+
+  /// Whether a transaction that only reads does so, whichever branch it takes.
+  static boolean isSmall(KvStore kv, Txn txn, boolean cold) {
+    double shares = 0;
+    for (TxnCompare compare : txn.compare()) {
+      if (!compare.rangeEnd().isEmpty()) {
+        shares += share(kv, RangeQuery.of(compare.key(), compare.rangeEnd()), cold);
+      }
+    }
+    return shares <= 1 && isSmall(kv, txn.success(), cold) && isSmall(kv, txn.failure(), cold);
   }
 
   /// Whether the ranges of a transaction's branch do so together.

@@ -73,10 +73,7 @@ final class ResponseCost {
     if (readBudget <= 0) {
       return keys * maxValueBytes;
     }
-    long bytes = 0;
-    for (byte[] found : kv.range(query).kvs()) {
-      bytes += found.length;
-    }
+    long bytes = kv.pageRange(query, Long.MAX_VALUE).fieldBytes();
     readBudget -= bytes;
     return bytes;
   }

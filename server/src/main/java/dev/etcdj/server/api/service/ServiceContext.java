@@ -83,6 +83,11 @@ public record ServiceContext(
     return bigReads.mayBeCold(stores().backend());
   }
 
+  /// The heap that one read may take.
+  long readBytes() {
+    return admission.sizes().readBytes();
+  }
+
   ReplicatedState stores() {
     return state.stores();
   }

@@ -21,6 +21,15 @@ public interface StreamCall extends Call {
   /// Bounds what waits here for a caller that does not read, beside one message.
   void limitQueuedBytes(int bytes);
 
+  /// Reserves memory for a message of `bytes` that the handler is about to make.
+  ///
+  /// @return false if there is none. The handler drops what it has read for the message, and is
+  ///     told when there is room
+  boolean reserve(long bytes);
+
+  /// The handler has no use for what it has reserved and not sent.
+  void releaseUnused();
+
   /// Sends a message.
   void send(WireMessage message);
 

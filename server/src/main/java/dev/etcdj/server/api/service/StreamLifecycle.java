@@ -3,6 +3,7 @@ package dev.etcdj.server.api.service;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.cluster.memory.ByteCount;
 import dev.etcdj.server.statemachine.wire.WireMessage;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +15,8 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
     implements StreamCall {
   private final StreamOperation<Q> operation;
   private final StreamTransport transport;
-  private final Messages messages = new Messages();
+  private final UnreadMessages unread;
+  private final Messages messages;
 
   /// Null before the stream is served and after it has ended.
   private @Nullable StreamHandler<Q> handler;
@@ -29,6 +31,8 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
     super(pipeline, operation, origin);
     this.operation = operation;
     this.transport = transport;
+    this.unread = new UnreadMessages(pipeline.admission(), this, this::tellReady);
+    this.messages = new Messages(unread, pipeline.admission().unreadMessages());
   }
 
   // ---- from the adapter -------------------------------------------------------------------------
@@ -76,6 +80,11 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
 
   /// The transport has room for a message again.
   public void onReady() {
+    unread.drained();
+    tellReady();
+  }
+
+  private void tellReady() {
     try {
       if (handler != null) {
         handler.onReady();
@@ -94,6 +103,11 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
     if (ending != null) {
       ending.onEnd();
     }
+  }
+
+  @Override
+  void releaseSent() {
+    unread.release();
   }
 
   // ---- for the handler --------------------------------------------------------------------------
@@ -127,10 +141,22 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
   }
 
   @Override
+  public boolean reserve(long bytes) {
+    return !hasEnded() && unread.reserve(bytes);
+  }
+
+  @Override
+  public void releaseUnused() {
+    unread.releaseCredit();
+  }
+
+  @Override
   public void send(WireMessage message) {
     if (!hasEnded()) {
       open();
+      unread.add(message.serializedSize());
       transport.send(message);
+      written();
     }
   }
 
@@ -142,7 +168,16 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
       return false;
     }
     open();
-    return transport.sendBatch(first, messages);
+    boolean more = transport.sendBatch(first, messages);
+    written();
+    return more;
+  }
+
+  /// The write may have closed the call, after which nothing would give its memory back.
+  private void written() {
+    if (!hasEnded()) {
+      unread.written();
+    }
   }
 
   @Override
@@ -172,18 +207,32 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
     private @Nullable MessageSource source;
     private @Nullable WireMessage putBack;
 
-    private Messages() {}
+    private final UnreadMessages unread;
+    private final ByteCount allUnread;
+
+    private Messages(UnreadMessages unread, ByteCount allUnread) {
+      this.unread = unread;
+      this.allUnread = allUnread;
+    }
 
     @Override
     public @Nullable WireMessage poll() {
       WireMessage kept = putBack;
       putBack = null;
-      return kept != null || source == null ? kept : source.poll();
+      if (kept != null || source == null) {
+        return kept;
+      }
+      WireMessage next = source.poll();
+      if (next != null) {
+        unread.add(next.serializedSize());
+      }
+      return next;
     }
 
     @Override
     public boolean mayFollow() {
-      return source != null && source.mayFollow();
+      // While memory is short, a client that does not read gets one message and not a batch.
+      return source != null && source.mayFollow() && !allUnread.isFull();
     }
 
     /// Keeps a message that did not fit; the next write begins with it.

@@ -28,8 +28,16 @@ public interface UnaryCall<Q extends MessageLite> extends Call, ProposalCallback
   void reply(WireMessage message);
 
   /// Ends the call with a reply that is written on this thread, off the call's loop: for long
-  /// ones. Only for whoever the call was handed to, so that nothing else answers it.
-  void replyHere(WireMessage message);
+  /// ones. A call that has ended already stays as it is. What writing throws is the call's error.
+  ///
+  /// @param paced whether this thread waits for the client after each piece; see [#canPace]
+  void replyHere(WireMessage message, boolean paced);
+
+  /// Whether the transport can send a response at the client's pace, a few pieces at a time. Any
+  /// thread.
+  default boolean canPace() {
+    return false;
+  }
 
   /// As [#reply], with a generated message.
   default void reply(MessageLite message) {

@@ -28,6 +28,9 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   private boolean applied;
   private ResponseMemory.@Nullable Reservation reservation;
 
+  /// What the response holds of [Admission#smallResponses].
+  private int smallResponseBytes;
+
   /// A response that waits for memory.
   private @Nullable WireMessage waitingResponse;
 
@@ -84,10 +87,18 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
       proposal = null;
     }
     waitingResponse = null;
+    runCloseActions();
+  }
+
+  @Override
+  void releaseSent() {
     if (reservation != null) {
       reservation.release();
     }
-    runCloseActions();
+    if (smallResponseBytes > 0) {
+      pipeline.admission().smallResponses().giveBack(smallResponseBytes);
+      smallResponseBytes = 0;
+    }
   }
 
   // ---- for the operation ------------------------------------------------------------------------
@@ -160,7 +171,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     int bytes = response.serializedSize();
     if (bytes == Integer.MAX_VALUE) {
       fail(CallErrors.responseTooLarge());
-    } else if (!pipeline.admission().isLargeResponse(bytes)) {
+    } else if (takeSmallResponse(bytes)) {
       if (reservation != null) {
         reservation.release();
       }
@@ -173,6 +184,21 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     } else {
       replyWhenThereIsRoom(response, bytes);
     }
+  }
+
+  /// @return whether the response may be sent without a reservation
+  private boolean takeSmallResponse(int bytes) {
+    Admission admission = pipeline.admission();
+    if (admission.isLargeResponse(bytes)) {
+      return false;
+    }
+    if (bytes > Admission.UNCOUNTED_BYTES) {
+      if (!admission.smallResponses().takeIfRoom(bytes)) {
+        return false;
+      }
+      smallResponseBytes = bytes;
+    }
+    return true;
   }
 
   private void replyWhenThereIsRoom(WireMessage response, int bytes) {
@@ -193,17 +219,36 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
       if (reservation != null) {
         reservation.sending();
       }
-      transport.sendResponse(response);
+      write(response, false);
+    }
+  }
+
+  /// Hands over the response of a call that has just finished. Any thread.
+  private void write(WireMessage response, boolean paced) {
+    try {
+      if (paced) {
+        transport.sendPaced(response);
+      } else {
+        transport.sendResponse(response);
+      }
+    } catch (RuntimeException e) {
+      EtcdException why = CallErrors.of(operation.name(), e);
+      loop().execute(() -> transport.sendError(why));
     }
   }
 
   @Override
-  public void replyHere(WireMessage response) {
+  public void replyHere(WireMessage response, boolean paced) {
     if (response.serializedSize() == Integer.MAX_VALUE) {
       failed(CallErrors.responseTooLarge());
-    } else {
-      transport.sendResponse(response);
+    } else if (finish()) {
+      write(response, paced);
     }
+  }
+
+  @Override
+  public boolean canPace() {
+    return transport.canPace();
   }
 
   // ---- from other threads -----------------------------------------------------------------------

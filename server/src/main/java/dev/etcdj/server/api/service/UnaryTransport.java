@@ -11,6 +11,16 @@ public interface UnaryTransport {
   /// of a large read.
   void sendResponse(WireMessage response);
 
-  /// Sends the error. On the call's loop.
+  /// Whether [#sendPaced] holds only a few pieces of a response at a time. Any thread.
+  default boolean canPace() {
+    return false;
+  }
+
+  /// As [#sendResponse], on a thread that may wait for the client.
+  default void sendPaced(WireMessage response) {
+    sendResponse(response);
+  }
+
+  /// Sends the error, also after a response whose writing has thrown. On the call's loop.
   void sendError(EtcdException error);
 }

@@ -60,7 +60,7 @@ final class WatchHandler
     this.context = context;
     this.call = call;
     this.access = access;
-    this.stream = context.watches().openStream(this::wake);
+    this.stream = context.watches().openStream(this::wake, call::reserve);
     this.fullCheck = new ClientFullCheck(call, stream);
     call.limitQueuedBytes(QUEUED_BYTES);
     call.request(1);
@@ -278,6 +278,10 @@ final class WatchHandler
   public @Nullable WireMessage poll() {
     WatchMessage message = stream.poll();
     if (message == null) {
+      // A stream that is behind keeps its reservation while it waits for history.
+      if (!stream.isBehind()) {
+        call.releaseUnused();
+      }
       return null;
     }
     count(message);

@@ -1,8 +1,8 @@
 package dev.etcdj.server.cluster.admission;
 
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.cluster.memory.ByteCount;
+import dev.etcdj.server.cluster.memory.SizeLimits;
 import java.util.Arrays;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -23,6 +23,9 @@ import java.util.function.LongSupplier;
 ///
 /// Thread-safe.
 public final class Admission {
+  /// A response or a message up to this size is not counted, because the open calls bound them.
+  public static final int UNCOUNTED_BYTES = 4 << 10;
+
   /// The period of [#sweep].
   public static final long SWEEP_NANOS = 200_000_000L;
 
@@ -46,10 +49,11 @@ public final class Admission {
   /// @param openCalls calls on all connections together
   /// @param requestBytes see [RequestMemory]
   /// @param parsedRequestBytes heap for JSON bodies and for parsed transactions of many operations
-  /// @param smallResponseBytes responses up to this size need no reservation and never wait
+  /// @param smallResponseBytes responses up to this size do not wait in line
   /// @param responseBytes larger responses, except those of large reads
   /// @param largeReadBytes responses of reads that run off the event loop
   /// @param unappliedEntries committed entries that may wait for apply (KV-24)
+  /// @param streamBytes messages of streams that wait for their clients; see [#unreadMessages]
   public record Limits(
       int openCalls,
       long requestBytes,
@@ -57,7 +61,30 @@ public final class Admission {
       int smallResponseBytes,
       long responseBytes,
       long largeReadBytes,
-      long unappliedEntries) {}
+      long unappliedEntries,
+      long streamBytes,
+      SizeLimits sizes) {
+    /// Without limits on streams and on single requests.
+    public Limits(
+        int openCalls,
+        long requestBytes,
+        long parsedRequestBytes,
+        int smallResponseBytes,
+        long responseBytes,
+        long largeReadBytes,
+        long unappliedEntries) {
+      this(
+          openCalls,
+          requestBytes,
+          parsedRequestBytes,
+          smallResponseBytes,
+          responseBytes,
+          largeReadBytes,
+          unappliedEntries,
+          Long.MAX_VALUE,
+          SizeLimits.NONE);
+    }
+  }
 
   /// Runs a short task later, on the timers' thread.
   @FunctionalInterface
@@ -79,6 +106,9 @@ public final class Admission {
   private final WatchThrottle watchThrottle;
   private final ResponseMemory responses;
   private final ResponseMemory largeReads;
+  private final ByteCount smallResponses;
+  private final ByteCount unreadMessages;
+  private final ResponseMemory streamMessages;
   private final Semaphore[] tasks = new Semaphore[MaintenanceTask.values().length];
   private final AtomicLongArray refusals = new AtomicLongArray(RefusalReason.values().length);
 
@@ -109,6 +139,9 @@ public final class Admission {
     this.watchThrottle = new WatchThrottle(watchBacklogNanos, clock);
     this.responses = new ResponseMemory(limits.responseBytes(), clock.nanos());
     this.largeReads = new ResponseMemory(limits.largeReadBytes(), clock.nanos());
+    this.smallResponses = new ByteCount(limits.responseBytes() / 2);
+    this.unreadMessages = new ByteCount(limits.streamBytes());
+    this.streamMessages = new ResponseMemory(limits.streamBytes(), clock.nanos());
     Arrays.setAll(tasks, task -> new Semaphore(MaintenanceTask.values()[task].maxConcurrent));
   }
 
@@ -219,6 +252,26 @@ public final class Admission {
     return largeReads;
   }
 
+  /// Counts the responses that are not large. While it is full, they are treated as large ones.
+  public ByteCount smallResponses() {
+    return smallResponses;
+  }
+
+  /// Counts the messages of streams that their clients have not read. While it is full, a message
+  /// waits in [#streamMessages].
+  public ByteCount unreadMessages() {
+    return unreadMessages;
+  }
+
+  /// The memory for the messages that find no room in [#unreadMessages].
+  public ResponseMemory streamMessages() {
+    return streamMessages;
+  }
+
+  public SizeLimits sizes() {
+    return limits.sizes();
+  }
+
   /// How long a write may wait in [#responses] before it is refused.
   public long requestTimeoutNanos() {
     return requestTimeoutNanos;
@@ -232,7 +285,7 @@ public final class Admission {
       return error;
     }
     refusals.incrementAndGet(refusal.reason.ordinal());
-    return RpcError.REQUEST_TOO_MANY_REQUESTS.exception();
+    return new EtcdException(refusal.code(), refusal.text());
   }
 
   /// Adapts the limits and ends waits. Every [#SWEEP_NANOS], on the timers' thread.
@@ -242,6 +295,7 @@ public final class Admission {
     watchThrottle.sweep(applied);
     responses.sweep();
     largeReads.sweep();
+    streamMessages.sweep();
   }
 
   public long refusedTotal(RefusalReason reason) {

@@ -3,14 +3,14 @@ package dev.etcdj.server.cluster.admission;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 
-/// etcd's `too many requests`, with the reason that the metric needs.
+/// A refusal, with the reason that the metric needs.
 final class OverloadedException extends EtcdException {
   private static final long serialVersionUID = 1L;
 
   final RefusalReason reason;
 
-  OverloadedException(RefusalReason reason) {
-    super(RpcError.REQUEST_TOO_MANY_REQUESTS.code(), RpcError.REQUEST_TOO_MANY_REQUESTS.text());
+  OverloadedException(RefusalReason reason, String text) {
+    super(RpcError.REQUEST_TOO_MANY_REQUESTS.code(), text);
     this.reason = reason;
   }
 }

@@ -47,6 +47,13 @@ public final class Permit {
     parsedBytes += bytes;
   }
 
+  /// Gives back a part of what [#reserveRequestHeap] has reserved.
+  public void releaseRequestHeap(long bytes) {
+    long released = Math.min(bytes, parsedBytes);
+    parsedRequests.giveBack(released);
+    parsedBytes -= released;
+  }
+
   /// The call has failed, so its slot is free already: an error needs no flow-control window, and
   /// in a flood the errors that wait for a flush would fill all slots. The call still counts for
   /// its connection.

@@ -1,9 +1,10 @@
 package dev.etcdj.server.cluster.admission;
 
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
 import java.util.Locale;
 
-/// Why a call was refused with `too many requests`. The name is the label of a metric.
+/// Why a call was refused. The name is the label of a metric.
 public enum RefusalReason {
   /// As many calls are open as the heap allows.
   OPEN_CALLS,
@@ -11,6 +12,10 @@ public enum RefusalReason {
   REQUEST_MEMORY,
   /// A write waited for its whole time limit for the memory that its response needs.
   RESPONSE_MEMORY,
+  /// The request exceeds one of the [dev.etcdj.server.cluster.memory.SizeLimits]. Its error names
+  /// the limit, because a retry would not help.
+  SIZE_LIMIT,
+
   /// Too many committed entries wait for apply (KV-24).
   APPLY_BACKLOG,
   /// More proposals are pending than the cluster finishes soon.
@@ -33,6 +38,24 @@ public enum RefusalReason {
 
   /// The error for the client.
   public EtcdException exception() {
-    return new OverloadedException(this);
+    return new OverloadedException(this, RpcError.REQUEST_TOO_MANY_REQUESTS.text());
+  }
+
+  /// The error for [#SIZE_LIMIT].
+  ///
+  /// @param what the subject of the sentence
+  /// @param limit its name in the table of limits
+  /// @param size the limit, with its unit
+  /// @param remedy what the client can do
+  public static EtcdException exceeds(String what, String limit, String size, String remedy) {
+    return new OverloadedException(
+        SIZE_LIMIT,
+        "etcdserver: %s exceeds the member's limit \"%s\" of %s; %s, or raise --memory-limit"
+            .formatted(what, limit, size, remedy));
+  }
+
+  /// The error for a request with more than `max` fields.
+  public static EtcdException tooManyFields(long max) {
+    return exceeds("the request", "request_fields", max + " fields", "split it");
   }
 }

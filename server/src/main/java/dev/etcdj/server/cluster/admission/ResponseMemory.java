@@ -165,9 +165,15 @@ public final class ResponseMemory {
 
     /// The response is with the transport, and the client's time to read it begins.
     public void sending() {
+      sending(0);
+    }
+
+    /// As [#sending()], for a response of `responseBytes` that passes through the reservation in
+    /// pieces.
+    public void sending(long responseBytes) {
       synchronized (ResponseMemory.this) {
         if (bytes > 0) {
-          long allowed = READ_TIME_NANOS + bytes * READ_NANOS_PER_BYTE;
+          long allowed = READ_TIME_NANOS + Math.max(bytes, responseBytes) * READ_NANOS_PER_BYTE;
           readDeadlines.put(this, nanoClock.getAsLong() + allowed);
         }
       }

@@ -26,6 +26,24 @@ public final class ByteCount {
     return false;
   }
 
+  /// Counts `bytes` only if they fit into the limit.
+  public boolean takeIfRoom(long bytes) {
+    if (held.addAndGet(bytes) <= limit) {
+      return true;
+    }
+    held.addAndGet(-bytes);
+    return false;
+  }
+
+  /// Counts bytes that are in use already, whether or not there is room for them.
+  public void add(long bytes) {
+    held.addAndGet(bytes);
+  }
+
+  public boolean isFull() {
+    return held.get() >= limit;
+  }
+
   public void giveBack(long bytes) {
     held.addAndGet(-bytes);
   }

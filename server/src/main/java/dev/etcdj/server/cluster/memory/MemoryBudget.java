@@ -56,19 +56,39 @@ public final class MemoryBudget {
     return Math.clamp(bytes(MemoryShare.CALLS) / CALL_BYTES, 1, Integer.MAX_VALUE);
   }
 
+  /// The number of connections that clients may have, however many file descriptors there are.
+  public int clientConnections() {
+    return Math.clamp(heapBytes >> 15, 1 << 10, Integer.MAX_VALUE);
+  }
+
   /// The number of proposals that may be pending, a power of two. Their calls hold their memory.
   public int pendingProposals() {
     return (int) Long.highestOneBit(Math.clamp(heapBytes >> 14, 1 << 12, 1 << 16));
   }
 
-  /// The largest response of a read. One that exceeds its share is sent alone.
+  /// The largest response of a read on a transport that cannot send it in pieces. One that exceeds
+  /// its share is sent alone.
   public long maxResponseBytes() {
     return MemoryShare.LARGE_READS.uncappedBytes(heapBytes, directBytes);
   }
 
   /// The most key-values that one write may return. They are in the heap all at once.
   public long maxWriteResultBytes() {
-    return heapBytes / 3;
+    return heapBytes / 5;
+  }
+
+  /// The limits on single requests. What those need is short-lived, and comes from the heap that
+  /// the shares are not using at the moment.
+  public SizeLimits sizeLimits() {
+    // Below these floors ordinary requests would be refused.
+    long heap = Math.max(heapBytes, 32 << 20);
+    return new SizeLimits(heap >> 10, heap / 32, heap / 5, bytes(MemoryShare.INDEX), heap / 20);
+  }
+
+  /// A revision whose events take more is sent to watchers in fragments. gRPC's clients accept
+  /// 4 MiB by default, so a smaller revision is always sent whole.
+  public long largeRevisionBytes() {
+    return Math.max(4 << 20, bytes(MemoryShare.WATCH_EVENTS) / 2);
   }
 
   /// A store up to this size is taken to be in the page cache. A memory limit leaves the cache

@@ -42,7 +42,11 @@ public record Limits(
             APPEND_BYTES,
             512,
             Math.max(logBytes / 2, 2L * APPEND_BYTES)),
-        new Watch(budget.bytes(MemoryShare.WATCH_EVENTS), RING_REVISIONS),
+        new Watch(
+            budget.bytes(MemoryShare.WATCH_EVENTS),
+            RING_REVISIONS,
+            budget.largeRevisionBytes(),
+            budget.bytes(MemoryShare.WATCHERS)),
         new Index(budget.bytes(MemoryShare.INDEX), budget.maxIndexBytes()),
         new Admission.Limits(
             budget.openCalls(),
@@ -51,7 +55,9 @@ public record Limits(
             SMALL_RESPONSE_BYTES,
             budget.bytes(MemoryShare.RESPONSES),
             budget.bytes(MemoryShare.LARGE_READS),
-            UNAPPLIED_ENTRIES));
+            UNAPPLIED_ENTRIES,
+            budget.bytes(MemoryShare.STREAM_MESSAGES),
+            budget.sizeLimits()));
   }
 
   /// What waits for an agent.
@@ -87,7 +93,15 @@ public record Limits(
   ///
   /// @param ringBytes bytes of encoded events
   /// @param ringRevisions revisions they belong to
-  public record Watch(long ringBytes, int ringRevisions) {}
+  /// @param largeRevisionBytes a larger revision is not among them, and is sent in fragments
+  /// @param watcherBytes the watchers themselves
+  public record Watch(
+      long ringBytes, int ringRevisions, long largeRevisionBytes, long watcherBytes) {
+    /// For revisions of any size, and any number of watchers.
+    public Watch(long ringBytes, int ringRevisions) {
+      this(ringBytes, ringRevisions, Long.MAX_VALUE, Long.MAX_VALUE);
+    }
+  }
 
   /// Of keys and their changes in memory.
   ///

@@ -2,6 +2,7 @@ package dev.etcdj.server.statemachine.state;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.etcdj.mvcc.KvStore;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -21,7 +22,7 @@ final class AttachedKeys {
   /// Each entry is the lease ID and the key.
   private final PackedSet byLease = new PackedSet();
 
-  /// The sum of [LeaseStore#heapBytesOfKey] for each lease that has keys.
+  /// For each lease that has keys, the heap that apply needs to delete them.
   private final Map<Long, Long> bytesByLease = new HashMap<>();
 
   private long bytes;
@@ -31,14 +32,15 @@ final class AttachedKeys {
     return bytes;
   }
 
-  /// The heap that the keys of `lease` take.
-  long bytesOf(long lease) {
+  /// The heap that apply needs to delete the keys of `lease`.
+  long deletionBytesOf(long lease) {
     return bytesByLease.getOrDefault(lease, 0L);
   }
 
-  private void count(long lease, long more) {
-    bytes += more;
-    bytesByLease.merge(lease, more, Long::sum);
+  /// @param sign 1 for a key that comes, -1 for one that goes
+  private void count(long lease, ByteString key, int sign) {
+    bytes += sign * LeaseStore.heapBytesOfKey(key.size());
+    bytesByLease.merge(lease, sign * KvStore.deletionHeapBytes(1, key.size()), Long::sum);
     bytesByLease.remove(lease, 0L);
   }
 
@@ -51,12 +53,12 @@ final class AttachedKeys {
     if (before != 0) {
       byKey.remove(keyEntry(key, before));
       byLease.remove(leaseEntry(before, key));
-      count(before, -LeaseStore.heapBytesOfKey(key.size()));
+      count(before, key, -1);
     }
     if (lease != 0) {
       byKey.add(keyEntry(key, lease));
       byLease.add(leaseEntry(lease, key));
-      count(lease, LeaseStore.heapBytesOfKey(key.size()));
+      count(lease, key, 1);
     }
   }
 
@@ -77,8 +79,9 @@ final class AttachedKeys {
     // Removing the last entry of a block moves no bytes.
     for (ByteString key : keys.reversed()) {
       byKey.remove(keyEntry(key, lease));
+      bytes -= LeaseStore.heapBytesOfKey(key.size());
     }
-    count(lease, -bytesOf(lease));
+    bytesByLease.remove(lease);
     return keys;
   }
 

@@ -33,8 +33,16 @@ public final class Executor {
   private long stampedTerm;
   private final EffectSums effects = new EffectSums();
 
+  /// The size of the entry that is executed next.
+  private long entryBytes;
+
   public Executor(ReplicatedState state) {
     this.state = state;
+  }
+
+  /// Tells the size of the entry that is executed next; see [WriteBatch#setEntryBytes].
+  public void nextEntryBytes(long bytes) {
+    entryBytes = bytes;
   }
 
   /// @param who asks, as the header of the entry says
@@ -292,6 +300,8 @@ public final class Executor {
   /// Adds the entry's place to the batch that holds its effects.
   private void stamp(WriteBatch batch, long index, long term) {
     effects.add(index, batch);
+    batch.setEntryBytes(entryBytes);
+    entryBytes = 0;
     if (term == stampedTerm) {
       Meta.putConsistentIndex(batch, index);
     } else {

@@ -231,9 +231,9 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     return heapBytes;
   }
 
-  /// The heap that the keys of one lease take. Any thread.
-  public synchronized long heapBytesOfKeys(long id) {
-    return attached.bytesOf(id);
+  /// The heap that apply needs to delete the keys of one lease. Any thread.
+  public synchronized long deletionHeapBytes(long id) {
+    return attached.deletionBytesOf(id);
   }
 
   /// Leases there are, for metrics.

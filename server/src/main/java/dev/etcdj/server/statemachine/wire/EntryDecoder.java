@@ -1,6 +1,8 @@
 package dev.etcdj.server.statemachine.wire;
 
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import dev.etcdj.proto.check.InvariantViolation;
@@ -17,6 +19,10 @@ public final class EntryDecoder {
   private static final int MAX_DEPTH = 1_000;
 
   private static final EntryHeader NO_HEADER = new EntryHeader(0, 0, AuthInfo.NONE);
+
+  /// Unknown fields take many times their length in the heap, and no command uses them.
+  private static final Parser<InternalRaftRequest> PARSER =
+      DiscardUnknownFieldsParser.wrap(InternalRaftRequest.parser());
 
   private EntryDecoder() {}
 
@@ -75,7 +81,7 @@ public final class EntryDecoder {
     if (V2Requests.isV2(data)) {
       return V2Requests.command(data);
     }
-    InternalRaftRequest request = InternalRaftRequest.parseFrom(input(data));
+    InternalRaftRequest request = PARSER.parseFrom(input(data));
     if (request.hasPut()) {
       return new Command.Put(Commands.put(request.getPut()));
     } else if (request.hasTxn()) {

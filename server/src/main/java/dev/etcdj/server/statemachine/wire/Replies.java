@@ -92,13 +92,12 @@ public final class Replies {
     }
   }
 
-  private static int totalsSize(boolean more, long count) {
+  static int totalsSize(boolean more, long count) {
     return (more ? CodedOutputStream.computeBoolSize(RangeResponse.MORE_FIELD_NUMBER, true) : 0)
         + int64Size(RangeResponse.COUNT_FIELD_NUMBER, count);
   }
 
-  private static void writeTotals(CodedOutputStream out, boolean more, long count)
-      throws IOException {
+  static void writeTotals(CodedOutputStream out, boolean more, long count) throws IOException {
     if (more) {
       out.writeBool(RangeResponse.MORE_FIELD_NUMBER, true);
     }
@@ -106,7 +105,7 @@ public final class Replies {
   }
 
   /// The send limit of every gRPC peer (LIM-3); checked by the caller, who can answer.
-  private static int capped(long size) {
+  static int capped(long size) {
     return (int) Math.min(size, Integer.MAX_VALUE);
   }
 
@@ -170,7 +169,7 @@ public final class Replies {
       this(header, txn.succeeded(), txn.ranges().stream().map(Txn::inPlace).toList());
     }
 
-    private Txn(byte[] header, boolean succeeded, List<Wrapped> responses) {
+    Txn(byte[] header, boolean succeeded, List<Wrapped> responses) {
       this(header, succeeded, responses, size(header, succeeded, responses));
     }
 

@@ -115,10 +115,12 @@ final class AnswerWriter implements Runnable {
   }
 
   /// Sends the next bytes of a unary response. [#write] sends the rest.
-  void writePart(Http2Stream stream, ByteBuf part) {
+  ///
+  /// @return done when they have reached the socket
+  ChannelFuture writePart(Http2Stream stream, ByteBuf part) {
     writeHeadersOnce(stream);
-    var _ = writeData(stream, part);
     flushSoon();
+    return writeData(stream, part);
   }
 
   private void writeHeadersOnce(Http2Stream stream) {

@@ -1,11 +1,14 @@
 package dev.etcdj.server.transport.direct;
 
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.transport.call.SendWindow;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelFuture;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +17,13 @@ import org.jspecify.annotations.Nullable;
 /// response, the event loop sends the first buffers meanwhile.
 ///
 /// One thread at a time may answer; all else is the event loop's.
-final class DirectUnaryCall<Q, R> extends DirectCall<Q, R> {
+final class DirectUnaryCall<Q, R> extends DirectCall<Q, R> implements SendWindow.Paced {
+  /// Buffers of a paced response that may wait for the client.
+  private static final int WINDOW_PIECES = 2;
+
+  /// Null unless the response is paced. Set by whoever answers, read by the event loop.
+  private volatile @Nullable SendWindow window;
+
   /// Of whoever answers, until the call is handed to `answers`.
   private @Nullable AnswerBody body;
 
@@ -55,21 +64,44 @@ final class DirectUnaryCall<Q, R> extends DirectCall<Q, R> {
     }
   }
 
-  /// Never waits for the client, because the caller may hold a read transaction. The caller's
-  /// reservation for the whole response bounds the buffers that queue up.
+  @Override
+  public void pace() {
+    window = new SendWindow(WINDOW_PIECES);
+  }
+
+  /// Waits for the client only if the response is paced. Otherwise the caller may hold a read
+  /// transaction, and its reservation for the whole response bounds the buffers that queue up.
   private void sendPart(ByteBuf part) {
+    SendWindow pace = window;
     try {
-      answers.loop().execute(() -> writePart(part));
+      if (pace != null) {
+        pace.acquire();
+      }
+      answers.loop().execute(() -> writePart(part, pace));
     } catch (RejectedExecutionException portClosed) {
+      drop(part, pace);
+    } catch (EtcdException clientGone) {
       part.release();
+      throw clientGone;
     }
   }
 
-  private void writePart(ByteBuf part) {
-    if (isWritable()) {
-      answers.writePart(stream, part);
-    } else {
-      part.release();
+  private void writePart(ByteBuf part, @Nullable SendWindow pace) {
+    if (!isWritable()) {
+      drop(part, pace);
+      return;
+    }
+    ChannelFuture written = answers.writePart(stream, part);
+    if (pace != null) {
+      // After a failure the next part finds the stream closed.
+      written.addListener(_ -> pace.release());
+    }
+  }
+
+  private static void drop(ByteBuf part, @Nullable SendWindow pace) {
+    part.release();
+    if (pace != null) {
+      pace.close();
     }
   }
 

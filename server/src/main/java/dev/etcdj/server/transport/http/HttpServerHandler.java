@@ -398,7 +398,12 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
       written.addListener(_ -> ctx.close());
     } else {
       state = State.READING;
-      requestRead();
+      if (ctx.channel().isWritable()) {
+        requestRead();
+      } else {
+        // Otherwise the answers to a client that sends requests and does not read would pile up.
+        written.addListener(_ -> requestRead());
+      }
     }
   }
 
@@ -501,6 +506,11 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
     public void end() {
       ChannelFuture written = ctx.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT);
       finish(written, !keepAlive || !bodyComplete);
+    }
+
+    @Override
+    public void abort() {
+      ctx.close();
     }
   }
 }

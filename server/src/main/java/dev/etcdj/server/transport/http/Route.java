@@ -35,6 +35,9 @@ public sealed interface Route {
     /// One piece, released by the caller on return.
     void content(HttpContent piece);
 
+    /// The transport holds `bytes` of a piece that is not whole yet, as of a WebSocket's frame.
+    default void buffered(int bytes) {}
+
     /// The connection went away before the answer, or in the middle of it.
     void aborted();
   }
@@ -48,6 +51,9 @@ public sealed interface Route {
 
     /// There is no more.
     void end();
+
+    /// Ends the connection, so that the client does not take the answer for whole.
+    void abort();
   }
 
   /// The connection a streamed request came in on, until it is answered.

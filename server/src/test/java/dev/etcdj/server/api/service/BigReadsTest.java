@@ -43,7 +43,7 @@ class BigReadsTest {
   private RecordingCall<RangeRequest> submit(int connection, BigReads.Read read) {
     RecordingCall<RangeRequest> call =
         new RecordingCall<>(connection, RangeRequest.getDefaultInstance(), sent);
-    reads.submit(call, read);
+    reads.submit(call, read, () -> new Sized(0));
     return call;
   }
 

@@ -23,6 +23,7 @@ import dev.etcdj.mvcc.txn.TxnOp;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.server.api.grpc.GrpcBytes;
 import dev.etcdj.server.cluster.admission.ResponseMemory;
+import dev.etcdj.server.statemachine.wire.PagedReplies;
 import dev.etcdj.server.statemachine.wire.Replies;
 import dev.etcdj.server.statemachine.wire.WireMessage;
 import java.nio.file.Path;
@@ -128,7 +129,7 @@ class RangeInPlaceTest {
     put(3, 1_000_000, random);
     for (int limit : new int[] {0, 1, 3, 50, 299}) {
       byte[] expected = copied(query(limit));
-      try (RangeView range = store.openRange(query(limit))) {
+      try (RangeView range = store.openRange(query(limit), Long.MAX_VALUE)) {
         assertArrayEquals(expected, GrpcBytes.drain(new Replies.RangeInPlace(HEADER, range)));
         assertArrayEquals(expected, GrpcBytes.read(new Replies.RangeInPlace(HEADER, range)));
       }
@@ -147,8 +148,9 @@ class RangeInPlaceTest {
             new TxnOp.Range(query(3).withRevision(100)),
             new TxnOp.Range(query(0).withKeysOnly(true)));
     Txn txn = new Txn(List.of(), ranges, List.of());
-    byte[] expected = GrpcBytes.drain(new Replies.Txn(HEADER, store.readOnlyTxn(txn)));
-    TxnView view = store.openTxn(txn);
+    byte[] expected =
+        GrpcBytes.drain(new Replies.Txn(HEADER, store.readOnlyTxn(txn, Long.MAX_VALUE)));
+    TxnView view = store.openTxn(txn, Long.MAX_VALUE);
     try (view) {
       assertArrayEquals(expected, GrpcBytes.drain(new Replies.Txn(HEADER, view)));
     }
@@ -179,7 +181,7 @@ class RangeInPlaceTest {
     sync();
     long revision = store.revision();
     byte[] expected = copied(query(0));
-    try (RangeView range = store.openRange(query(0))) {
+    try (RangeView range = store.openRange(query(0), Long.MAX_VALUE)) {
       store.close();
       for (int round = 0; round < 5; round++) {
         WriteBatch unit = backend.begin();
@@ -210,14 +212,15 @@ class RangeInPlaceTest {
       reads.submit(
           call,
           send -> {
-            try (RangeView range = store.openRange(query(0))) {
+            try (RangeView range = store.openRange(query(0), Long.MAX_VALUE)) {
               opened.set(range);
               if (cancelsWhileRead) {
                 call.end();
               }
               send.accept(new Replies.RangeInPlace(HEADER, range));
             }
-          });
+          },
+          () -> PagedReplies.range(HEADER, store.pageRange(query(0), Long.MAX_VALUE)));
       while (!tasks.isEmpty()) {
         tasks.remove().run();
       }

@@ -120,7 +120,7 @@ final class RecordingCall<Q extends MessageLite> implements UnaryCall<Q> {
   }
 
   @Override
-  public void replyHere(WireMessage message) {
+  public void replyHere(WireMessage message, boolean paced) {
     sent.add(message);
   }
 

@@ -1,0 +1,179 @@
+package dev.etcdj.server.api.service;
+
+import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.cluster.admission.Admission;
+import dev.etcdj.server.cluster.admission.ResponseMemory;
+import dev.etcdj.server.cluster.admission.Waiter;
+import org.jspecify.annotations.Nullable;
+
+/// The memory of one stream's messages, from before they are made until the transport has room
+/// again.
+///
+/// A message that finds room in [Admission#unreadMessages] is only counted. Any other waits in
+/// [Admission#streamMessages], where a client that does not read loses its connection when others
+/// need the memory.
+@OwnedBy("event-loop")
+final class UnreadMessages implements Waiter {
+  private final Admission admission;
+  private final StreamCall call;
+  private final Runnable room;
+
+  private ResponseMemory.@Nullable Reservation reservation;
+  private boolean waiting;
+  private long wantedBytes;
+
+  /// What this stream holds of [Admission#unreadMessages].
+  private long countedBytes;
+
+  /// What was reserved in either way, and that no message has used yet.
+  private long creditBytes;
+
+  /// Messages beyond the credit that are on their way to the transport.
+  private long uncountedBytes;
+
+  /// Whether a message that has used the credit may still be with the transport.
+  private boolean unread;
+
+  /// Whether [#reserve] has refused because of that message.
+  private boolean deferred;
+
+  /// @param room tells the handler that it may try again
+  UnreadMessages(Admission admission, StreamCall call, Runnable room) {
+    this.admission = admission;
+    this.call = call;
+    this.room = room;
+  }
+
+  /// See [StreamCall#reserve].
+  boolean reserve(long bytes) {
+    if (bytes <= Admission.UNCOUNTED_BYTES || bytes <= creditBytes) {
+      return true;
+    }
+    if (waiting) {
+      return false;
+    }
+    if (admission.unreadMessages().takeIfRoom(bytes)) {
+      countedBytes += bytes;
+      creditBytes += bytes;
+      return true;
+    }
+    if (unread) {
+      deferred = true;
+      return false;
+    }
+    release();
+    // Each stream takes its own turns: one that is stalled must not hold up its connection.
+    reservation = admission.streamMessages().newReservation(this, call::disconnect, this);
+    wantedBytes = bytes;
+    waiting = true;
+    if (reservation.reserve(bytes, 0)) {
+      waiting = false;
+      creditBytes = bytes;
+    }
+    return !waiting;
+  }
+
+  @Override
+  public void granted() {
+    call.loop().enqueue(this::useGrant);
+  }
+
+  private void useGrant() {
+    if (!waiting) {
+      return;
+    }
+    waiting = false;
+    creditBytes = wantedBytes;
+    if (call.isReady()) {
+      room.run();
+    } else {
+      releaseCredit();
+    }
+  }
+
+  @Override
+  public void failed(EtcdException why) {
+    call.failed(why);
+  }
+
+  /// A message is on its way to the transport.
+  void add(int bytes) {
+    long used = bytes <= Admission.UNCOUNTED_BYTES ? 0 : Math.min(bytes, creditBytes);
+    creditBytes -= used;
+    uncountedBytes += bytes - used;
+    unread |= used > 0;
+  }
+
+  /// The messages of [#add] are with the transport.
+  void written() {
+    long bytes = uncountedBytes;
+    uncountedBytes = 0;
+    if (bytes <= Admission.UNCOUNTED_BYTES && !unread && creditBytes == 0) {
+      return;
+    }
+    if (call.isReady()) {
+      drained();
+      return;
+    }
+    if (!unread) {
+      releaseCredit();
+    } else if (reservation != null) {
+      reservation.sending();
+    }
+    admission.unreadMessages().add(bytes);
+    countedBytes += bytes;
+  }
+
+  /// The transport has room again. Credit that is left stays, for the fragments that follow.
+  void drained() {
+    boolean wasUnread = unread;
+    unread = false;
+    if (creditBytes <= Admission.UNCOUNTED_BYTES && !waiting) {
+      release();
+    } else {
+      giveBack(Math.max(0, countedBytes - creditBytes));
+      if (wasUnread && reservation != null) {
+        reservation.sending();
+      }
+    }
+    if (deferred) {
+      deferred = false;
+      call.loop().enqueue(room);
+    }
+  }
+
+  /// See [StreamCall#releaseUnused].
+  void releaseCredit() {
+    if (creditBytes == 0) {
+      return;
+    }
+    if (!unread) {
+      giveBack(Math.min(countedBytes, creditBytes));
+      endReservation();
+    }
+    creditBytes = 0;
+  }
+
+  /// Gives everything back, and stops waiting.
+  void release() {
+    giveBack(countedBytes);
+    endReservation();
+    creditBytes = 0;
+    waiting = false;
+  }
+
+  private void giveBack(long bytes) {
+    if (bytes > 0) {
+      admission.unreadMessages().giveBack(bytes);
+      countedBytes -= bytes;
+    }
+  }
+
+  private void endReservation() {
+    if (reservation != null) {
+      reservation.release();
+      reservation = null;
+    }
+  }
+}
