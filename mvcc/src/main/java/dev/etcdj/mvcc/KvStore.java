@@ -197,17 +197,25 @@ public final class KvStore implements AutoCloseable {
   ///
   /// @throws dev.etcdj.proto.status.EtcdException FUTURE_REV, COMPACTED
   public RangeResult range(RangeQuery query) {
-    return timed(() -> read(txn -> RangeReader.read(txn, query)));
+    return range(query, Long.MAX_VALUE);
   }
 
-  /// The next keys of a range that is read in chunks: as [#range], but `count` is only the number
-  /// of keys returned. At an older revision a count visits every key near one that has changed
-  /// since, which for a chunk costs more than reading it. Any thread.
+  /// As [#range(RangeQuery)], within `maxHeapBytes` and one more key-value.
   ///
-  /// @param query in key order, without filters, not count-only
+  /// @throws ReadTooLargeException if the answer needs more
+  public RangeResult range(RangeQuery query, long maxHeapBytes) {
+    return timed(() -> read(txn -> RangeReader.read(txn, query, new ReadBudget(maxHeapBytes))));
+  }
+
+  /// The next keys of a range that is read in chunks: as [#range], but it also ends with the
+  /// key-value that exceeds `maxBytes`. Any thread.
+  ///
+  /// @param query in key order
+  /// @param counts if false, `count` is only the number of keys returned. At an older revision a
+  ///     count visits every key near one that has changed since, which costs more than a chunk
   /// @throws dev.etcdj.proto.status.EtcdException FUTURE_REV, COMPACTED
-  public RangeResult rangeChunk(RangeQuery query) {
-    return timed(() -> read(txn -> RangeReader.readChunk(txn, query)));
+  public RangeResult rangeChunk(RangeQuery query, long maxBytes, boolean counts) {
+    return timed(() -> read(txn -> RangeReader.readChunk(txn, query, maxBytes, counts)));
   }
 
   /// What [#range] will touch at most; costs O(log n) itself. Any thread.
@@ -215,12 +223,43 @@ public final class KvStore implements AutoCloseable {
     return RangeReader.cost(state, query);
   }
 
+  /// The heap that apply needs to delete `keys` keys whose lengths add up to `keyBytes`: their
+  /// tombstones, and the copy of their part of the index.
+  public static long deletionHeapBytes(long keys, long keyBytes) {
+    return 220 * keys + 2 * keyBytes;
+  }
+
+  /// The same for the keys that a range holds now. The count ends soon after `maxBytes`. Any
+  /// thread.
+  public long deletionHeapBytes(ByteString key, ByteString rangeEnd, long maxBytes) {
+    long[] bytes = {0};
+    state
+        .index()
+        .scan(
+            IndexRange.of(key, rangeEnd),
+            IndexView.NEWEST,
+            entry -> {
+              bytes[0] += deletionHeapBytes(1, entry.key().length);
+              return bytes[0] <= maxBytes;
+            });
+    return bytes[0];
+  }
+
   /// The same answer as [#range] gives, its values left where they are. For large ones; to be
   /// closed soon. Any thread.
   ///
   /// @throws dev.etcdj.proto.status.EtcdException FUTURE_REV, COMPACTED
-  public RangeView openRange(RangeQuery query) {
-    return timed(() -> openView(txn -> RangeReader.open(txn, query)));
+  /// @throws ReadTooLargeException if the list of the keys needs more than `maxHeapBytes`
+  public RangeView openRange(RangeQuery query, long maxHeapBytes) {
+    return timed(() -> openView(txn -> RangeReader.open(txn, query, new ReadBudget(maxHeapBytes))));
+  }
+
+  /// The same answer as [#range] gives, to be read in pages. Any thread.
+  ///
+  /// @throws dev.etcdj.proto.status.EtcdException FUTURE_REV, COMPACTED
+  /// @throws ReadTooLargeException if sorting needs more than `maxHeapBytes`
+  public PagedRange pageRange(RangeQuery query, long maxHeapBytes) {
+    return read(txn -> new PagedRange(this, txn, query, new ReadBudget(maxHeapBytes)));
   }
 
   /// @param reader makes what closes the transaction
@@ -260,12 +299,14 @@ public final class KvStore implements AutoCloseable {
   /// Runs a transaction that holds only ranges against one consistent state (KV-94). Any thread.
   ///
   /// @throws dev.etcdj.proto.status.EtcdException FUTURE_REV, COMPACTED
-  public OpResult.Nested readOnlyTxn(Txn request) {
+  /// @throws ReadTooLargeException if the answer needs more than `maxHeapBytes`
+  public OpResult.Nested readOnlyTxn(Txn request, long maxHeapBytes) {
     return read(
         txn -> {
+          ReadBudget budget = new ReadBudget(maxHeapBytes);
           TxnPlan plan = TxnPlan.of(txn, request);
           List<OpResult> responses =
-              ranges(txn, plan, query -> new OpResult.Range(RangeReader.read(txn, query)));
+              ranges(txn, plan, query -> new OpResult.Range(RangeReader.read(txn, query, budget)));
           return new OpResult.Nested(txn.revision(), plan.succeeded(), responses);
         });
   }
@@ -274,12 +315,27 @@ public final class KvStore implements AutoCloseable {
   /// closed soon. Any thread.
   ///
   /// @throws dev.etcdj.proto.status.EtcdException FUTURE_REV, COMPACTED
-  public TxnView openTxn(Txn request) {
+  /// @throws ReadTooLargeException as [#openRange] does
+  public TxnView openTxn(Txn request, long maxHeapBytes) {
     return openView(
         txn -> {
+          ReadBudget budget = new ReadBudget(maxHeapBytes);
           TxnPlan plan = TxnPlan.of(txn, request);
           return new TxnView(
-              txn, plan.succeeded(), ranges(txn, plan, query -> RangeReader.open(txn, query)));
+              txn,
+              plan.succeeded(),
+              ranges(txn, plan, query -> RangeReader.open(txn, query, budget)));
+        });
+  }
+
+  /// As [#pageRange], for a transaction that holds only ranges.
+  public PagedRange.Txn pageTxn(Txn request, long maxHeapBytes) {
+    return read(
+        txn -> {
+          ReadBudget budget = new ReadBudget(maxHeapBytes);
+          TxnPlan plan = TxnPlan.of(txn, request);
+          var ranges = ranges(txn, plan, query -> new PagedRange(this, txn, query, budget));
+          return new PagedRange.Txn(txn.revision(), plan.succeeded(), ranges);
         });
   }
 
@@ -468,7 +524,12 @@ public final class KvStore implements AutoCloseable {
   /// that needs all of it checks [#compactedRevision] afterwards. No backend view is held while the
   /// visitor runs. Any thread.
   public void history(long fromMain, long toMain, HistoryVisitor visitor) {
-    new HistoryReader(backend, visitor::visit).run(fromMain, Math.min(toMain, revision()));
+    new HistoryReader(backend, visitor::visit).run(fromMain, 0, Math.min(toMain, revision()));
+  }
+
+  /// As [#history], for the changes of one revision from `fromSub` on.
+  public void changesOf(long main, long fromSub, HistoryVisitor visitor) {
+    new HistoryReader(backend, visitor::visit).run(main, fromSub, Math.min(main, revision()));
   }
 
   /// Receives one change; returns whether to go on.
@@ -500,7 +561,7 @@ public final class KvStore implements AutoCloseable {
   private record Found(byte @Nullable [] value) {}
 
   /// Runs `query` on the newest state, again if a compaction took rows away under it.
-  private <T> T read(Function<ReadTxn, T> query) {
+  <T> T read(Function<SnapshotReadTxn, T> query) {
     while (true) {
       StoreState now = state;
       try (SnapshotReadTxn txn = new SnapshotReadTxn(now, backend)) {

@@ -236,7 +236,10 @@ final class MemberParts {
             versions,
             metrics,
             tracing == null ? List.of(metrics.grpc()) : List.of(metrics.grpc(), tracing),
-            new ConnectionLimit("client", shares.clients(), metrics.connections("client")),
+            new ConnectionLimit(
+                "client",
+                Math.min(shares.clients(), memory.clientConnections()),
+                metrics.connections("client")),
             peerLoops);
     clients.whenLost(lifecycle::fail);
     peerLoops.whenLost(lifecycle::fail);

@@ -24,6 +24,7 @@ public final class Pipeline {
   private final Preconditions preconditions;
   private final Admission admission;
   private final Access access;
+  private final WriteSizes writeSizes;
   private final OpenStreams streams = new OpenStreams();
 
   public Pipeline(
@@ -36,6 +37,7 @@ public final class Pipeline {
     this.preconditions =
         new Preconditions(context.membership(), context.raft(), context.proposer());
     this.admission = context.admission();
+    this.writeSizes = new WriteSizes(context);
     this.access = new Access(authenticator, context.stores());
     var _ =
         new LeaderMonitor(
@@ -110,9 +112,11 @@ public final class Pipeline {
     }
     admission.checkProposal(call.permit(), operation.revokesLease());
     AuthInfo who = access.authenticate(call, call);
-    if (who != null
-        && access.authorise(who, operation, request, call)
-        && (!operation.mayCauseEvents() || admission.awaitWatchers(call.permit(), call))
+    if (who == null || !access.authorise(who, operation, request, call)) {
+      return;
+    }
+    writeSizes.check(request);
+    if ((!operation.mayCauseEvents() || admission.awaitWatchers(call.permit(), call))
         && call.reserveResponse()) {
       operation.propose(context.proposer(), call, who);
     }

@@ -276,7 +276,9 @@ public final class Replica implements AutoCloseable {
         limits.watch().ringRevisions(),
         config.limits().maxRequestBytes() + (512 << 10),
         config.timing().watchProgressNotifyNanos(),
-        1_000);
+        1_000,
+        limits.watch().largeRevisionBytes(),
+        limits.watch().watcherBytes());
   }
 
   private KvStore openKv(LeaseStore leases) {

@@ -177,6 +177,7 @@ public final class Applier {
     }
     long cost = Executor.cost(command);
     boolean fits = space.fitsQuota(cost);
+    executor.nextEntryBytes(data.length);
     ApplyResult result = executor.execute(command, header.who(), entry.index(), entry.term());
     published(entry.index(), entry.term());
     boolean success = fits && !(result instanceof ApplyResult.Refused);
