@@ -112,6 +112,10 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations: {summary: "The newest state in the backup of {{ $labels.job }} is {{ $value }} s old."}
+      - alert: etcdjBackupDamaged
+        expr: increase(etcdj_backup_breaks_total{job=~".*etcd.*"}[1h]) > 0
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} found objects of the backup missing or damaged."}
       - alert: etcdjBackupRefused
         expr: etcdj_backup_refused{job=~".*etcd.*"} == 1
         for: 1m

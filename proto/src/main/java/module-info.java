@@ -11,6 +11,7 @@ module dev.etcdj.proto {
 
   exports dev.etcdj.proto.authpb;
   exports dev.etcdj.proto.check;
+  exports dev.etcdj.proto.etcdjpb;
   exports dev.etcdj.proto.etcdserverpb;
   exports dev.etcdj.proto.leasepb;
   exports dev.etcdj.proto.membershippb;

@@ -2,6 +2,7 @@ package dev.etcdj.etcdctl;
 
 import dev.etcdj.etcdctl.command.AlarmCommands;
 import dev.etcdj.etcdctl.command.AuthenticationCommands;
+import dev.etcdj.etcdctl.command.BackupCommands;
 import dev.etcdj.etcdctl.command.CheckCommands;
 import dev.etcdj.etcdctl.command.CompactionCommand;
 import dev.etcdj.etcdctl.command.CtlCommand;
@@ -59,6 +60,9 @@ final class CommandTree {
     ALL.put("auth disable", AuthenticationCommands::disable);
     ALL.put("auth enable", AuthenticationCommands::enable);
     ALL.put("auth status", AuthenticationCommands::status);
+    ALL.put("backup claim", BackupCommands::claim);
+    ALL.put("backup snapshot", BackupCommands::snapshot);
+    ALL.put("backup status", BackupCommands::status);
     ALL.put("compaction", CompactionCommand::new);
     ALL.put("check datascale", CheckCommands::datascale);
     ALL.put("check perf", CheckCommands::perf);
@@ -112,17 +116,18 @@ final class CommandTree {
 
   /// A group of commands, such as `lease`, with what its help says.
   private static final Map<String, String> GROUPS =
-      Map.of(
-          "alarm", "Alarm related commands",
-          "auth", "Enable or disable authentication",
-          "check", "commands for checking properties of the etcd cluster",
-          "downgrade", "Downgrade related commands",
-          "endpoint", "Endpoint related commands",
-          "lease", "Lease related commands",
-          "member", "Membership related commands",
-          "role", "Role related commands",
-          "snapshot", "Manages etcd node snapshots",
-          "user", "User related commands");
+      Map.ofEntries(
+          Map.entry("alarm", "Alarm related commands"),
+          Map.entry("auth", "Enable or disable authentication"),
+          Map.entry("backup", "Continuous backup related commands"),
+          Map.entry("check", "commands for checking properties of the etcd cluster"),
+          Map.entry("downgrade", "Downgrade related commands"),
+          Map.entry("endpoint", "Endpoint related commands"),
+          Map.entry("lease", "Lease related commands"),
+          Map.entry("member", "Membership related commands"),
+          Map.entry("role", "Role related commands"),
+          Map.entry("snapshot", "Manages etcd node snapshots"),
+          Map.entry("user", "User related commands"));
 
   private CommandTree() {}
 

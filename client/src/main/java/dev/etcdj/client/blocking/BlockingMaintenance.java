@@ -2,6 +2,7 @@ package dev.etcdj.client.blocking;
 
 import dev.etcdj.client.maintenance.Alarm;
 import dev.etcdj.client.maintenance.AlarmResponse;
+import dev.etcdj.client.maintenance.BackupStatusResponse;
 import dev.etcdj.client.maintenance.DowngradeResponse;
 import dev.etcdj.client.maintenance.HashKvResponse;
 import dev.etcdj.client.maintenance.Maintenance;
@@ -38,6 +39,21 @@ public final class BlockingMaintenance {
   /// Waits for [Maintenance#hashKv(String, long)].
   public HashKvResponse hashKv(String endpoint, long revision) throws InterruptedException {
     return Futures.await(maintenance.hashKv(endpoint, revision));
+  }
+
+  /// Waits for [Maintenance#backupStatus(String)].
+  public BackupStatusResponse backupStatus(String endpoint) throws InterruptedException {
+    return Futures.await(maintenance.backupStatus(endpoint));
+  }
+
+  /// Waits for [Maintenance#backupSnapshot(String)].
+  public BackupStatusResponse backupSnapshot(String endpoint) throws InterruptedException {
+    return Futures.await(maintenance.backupSnapshot(endpoint));
+  }
+
+  /// Waits for [Maintenance#claimBackup(String)].
+  public BackupStatusResponse claimBackup(String endpoint) throws InterruptedException {
+    return Futures.await(maintenance.claimBackup(endpoint));
   }
 
   /// Waits for [Maintenance#defragment(String)].

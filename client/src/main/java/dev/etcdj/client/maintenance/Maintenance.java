@@ -5,6 +5,9 @@ import dev.etcdj.client.transport.Calls;
 import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.client.transport.Retry;
 import dev.etcdj.client.transport.Transport;
+import dev.etcdj.proto.etcdjpb.BackupGrpc;
+import dev.etcdj.proto.etcdjpb.BackupRequest;
+import dev.etcdj.proto.etcdjpb.BackupResponse;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.proto.etcdserverpb.DefragmentRequest;
@@ -14,6 +17,7 @@ import dev.etcdj.proto.etcdserverpb.HashKVRequest;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.MoveLeaderRequest;
 import dev.etcdj.proto.etcdserverpb.StatusRequest;
+import io.grpc.MethodDescriptor;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -100,6 +104,34 @@ public final class Maintenance {
   /// Streams a backup of one member's store. The call has no timeout.
   public SnapshotReader snapshot() {
     return new SnapshotReader(calls);
+  }
+
+  /// Returns what the member at `endpoint` knows of its continuous backup. It fails with
+  /// `UNIMPLEMENTED` on etcd, and with `FAILED_PRECONDITION` on a member without `--backup-url`.
+  public CompletableFuture<BackupStatusResponse> backupStatus(String endpoint) {
+    return backup(endpoint, BackupGrpc.getStatusMethod(), Retry.READ);
+  }
+
+  /// Has the member at `endpoint` upload a snapshot to its continuous backup. The result comes when
+  /// the snapshot is complete, so the call needs a long timeout.
+  public CompletableFuture<BackupStatusResponse> backupSnapshot(String endpoint) {
+    return backup(endpoint, BackupGrpc.getSnapshotMethod(), Retry.WRITE);
+  }
+
+  /// Lets the cluster of the member at `endpoint` continue another cluster's backup with a new
+  /// timeline. It fails while the other cluster uploads. The result comes when this cluster can be
+  /// restored, so the call needs a long timeout.
+  public CompletableFuture<BackupStatusResponse> claimBackup(String endpoint) {
+    return backup(endpoint, BackupGrpc.getClaimMethod(), Retry.WRITE);
+  }
+
+  private CompletableFuture<BackupStatusResponse> backup(
+      String endpoint, MethodDescriptor<BackupRequest, BackupResponse> method, Retry retry) {
+    return ask(
+        endpoint,
+        member ->
+            member.unary(
+                method, BackupRequest.getDefaultInstance(), retry, BackupStatusResponse::of));
   }
 
   /// Lists the cluster's active alarms.

@@ -1,5 +1,6 @@
 package dev.etcdj.etcdctl.output;
 
+import dev.etcdj.client.maintenance.BackupStatusResponse;
 import dev.etcdj.client.maintenance.HashKvResponse;
 import dev.etcdj.client.maintenance.StatusResponse;
 import java.time.Duration;
@@ -11,6 +12,9 @@ public sealed interface EndpointAnswer {
 
   /// To `endpoint hashkv`.
   record HashKv(String endpoint, HashKvResponse response) implements EndpointAnswer {}
+
+  /// To a `backup` command.
+  record Backup(String endpoint, BackupStatusResponse response) implements EndpointAnswer {}
 
   /// To `endpoint health`.
   ///

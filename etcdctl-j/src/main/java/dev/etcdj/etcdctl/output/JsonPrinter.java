@@ -395,6 +395,11 @@ final class JsonPrinter extends Printer {
   }
 
   @Override
+  public void backups(List<EndpointAnswer.Backup> answers) {
+    print(BackupText.json(answers));
+  }
+
+  @Override
   public void activity(ClusterActivity activity) {
     print(ActivityJson.of(activity));
   }

@@ -142,6 +142,11 @@ public abstract class Printer {
     throw unsupported();
   }
 
+  /// Answers to a `backup` command.
+  public void backups(List<EndpointAnswer.Backup> answers) {
+    throw unsupported();
+  }
+
   /// One view of `top`.
   public void activity(ClusterActivity activity) {
     throw unsupported();

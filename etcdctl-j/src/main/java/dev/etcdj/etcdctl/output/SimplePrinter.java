@@ -296,6 +296,11 @@ final class SimplePrinter extends Printer {
   }
 
   @Override
+  public void backups(List<EndpointAnswer.Backup> answers) {
+    answers.forEach(answer -> console.line(BackupText.line(answer)));
+  }
+
+  @Override
   public void activity(ClusterActivity activity) {
     ActivityText.lines(activity, Integer.MAX_VALUE).forEach(console::line);
     console.line("");

@@ -43,6 +43,11 @@ final class TablePrinter extends Printer {
   }
 
   @Override
+  public void backups(List<EndpointAnswer.Backup> answers) {
+    print(BackupText.rows(answers));
+  }
+
+  @Override
   public void activity(ClusterActivity activity) {
     ActivityText.tables(activity).forEach(this::print);
   }

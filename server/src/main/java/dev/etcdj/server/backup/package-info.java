@@ -7,8 +7,8 @@
 /// | `upload`  | what a member uploads and when, and whether the backup is healthy          |
 /// | this one  | [ContinuousBackup] connects the uploader to a member and gives it a thread |
 ///
-/// Each package uses only those above it in the table. A member passes in its parts and its clocks;
-/// auto-join and `etcdutl-j` use `archive` alone.
+/// [BackupControl] serves `etcdctl-j backup`. Each package uses only those above it in the table. A
+/// member passes in its parts and its clocks; auto-join and `etcdutl-j` use `archive` alone.
 @NullMarked
 package dev.etcdj.server.backup;
 

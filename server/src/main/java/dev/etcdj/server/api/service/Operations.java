@@ -12,8 +12,10 @@ import org.jspecify.annotations.Nullable;
 public final class Operations {
   private final Map<String, Operation<?>> served = new LinkedHashMap<>();
   private final ClusterOperations.MemberPromote memberPromote;
+  private final BackupOperations backup;
 
   private Operations(ServiceContext context) {
+    this.backup = new BackupOperations(context);
     this.memberPromote = new ClusterOperations.MemberPromote(context);
   }
 
@@ -55,6 +57,7 @@ public final class Operations {
         .row(new PasswordOperations.UserAdd(context, credentials.passwords()))
         .row(new PasswordOperations.UserChangePassword(context, credentials.passwords()))
         .rows(AuthOperations.all(context))
+        .rows(all.backup.all())
         .row(new LockOperations.Lock(api))
         .row(new LockOperations.Unlock(api))
         .row(new ElectionOperations.Campaign(api))
@@ -79,6 +82,11 @@ public final class Operations {
   /// What other members forward to the leader.
   public UnaryOperation<MemberPromoteRequest> memberPromote() {
     return memberPromote;
+  }
+
+  /// What a member connects its continuous backup to.
+  public BackupOperations backup() {
+    return backup;
   }
 
   /// The operation of an RPC such as `etcdserverpb.KV/Put`, or null.

@@ -7,7 +7,9 @@ import dev.etcdj.server.durable.DataDir;
 import java.io.IOException;
 import java.net.URI;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /// What a data directory remembers of the backups that it has used, so that the cluster can return
@@ -30,11 +32,11 @@ public final class ClaimFiles {
 
   /// Returns the claims, newest first.
   public List<TimelineClaim> read() throws IOException {
-    return Stream.concat(
-            Stream.of(TimelineClaim.read(dir)), history().stream().map(TimelineClaim::parse))
+    Map<Long, TimelineClaim> byTimeline = new LinkedHashMap<>();
+    Stream.concat(Stream.of(TimelineClaim.read(dir)), history().stream().map(TimelineClaim::parse))
         .filter(claim -> claim.kind() != TimelineClaim.Kind.NONE)
-        .distinct()
-        .toList();
+        .forEach(claim -> byTimeline.putIfAbsent(claim.timelineId(), claim));
+    return List.copyOf(byTimeline.values());
   }
 
   /// Whether this data directory has had a claim at the URL.

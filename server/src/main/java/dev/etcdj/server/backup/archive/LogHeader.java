@@ -51,7 +51,10 @@ public record LogHeader(
   /// @param sequence of the first of these objects; 0 if jumps were not recorded
   /// @param firstIndex that of this object
   /// @param startMillis the earliest time in this object
-  public record ClockRun(long sequence, long firstIndex, long startMillis) {}
+  public record ClockRun(long sequence, long firstIndex, long startMillis) {
+    /// A smaller difference between two clocks is not a jump.
+    public static final long TOLERANCE_MILLIS = 2_000;
+  }
 
   /// A header with only the components of format 1.
   public LogHeader(
@@ -88,9 +91,9 @@ public record LogHeader(
     return firstIndex <= end.index();
   }
 
-  /// Whether the log begins again with this object, after a gap or in a new timeline.
-  public boolean isRestart() {
-    return runStart == firstIndex && !hasEntries();
+  /// Whether the writer has asked for a new snapshot behind this object.
+  public boolean needsSnapshot() {
+    return minSnapshot == sequence;
   }
 
   /// @param entriesTag binds the object's entries to this header

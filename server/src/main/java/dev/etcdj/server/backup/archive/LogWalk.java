@@ -76,7 +76,8 @@ final class LogWalk implements AutoCloseable {
 
   /// Whether the writer knew that `next` does not join on, so that a snapshot follows it.
   private boolean isPlannedGap(LogHeader next) {
-    return next.isRestart()
+    return next.runStart() == next.firstIndex()
+        && !next.hasEntries()
         && (next.timelineId() == timelineId
             || timelineId == 0
             || next.end().timeline() > end.timeline());

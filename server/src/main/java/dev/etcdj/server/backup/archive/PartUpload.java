@@ -12,6 +12,9 @@ import java.util.zip.CRC32C;
 public final class PartUpload extends OutputStream {
   private static final int PARALLEL_PARTS = 3;
 
+  /// One failure among thousands of parts must not undo them all.
+  private static final int ATTEMPTS = 2;
+
   private final Backup backup;
   private final long sequence;
   private final Transfers<String> transfers;
@@ -59,12 +62,25 @@ public final class PartUpload extends OutputStream {
     String name = Backup.partName(sequence, parts++);
     transfers.start(
         () -> {
-          backup.createOnce(name, object);
+          create(name, object);
           created.add(name);
           return name;
         });
     bytes += filled;
     filled = 0;
+  }
+
+  private void create(String name, byte[] object) throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        backup.createOnce(name, object);
+        return;
+      } catch (IOException e) {
+        if (attempt == ATTEMPTS || Thread.currentThread().isInterrupted()) {
+          throw e;
+        }
+      }
+    }
   }
 
   /// Returns when all parts are durable.
@@ -80,7 +96,7 @@ public final class PartUpload extends OutputStream {
   }
 
   /// Deletes the parts that it has created, unless [#finish] has returned. Retention removes those
-  // that remain.
+  /// that remain.
   @Override
   public void close() throws IOException {
     transfers.close();

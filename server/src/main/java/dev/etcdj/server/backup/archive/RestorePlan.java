@@ -131,12 +131,23 @@ public final class RestorePlan {
     BackupPoint reached = snapshot.point();
     try (LogWalk walk = new LogWalk(backup, snapshot)) {
       while (cut == null ? !isReached(reached) : !cut.isReached(walk.header(), walk.end())) {
+        BackupPoint before = walk.end();
         List<BackupEntry> entries = walk.next();
         if (entries == null) {
           if (walk.obstacle() != null) {
             damage.add(walk.obstacle());
           }
           throw unreachable("the last point that can be reached is " + walk.end());
+        }
+        long nextMillis =
+            entries.isEmpty() ? walk.end().timeMillis() : entries.getFirst().timeMillis();
+        if (cut != null
+            && cut.isWithinRun(walk.header())
+            && cut.hasJumpedOver(before.timeMillis(), nextMillis)) {
+          throw unreachable(
+              "the clock has jumped over that time after "
+                  + before
+                  + "; choose the state with --revision");
         }
         for (int at = 0; at < entries.size(); at++) {
           BackupEntry entry = entries.get(at);

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// and a time that lies in two runs or in none is refused.
 ///
 /// @param last the last object of the run that has `millis`
-/// @param isNewest whether that run is the backup's newest
-record TimeCut(long millis, LogHeader last, boolean isNewest) {
+/// @param runs the last object of each run, newest first
+record TimeCut(long millis, LogHeader last, List<LogHeader> runs) {
   static TimeCut find(Backup backup, RestoreTarget target) throws IOException {
     List<LogHeader> runs = lastOfEachRun(backup);
     long millis = target.value();
@@ -24,7 +24,7 @@ record TimeCut(long millis, LogHeader last, boolean isNewest) {
             .filter(run -> millis <= run.end().timeMillis())
             .toList();
     if (fitting.size() == 1) {
-      return new TimeCut(millis, fitting.getFirst(), fitting.getFirst().equals(runs.getFirst()));
+      return new TimeCut(millis, fitting.getFirst(), runs);
     }
     String why;
     if (runs.isEmpty()) {
@@ -84,7 +84,8 @@ record TimeCut(long millis, LogHeader last, boolean isNewest) {
       return false;
     }
     if (run().sequence() == 0) {
-      return point.timeMillis() <= millis && (isNewest || snapshot.sequence() < last.sequence());
+      return point.timeMillis() <= millis
+          && (last.equals(runs.getFirst()) || snapshot.sequence() < last.sequence());
     }
     return point.timeline() == last.end().timeline()
         && (point.index() < run().firstIndex()
@@ -99,6 +100,32 @@ record TimeCut(long millis, LogHeader last, boolean isNewest) {
     return header == null
         ? end.timeMillis() == millis
         : header.sequence() >= run().sequence() && header.end().timeMillis() >= millis;
+  }
+
+  /// Whether the object of `header` and the one before it are both of the run.
+  boolean isWithinRun(@Nullable LogHeader header) {
+    return header != null && header.sequence() > run().sequence();
+  }
+
+  /// Whether the clock has jumped over the wanted time between two objects of the run. Across a
+  /// restart such a jump looks like downtime, until another run begins or ends within it.
+  ///
+  /// @param fromMillis the last time in the first object
+  /// @param toMillis the first time in the second
+  boolean hasJumpedOver(long fromMillis, long toMillis) {
+    return fromMillis < millis
+        && millis < toMillis
+        && runs.stream()
+            .filter(other -> !other.equals(last))
+            .mapToLong(
+                other ->
+                    other.sequence() > last.sequence()
+                        ? other.times().run().startMillis()
+                        : other.end().timeMillis())
+            .anyMatch(
+                edge ->
+                    fromMillis + ClockRun.TOLERANCE_MILLIS < edge
+                        && edge < toMillis - ClockRun.TOLERANCE_MILLIS);
   }
 
   boolean stopsBefore(BackupEntry next) {

@@ -2,6 +2,7 @@ package dev.etcdj.server.backup.upload;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.raft.log.Entry;
+import dev.etcdj.server.backup.archive.LogHeader.ClockRun;
 import dev.etcdj.server.cluster.raftnode.RaftView;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
@@ -12,9 +13,6 @@ import org.jspecify.annotations.Nullable;
 /// Gives entries their wall-clock times, and tells when such a time cannot be trusted: the clock
 /// has jumped, or the member applies the entry long after the cluster committed it. Thread-safe.
 final class BackupClock {
-  /// A smaller difference between two clocks is not a jump.
-  static final long TOLERANCE_MILLIS = 2_000;
-
   /// With a longer pause between two ticks, the member may have missed entries.
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -53,7 +51,7 @@ final class BackupClock {
     long millis = wallClock.millis();
     long nanos = nanoClock.getAsLong();
     long expected = last.millis + TimeUnit.NANOSECONDS.toMillis(nanos - last.nanos);
-    boolean hasJumped = Math.abs(millis - expected) > TOLERANCE_MILLIS;
+    boolean hasJumped = Math.abs(millis - expected) > ClockRun.TOLERANCE_MILLIS;
     last = new Reading(millis, nanos, last.jumps + (hasJumped ? 1 : 0));
     return last;
   }

@@ -84,7 +84,7 @@ final class BackupHead {
   }
 
   private long heartbeatNanos() {
-    return header == null || header.hasEntries() || header.isRestart()
+    return header == null || header.hasEntries() || header.needsSnapshot()
         ? FIRST_HEARTBEAT_NANOS
         : HEARTBEAT_NANOS;
   }

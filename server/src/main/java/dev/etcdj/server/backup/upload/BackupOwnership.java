@@ -37,6 +37,8 @@ final class BackupOwnership {
   /// Newest first, one for each timeline; null until they are read.
   private @Nullable List<TimelineClaim> claims;
 
+  private boolean hasSaved;
+
   /// The first object that this member has seen of the timeline that it may succeed.
   private @Nullable LogHeader predecessor;
 
@@ -106,7 +108,8 @@ final class BackupOwnership {
   }
 
   private void change(TimelineClaim next) throws IOException {
-    if (claims().isEmpty() || !claims().getFirst().equals(next)) {
+    // The first save also records the URL.
+    if (!hasSaved || claims().isEmpty() || !claims().getFirst().equals(next)) {
       List<TimelineClaim> changed = without(next.timelineId());
       changed.addFirst(next);
       save(changed);
@@ -124,6 +127,7 @@ final class BackupOwnership {
   private void save(List<TimelineClaim> changed) throws IOException {
     // A full data disk must not stop the backup, so the claims count even if the write fails.
     claims = List.copyOf(changed);
+    hasSaved = true;
     predecessor = null;
     member.save(claims);
   }

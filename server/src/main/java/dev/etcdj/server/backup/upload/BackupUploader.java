@@ -51,8 +51,8 @@ public final class BackupUploader {
   private final BackupReport report;
   private final BackupSnapshots snapshots;
   private final ChainMonitor monitor;
-  private final BackupRequest snapshotRequest = new BackupRequest("snapshot");
-  private final BackupRequest claimRequest = new BackupRequest("claim");
+  private final OperatorRequest snapshotRequest = new OperatorRequest("snapshot");
+  private final OperatorRequest claimRequest = new OperatorRequest("claim");
 
   /// Of the last step; null before the first.
   private @Nullable Verdict verdict;
@@ -376,14 +376,14 @@ public final class BackupUploader {
 
   private void wrote(Upload upload) throws IOException {
     LogHeader header = upload.header();
-    if (header.isRestart() && known.header() == null && written != null) {
+    if (known.header() == null && written != null) {
       report.broken("its objects are gone");
     }
-    if (!isUploader || header.isRestart()) {
+    if (!isUploader || header.needsSnapshot()) {
       LOG.atInfo()
           .addKeyValue("timeline", header.end().timeline())
           .addKeyValue("first-index", header.firstIndex())
-          .addKeyValue("needs-snapshot", header.minSnapshot() == header.sequence())
+          .addKeyValue("needs-snapshot", header.needsSnapshot())
           .log("uploading to the backup");
     }
     isUploader = true;
@@ -420,7 +420,7 @@ public final class BackupUploader {
     } else if (head != null && verdict == Verdict.REFUSE) {
       concludeRefusal(head);
     } else if (verdict != Verdict.CONTINUE || isBroken || !known.isRestorable()) {
-      if (verdict == Verdict.CONTINUE && head != null && !head.isRestart() && hasBreak(head)) {
+      if (verdict == Verdict.CONTINUE && head != null && hasBreak(head)) {
         report.lost();
       }
       report.needsSnapshot(snapshots.failure());

@@ -58,8 +58,8 @@ record NextObject(
         entries.isEmpty() || (end == log.lastIndex() && isCurrent && now.jumps() == first.jumps())
             ? now
             : entries.getLast().at();
-    long millis =
-        Math.max(time.millis(), entries.isEmpty() ? time.millis() : entries.getLast().timeMillis());
+    // An entry may have been applied between the readings of the clock and of the buffer.
+    long millis = Math.max(time.millis(), entries.isEmpty() ? 0 : entries.getLast().timeMillis());
     long replayBytes = last.replayBytes();
     long lateThrough = 0;
     for (Applied one : entries) {
@@ -106,13 +106,13 @@ record NextObject(
     // The entries of a member that is a little behind may be older than the other's header.
     long slackMillis =
         TimeUnit.NANOSECONDS.toMillis(Math.max(0, now.nanos() - next.nanos() - known.ageNanos()));
-    if (next.millis() + slackMillis < theirs - BackupClock.TOLERANCE_MILLIS) {
+    if (next.millis() + slackMillis < theirs - ClockRun.TOLERANCE_MILLIS) {
       return true;
     }
     // Both members have applied the entry at which `last` ends.
     Applied shared = log.applied(last.end().index());
     return !shared.isLate()
-        && (shared.timeMillis() > theirs + BackupClock.TOLERANCE_MILLIS
+        && (shared.timeMillis() > theirs + ClockRun.TOLERANCE_MILLIS
             || shared.at().jumps() != next.jumps());
   }
 

@@ -163,6 +163,14 @@ class BackupHealingTest extends BackupWorld {
   }
 
   @Test
+  void aClusterThatIsIdleFromItsFirstObjectOnWritesOnlyHeartbeats() throws IOException {
+    Node leader = new Node(1, "a").leads();
+    run(1, leader);
+    idle(65, leader);
+    assertEquals(4, reader().newestHeader().sequence());
+  }
+
+  @Test
   void theLogCarriesARecentHashOfTheStore() throws IOException {
     Node leader = new Node(1, "a").leads();
     run(5, leader);

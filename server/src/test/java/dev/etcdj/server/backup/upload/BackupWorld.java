@@ -189,6 +189,7 @@ abstract class BackupWorld {
       Node next = new Node(id, history, claims.toArray(TimelineClaim[]::new));
       next.isLeader = isLeader;
       next.applied = applied;
+      next.clockOffsetMillis = clockOffsetMillis;
       for (long index = applied - walEntries + 1; index <= applied; index++) {
         next.uploader.recovered(entry(index), index == applied ? revision() : 0);
       }

@@ -87,6 +87,19 @@ class RestoreByTimeTest extends BackupWorld {
     assertEquals(25, restoreTime(start + 25_500));
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {DAY_MILLIS, -DAY_MILLIS})
+  void aClockThatWasWrongBetweenTwoRestartsGivesNoWrongState(long errorMillis) throws IOException {
+    Node leader = new Node(1, "a").leads();
+    long start = nowMillis;
+    for (long offset : new long[] {0, errorMillis, 0}) {
+      leader.clockOffsetMillis = offset;
+      leader = leader.restarted((int) leader.applied);
+      run(10, leader);
+    }
+    assertRefused(start + 15_500, "has jumped over that time");
+  }
+
   @Test
   void aTimeThatOccursTwiceIsRefusedAlsoIfTheClockJumpedDuringAnOutage() throws IOException {
     Node leader = new Node(1, "a").leads();
