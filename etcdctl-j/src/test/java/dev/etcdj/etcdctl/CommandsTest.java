@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: every command and flag of etcdctl is here, with its type and default, and no other
-/// command but `top`.
+/// command but `backup` and `top`.
 /// Method: the same walk through the help texts of both programs. That of etcdctl 3.7.5 is
 /// recorded:
 /// `-Doracle.etcdctl=<program> -Dgolden.record=true` walks it anew.
@@ -43,7 +43,7 @@ class CommandsTest {
       <!-- Written by CommandsTest from the program's help. -->
 
       `bin/etcdctl-j` has the commands, flags, output formats and exit codes of etcdctl 3.7, and
-      adds the command `top`. `etcdctl-j options` lists the global flags. You can also set them in
+      adds `backup` and `top`. `etcdctl-j options` lists the global flags. You can also set them in
       the environment, for example `ETCDCTL_ENDPOINTS` for `--endpoints`.
       [divergence.md](divergence.md#the-command-line) lists the differences.
       """;
@@ -58,7 +58,7 @@ class CommandsTest {
     }
     List<String> shared =
         walk(CommandsTest::here).stream()
-            .filter(line -> !line.split(" ")[0].equals(CommandTree.TOP))
+            .filter(line -> !List.of("backup", CommandTree.TOP).contains(line.split(" ")[0]))
             .toList();
     assertEquals(Files.readString(RECORDED), String.join("\n", shared) + "\n");
   }

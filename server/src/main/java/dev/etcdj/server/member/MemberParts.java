@@ -5,11 +5,13 @@ import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.api.grpc.GrpcServices;
 import dev.etcdj.server.api.login.Credentials;
 import dev.etcdj.server.api.login.TokenOptions;
+import dev.etcdj.server.api.service.BackupOperations;
 import dev.etcdj.server.api.service.BigReads;
 import dev.etcdj.server.api.service.Pipeline;
 import dev.etcdj.server.api.service.ServiceContext;
 import dev.etcdj.server.api.service.StatusReporter;
 import dev.etcdj.server.api.service.TokenAuthenticator;
+import dev.etcdj.server.backup.BackupControl;
 import dev.etcdj.server.backup.ContinuousBackup;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.cluster.join.RemoteCluster;
@@ -77,6 +79,7 @@ final class MemberParts {
   final VersionMonitor versionMonitor;
   final ServiceContext context;
   final GrpcServices services;
+  private final BackupOperations backupCalls;
   final PeerServer peerServer;
   final ClientListener clients;
   final AgentThreads threads;
@@ -211,6 +214,7 @@ final class MemberParts {
             context, status, credentials, new TokenAuthenticator(context, credentials.tokens()));
     this.services = new GrpcServices(pipeline, metrics.grpc()::sentAlong);
     laterServices.set(services);
+    this.backupCalls = pipeline.operations().backup();
 
     // The ports and the threads.
     DescriptorShares shares = DescriptorShares.ofProcess();
@@ -266,6 +270,7 @@ final class MemberParts {
             new ContinuousBackup.Seams(
                 System::nanoTime, InstantSource.system(), new SecureRandom()::nextLong));
     metrics.add(BackupMetrics.of(backup));
+    backupCalls.connect(new BackupControl(backup.uploader()));
     return backup;
   }
 
