@@ -46,11 +46,10 @@ final class LmdbLibrary {
     if (loaded) {
       return;
     }
-    if (!isAllowed()) {
+    List<String> missing = missingOptions();
+    if (!missing.isEmpty()) {
       throw new StorageException(
-          store,
-          -1,
-          "a store on disk needs a JVM started with --add-opens=java.base/java.nio=ALL-UNNAMED");
+          store, -1, "a store on disk needs a JVM started with " + String.join(" ", missing));
     }
     if (isOursToUnpack()) {
       loadFromFirst(List.of(temporaryFolder(), store));
@@ -60,7 +59,7 @@ final class LmdbLibrary {
 
   /// Does the work of [#load] before a store is known. What stands in its way, that one tells.
   static synchronized void preload() {
-    if (loaded || !isAllowed()) {
+    if (loaded || !missingOptions().isEmpty()) {
       return;
     }
     try {
@@ -75,8 +74,20 @@ final class LmdbLibrary {
     }
   }
 
-  private static boolean isAllowed() {
-    return Buffer.class.getModule().isOpen(Buffer.class.getPackageName(), Env.class.getModule());
+  /// The JVM options that lmdbjava needs and lacks. It sets private fields of [Buffer], and reads
+  /// the address of a buffer through `sun.nio.ch.DirectBuffer`.
+  private static List<String> missingOptions() {
+    Module base = Buffer.class.getModule();
+    Module lmdb = Env.class.getModule();
+    String target = lmdb.isNamed() ? lmdb.getName() : "ALL-UNNAMED";
+    List<String> missing = new ArrayList<>();
+    if (!base.isOpen("java.nio", lmdb)) {
+      missing.add("--add-opens=java.base/java.nio=" + target);
+    }
+    if (!base.isExported("sun.nio.ch", lmdb)) {
+      missing.add("--add-opens=java.base/sun.nio.ch=" + target);
+    }
+    return missing;
   }
 
   private static boolean isOursToUnpack() {

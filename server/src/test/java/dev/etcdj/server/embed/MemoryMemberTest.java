@@ -32,6 +32,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -168,24 +169,31 @@ class MemoryMemberTest {
   /// A program need not know what LMDB wants of the JVM until it wants a store on disk.
   @Test
   void inMemoryAJvmNeedsNoFlagsAndOnDiskItSaysWhich(@TempDir Path folder) throws Exception {
+    String options =
+        "--add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED";
+    assertEquals(
+        "serves\n%s: a store on disk needs a JVM started with %s\n"
+            .formatted(folder.resolve("member/snap"), options),
+        runPlainProgram(folder));
+    assertEquals("serves\nserves on disk\n", runPlainProgram(folder, options.split(" ")));
+  }
+
+  private static String runPlainProgram(Path folder, String... options) throws Exception {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of(options));
+    command.addAll(
+        List.of(
+            "-XX:TieredStopAtLevel=1",
+            "-cp",
+            System.getProperty("java.class.path"),
+            PlainProgram.class.getName(),
+            folder.toString()));
     Process plain =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                PlainProgram.class.getName(),
-                folder.toString())
-            .redirectError(ProcessBuilder.Redirect.DISCARD)
-            .start();
+        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
     String said = new String(plain.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertEquals(0, plain.waitFor());
-    assertEquals(
-        "serves\n"
-            + folder.resolve("member/snap")
-            + ": a store on disk needs a JVM started with"
-            + " --add-opens=java.base/java.nio=ALL-UNNAMED\n",
-        said);
+    return said;
   }
 
   /// Starts a member in memory, then one in the folder that it is given.
@@ -197,7 +205,7 @@ class MemoryMemberTest {
         System.out.println(server.endpoint().isEmpty() ? "" : "serves");
       }
       try (EtcdServer server = EtcdServer.builder().dataDir(Path.of(arguments[0])).start()) {
-        System.out.println("unexpected: " + server.endpoint());
+        System.out.println(server.endpoint().isEmpty() ? "" : "serves on disk");
       } catch (StartException refused) {
         System.out.println(refused.getMessage());
       }
