@@ -1,16 +1,17 @@
 package dev.etcdj.client.eventloop;
 
+import io.netty.channel.DefaultEventLoopGroup;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.local.LocalIoHandler;
-import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// The threads of all clients of this JVM: at most two daemon threads, `etcd-client-…`, however
 /// many clients there are. They live until the program ends, so that opening a client starts none.
-/// Everything a client does runs on them, callbacks of its futures included.
+/// Everything a client does runs on them, callbacks of its futures included. An application may
+/// have Netty 4.1, which lacks the successors of these event loop groups.
+@SuppressWarnings("deprecation")
 public final class SharedEventLoops {
   /// How the name of every thread that runs callbacks begins.
   public static final String NAME = "etcd-client";
@@ -32,9 +33,7 @@ public final class SharedEventLoops {
   /// One more thread, made on first use, for connections to members in this JVM.
   public static synchronized EventLoopGroup local() {
     if (local == null) {
-      local =
-          new MultiThreadIoEventLoopGroup(
-              1, new DefaultThreadFactory(NAME + "-local", true), LocalIoHandler.newFactory());
+      local = new DefaultEventLoopGroup(1, new DefaultThreadFactory(NAME + "-local", true));
     }
     return local;
   }
@@ -52,10 +51,9 @@ public final class SharedEventLoops {
     EventLoopGroup made = group;
     if (made == null) {
       made =
-          new MultiThreadIoEventLoopGroup(
+          new NioEventLoopGroup(
               Math.min(MAX_THREADS, Runtime.getRuntime().availableProcessors()),
-              new DefaultThreadFactory(NAME, true),
-              NioIoHandler.newFactory());
+              new DefaultThreadFactory(NAME, true));
       group = made;
     }
     return made;
