@@ -20,9 +20,11 @@
       <groupId>dev.etcdj</groupId>
       <artifactId>etcd-j-client</artifactId>
     </dependency>
+    <!-- The application chooses between JUnit 5 and 6. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>

@@ -7,6 +7,7 @@ import dev.etcdj.server.embed.EtcdCluster;
 import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.server.embed.MovableClock;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -62,6 +63,7 @@ public final class EmbeddedEtcdExtension implements ParameterResolver {
     return type == List.class ? endpoints : endpoints.getFirst();
   }
 
+  @SuppressWarnings("deprecation") // JUnit 5 lacks Store.computeIfAbsent
   private static TestCluster cluster(ExtensionContext context) {
     Declared declared = declared(context);
     EmbeddedEtcd annotation = declared.annotation;
@@ -74,10 +76,13 @@ public final class EmbeddedEtcdExtension implements ParameterResolver {
       owner = context;
     }
     // By its id: a store also finds what is in those around it.
-    return owner
-        .getStore(NAMESPACE)
-        .computeIfAbsent(
-            owner.getUniqueId(), _ -> TestCluster.start(annotation.members()), TestCluster.class);
+    return Objects.requireNonNull(
+        owner
+            .getStore(NAMESPACE)
+            .getOrComputeIfAbsent(
+                owner.getUniqueId(),
+                _ -> TestCluster.start(annotation.members()),
+                TestCluster.class));
   }
 
   /// The nearest annotation, from the test outwards.

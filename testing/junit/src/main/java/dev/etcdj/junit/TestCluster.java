@@ -6,11 +6,13 @@ import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.embed.EtcdCluster;
 import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.server.embed.MovableClock;
+import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterResolutionException;
 
 /// What tests share: members, their clock and a client.
+@SuppressWarnings("deprecation") // JUnit before 5.13 does not close an AutoCloseable in a store
 record TestCluster(EtcdCluster members, MovableClock clock, Client client)
-    implements AutoCloseable {
+    implements AutoCloseable, ExtensionContext.Store.CloseableResource {
 
   /// @throws ParameterResolutionException when it does not start
   static TestCluster start(int size) {
