@@ -2,16 +2,17 @@ package dev.etcdj.server.api.eventloop;
 
 import dev.etcdj.server.api.service.CallExecutor;
 import dev.etcdj.server.transport.call.BackgroundSlice;
+import dev.etcdj.server.transport.call.LoopClock;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.FastThreadLocal;
 import io.netty.util.concurrent.ScheduledFuture;
-import io.netty.util.concurrent.Ticker;
 import io.netty.util.internal.ThreadExecutorMap;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +45,7 @@ public final class CallLoop implements CallExecutor, Runnable {
 
   // Null outside an event loop, for transports without one: tasks run where they come from.
   private final @Nullable EventExecutor executor;
-  private final Ticker clock;
+  private final LongSupplier clock;
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
 
@@ -59,7 +60,7 @@ public final class CallLoop implements CallExecutor, Runnable {
 
   private CallLoop(@Nullable EventExecutor executor) {
     this.executor = executor;
-    this.clock = executor == null ? Ticker.systemTicker() : executor.ticker();
+    this.clock = LoopClock.of(executor);
   }
 
   /// The loop of the current thread.
@@ -110,7 +111,7 @@ public final class CallLoop implements CallExecutor, Runnable {
   }
 
   private void takeTurn() {
-    long began = clock.nanoTime();
+    long began = clock.getAsLong();
     long allowed = left ? Math.min(began - leftNanos, MOST_NANOS_PER_TURN) : 0;
     for (int i = 1; i <= TASKS_PER_TURN || allowed > NANOS_PER_TURN; i++) {
       Runnable task = tasks.poll();
@@ -119,13 +120,13 @@ public final class CallLoop implements CallExecutor, Runnable {
       }
       runSafely(task);
       if (i % TASKS_PER_CLOCK_READING == 0
-          && clock.nanoTime() - began > Math.max(allowed, NANOS_PER_TURN)) {
+          && clock.getAsLong() - began > Math.max(allowed, NANOS_PER_TURN)) {
         break;
       }
     }
     left = !tasks.isEmpty();
     if (left) {
-      leftNanos = clock.nanoTime();
+      leftNanos = clock.getAsLong();
     }
   }
 

@@ -89,6 +89,12 @@ public final class RequestTracing extends ServerStreamTracer.Factory implements 
   private enum Headers implements TextMapGetter<Metadata> {
     TEXT;
 
+    @SuppressWarnings("deprecation") // abstract in versions that an embedding program may have
+    @Override
+    public Iterable<String> keys(Metadata headers) {
+      return headers.keys();
+    }
+
     @Override
     public @Nullable String get(@Nullable Metadata headers, String key) {
       return headers == null

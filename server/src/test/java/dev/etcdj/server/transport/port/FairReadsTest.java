@@ -43,7 +43,7 @@ class FairReadsTest {
   private final EmbeddedChannel channel =
       EmbeddedChannel.builder()
           .ticker(clock)
-          .handlers(new FairReads(codec, clock), new Costly())
+          .handlers(new FairReads(codec, clock::nanoTime), new Costly())
           .build();
 
   private final class Costly extends ChannelInboundHandlerAdapter {
