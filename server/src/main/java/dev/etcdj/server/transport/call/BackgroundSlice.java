@@ -3,8 +3,8 @@ package dev.etcdj.server.transport.call;
 import dev.etcdj.proto.check.OwnedBy;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.FastThreadLocal;
-import io.netty.util.concurrent.Ticker;
 import io.netty.util.internal.ThreadExecutorMap;
+import java.util.function.LongSupplier;
 
 /// The time between two polls that an event loop gives to background work, such as a watch that
 /// catches up. The calls use it to make messages, and the port uses it to write them.
@@ -20,17 +20,17 @@ public final class BackgroundSlice {
         @Override
         protected BackgroundSlice initialValue() {
           EventExecutor loop = ThreadExecutorMap.currentExecutor();
-          return new BackgroundSlice(loop == null ? Ticker.systemTicker() : loop.ticker());
+          return new BackgroundSlice(LoopClock.of(loop));
         }
       };
 
-  private final Ticker clock;
+  private final LongSupplier clock;
   private long requestedNanos;
   private long endNanos;
 
-  private BackgroundSlice(Ticker clock) {
+  private BackgroundSlice(LongSupplier clock) {
     this.clock = clock;
-    this.endNanos = clock.nanoTime();
+    this.endNanos = clock.getAsLong();
   }
 
   /// The slice of the current thread's event loop.
@@ -40,17 +40,17 @@ public final class BackgroundSlice {
 
   /// Background work starts to wait for the next slice.
   public void request() {
-    requestedNanos = clock.nanoTime();
+    requestedNanos = clock.getAsLong();
   }
 
   /// Starts the slice that was requested.
   public void begin() {
-    long now = clock.nanoTime();
+    long now = clock.getAsLong();
     endNanos = now + Math.clamp(now - requestedNanos, MIN_NANOS, MAX_NANOS);
   }
 
   /// Whether a slice has begun and has time left.
   public boolean isRunning() {
-    return clock.nanoTime() - endNanos < 0;
+    return clock.getAsLong() - endNanos < 0;
   }
 }

@@ -4,7 +4,7 @@
 /// about its connection), [dev.etcdj.server.transport.call.RequestBudget] (the memory limit that
 /// the port checks before it reads a request),
 /// [dev.etcdj.server.transport.call.BackgroundSlice] (an event loop's time for catch-up),
-/// [dev.etcdj.server.transport.call.Statuses].
+/// [dev.etcdj.server.transport.call.LoopClock], [dev.etcdj.server.transport.call.Statuses].
 ///
 /// The package starts no threads. Its callers run on a connection's event loop.
 @NullMarked

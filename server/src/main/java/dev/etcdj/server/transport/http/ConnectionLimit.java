@@ -1,5 +1,6 @@
 package dev.etcdj.server.transport.http;
 
+import dev.etcdj.server.transport.call.LoopClock;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelFactory;
@@ -179,7 +180,7 @@ public final class ConnectionLimit {
       if (!take()) {
         connection.unsafe().closeForcibly();
         counts.ended(ConnectionCounts.End.REFUSED);
-        if (mayReport(ctx.executor().ticker().nanoTime())) {
+        if (mayReport(LoopClock.of(ctx.executor()).getAsLong())) {
           LOG.atWarn()
               .addKeyValue("port", port)
               .addKeyValue("max-connections", max)
@@ -204,7 +205,7 @@ public final class ConnectionLimit {
     /// again.
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-      if (mayReport(ctx.executor().ticker().nanoTime())) {
+      if (mayReport(LoopClock.of(ctx.executor()).getAsLong())) {
         LOG.atWarn()
             .addKeyValue("port", port)
             .addKeyValue("error", cause.getMessage())

@@ -2,22 +2,20 @@ package dev.etcdj.server.transport.http;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.DefaultEventLoopGroup;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.IoHandlerFactory;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollDomainSocketChannel;
-import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollEventLoopGroup;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.local.LocalAddress;
 import io.netty.channel.local.LocalChannel;
-import io.netty.channel.local.LocalIoHandler;
 import io.netty.channel.local.LocalServerChannel;
-import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
@@ -32,6 +30,7 @@ import java.net.StandardSocketOptions;
 import java.net.UnixDomainSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -68,16 +67,18 @@ public final class EventLoops implements AutoCloseable {
     watchdog.start(name + "-watchdog", LoopWatchdog.CHECK_INTERVAL);
   }
 
+  // A program that embeds a member may have Netty 4.1, which lacks the successors of these groups.
+  @SuppressWarnings("deprecation")
   private EventLoopGroup loops(String prefix, int threads) {
-    return new MultiThreadIoEventLoopGroup(
-        threads, new DefaultThreadFactory(prefix, true), handlers());
-  }
-
-  private IoHandlerFactory handlers() {
+    ThreadFactory factory = new DefaultThreadFactory(prefix, true);
     if (local) {
-      return LocalIoHandler.newFactory();
+      return new DefaultEventLoopGroup(threads, factory);
     }
-    return epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
+    // A conditional expression would name the common superclass, which only Netty 4.2 has.
+    if (epoll) {
+      return new EpollEventLoopGroup(threads, factory);
+    }
+    return new NioEventLoopGroup(threads, factory);
   }
 
   /// Tells when a loop ends before [#close]: the connections on it are then served by nobody, and

@@ -9,10 +9,10 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameTypes;
-import io.netty.util.concurrent.Ticker;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,7 +43,7 @@ final class FairReads extends ChannelDuplexHandler {
   static final int UNREAD_BYTES = 1 << 20;
 
   private final Http2ConnectionHandler codec;
-  private final Ticker clock;
+  private final LongSupplier clock;
   private final FrameAllowance allowance;
 
   // Where the next byte is: so far in the head of a frame, or so far from its end.
@@ -66,10 +66,10 @@ final class FairReads extends ChannelDuplexHandler {
   private boolean ended;
 
   /// @param codec stands behind this handler
-  FairReads(Http2ConnectionHandler codec, Ticker clock) {
+  FairReads(Http2ConnectionHandler codec, LongSupplier clock) {
     this.codec = codec;
     this.clock = clock;
-    this.allowance = new FrameAllowance(clock.nanoTime());
+    this.allowance = new FrameAllowance(clock.getAsLong());
   }
 
   /// How many turns have ended at their time limit.
@@ -101,7 +101,7 @@ final class FairReads extends ChannelDuplexHandler {
       } else {
         ctx.fireChannelRead(bytes);
       }
-      if (allowance.asksForClock() && allowance.isExceeded(clock.nanoTime())) {
+      if (allowance.asksForClock() && allowance.isExceeded(clock.getAsLong())) {
         if (more) {
           bytes.release();
         }
@@ -132,7 +132,7 @@ final class FairReads extends ChannelDuplexHandler {
 
   /// The clock is first read when there is a second piece: most turns have one.
   private boolean turnIsOver() {
-    long now = clock.nanoTime();
+    long now = clock.getAsLong();
     if (!turnTimed) {
       turnTimed = true;
       turnBegan = now;

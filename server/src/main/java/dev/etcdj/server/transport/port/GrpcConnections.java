@@ -1,6 +1,7 @@
 package dev.etcdj.server.transport.port;
 
 import dev.etcdj.server.transport.call.ConnectionAttributes;
+import dev.etcdj.server.transport.call.LoopClock;
 import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.direct.DirectCalls;
 import dev.etcdj.server.transport.direct.DirectMethods;
@@ -43,7 +44,7 @@ final class GrpcConnections {
   /// Builds the pipeline of a connection behind `first`, which has seen the HTTP/2 preface.
   void start(ChannelHandlerContext first, GrpcCodec codec, Attributes ofPort) {
     Http2ConnectionHandler http2 = codec.handler();
-    FairReads reads = new FairReads(http2, first.executor().ticker());
+    FairReads reads = new FairReads(http2, LoopClock.of(first.executor()));
     Attributes attributes =
         ofPort.toBuilder().set(ConnectionAttributes.READ_PAUSES, reads::pauses).build();
     ChannelPipeline pipeline = first.pipeline();

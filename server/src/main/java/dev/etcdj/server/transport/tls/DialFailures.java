@@ -1,5 +1,6 @@
 package dev.etcdj.server.transport.tls;
 
+import dev.etcdj.server.transport.call.LoopClock;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -50,7 +51,7 @@ final class DialFailures {
   }
 
   private void log(ChannelHandlerContext ctx, String address, String reason) {
-    if (isDue(address, ctx.executor().ticker().nanoTime())) {
+    if (isDue(address, LoopClock.of(ctx.executor()).getAsLong())) {
       LOG.atWarn()
           .addKeyValue("remote-addr", address)
           .addKeyValue("error", reason)

@@ -1,5 +1,6 @@
 package dev.etcdj.server.transport.tls;
 
+import dev.etcdj.server.transport.call.LoopClock;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -72,7 +73,7 @@ final class Handshake extends ChannelInboundHandlerAdapter {
         refused = found;
       }
     }
-    int before = omittedBefore(channel.eventLoop().ticker().nanoTime());
+    int before = omittedBefore(LoopClock.of(channel.eventLoop()).getAsLong());
     if (before < 0) {
       return;
     }

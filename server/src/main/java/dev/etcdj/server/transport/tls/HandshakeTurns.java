@@ -1,5 +1,6 @@
 package dev.etcdj.server.transport.tls;
 
+import dev.etcdj.server.transport.call.LoopClock;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.util.ReferenceCountUtil;
@@ -111,10 +112,10 @@ final class HandshakeTurns extends ChannelDuplexHandler {
     }
 
     void spend(ChannelHandlerContext ctx, Runnable step) {
-      long began = ctx.executor().ticker().nanoTime();
+      long began = LoopClock.of(ctx.executor()).getAsLong();
       step.run();
       boolean wasFree = isFree();
-      long ended = ctx.executor().ticker().nanoTime();
+      long ended = LoopClock.of(ctx.executor()).getAsLong();
       spentNanos += ended - began;
       if (wasFree && !isFree()) {
         // A task that is due comes after the sockets, one that is executed before them.
@@ -123,7 +124,7 @@ final class HandshakeTurns extends ChannelDuplexHandler {
     }
 
     private void nextTurn(ChannelHandlerContext ctx, long lastTurnEnded) {
-      long othersNanos = ctx.executor().ticker().nanoTime() - lastTurnEnded;
+      long othersNanos = LoopClock.of(ctx.executor()).getAsLong() - lastTurnEnded;
       turnNanos = Math.clamp(othersNanos, MIN_TURN_NANOS, MAX_TURN_NANOS);
       spentNanos = 0;
       while (isFree() && !waiting.isEmpty()) {
