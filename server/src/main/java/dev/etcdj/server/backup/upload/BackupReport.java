@@ -25,6 +25,9 @@ final class BackupReport {
   /// More than a takeover by another member needs.
   private static final double BEHIND_SECONDS = 10;
 
+  /// Keeps the age that a wrong clock gives within the range of nanoseconds.
+  private static final long MAX_AGE_MILLIS = TimeUnit.DAYS.toMillis(10_000);
+
   private static final String CHECK_STORE =
       "make the object store at --backup-url readable and writable for this member";
 
@@ -82,7 +85,24 @@ final class BackupReport {
     restorableNanos = startNanos;
   }
 
+  /// This member has only the writer's wall clock to tell how old the restorable state is.
+  synchronized void estimateAge(long ageMillis) {
+    if (restorable == null) {
+      long asOfNanos =
+          nanoClock.getAsLong()
+              - TimeUnit.MILLISECONDS.toNanos(Math.clamp(ageMillis, 0, MAX_AGE_MILLIS));
+      restorableNanos += Math.min(0, asOfNanos - restorableNanos);
+    }
+  }
+
+  /// The chain has no known break.
   synchronized void healthy() {
+    if (restorable == null) {
+      waiting(
+          "this member has not yet seen the backup hold the cluster's state",
+          "wait a moment; if that does not help, check the object store and the quorum");
+      return;
+    }
     if (finding.state == State.FAILING || finding.state == State.UNRESTORABLE) {
       if (isDue("restorable", WARNING_INTERVAL_NANOS)) {
         LOG.info("the backup can be restored");

@@ -306,6 +306,8 @@ public final class BackupUploader {
       report.restorable(head, stepNanos);
     } else if (!last.isLate()) {
       report.restorable(head, last.at().nanos());
+    } else {
+      report.estimateAge(clock.read().millis() - head.end().timeMillis());
     }
   }
 

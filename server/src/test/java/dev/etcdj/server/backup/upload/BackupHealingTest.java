@@ -171,6 +171,22 @@ class BackupHealingTest extends BackupWorld {
   }
 
   @Test
+  void aRestartDoesNotMakeAnOldBackupLookFresh() throws IOException {
+    Node leader = new Node(1, "a").leads();
+    Node follower = new Node(2, "a");
+    run(3, leader, follower);
+    leader.isCutOff = true;
+    follower.isCutOff = true;
+    run(100, leader, follower);
+    follower = follower.restarted(103);
+    idle(1, follower);
+    assertEquals(State.WAITING, follower.state());
+    assertEquals(101, follower.uploader.status().ageSeconds());
+    idle(4, follower);
+    assertEquals(State.HEALTHY, follower.state());
+  }
+
+  @Test
   void theLogCarriesARecentHashOfTheStore() throws IOException {
     Node leader = new Node(1, "a").leads();
     run(5, leader);
