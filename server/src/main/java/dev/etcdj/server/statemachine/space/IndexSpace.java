@@ -28,7 +28,11 @@ public final class IndexSpace {
   private final LongSupplier usedBytes;
   private final Membership membership;
   private final long shareBytes;
-  private final long maxBytes;
+
+  /// The size at which a member with a local shortage exits. A member that serves needs more of the
+  /// heap for other things than one that starts, so it is halfway to what a start accepts.
+  private final long exitBytes;
+
   private final Map<Long, Voter> voters = new ConcurrentHashMap<>();
 
   @GuardedBy("this")
@@ -51,12 +55,12 @@ public final class IndexSpace {
 
   /// @param usedBytes the heap that the key index and the leases take
   /// @param shareBytes their share of it
-  /// @param maxBytes the size at which a member with a local shortage exits
+  /// @param maxBytes the size above which a member does not start
   public IndexSpace(LongSupplier usedBytes, Membership membership, long shareBytes, long maxBytes) {
     this.usedBytes = usedBytes;
     this.membership = membership;
     this.shareBytes = shareBytes;
-    this.maxBytes = maxBytes;
+    this.exitBytes = shareBytes + (maxBytes - shareBytes) / 2;
   }
 
   public long usedBytes() {
@@ -93,7 +97,7 @@ public final class IndexSpace {
     }
     // A voter that restarts must not cause an alarm. But the quorum needs this member while one is
     // absent, so the alarm has to come before this member exits.
-    boolean waitsForAbsent = used - shareBytes < (maxBytes - shareBytes) / 2;
+    boolean waitsForAbsent = used - shareBytes < (exitBytes - shareBytes) / 2;
     int all = 0;
     int withRoom = 0;
     int unknown = 0;
@@ -118,7 +122,7 @@ public final class IndexSpace {
   /// Whether this member has to exit, because it would run out of memory if it went on following a
   /// quorum that has more.
   boolean isExhausted() {
-    return usedBytes() > maxBytes && shortage() == Shortage.LOCAL;
+    return usedBytes() > exitBytes && shortage() == Shortage.LOCAL;
   }
 
   /// The need, the share and the memory limit that would do.
