@@ -130,7 +130,16 @@ final class ClusterMonitor {
       asking = true;
       Taken asked = request;
       peers.askAll(
-          round -> examine(new Survey(peers, status.get(), round, hasLeader(), hasBackup), asked));
+          round ->
+              examine(
+                  new Survey(
+                      peers,
+                      status.get(),
+                      round,
+                      hasLeader(),
+                      hasBackup,
+                      parts.membership()::isRemoved),
+                  asked));
     }
   }
 

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +45,10 @@ final class Survey {
   private final Round round;
   private final Holder self;
   private final boolean hasBackup;
+  private final LongPredicate isRemoved;
+
+  /// Whether this member leads or is the only voter, and so has seen every change of the members.
+  private final boolean knowsAll;
 
   /// All that have responded with data and do not yield to another cluster, and this member.
   private final List<Holder> holders = new ArrayList<>();
@@ -52,7 +57,15 @@ final class Survey {
   private final List<Side> rivals = new ArrayList<>();
 
   /// @param hasBackup whether a new cluster is restored from its predecessor's backup
-  Survey(JoinPeers peers, Status status, Round round, boolean hasLeader, boolean hasBackup) {
+  /// @param isRemoved whether this member knows that an ID was removed
+  Survey(
+      JoinPeers peers,
+      Status status,
+      Round round,
+      boolean hasLeader,
+      boolean hasBackup,
+      LongPredicate isRemoved) {
+    this.isRemoved = isRemoved;
     this.peers = peers;
     this.round = round;
     this.hasBackup = hasBackup;
@@ -66,13 +79,13 @@ final class Survey {
                 holders.add(new Holder(index, other.id(), other.cluster()));
               }
             });
-    boolean decides =
-        hasLeader
+    this.knowsAll =
+        self.leads()
             || self.view.voters().stream().map(Position::id).toList().equals(List.of(self.id));
     List<Holder> same = new ArrayList<>();
     Map<Long, List<Holder>> others = new TreeMap<>();
     for (Holder holder : holders) {
-      if (holder.view.id() != self.view.id() || (decides && hasSplitOff(holder))) {
+      if (holder.view.id() != self.view.id() || ((hasLeader || knowsAll) && hasSplitOff(holder))) {
         others.computeIfAbsent(holder.view.id(), _ -> new ArrayList<>()).add(holder);
       } else {
         same.add(holder);
@@ -84,7 +97,8 @@ final class Survey {
 
   /// An old copy of a volume, or a forced recovery, can give two clusters with one ID.
   private boolean hasSplitOff(Holder other) {
-    boolean sameLeader = other.view.leader() != 0 && other.view.leader() == self.view.leader();
+    boolean sameLeader =
+        !knowsAll && other.view.leader() != 0 && other.view.leader() == self.view.leader();
     return other.id != self.id && !sameLeader && self.view.memberAt(other.index) != other.id;
   }
 
@@ -138,10 +152,19 @@ final class Survey {
   /// The members of the clusters that prevail over this member's, by index.
   List<Integer> winners() {
     return rivals.stream()
-        .filter(rival -> prevails(rival, own))
+        .filter(rival -> prevails(rival, own) || showsOldCopy(rival))
         .flatMap(rival -> rival.holders.stream())
         .map(Holder::index)
         .toList();
+  }
+
+  /// A member of this cluster that its leader has never heard of has joined after the leader's data
+  /// was copied. The rival then prevails even without a quorum.
+  private boolean showsOldCopy(Side rival) {
+    return knowsAll
+        && rival.newest.id() == self.view.id()
+        && !isLater(own, rival)
+        && rival.holders.stream().anyMatch(holder -> !isRemoved.test(holder.id));
   }
 
   /// Never true both ways.

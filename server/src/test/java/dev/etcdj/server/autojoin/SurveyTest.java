@@ -73,7 +73,7 @@ class SurveyTest {
     }
     Status own = Objects.requireNonNull(round.statuses().remove(self));
     boolean hasLeader = Objects.requireNonNull(own.cluster()).leader() != 0;
-    return new Survey(peers, own, round, hasLeader, hasBackup);
+    return new Survey(peers, own, round, hasLeader, hasBackup, _ -> false);
   }
 
   private void assertAdvice(int self, int size, Step step, String... members) throws Exception {
@@ -143,6 +143,13 @@ class SurveyTest {
     cluster(1, 3, 1, 9, 1, 2);
     assertEquals(List.of(1, 2), survey(0).winners());
     assertEquals(List.of(), survey(1).winners());
+  }
+
+  @Test
+  void anOldCopyGivesWayToOneMemberThatStillTakesItForTheLeader() throws Exception {
+    cluster(1, 1, 0, 2, 0);
+    cluster(1, 3, 0, 9, 1);
+    assertEquals(List.of(1), survey(0).winners());
   }
 
   @Test

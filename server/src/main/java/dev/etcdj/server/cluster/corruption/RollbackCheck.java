@@ -10,11 +10,13 @@ import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.membership.Membership;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Finds out that this member runs on an older copy of its data, whoever leads (ADR 17).
@@ -34,6 +36,9 @@ public final class RollbackCheck {
 
   /// Also the longest that a start waits for a member that stands still.
   private static final long TIMEOUT_NANOS = 1_000_000_000L;
+
+  /// The receiver of a report whose sender does not know who runs at the URL.
+  private static final long ANYBODY = 0;
 
   private final Membership membership;
   private final long lastIndexAtStart;
@@ -105,6 +110,38 @@ public final class RollbackCheck {
     return exchange().thenApply(_ -> Optional.ofNullable(found.getNow(null)));
   }
 
+  /// As [#ask()]. The only voter also asks whoever runs at `listedUrls`: it needs nobody's vote,
+  /// and on a copy from before the others joined it does not know them.
+  public CompletableFuture<Optional<LostEntries>> ask(List<String> listedUrls) {
+    boolean alone =
+        membership.members().stream()
+            .filter(member -> !member.learner())
+            .map(Member::id)
+            .toList()
+            .equals(List.of(membership.self()));
+    return CompletableFuture.allOf(
+            Stream.concat(
+                    Stream.of(ask()), listedUrls.stream().filter(_ -> alone).map(this::askAnybody))
+                .toArray(CompletableFuture[]::new))
+        .thenApply(_ -> Optional.ofNullable(found.getNow(null)));
+  }
+
+  private CompletableFuture<Void> askAnybody(String url) {
+    CompletableFuture<Void> over = new CompletableFuture<>();
+    peers.post(
+        url,
+        PATH,
+        reportTo(ANYBODY),
+        TIMEOUT_NANOS,
+        (status, body) -> {
+          if (status == 200) {
+            var _ = take(body);
+          }
+          over.complete(null);
+        });
+    return over;
+  }
+
   /// Keeps the others informed from now on. Nothing is sent to one that knows it all.
   ///
   /// @param end ends this member, when another shows that entries are lost; on any thread
@@ -172,7 +209,10 @@ public final class RollbackCheck {
 
   /// Takes another member's report and answers with this one's.
   public void serve(byte[] request, PeerCalls.Answer answer) {
-    Report report = take(request);
+    Report asked = Report.decode(request);
+    boolean toAnybody =
+        asked != null && asked.to() == ANYBODY && asked.clusterId() == membership.clusterId();
+    Report report = toAnybody ? asked : take(request);
     if (report == null) {
       answer.done(400, new byte[0]);
     } else {

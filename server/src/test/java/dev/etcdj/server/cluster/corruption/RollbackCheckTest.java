@@ -112,6 +112,22 @@ class RollbackCheckTest {
   }
 
   @Test
+  void aCopyFromBeforeTheOthersJoinedIsRefusedByAListedPeer() {
+    var _ = new Node(2, 100);
+    RollbackCheck alone =
+        new RollbackCheck(
+            new FixedMembership(1, CLUSTER, List.of(member(1)), Set.of()),
+            5,
+            () -> 5,
+            Watermarks.read(files, Path.of("/copy")),
+            () -> {},
+            this::post,
+            () -> nanos);
+    assertEquals(Optional.empty(), alone.ask().join());
+    assertTrue(alone.ask(List.of("2")).join().isPresent());
+  }
+
+  @Test
   void itIsRefusedAgainAtEachStart() {
     var _ = new Node(2, 100);
     assertTrue(new Node(1, 99).refusal.isPresent());
