@@ -481,7 +481,14 @@ public final class Replica implements AutoCloseable {
 
   /// Asks the running members whether this one has lost entries that it had acknowledged.
   public CompletableFuture<Optional<LostEntries>> findLostEntries() {
-    return rollbacks.ask();
+    return rollbacks.ask(config.cluster().autoJoin().enabled() ? listedPeerUrls() : List.of());
+  }
+
+  private List<String> listedPeerUrls() {
+    return config.cluster().initialMembers().entrySet().stream()
+        .filter(listed -> !listed.getKey().equals(config.identity().name()))
+        .map(listed -> listed.getValue().getFirst().toString())
+        .toList();
   }
 
   /// Returns the totals of the periodic tasks, for metrics.
