@@ -202,6 +202,10 @@ public final class LeaseRenewals {
   private void lookHere(long id, boolean withKeys, TimeToLiveCallback callback) {
     committed.await(
         () -> {
+          if (lessor.awaitsTimeOf(id)) {
+            var _ = timers.after(ROUND_PAUSE_NANOS, () -> lookHere(id, withKeys, callback));
+            return;
+          }
           Lessor.TimeToLive found = lessor.timeToLive(id, withKeys);
           if (found.primary() || !found.found()) {
             callback.done(found);

@@ -60,6 +60,13 @@ public final class Lessor implements LeaseListener {
   @GuardedBy("this")
   private long previousTerm;
 
+  /// The term whose leader last told this member to take over, or -1.
+  @GuardedBy("this")
+  private long expectedTerm = -1;
+
+  @GuardedBy("this")
+  private long promotedNanos;
+
   /// What a previous leader sent before this member was promoted.
   @GuardedBy("this")
   private final List<RemainingTimes> received = new ArrayList<>();
@@ -120,6 +127,21 @@ public final class Lessor implements LeaseListener {
     return new RemainingTimes(term, applied, remaining);
   }
 
+  /// The leader of `term` transfers leadership to this member. Any thread.
+  public synchronized void expectTimesOf(long term) {
+    expectedTerm = term;
+  }
+
+  /// Whether the previous leader's remaining time for a lease may be on its way. A client that was
+  /// told the lease's time to live before it arrives would make the restart final. Any thread.
+  synchronized boolean awaitsTimeOf(long id) {
+    LeaseDeadline deadline = deadlines.get(id);
+    return deadline != null
+        && deadline.provisional
+        && expectedTerm == previousTerm
+        && nanoClock.getAsLong() - promotedNanos < electionTimeoutNanos;
+  }
+
   /// Takes what a leader's [#resign] returned, or a part of it. It takes effect if this member
   /// is the next primary: one in between may have renewed any lease. Any thread.
   ///
@@ -178,8 +200,7 @@ public final class Lessor implements LeaseListener {
 
   /// The first entry of `term` is applied. If this member leads in that term, it begins to expire
   /// leases (LEASE-75): all restart, spread out when there are many, except those whose remaining
-  // time
-  /// the previous leader has sent ([#inherit]). Apply loop only.
+  /// time the previous leader has sent ([#inherit]). Apply loop only.
   ///
   /// @return whether this member leads in that term
   public boolean termBegan(long term) {
@@ -204,6 +225,7 @@ public final class Lessor implements LeaseListener {
   @GuardedBy("this")
   private void promote(List<LeaseRecord> all) {
     long now = nanoClock.getAsLong();
+    promotedNanos = now;
     boolean spread = all.size() >= SPREAD_FROM;
     List<LeaseRecord> inOrder = all;
     if (spread) {

@@ -18,6 +18,9 @@ public interface RaftEvents {
     return CompletableFuture.completedFuture(null);
   }
 
+  /// The leader of `term` has told this member to campaign.
+  default void askedToLead(long term) {}
+
   /// Another member leads after a transfer that this member made.
   default void handedOver(RaftView now, TransferReason reason) {}
 

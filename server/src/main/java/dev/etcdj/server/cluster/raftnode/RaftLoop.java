@@ -353,6 +353,9 @@ public final class RaftLoop implements Agent, RaftHandle {
   /// And so while the log in memory is full. A full queue loses them, as a network may.
   private void received(Message message) {
     leaderLoss.heard(message.from());
+    if (message instanceof Message.TimeoutNow) {
+      events.askedToLead(message.term());
+    }
     if (message instanceof Message.Propose proposal
         && (node.isTransferringLeadership()
             || pump.isLogBehind()

@@ -41,6 +41,11 @@ final class ReplicaRaftEvents implements RaftEvents {
   }
 
   @Override
+  public void askedToLead(long term) {
+    machine.get().lessor().expectTimesOf(term);
+  }
+
+  @Override
   public void handedOver(RaftView now, TransferReason reason) {
     transfers.merge(reason.kind(), 1L, Long::sum);
     LeaderNews.handedOver(now, reason);

@@ -149,6 +149,23 @@ class LeaseHandOverTest {
   }
 
   @Test
+  void aQueryWaitsForTheTimesOnlyAfterATransferAndAtMostAnElectionTimeout() {
+    next.lead(2);
+    assertFalse(next.lessor.awaitsTimeOf(LEASE));
+    next.lessor.expectTimesOf(1);
+    assertTrue(next.lessor.awaitsTimeOf(LEASE));
+    transfer();
+    assertFalse(next.lessor.awaitsTimeOf(LEASE));
+
+    old.lessor.expectTimesOf(2);
+    assertFalse(old.lessor.termBegan(2));
+    old.lead(3);
+    assertTrue(old.lessor.awaitsTimeOf(LEASE));
+    nanos += SECOND;
+    assertFalse(old.lessor.awaitsTimeOf(LEASE));
+  }
+
+  @Test
   void aLeaderInBetweenMayHaveRenewedTheLease() {
     assertFalse(next.lessor.termBegan(1));
     transfer();
