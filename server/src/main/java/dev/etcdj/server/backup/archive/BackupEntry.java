@@ -15,7 +15,7 @@ import java.util.List;
 ///
 /// @param revision of the store after the entry; 0 if it was applied before the member restarted
 /// @param timeMillis wall clock of the uploading member, when it applied the entry or, after a
-// restart, read it from the WAL
+///     restart, read it from the WAL
 public record BackupEntry(Entry entry, long revision, long timeMillis) {
   private static final int HEAD_BYTES = 3 * Long.BYTES + 1 + Integer.BYTES;
 

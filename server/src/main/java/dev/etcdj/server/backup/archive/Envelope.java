@@ -190,8 +190,7 @@ final class Envelope {
   }
 
   /// Extends `tag` by the section that ends where `object` does. The last bytes of a section are
-  // its
-  /// checksum and, if it is encrypted, its GCM tag, which nobody can match without the key.
+  /// its checksum and, if it is encrypted, its GCM tag, which nobody can match without the key.
   ///
   /// @param tag 0 for the first section
   static long tag(long tag, byte[] object) {

@@ -1,13 +1,12 @@
 /// Reads, writes and restores the objects of a continuous backup (ADR 29).
 ///
-/// | topic                  | read in this order                                                 |
-/// |------------------------|--------------------------------------------------------------------|
-/// | the objects            | `Envelope`, [LogHeader], [SnapshotManifest], [Backup]              |
-/// | a restore              | [RestorePlan], `TimeCut`, `LogWalk`, [BackupReplay], [BackupRestore]
-// |
-/// | a restore by auto-join | [FoundingRestore], [BackupRevisions]                               |
-/// | checks and expiry      | [ChainCheck], [BackupVerification], [BackupRetention]              |
-/// | the data directory     | [TimelineClaim], [ClaimFiles]                                      |
+/// Read each topic in this order:
+///
+/// - the objects: `Envelope`, [LogHeader], [SnapshotManifest], [Backup]
+/// - a restore: [RestorePlan], `TimeCut`, `LogWalk`, [BackupReplay], [BackupRestore]
+/// - a restore by auto-join: [FoundingRestore], [BackupRevisions]
+/// - checks and expiry: [ChainCheck], [BackupVerification], [BackupRetention]
+/// - the data directory: [TimelineClaim], [ClaimFiles]
 ///
 /// Every call may block on the object store, so no agent makes one.
 ///

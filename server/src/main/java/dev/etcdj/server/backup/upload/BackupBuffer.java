@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// a new snapshot. Thread-safe.
 ///
 /// It also divides the backup's memory. In 64ths, the entries get 32, the upload of a log object
-// 10,
-/// that of a snapshot 15, and the object that a check reads 6.
+/// 10, that of a snapshot 15, and the object that a check reads 6.
 final class BackupBuffer {
   /// The objects that hold an entry.
   private static final int OVERHEAD_BYTES = 160;

@@ -51,8 +51,8 @@ public final class BackupUploader {
   private final BackupReport report;
   private final BackupSnapshots snapshots;
   private final ChainMonitor monitor;
-  private final OperatorRequest snapshotRequest = new OperatorRequest("snapshot");
-  private final OperatorRequest claimRequest = new OperatorRequest("claim");
+  private final PendingCommand snapshotRequest = new PendingCommand("snapshot");
+  private final PendingCommand claimRequest = new PendingCommand("claim");
 
   /// Of the last step; null before the first.
   private @Nullable Verdict verdict;

@@ -21,8 +21,7 @@
 /// | backup-task | a snapshot, expiry, check, hash | a task from the uploader | the object store |
 ///
 /// The locks of the buffer, the clock and the report are leaves, and are never held during a
-// request
-/// to the store.
+/// request to the store.
 ///
 /// Invariant: a member writes log object n + 1 only if it does not exist, and only after the member
 /// has read the header of object n, or found it damaged.

@@ -7,11 +7,11 @@ import org.jspecify.annotations.Nullable;
 
 /// An operator's request of one kind to the uploader. While one is open, another is refused.
 /// Thread-safe.
-final class OperatorRequest {
+final class PendingCommand {
   private final String name;
   private final AtomicReference<@Nullable CompletableFuture<Void>> open = new AtomicReference<>();
 
-  OperatorRequest(String name) {
+  PendingCommand(String name) {
     this.name = name;
   }
 
