@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// What `--auto-join` keeps in a data directory (ADR 30). It renames `member`, and never deletes
-// it.
+/// What `--auto-join` keeps in a data directory (ADR 30). It renames `member`, and never
+/// deletes it.
 ///
 /// ```
 /// joining                           auto-join is creating `member`, which has served no client

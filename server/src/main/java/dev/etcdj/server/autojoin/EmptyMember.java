@@ -28,8 +28,7 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /// The ports and the thread of an [AutoJoinStart]. The peer port says that the member is empty, and
-// the
-/// metrics port that it is live but not ready.
+/// the metrics port that it is live but not ready.
 public final class EmptyMember implements AutoCloseable {
   private static final int MAX_CONNECTIONS = 128;
   private static final int MAX_BODY_BYTES = 64 << 10;

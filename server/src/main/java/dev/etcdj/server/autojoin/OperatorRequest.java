@@ -1,8 +1,7 @@
 package dev.etcdj.server.autojoin;
 
 /// What `etcdutl-j` asks of a running member, through a file in its data directory. The member
-// obeys
-/// only if its own advice is that step, unless the request is forced.
+/// obeys only if its own advice is that step, unless the request is forced.
 public enum OperatorRequest {
   /// Continue as the only voter.
   RECOVER_QUORUM("recover-quorum", Advice.Step.RECOVER_QUORUM),

@@ -19,8 +19,7 @@
 ///
 /// | thread | owns | receives | may block on |
 /// |---|---|---|---|
-/// | timers | all state of the protocol | responses, requests and sizes, as timer tasks | the disk,
-// only while the member is empty |
+/// | timers | all state | responses, requests, sizes | the disk, while the member is empty |
 /// | auto-join-work | nothing | a restore, or a look for requests | the disk, the object store |
 /// | auto-join-size | nothing | one read of the wanted size | the size URL |
 /// | the starting or closing thread | nothing | the plan; the end of the member | all of these |
