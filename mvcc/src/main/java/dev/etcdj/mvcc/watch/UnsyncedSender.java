@@ -140,6 +140,9 @@ final class UnsyncedSender {
     if (batch.foundLarge() && batch.isEmpty()) {
       long partBytes = Math.min(MAX_PART_BYTES, hub.options.maxResponseBytes() / 2);
       large = new LargeRevision(watcher.next, watcher, partBytes);
+      // It reads history, like a watcher that has asked for an old revision. Writes that came
+      // meanwhile would not make that faster by waiting.
+      watcher.following = false;
       addFirst(watcher);
     } else if (!found || (batch.lacksPrevious() && batch.isEmpty())) {
       ask(watcher);

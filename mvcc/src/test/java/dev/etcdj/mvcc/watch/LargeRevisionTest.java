@@ -97,6 +97,13 @@ class LargeRevisionTest {
   }
 
   @Test
+  void writesAreNotDelayedForTheFragments() {
+    readFirstFragment();
+    rig.nowNanos += 5 * Rig.SECOND;
+    assertEquals(0, rig.hub.backlogNanos());
+  }
+
+  @Test
   void aCompactionEndsTheFragments() {
     readFirstFragment();
     rig.store.compact(rig.write("a=1"));

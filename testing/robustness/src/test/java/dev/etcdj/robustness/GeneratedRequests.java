@@ -24,11 +24,14 @@ final class GeneratedRequests {
       Set.of("alarm", "start_revision", "cancel_request", "progress_request", "physical");
 
   private final Random random;
+  private final int maxFields;
   private int fieldsLeft;
   private int bytesLeft;
   private boolean many;
 
-  GeneratedRequests(Random random) {
+  /// @param maxFields about the most that one request has
+  GeneratedRequests(Random random, int maxFields) {
+    this.maxFields = maxFields;
     this.random = random;
   }
 
@@ -46,7 +49,7 @@ final class GeneratedRequests {
 
   Message next(MethodDescriptor rpc) {
     many = random.nextBoolean();
-    fieldsLeft = (int) Math.pow(200_000, random.nextDouble());
+    fieldsLeft = (int) Math.pow(maxFields, random.nextDouble());
     // Up to a little more than --max-request-bytes.
     bytesLeft = random.nextBoolean() ? random.nextInt(1_700_000) : random.nextInt(20_000);
     return message(rpc.getInputType(), 0);

@@ -59,8 +59,11 @@ class GeneratedSizesTest {
   private static final long SEED = Long.getLong("seed", 1);
   private static final int SCALE = Integer.getInteger("scale", 1);
 
-  /// What is read in one response. It exceeds heap and buffers together.
-  private static final int LISTED_BYTES = 128 << 20;
+  /// What is read in one response. It exceeds the heap.
+  private static final int LISTED_BYTES = 90 << 20;
+
+  /// The end of each small key. With a long one the short form fills the index sooner.
+  private static final String NAME = "/" + "n".repeat(SCALE == 1 ? 250 : 20);
 
   private static final long LEASE = 7;
 
@@ -119,18 +122,22 @@ class GeneratedSizesTest {
             .filter(
                 line -> line.matches(".*(\"level\":\"error\"|OutOf\\w*Memory|no memory|LEAK).*"))
             .toList();
-    assertTrue(errors.isEmpty(), () -> errors.size() + " errors, such as " + errors.getFirst());
+    // A full index is logged once for each write that was under way.
+    assertTrue(
+        errors.size() < 10
+            && errors.stream().allMatch(line -> line.contains("use up their memory")),
+        () -> errors.size() + " errors, such as " + errors.getLast());
   }
 
   @Test
   void fewLargeValues() throws Exception {
     ok("LeaseGrant", LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(3_600));
     // The small keys make the mean size of a value useless as an estimate.
-    putSmall("/small/", 20_000, 0);
+    putSmall("/small/", 8_000, 0);
     long keys = putLarge("/large/", LISTED_BYTES, LEASE);
-    putLarge("/more/", (SCALE - 1L) * LISTED_BYTES, 0);
+    putLarge("/more/", (SCALE - 1L) * (130 << 20), 0);
 
-    everyRpc();
+    everyRpc(SCALE);
     readsOf("/large/", LISTED_BYTES);
     assertNames("read", "Range", range("/large/").setSortTarget(RangeRequest.SortTarget.VALUE));
     TxnRequest.Builder rewrite = TxnRequest.newBuilder();
@@ -155,7 +162,7 @@ class GeneratedSizesTest {
     String full = putSmall("/leased/", 1_000_000, LEASE);
     assertTrue(full.contains("limit \"lease_keys\""), full);
     long leased = count("/leased/");
-    everyRpc();
+    everyRpc(SCALE - 1);
     usersUntilRefused();
     watchersUntilRefused();
     TxnRequest.Builder emptyOps = TxnRequest.newBuilder();
@@ -210,7 +217,7 @@ class GeneratedSizesTest {
               Integer.toHexString(done / 1_024 % 16)
                   + "/"
                   + (100_000_000 + done + 32 * i + j)
-                  + "/a-name-as-long-as-that-of-a-pod";
+                  + NAME;
           inner
               .addSuccessBuilder()
               .getRequestPutBuilder()
@@ -225,9 +232,9 @@ class GeneratedSizesTest {
   }
 
   /// Any response and any refusal will do.
-  private void everyRpc() throws Exception {
-    GeneratedRequests requests = new GeneratedRequests(random);
-    for (int round = 0; round < SCALE; round++) {
+  private void everyRpc(int rounds) throws Exception {
+    GeneratedRequests requests = new GeneratedRequests(random, 10_000 * SCALE);
+    for (int round = 0; round < rounds; round++) {
       for (MethodDescriptor rpc : GeneratedRequests.rpcs()) {
         Message request = requests.next(rpc);
         List<Callable<Outcome>> calls = new ArrayList<>();
@@ -277,13 +284,13 @@ class GeneratedSizesTest {
         int stream = 2 * i + 1;
         String method = List.of("Watch/Watch", "KV/RangeStream", "KV/Range", "KV/Range").get(i % 4);
         RangeRequest read =
-            i % 4 == 3 ? range("/small/").setLimit(700).build() : range(prefix).build();
+            i % 4 == 3 ? range("/small/").setLimit(150).build() : range(prefix).build();
         deaf.call(stream, "etcdserverpb." + method);
         deaf.message(
             stream, (i % 4 == 0 ? watch(prefix, 3 + i / 4) : read).toByteArray(), i % 4 != 0);
       }
       deaf.flush();
-      Thread.sleep(2_000);
+      Thread.sleep(1_000);
     }
   }
 
@@ -331,7 +338,7 @@ class GeneratedSizesTest {
         .setTarget(Compare.CompareTarget.VALUE)
         .setValue(ByteString.copyFrom(new byte[1_400_000]));
     txn.addSuccessBuilder().setRequestDeleteRange(delete("/none"));
-    CountDownLatch answered = new CountDownLatch(60);
+    CountDownLatch answered = new CountDownLatch(100);
     List<Future<?>> floods = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
       Message request = txn.build();

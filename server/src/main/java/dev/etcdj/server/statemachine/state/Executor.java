@@ -161,7 +161,7 @@ public final class Executor {
             RpcError.Code.INTERNAL,
             "etcdserver: the request was applied at revision "
                 + revision
-                + ", but the key-values that it returns exceed the member's memory"));
+                + ", but the key-values that it returns exceed the member's limit \"write_result\""));
   }
 
   private ApplyResult read(Command.Range range, long index, long term) {
