@@ -1,4 +1,4 @@
-# Number of members: 1, 3 or 5. The members change the membership to match it.
+# Number of members: 1, 3 or 5. The members change the membership to match it. 0 stops them all, and keeps their data.
 replicas: 3
 
 image:
@@ -32,7 +32,7 @@ auth:
   roles: {}
 
 backup:
-  # s3://bucket/prefix, or file:///dir on a volume that all members share. Empty: no backup.
+  # s3://bucket/prefix, gs://bucket/prefix, or file:///dir on a volume that all members share. Empty: no backup.
   url: ""
   retention: 168h
   s3:
@@ -41,8 +41,18 @@ backup:
     region: ""
     # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Empty: the pod's own identity.
     credentialsSecret: ""
+    # A Secret whose key `ca.crt` holds the CAs of the endpoint. Empty: the public CAs.
+    caSecret: ""
   # A Secret whose key `key` holds 64 hexadecimal digits. Empty: no encryption.
   encryptionKeySecret: ""
+
+# With `replicas: 0`, an upgrade sets the members' data aside and restores the backup.
+restore:
+  # For example 2026-01-02T15:04:05Z. Set either this or `revision`.
+  time: ""
+  revision: 0
+  # 0: the newest timeline that begins before that point.
+  timeline: 0
 
 # Both need the Prometheus Operator.
 monitoring:
@@ -86,6 +96,7 @@ listenAddress: 0.0.0.0
 serviceAccountAnnotations: {}
 podAnnotations: {}
 podLabels: {}
+# On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532

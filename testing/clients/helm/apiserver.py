@@ -1,4 +1,5 @@
-"""A real kube-apiserver on loopback, with RBAC, and the certificates that the chart's test needs."""
+"""A real kube-apiserver on loopback, with RBAC and the controllers of StatefulSets and Jobs, and the
+certificates that the chart's test needs."""
 import http.client
 import json
 import os
@@ -102,15 +103,38 @@ class ApiServer:
              "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", "--authorization-mode=RBAC",
              f"--token-auth-file={folder}/tokens", f"--tls-cert-file={certificate}", f"--tls-private-key-file={key}",
              "--service-account-issuer=test", f"--service-account-key-file={certificate}",
-             f"--service-account-signing-key-file={key}", "--service-cluster-ip-range=10.0.0.0/24"]]
-        self.processes = []
+             f"--service-account-signing-key-file={key}", "--service-cluster-ip-range=10.0.0.0/24",
+             # No controller would take its finalizer off a volume claim.
+             "--disable-admission-plugins=StorageObjectInUseProtection"]]
+        self.folder = folder
+        self.processes: list[subprocess.Popen[bytes]] = []
         for command in commands:
-            with (folder.parent / f"{command[0]}.log").open("w") as log:
-                self.processes.append(subprocess.Popen(command, stdout=log, stderr=log))
+            self.spawn(command)
+
+    def spawn(self, command: list[str]) -> None:
+        with (self.folder.parent / f"{command[0]}.log").open("w") as log:
+            self.processes.append(subprocess.Popen(command, stdout=log, stderr=log))
+
+    def start_controllers(self) -> None:
+        wait_for("the API server is ready", lambda: self.raw("/readyz"))
+        self.spawn(["kube-controller-manager", f"--kubeconfig={self.folder}/kubeconfig", "--controllers=statefulset,job",
+                    "--leader-elect=false", "--secure-port=0"])
+
+    def send(self, method: str, path: str, body: object = None) -> None:
+        """Changes an object. One that is gone, or has changed meanwhile, is no failure."""
+        kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
+        connection = http.client.HTTPSConnection("127.0.0.1", self.port, context=self.context, timeout=60)
+        try:
+            connection.request(method, path, json.dumps(body or {}), {"Authorization": "Bearer admin", "Content-Type": kind})
+            response = connection.getresponse()
+            if response.status >= 300 and response.status not in (404, 409):
+                raise Failure(f"{method} {path}: {response.read().decode()}")
+        finally:
+            connection.close()
 
     def raw(self, path: str) -> bytes:
         if any(process.poll() is not None for process in self.processes):
-            raise Failure("the API server or its store has exited")
+            raise Failure("the API server, its store or the controllers have exited")
         connection = http.client.HTTPSConnection("127.0.0.1", self.port, context=self.context, timeout=60)
         try:
             return call(connection, path, "Bearer admin")

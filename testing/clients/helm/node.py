@@ -1,5 +1,5 @@
-"""Stands in for the StatefulSet controller, the kubelet and the cluster's DNS: it runs the pods of one StatefulSet of a
-real API server as processes.
+"""Stands in for the scheduler, the kubelet and the cluster's DNS: it runs the pods that the real controllers create for one
+StatefulSet and for Jobs as processes.
 
 A pod gets a new address in 127.35.0.0/16, and its name resolves only while it exists. Its volumes are folders. The
 command line changes in two ways only: $(VARIABLES) are expanded, and a value that starts with a mount path points into
@@ -14,10 +14,12 @@ import signal
 import subprocess
 import threading
 import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 from typing import Any
 
-from apiserver import ApiServer, Failure, call, run
+from apiserver import PATIENCE_SECONDS, ApiServer, Failure, call, run
 
 SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
 
@@ -28,56 +30,74 @@ def expand(text: str, variables: dict[str, str]) -> str:
 
 
 class Pod:
-    def __init__(self, node: "Node", name: str, address: str, template: Any) -> None:
-        self.node, self.name, self.address, self.template = node, name, address, template
-        self.spec = template["spec"]
+    def __init__(self, node: "Node", address: str, pod: Any) -> None:
+        self.node, self.address, self.spec = node, address, pod["spec"]
+        self.name = pod["metadata"]["name"]
         (self.container,) = self.spec["containers"]
         self.root = node.folder / address
-        self.ports = {port["name"]: port["containerPort"] for port in self.container["ports"]}
+        self.ports = {port["name"]: port["containerPort"] for port in self.container.get("ports", [])}
+        self.is_down = False
+        self.reported: bool | None = None  # the readiness that the API server has
         self.ready = False
         self.deadline: float | None = None  # of the grace period, once the pod is terminating
         self.probes: dict[str, tuple[float, int]] = {}  # when each is due, and its failures in a row
         self.started = False
 
     def start(self) -> None:
+        self.is_down, self.started, self.probes = False, False, {}
+        self.spawn(self.container, "etcd-j")
+
+    def run_to_end(self) -> bool:
+        """Runs the containers of a Job in turn, and tells whether all succeeded."""
+        for container in [*self.spec.get("initContainers", []), self.container]:
+            self.spawn(container, "etcdutl-j")
+            if self.process.wait(PATIENCE_SECONDS) != 0:
+                return False
+        return True
+
+    def spawn(self, container: Any, expected: str) -> None:
         api, namespace = self.node.api, self.node.namespace
         fields = {"metadata.name": self.name, "status.podIP": self.address}
         variables = {"KUBERNETES_SERVICE_PORT": str(api.port)}
-        for source in self.container.get("envFrom", []):
+        for source in container.get("envFrom", []):
             data = api.get(f"/api/v1/namespaces/{namespace}/secrets/{source['secretRef']['name']}")["data"]
             variables |= {name: base64.b64decode(value).decode() for name, value in data.items()}
-        for entry in self.container["env"]:
+        for entry in container.get("env", []):
             variables[entry["name"]] = (fields[entry["valueFrom"]["fieldRef"]["fieldPath"]] if "valueFrom" in entry
                                         else expand(entry["value"], variables))
         self.mount()
         account = self.root / SERVICE_ACCOUNT[1:]
-        account.mkdir(parents=True)
+        account.mkdir(parents=True, exist_ok=True)
         shutil.copy(api.ca.file, account / "ca.crt")
         token = run("kubectl", "-n", namespace, "create", "token", self.spec["serviceAccountName"])
         (account / "token").write_text(token.strip())
         paths = [SERVICE_ACCOUNT, *(mount["mountPath"] for mount in self.container["volumeMounts"])]
         mounted = re.compile("=((?:file://)?)(?=(?:" + "|".join(map(re.escape, paths)) + ")(?:/|$))")
-        program, *flags = (mounted.sub(rf"=\1{self.root}", expand(word, variables)) for word in self.container["command"])
-        if program != "etcd-j":
+        program, *flags = (mounted.sub(rf"=\1{self.root}", expand(word, variables)) for word in container["command"])
+        if program != expected:
             raise Failure(f"the pod runs {program}")
+        if "AWS_CA_BUNDLE" in variables:
+            variables["AWS_CA_BUNDLE"] = f"{self.root}{variables['AWS_CA_BUNDLE']}"
+        path = self.node.server if program == "etcd-j" else Path(__file__).resolve().parents[3] / "bin" / program
         outside = {name: value for name, value in os.environ.items() if not name.startswith("ETCD_")}
         # The member would read the memory limit from its cgroup.
-        variables.update(ETCDJ_JAVA_OPTIONS=f"-Djdk.net.hosts.file={self.node.hosts}",
+        variables.update(ETCDJ_JAVA_OPTIONS=f"-Djdk.net.hosts.file={self.node.hosts}", AWS_EC2_METADATA_DISABLED="true",
                          ETCD_MEMORY_LIMIT=self.container["resources"]["limits"]["memory"])
         with (self.node.folder / f"{self.name}.log").open("a") as log:
-            self.process = subprocess.Popen([self.node.server, *flags], env=outside | variables, stdout=log, stderr=log)
+            self.process = subprocess.Popen([path, *flags], env=outside | variables, stdout=log, stderr=log)
 
     def mount(self) -> None:
         """Creates the volumes, or brings those of Secrets and ConfigMaps up to date."""
         volumes = {volume["name"]: volume for volume in self.spec["volumes"]}
         objects = f"/api/v1/namespaces/{self.node.namespace}"
         for mount in self.container["volumeMounts"]:
-            folder, volume = self.root / mount["mountPath"][1:], volumes.get(mount["name"])
-            if volume is None:
+            folder, volume = self.root / mount["mountPath"][1:], volumes[mount["name"]]
+            if "persistentVolumeClaim" in volume:
                 if not folder.is_symlink():
-                    self.node.claim(self.name).mkdir(exist_ok=True)
+                    claim = self.node.folder / volume["persistentVolumeClaim"]["claimName"]
+                    claim.mkdir(exist_ok=True)
                     folder.parent.mkdir(parents=True, exist_ok=True)
-                    folder.symlink_to(self.node.claim(self.name))
+                    folder.symlink_to(claim)
                 continue
             folder.mkdir(parents=True, exist_ok=True)
             files = {}
@@ -97,12 +117,20 @@ class Pod:
             self.ready = False
             self.process.send_signal(how)
 
+    def crash(self) -> None:
+        """The pod stays, and is not ready, until `start` is called."""
+        self.process.kill()
+        self.process.wait()
+        self.is_down, self.ready = True, False
+
     def is_gone(self) -> bool:
         """Runs the probes that are due. What would make the kubelet kill or restart the container is a failure."""
         if self.deadline is not None:
             if self.process.poll() is None and time.monotonic() > self.deadline:
                 raise Failure(f"{self.name} outlived its grace period")
             return self.process.poll() is not None
+        if self.is_down:
+            return False
         if self.process.poll() is not None:
             raise Failure(f"{self.name} exited with status {self.process.returncode}")
         for kind in ["livenessProbe", "readinessProbe"] if self.started else ["startupProbe"]:
@@ -142,39 +170,49 @@ class Node:
         self.lock = threading.Lock()
         self.addresses = (f"127.35.{number // 250}.{number % 250 + 1}" for number in itertools.count())
         self.domain = ""
+        self.path = f"/api/v1/namespaces/{namespace}/pods"
         self.starts = 0
-
-    def claim(self, pod: str) -> Path:
-        return self.folder / f"data-{pod}"
 
     def ready_pods(self) -> list[Pod]:
         with self.lock:
             return [pod for pod in self.pods.values() if pod.ready]
 
     def sync(self) -> bool:
-        """One pass of the controller under podManagementPolicy Parallel. True when the rollout is complete."""
-        spec = self.api.get(f"/apis/apps/v1/namespaces/{self.namespace}/statefulsets/{self.name}")["spec"]
-        if spec["podManagementPolicy"] != "Parallel" or spec["updateStrategy"]["type"] != "RollingUpdate":
-            raise Failure("only parallel pods with rolling updates are imitated")
-        self.domain = f"{spec['serviceName']}.{self.namespace}.svc.cluster.local"
-        replicas, template = spec["replicas"], spec["template"]
-        kept = {ordinal: pod for ordinal, pod in self.pods.items() if not pod.is_gone()}
-        new = {ordinal: Pod(self, f"{self.name}-{ordinal}", next(self.addresses), template)
-               for ordinal in range(replicas) if ordinal not in kept}
-        self.publish(kept)
-        for ordinal, pod in new.items():
+        """One pass over the pods. True when the rollout is complete."""
+        found = self.api.get(f"/apis/apps/v1/namespaces/{self.namespace}/statefulsets/{self.name}")
+        self.domain = f"{found['spec']['serviceName']}.{self.namespace}.svc.cluster.local"
+        for item in self.api.get(self.path)["items"]:
+            name = item["metadata"]["name"]
+            if "nodeName" not in item["spec"]:
+                self.api.send("POST", f"{self.path}/{name}/binding", {"metadata": {"name": name}, "target": {"name": "node"}})
+            elif item["spec"]["restartPolicy"] == "Always":
+                self.sync_member(int(name.rsplit("-", 1)[1]), item)
+            elif item["status"]["phase"] == "Pending":
+                phase = "Succeeded" if Pod(self, next(self.addresses), item).run_to_end() else "Failed"
+                self.api.send("PATCH", f"{self.path}/{name}/status", {"status": {"phase": phase}})
+        status, replicas = found["status"], found["spec"]["replicas"]
+        return (status.get("observedGeneration") == found["metadata"]["generation"]
+                and all(status.get(count, 0) == replicas for count in ("replicas", "readyReplicas", "updatedReplicas"))
+                and len(self.pods) == len(self.ready_pods()) == replicas)
+
+    def sync_member(self, ordinal: int, item: Any) -> None:
+        path, is_deleted = f"{self.path}/{item['metadata']['name']}", "deletionTimestamp" in item["metadata"]
+        pod = self.pods.get(ordinal)
+        if pod is None and not is_deleted:
+            pod = Pod(self, next(self.addresses), item)
             pod.start()
             self.starts += 1
             self.publish(self.pods | {ordinal: pod})
-        for ordinal, pod in self.pods.items():
-            if ordinal >= replicas:
-                pod.terminate()
-        for pod in (self.pods[ordinal] for ordinal in reversed(range(replicas))):
-            if pod.template != template:
-                pod.terminate()
-            if not pod.ready:
-                return False
-        return len(self.pods) == replicas
+        if pod and is_deleted:
+            pod.terminate()
+        if pod is None or pod.is_gone():
+            self.publish({other: kept for other, kept in self.pods.items() if other != ordinal})
+            self.api.send("DELETE", path, {"gracePeriodSeconds": 0, "preconditions": {"uid": item["metadata"]["uid"]}})
+        elif pod.reported != pod.ready:
+            ready = {"type": "Ready", "status": str(pod.ready),
+                     "lastTransitionTime": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())}
+            self.api.send("PATCH", f"{path}/status", {"status": {"phase": "Running", "conditions": [ready]}})
+            pod.reported = pod.ready
 
     def publish(self, pods: dict[int, Pod]) -> None:
         with self.lock:
@@ -189,7 +227,15 @@ class Node:
         pod = self.pods[ordinal]
         pod.terminate(signal.SIGKILL)
         pod.process.wait()
-        shutil.rmtree(self.claim(pod.name))
+        shutil.rmtree(self.folder / f"data-{pod.name}")
+
+    def during(self, work: Callable[[], object]) -> None:
+        """Runs the pods while `work` waits for them in another thread."""
+        with ThreadPoolExecutor(1) as thread:
+            result = thread.submit(work)
+            while not wait([result], 0.2).done:
+                self.sync()
+            result.result()
 
     def close(self) -> None:
         for pod in self.pods.values():

@@ -43,10 +43,15 @@ etcd-j
 {{- if .Values.auth.enabled }}
 --auth-file=/etc/etcd-j/auth/auth.yaml
 {{- end }}
-{{- with .Values.backup }}
-{{- if .url }}
+{{- if .Values.backup.url }}
+{{ include "etcd-j.backupFlags" .Values.backup }}
+--backup-retention={{ .Values.backup.retention }}
+{{- end }}
+{{- end }}
+
+{{/* The flags with which a member and etcdutl-j find the backup, one a line. */}}
+{{- define "etcd-j.backupFlags" -}}
 --backup-url={{ .url }}
---backup-retention={{ .retention }}
 {{- with .s3.endpoint }}
 --backup-s3-endpoint={{ . }}
 {{- end }}
@@ -55,7 +60,5 @@ etcd-j
 {{- end }}
 {{- if .encryptionKeySecret }}
 --backup-encryption-key-file=/etc/etcd-j/backup/key
-{{- end }}
-{{- end }}
 {{- end }}
 {{- end }}
