@@ -92,12 +92,13 @@ class Pod:
         objects = f"/api/v1/namespaces/{self.node.namespace}"
         for mount in self.container["volumeMounts"]:
             folder, volume = self.root / mount["mountPath"][1:], volumes[mount["name"]]
-            if "persistentVolumeClaim" in volume:
+            if "persistentVolumeClaim" in volume or "hostPath" in volume:
                 if not folder.is_symlink():
-                    claim = self.node.folder / volume["persistentVolumeClaim"]["claimName"]
-                    claim.mkdir(exist_ok=True)
+                    source = (Path(volume["hostPath"]["path"]) if "hostPath" in volume
+                              else self.node.folder / volume["persistentVolumeClaim"]["claimName"])
+                    source.mkdir(exist_ok=True)
                     folder.parent.mkdir(parents=True, exist_ok=True)
-                    folder.symlink_to(claim)
+                    folder.symlink_to(source)
                 continue
             folder.mkdir(parents=True, exist_ok=True)
             files = {}

@@ -25,6 +25,8 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Keeps objects as files. The file system must have hard links, which make [#create] atomic, also
 /// on NFS.
@@ -32,6 +34,8 @@ import org.jspecify.annotations.Nullable;
 /// A share that is not mounted looks like a missing or an empty directory. So once the directory is
 /// known to have had folders, every call fails while it has none, and nothing is created in it.
 public final class DirectoryStore implements ObjectStore {
+  private static final Logger LOG = LoggerFactory.getLogger(DirectoryStore.class);
+
   /// Bounds the direct buffer that the JDK keeps for each thread that writes.
   private static final int WRITE_BYTES = 256 << 10;
 
@@ -112,6 +116,10 @@ public final class DirectoryStore implements ObjectStore {
       createFolder(parent(folder));
       Files.createDirectories(folder);
       files.syncDirectory(parent(folder));
+      if (folder.equals(root)) {
+        // A new member cannot tell a new backup from a share that is not mounted.
+        LOG.atInfo().addKeyValue("path", root).log("created the backup directory");
+      }
     }
   }
 
