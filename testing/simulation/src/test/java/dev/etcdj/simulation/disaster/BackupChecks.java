@@ -115,19 +115,24 @@ final class BackupChecks {
     return new MemoryRestore(world, backup, RestoreTarget.at(newest.get()));
   }
 
-  /// Runs one of the operator's commands on the backup, for a state that the client has seen.
-  void tryCommand(Share share) {
-    List<Write> seen = world.checks.acknowledged;
+  /// Runs one of the operator's commands on the backup, for a state that the client has seen
+  /// since `sinceNanos`.
+  void tryCommand(Share share, long sinceNanos) {
+    List<Write> seen =
+        world.checks.acknowledged.stream()
+            .filter(one -> one.acknowledgedNanos >= sinceNanos)
+            .toList();
     if (seen.isEmpty()) {
       return;
     }
     Write write = seen.get(world.random.nextInt(seen.size()));
     Backup backup = share.open(null);
     try {
-      switch (world.random.nextInt(5)) {
+      switch (world.random.nextInt(6)) {
         case 0 -> verify(backup);
         case 1 -> restoreRevision(backup, write);
-        default -> restoreTime(backup, write.acknowledgedNanos + world.random.nextLong(5 * SECOND));
+        case 2 -> checkAge(restoreNewest(backup));
+        default -> restoreTime(backup, write.acknowledgedNanos + world.random.nextLong(SECOND));
       }
     } catch (IOException _) {
       world.count("restores refused");
@@ -147,6 +152,20 @@ final class BackupChecks {
     } catch (IOException e) {
       world.require(false, Rule.HEALTH, () -> "verify passes, but " + e.getMessage());
     }
+  }
+
+  /// A result that is said to be newer than it is hides lost writes.
+  private void checkAge(MemoryRestore restore) {
+    BackupPoint point = restore.restored.point();
+    long nanos = (point.timeMillis() - WallClock.trueMillis(0)) * MILLI;
+    world.count("restores of the newest state");
+    world.require(
+        clockErrorsMillis.stream()
+            .anyMatch(error -> isStateAt(restore.state, nanos - error * MILLI)),
+        Rule.RESTORES,
+        () ->
+            "%s is dated %s; the client had seen %s"
+                .formatted(restore.state, point, seenAt(nanos)));
   }
 
   private void restoreRevision(Backup backup, Write write) throws IOException {

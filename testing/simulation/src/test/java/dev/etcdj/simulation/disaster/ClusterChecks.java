@@ -41,6 +41,9 @@ final class ClusterChecks {
   /// The members of a cluster may be removed, and its terms may repeat.
   private boolean hasForked;
 
+  /// When the cluster was first whole after the last recovery.
+  private long settledNanos;
+
   ClusterChecks(PodWorld world) {
     this.world = world;
   }
@@ -91,11 +94,13 @@ final class ClusterChecks {
   /// The cluster is whole again, so the strict checks hold from here on.
   void settled() {
     hasForked = false;
+    settledNanos = Math.min(settledNanos, world.time.now());
     leaders.clear();
   }
 
   private void recovered() {
     mayLoseWrites = true;
+    settledNanos = Long.MAX_VALUE;
     recoveryNanos.add(world.time.now());
     boolean hadOne = hadBlindRecovery;
     hadBlindRecovery |= world.backupChecks.isBlind();
@@ -180,6 +185,7 @@ final class ClusterChecks {
       newest = write;
     }
     acknowledged.add(write);
+    mayLoseWrites &= write.proposedNanos < settledNanos;
   }
 
   /// Each recovery explains one change of history. Two clusters that both serve change it again.

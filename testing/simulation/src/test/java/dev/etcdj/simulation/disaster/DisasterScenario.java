@@ -44,10 +44,13 @@ final class DisasterScenario {
     world.grow(size);
     recover(random.nextInt(8) > 0);
     for (int left = 1 + random.nextInt(3); left > 0; left--) {
+      long beganNanos = world.time.now();
       disaster();
       recover(left == 1 || random.nextInt(3) == 0);
+      for (int command = 0; command < 3; command++) {
+        world.backupChecks.tryCommand(share(), beganNanos);
+      }
     }
-    world.backupChecks.tryCommand(share());
   }
 
   private Share share() {
@@ -76,6 +79,11 @@ final class DisasterScenario {
       runFaults(10);
     }
     runFaults(12);
+    if (random.nextBoolean()) {
+      // What the store has missed is in the WALs alone.
+      world.happened("restarts", world.wanted());
+      world.wanted().forEach(Pod::terminate);
+    }
   }
 
   private void breakStore() {
@@ -151,6 +159,9 @@ final class DisasterScenario {
       world.runFor(random.nextLong(2 * SECOND));
     }
     runFaults(20);
+    if (random.nextBoolean()) {
+      world.operator.readBackupStatus();
+    }
     world.operator.rollOut("rollbacks");
   }
 
@@ -267,7 +278,7 @@ final class DisasterScenario {
         OperatorRequest request = OperatorRequest.values()[random.nextInt(2)];
         shuffled().forEach(one -> world.operator.ask(one, request, "commands that no log advised"));
       }
-      default -> world.backupChecks.tryCommand(share());
+      default -> world.backupChecks.tryCommand(share(), 0);
     }
   }
 

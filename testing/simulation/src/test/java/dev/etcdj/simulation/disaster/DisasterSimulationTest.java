@@ -14,7 +14,55 @@ import org.junit.jupiter.api.Test;
 /// prints what happens.
 class DisasterSimulationTest {
   private static final long SEEDS_FOR_VARIETY = 300;
-  private static final List<String> KINDS = List.of("writes");
+  private static final List<String> KINDS =
+      List.of(
+          "breaks found by verify",
+          "breaks not noticed yet",
+          "clocks set ahead",
+          "clocks set back",
+          "commands that no log advised",
+          "crashes",
+          "healthy backups restored",
+          "late answers",
+          "losses of all volumes",
+          "losses of writes",
+          "lost objects",
+          "lost quorums",
+          "mistyped backup URLs",
+          "mistyped sizes",
+          "mistyped tokens",
+          "mounts over a new member",
+          "mounts under a waiting member",
+          "objects cut off",
+          "objects expired",
+          "objects replaced by a slow upload",
+          "old volumes",
+          "operator claims a backup",
+          "operator corrects a backup URL",
+          "operator corrects a token",
+          "operator corrects the size",
+          "operator repairs the network",
+          "operator repairs the store",
+          "operator replaces an old copy",
+          "operator restores an older state",
+          "operator runs recover-quorum",
+          "operator runs set-aside",
+          "operator starts a member",
+          "operator takes a new backup URL",
+          "outages of the store",
+          "partitions",
+          "quorums recovered",
+          "restarts",
+          "restores by revision",
+          "restores by the founder",
+          "restores by time",
+          "restores of the newest state",
+          "restores refused",
+          "rollbacks",
+          "stores deleted",
+          "stores that refuse writes",
+          "vanished stores",
+          "writes");
 
   @Test
   void rulesHold() {

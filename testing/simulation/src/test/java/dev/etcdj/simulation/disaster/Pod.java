@@ -98,7 +98,11 @@ final class Pod {
                       .maxLearners(world.maxLearners)
                       .autoJoin(join -> join.enabled(true).insecure(true)))
           .timing(c -> c.heartbeatMillis(200))
-          .storage(c -> c.dataDir(Volume.DIR.root()).snapshotCount(20).snapshotCatchupEntries(5))
+          .storage(
+              c ->
+                  c.dataDir(Volume.DIR.root())
+                      .snapshotCount(world.cutsLogOften ? 20 : 1_000)
+                      .snapshotCatchupEntries(world.cutsLogOften ? 5 : 100))
           .backup(c -> c.url(settings.share() == null ? "" : "file:///" + settings.share()))
           .build();
     } catch (ConfigException impossible) {

@@ -275,8 +275,8 @@ final class PodProcess implements AutoJoin.Host {
     public void run() {
       // The loop finds the work for which the agent wakes itself.
       nextAt = 0;
-      while (isDriven() && agent.doWork()) {
-        if (replica != null) {
+      while (isDriven() && doWork()) {
+        if (replica != null && isAlive()) {
           world.checks.stepped(PodProcess.this);
         }
       }
@@ -284,6 +284,15 @@ final class PodProcess implements AutoJoin.Host {
       long due = isDriven() ? agent.nanosUntilDue() : Long.MAX_VALUE;
       if (due != Long.MAX_VALUE) {
         schedule(due);
+      }
+    }
+
+    private boolean doWork() {
+      try {
+        return agent.doWork();
+      } catch (LostEntries lost) {
+        failed(lost);
+        return false;
       }
     }
   }

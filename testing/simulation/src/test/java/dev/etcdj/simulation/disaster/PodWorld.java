@@ -29,6 +29,10 @@ final class PodWorld {
   final BackupChecks backupChecks = new BackupChecks(this);
   final Operator operator = new Operator(this);
   final PodNetwork network;
+
+  /// Whether members keep few entries, so that they need snapshots from each other.
+  final boolean cutsLogOften;
+
   final Limits limits;
   final int maxLearners;
   final long retentionNanos;
@@ -61,7 +65,8 @@ final class PodWorld {
     this.random = new SplittableRandom(seed * 0x9e3779b97f4a7c15L + 1);
     this.counts = counts;
     this.network = new PodNetwork(this, random.split());
-    this.limits = Scenario.limits(random.split(), true);
+    this.cutsLogOften = random.nextBoolean();
+    this.limits = Scenario.limits(random.split(), cutsLogOften);
     this.maxLearners = 1 + random.nextInt(2);
     this.retentionNanos = (random.nextInt(3) == 0 ? 60 : 86_400) * SECOND;
     for (int index = 0; index < MAX_SIZE; index++) {

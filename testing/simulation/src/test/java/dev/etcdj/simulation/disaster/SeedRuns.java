@@ -46,7 +46,7 @@ final class SeedRuns {
         (cpuNanos() - began) / 1e6 / count,
         failures.size(),
         counts);
-    failures.forEach(one -> System.out.println(one.report.lines().findFirst().orElseThrow()));
+    failures.stream().skip(1).forEach(one -> System.out.println(one.report));
     return count;
   }
 

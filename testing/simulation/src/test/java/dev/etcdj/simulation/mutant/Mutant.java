@@ -5,7 +5,8 @@ import java.util.List;
 /// A fault that could be in the product: small edits of its sources.
 ///
 /// @param kind what the fault breaks
-public record Mutant(String kind, Catcher catcher, List<Edit> edits) {
+/// @param check the check that must find it; null for any
+public record Mutant(String kind, Catcher catcher, String check, List<Edit> edits) {
   /// Whose seeds have to find a fault.
   public enum Catcher {
     /// Whole members.
@@ -16,6 +17,9 @@ public record Mutant(String kind, Catcher catcher, List<Edit> edits) {
 
     /// Whole members with auto-join.
     AUTO_JOIN("dev.etcdj.simulation.disaster.JoinSimulationTest"),
+
+    /// Whole members with auto-join and a backup, in disasters.
+    DISASTER("dev.etcdj.simulation.disaster.DisasterSimulationTest"),
 
     /// Clusters of raft alone. They also enter joint configurations, which no member proposes.
     RAFT("dev.etcdj.raft.cluster.ClusterPropertyTest");
@@ -47,19 +51,24 @@ public record Mutant(String kind, Catcher catcher, List<Edit> edits) {
               fileOriginalReplacement[i + 1],
               fileOriginalReplacement[i + 2]));
     }
-    return new Mutant(kind, Catcher.SIMULATION, List.copyOf(edits));
+    return new Mutant(kind, Catcher.SIMULATION, null, List.copyOf(edits));
   }
 
   static Mutant ofSharedCondition(String kind, String... fileOriginalReplacement) {
-    return new Mutant(kind, Catcher.SHARED_CONDITION, of(kind, fileOriginalReplacement).edits());
+    return new Mutant(
+        kind, Catcher.SHARED_CONDITION, null, of(kind, fileOriginalReplacement).edits());
   }
 
   static Mutant ofRaft(String kind, String... fileOriginalReplacement) {
-    return new Mutant(kind, Catcher.RAFT, of(kind, fileOriginalReplacement).edits());
+    return new Mutant(kind, Catcher.RAFT, null, of(kind, fileOriginalReplacement).edits());
   }
 
   static Mutant ofAutoJoin(String kind, String... fileOriginalReplacement) {
-    return new Mutant(kind, Catcher.AUTO_JOIN, of(kind, fileOriginalReplacement).edits());
+    return new Mutant(kind, Catcher.AUTO_JOIN, null, of(kind, fileOriginalReplacement).edits());
+  }
+
+  static Mutant ofRule(String rule, String kind, String... fileOriginalReplacement) {
+    return new Mutant(kind, Catcher.DISASTER, rule, of(kind, fileOriginalReplacement).edits());
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.etcdj.simulation.mutant;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import java.io.IOException;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.FieldSource;
 @EnabledIfSystemProperty(named = "mutants", matches = ".*")
 class MutantTest {
   private static final long SEEDS = 2_000;
+  private static final long DISASTER_SEEDS = 100;
   private static final Path TABLE = Path.of("target", "mutants.md");
   private static final StringBuilder ROWS = new StringBuilder();
 
@@ -30,7 +32,11 @@ class MutantTest {
 
   static final List<Mutant> ALL =
       Stream.of(
-              Mutants.ALL, ClusterMutants.ALL, ClusterMutants.OF_ETCDS_HISTORY, ReactionMutants.ALL)
+              Mutants.ALL,
+              ClusterMutants.ALL,
+              ClusterMutants.OF_ETCDS_HISTORY,
+              ReactionMutants.ALL,
+              DisasterMutants.ALL)
           .flatMap(List::stream)
           .filter(mutant -> WANTED.equals("all") || mutant.kind().contains(WANTED))
           .toList();
@@ -46,8 +52,12 @@ class MutantTest {
     Class<?> seeds = MutantLoader.of(mutant).loadClass(mutant.catcher().className);
     Method search = seeds.getDeclaredMethod("firstFailure", long.class, long.class);
     search.setAccessible(true);
-    String[] failure = (String[]) search.invoke(null, 1L, SEEDS);
-    assertNotNull(failure, () -> "no seed up to " + SEEDS + " notices: " + mutant);
+    long count = mutant.catcher() == Mutant.Catcher.DISASTER ? DISASTER_SEEDS : SEEDS;
+    String[] failure = (String[]) search.invoke(null, 1L, count);
+    assertNotNull(failure, () -> "no seed up to " + count + " notices: " + mutant);
+    if (mutant.check() != null) {
+      assertEquals(mutant.check(), failure[1], failure[2]);
+    }
     String file = mutant.edits().getFirst().file();
     String seed = failure[0] + (mutant.catcher() == Mutant.Catcher.RAFT ? " (raft)" : "");
     String row =

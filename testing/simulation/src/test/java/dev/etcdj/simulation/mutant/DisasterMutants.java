@@ -1,0 +1,56 @@
+package dev.etcdj.simulation.mutant;
+
+import static dev.etcdj.simulation.mutant.Mutants.SERVER;
+
+import dev.etcdj.simulation.disaster.Rule;
+import java.util.List;
+
+/// One fault for each [Rule] of recovery.
+final class DisasterMutants {
+  private static final String UPLOADER = SERVER + "backup/upload/BackupUploader.java";
+
+  static final List<Mutant> ALL =
+      List.of(
+          Mutant.ofRule(
+              Rule.DELETES,
+              "disaster: a waiting founder clears its data directory without looking",
+              SERVER + "autojoin/AutoJoinStart.java",
+              "after(RESTORE_RETRY_NANOS, this::beginRound);",
+              "after(RESTORE_RETRY_NANOS, () -> { files.clear(); beginRound(); });",
+              SERVER + "autojoin/AutoJoinFiles.java",
+              "public boolean isJoining() {",
+              "void clear() throws IOException { Folders.delete(files, member); }"
+                  + "public boolean isJoining() {"),
+          Mutant.ofRule(
+              Rule.HEALTH,
+              "disaster: nobody checks the objects after their upload",
+              UPLOADER,
+              "monitor.run(snapshot, head);",
+              ""),
+          Mutant.ofRule(
+              Rule.RESTORES,
+              "disaster: a restore trusts the times of entries although they were uploaded late",
+              SERVER + "backup/archive/RestorePlan.java",
+              "if (hasRequest) {",
+              "if (false) {"),
+          Mutant.ofRule(
+              Rule.REVISIONS,
+              "disaster: a recovered quorum keeps its revision",
+              SERVER + "durable/QuorumRecovery.java",
+              "RestoredDataDir.bumpTo(",
+              "if (false) RestoredDataDir.bumpTo("),
+          Mutant.ofRule(
+              Rule.ADVICE,
+              "disaster: recover-quorum is advised although members do not respond",
+              SERVER + "autojoin/Survey.java",
+              "return missing.isEmpty() ? adviseRecovery(",
+              "return true ? adviseRecovery("),
+          Mutant.ofRule(
+              Rule.EXITS,
+              "disaster: the advised claim of a backup has no effect",
+              UPLOADER,
+              "ownership.claim(head);",
+              ""));
+
+  private DisasterMutants() {}
+}
