@@ -12,6 +12,8 @@ import java.util.function.Consumer;
 
 /// Runs a scenario for a range of seeds, and adds up what happened.
 final class SeedRuns {
+  private static final long SEEDS_PER_LINE = 250;
+
   /// A seed in which a check has failed.
   record Failure(long seed, String check, String report) {}
 
@@ -36,17 +38,23 @@ final class SeedRuns {
   long runChosen(long defaultCount) {
     long from = Long.getLong(prefix + "From", 1);
     long count = Long.getLong(prefix + "Seeds", defaultCount);
-    long began = cpuNanos();
-    run(from, count, Integer.getInteger("mostFailures", 1));
-    System.out.printf(
-        "%s seeds %d to %d, %.1f ms of CPU each, %d failed: %s%n",
-        prefix,
-        from,
-        from + count - 1,
-        (cpuNanos() - began) / 1e6 / count,
-        failures.size(),
-        counts);
-    failures.stream().skip(1).forEach(one -> System.out.println(one.report));
+    int mostFailures = Integer.getInteger("mostFailures", 1);
+    for (long done = 0; done < count && failures.size() < mostFailures; done += SEEDS_PER_LINE) {
+      long first = from + done;
+      long seeds = Math.min(SEEDS_PER_LINE, count - done);
+      int known = failures.size();
+      long began = cpuNanos();
+      run(first, seeds, mostFailures);
+      failures.subList(known, failures.size()).forEach(one -> System.out.println(one.report));
+      System.out.printf(
+          "%s seeds %d to %d: %.1f ms of CPU each, %d failed%n",
+          prefix,
+          first,
+          first + seeds - 1,
+          (cpuNanos() - began) / 1e6 / seeds,
+          failures.size() - known);
+    }
+    System.out.println(counts);
     return count;
   }
 
