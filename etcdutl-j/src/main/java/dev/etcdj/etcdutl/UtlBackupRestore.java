@@ -24,10 +24,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "restore",
     customSynopsis = "--backup-url {url} (--data-dir {dir} | --snapshot-file {file}) [flags]",
-    description = {
-      "Restores a state of a backup to a data directory or a snapshot file",
-      "Unless --bump-revision is given, a data directory gets a revision above all that clients may have seen, with the history marked compacted. --bump-revision 0 keeps the history."
-    })
+    description =
+        "Restores a state of a backup to a snapshot file, or to a data directory with a raised revision")
 final class UtlBackupRestore implements UtlCommand {
   @Mixin UtlBackup.Location location = new UtlBackup.Location();
   @Mixin UtlNewMember member = new UtlNewMember();
