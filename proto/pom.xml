@@ -15,12 +15,16 @@
     <!-- Applications use this module on Java 21. Tests run on the build's JDK. -->
     <maven.compiler.release>21</maven.compiler.release>
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
+    <!-- Generated code runs on its own version of protobuf and on later ones, but refuses earlier ones.
+         This is the oldest that a supported framework manages; see docs/java-projects.md. -->
+    <protobuf.oldest>3.25.5</protobuf.oldest>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
+      <version>${protobuf.oldest}</version>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
@@ -46,7 +50,7 @@
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
-          <protocVersion>${protobuf.version}</protocVersion>
+          <protocVersion>${protobuf.oldest}</protocVersion>
           <sourceDirectories>
             <sourceDirectory>${project.basedir}/src/main/proto</sourceDirectory>
           </sourceDirectories>

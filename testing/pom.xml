@@ -22,4 +22,18 @@
     <module>conformance</module>
     <module>simulation</module>
   </modules>
+
+  <dependencies>
+    <!-- Optional in the server. Tests start its main class on their own class path. -->
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>jul-to-slf4j</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
 </project>
