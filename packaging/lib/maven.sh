@@ -25,6 +25,7 @@ agreed_version() {
       /.ci/*) continue ;;
       */pom.xml | *.md)
         found=$(sed -n '/<artifactId>etcd-j[a-z-]*<\/artifactId>/{n;s/.*<version>\([^$]*\)<\/version>.*/\1/p}' "$ROOT/$file") ;;
+      *.gradle.kts) found=$(sed -n 's/.*"dev\.etcdj:[a-z-]*:\([^"]*\)".*/\1/p' "$ROOT/$file") ;;
       */Chart.yaml) found=$(sed -En 's/^(version|appVersion): *"?([^" ]*).*/\2/p' "$ROOT/$file") ;;
       *) continue ;;
     esac
@@ -46,7 +47,7 @@ build_release() (
   take_version
   echo "commit=$commit" >>server/src/main/resources/dev/etcdj/server/cluster/version/version.properties
   find . -name pom.xml -exec sed -i "s|<version>$2-SNAPSHOT<|<version>$2<|" {} +
-  if [ -n "${PROJECT_URL:-}" ]; then sed -i "s|<etcdj.home>[^<]*|<etcdj.home>$PROJECT_URL|" pom.xml; fi
+  if [ -n "${PROJECT_URL:-}" ]; then sed -i "s|<etcdj.home>[^<]*|<etcdj.home>$PROJECT_URL|" pom.xml testing/bom/pom.xml; fi
   if [ -n "$3" ]; then
     (cd "$ROOT" && for classes in {*,testing/*}/target/classes; do
       [ ! -d "$classes" ] || cp -a --parents "$classes" "$1"

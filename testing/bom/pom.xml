@@ -3,15 +3,101 @@
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <!-- What the root manages is what is tested together: gRPC and Netty fit each other, too. -->
-  <parent>
-    <groupId>dev.etcdj</groupId>
-    <artifactId>etcd-j</artifactId>
-    <version>0.2.0-SNAPSHOT</version>
-    <relativePath>../../pom.xml</relativePath>
-  </parent>
+  <!-- No parent: an import would take over the versions of the parent's libraries, which are the application's choice. -->
+  <groupId>dev.etcdj</groupId>
   <artifactId>etcd-j-bom</artifactId>
+  <version>0.2.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>etcd-j-bom</name>
-  <description>Versions for programs that use etcd-j's client, server or JUnit extension</description>
+  <description>The versions of etcd-j's own artifacts</description>
+  <url>${etcdj.home}</url>
+  <scm>
+    <url>${etcdj.home}</url>
+    <connection>scm:git:${etcdj.home}</connection>
+  </scm>
+  <developers>
+    <developer>
+      <name>The etcd-j maintainers</name>
+      <url>${etcdj.home}</url>
+    </developer>
+  </developers>
+  <licenses>
+    <license>
+      <name>Apache-2.0</name>
+      <url>https://www.apache.org/licenses/LICENSE-2.0</url>
+    </license>
+  </licenses>
+
+  <properties>
+    <!-- bin/release replaces it, as in the root pom. -->
+    <etcdj.home>https://etcdj.dev</etcdj.home>
+    <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
+  </properties>
+
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>dev.etcdj</groupId>
+        <artifactId>etcd-j-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.etcdj</groupId>
+        <artifactId>etcd-j-junit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.etcdj</groupId>
+        <artifactId>etcd-j-mvcc</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.etcdj</groupId>
+        <artifactId>etcd-j-proto</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.etcdj</groupId>
+        <artifactId>etcd-j-raft</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.etcdj</groupId>
+        <artifactId>etcd-j-server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.etcdj</groupId>
+        <artifactId>etcd-j-testcontainers</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.etcdj</groupId>
+        <artifactId>etcd-j-wal</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
+  <build>
+    <!-- The build calls these plugins on every module. -->
+    <pluginManagement>
+      <plugins>
+        <plugin>
+          <groupId>org.cyclonedx</groupId>
+          <artifactId>cyclonedx-maven-plugin</artifactId>
+          <version>2.9.1</version>
+          <configuration>
+            <outputFormat>json</outputFormat>
+            <outputName>sbom</outputName>
+          </configuration>
+        </plugin>
+        <plugin>
+          <groupId>com.diffplug.spotless</groupId>
+          <artifactId>spotless-maven-plugin</artifactId>
+          <version>3.11.0</version>
+        </plugin>
+      </plugins>
+    </pluginManagement>
+  </build>
 </project>
