@@ -23,12 +23,13 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Guarantee: what `docs/embedding.md` shows works. Its Java is run here, and its XML is that of
-/// the sample, which CI builds.
+/// Guarantee: what `docs/embedding.md` and `docs/java-projects.md` show works. Each snippet is run
+/// here, or is part of a sample that CI runs.
 class EmbeddingGuideTest {
   @Test
   void everySnippetIsRun() throws IOException {
     Snippets.assertRun("docs/embedding.md", getClass());
+    Snippets.assertRun("docs/java-projects.md", getClass());
   }
 
   @Test

@@ -7,10 +7,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/// Holds a guide to its test: its Java must be in the test's source, and its XML in the sample.
+/// Holds a guide to its test: each snippet must be in the test's source or in a sample project.
 final class Snippets {
-  private static final Pattern SNIPPET = Pattern.compile("```(java|xml)\n(.*?)```", Pattern.DOTALL);
+  private static final Pattern SNIPPET =
+      Pattern.compile("```(java|kotlin|xml)\n(.*?)```", Pattern.DOTALL);
 
   private Snippets() {}
 
@@ -22,11 +24,16 @@ final class Snippets {
     String source = "testing/junit/src/test/java/" + test.getName().replace('.', '/') + ".java";
     var snippets = SNIPPET.matcher(Files.readString(root.resolve(guide))).results().toList();
     assertFalse(snippets.isEmpty());
+    StringBuilder sources = new StringBuilder(Files.readString(root.resolve(source)));
+    try (Stream<Path> files = Files.walk(root.resolve("testing/sample"))) {
+      for (Path file :
+          files.filter(f -> f.toString().matches(".*(pom\\.xml|\\.java|\\.kts)")).toList()) {
+        sources.append(Files.readString(file));
+      }
+    }
+    String tested = withoutSpaces(sources.toString());
     for (var snippet : snippets) {
-      Path file = root.resolve(snippet.group(1).equals("java") ? source : "testing/sample/pom.xml");
-      assertTrue(
-          withoutSpaces(Files.readString(file)).contains(withoutSpaces(snippet.group(2))),
-          snippet.group(2));
+      assertTrue(tested.contains(withoutSpaces(snippet.group(2))), snippet.group(2));
     }
   }
 
