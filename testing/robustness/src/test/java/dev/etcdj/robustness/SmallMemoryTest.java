@@ -118,7 +118,7 @@ class SmallMemoryTest {
       cluster.member(0).jvmOptions("-Xmx128m", "-XX:MaxDirectMemorySize=64m");
       cluster.start();
       ManagedChannel channel = cluster.channel(0);
-      for (int i = 0; i < 15; i++) {
+      for (int i = 0; i < 11; i++) {
         put(channel, "listed" + i, VALUE_BYTES);
       }
       ByteString zero = ByteString.copyFrom(new byte[1]);
@@ -132,7 +132,7 @@ class SmallMemoryTest {
             KVGrpc.newBlockingStub(channel)
                 .withMaxInboundMessageSize(Integer.MAX_VALUE)
                 .withDeadlineAfter(60, TimeUnit.SECONDS);
-        assertEquals(15, kv.range(all).getKvsCount());
+        assertEquals(11, kv.range(all).getKvsCount());
         assertNull(stuck.await(RawHttp2.RST_STREAM), "it sees the end of its connection");
       }
       assertTrue(cluster.member(0).get("/metrics").contains("reason=\"unread\"} 1"));

@@ -1,5 +1,6 @@
 package dev.etcdj.server.api.service;
 
+import com.google.protobuf.CodedOutputStream;
 import dev.etcdj.mvcc.ReadTooLargeException;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.proto.status.EtcdException;
@@ -8,6 +9,8 @@ import dev.etcdj.server.cluster.admission.RefusalReason;
 import dev.etcdj.server.cluster.admission.ResponseMemory;
 import dev.etcdj.server.cluster.admission.Waiter;
 import dev.etcdj.server.statemachine.wire.WireMessage;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -75,6 +78,36 @@ public final class BigReads {
     call.onClose(job::callClosed);
     if (job.reservation.reserve(memory.limit() / 4, 0)) {
       job.granted();
+    }
+  }
+
+  /// Runs `progress` whenever a piece of the message has been written.
+  private record Observed(WireMessage message, Runnable progress) implements WireMessage {
+    private static final int PIECE_BYTES = 128 << 10;
+
+    @Override
+    public int serializedSize() {
+      return message.serializedSize();
+    }
+
+    @Override
+    public void writeTo(CodedOutputStream out) throws IOException {
+      OutputStream pieces =
+          new OutputStream() {
+            @Override
+            public void write(int one) throws IOException {
+              out.writeRawByte(one);
+            }
+
+            @Override
+            public void write(byte[] bytes, int from, int length) throws IOException {
+              out.writeRawBytes(bytes, from, length);
+              progress.run();
+            }
+          };
+      CodedOutputStream buffered = CodedOutputStream.newInstance(pieces, PIECE_BYTES);
+      message.writeTo(buffered);
+      buffered.flush();
     }
   }
 
@@ -174,13 +207,14 @@ public final class BigReads {
         return;
       }
       users.incrementAndGet();
-      reservation.sending(response.serializedSize());
+      WireMessage observed =
+          new Observed(response, reservation.sendingInPieces(response.serializedSize()));
       Thread.ofVirtual()
           .name("paged-read")
           .start(
               () -> {
                 try {
-                  call.replyHere(response, true);
+                  call.replyHere(observed, true);
                 } finally {
                   leave();
                 }

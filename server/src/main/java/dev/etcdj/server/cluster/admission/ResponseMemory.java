@@ -165,18 +165,30 @@ public final class ResponseMemory {
 
     /// The response is with the transport, and the client's time to read it begins.
     public void sending() {
-      sending(0);
-    }
-
-    /// As [#sending()], for a response of `responseBytes` that passes through the reservation in
-    /// pieces.
-    public void sending(long responseBytes) {
       synchronized (ResponseMemory.this) {
         if (bytes > 0) {
-          long allowed = READ_TIME_NANOS + Math.max(bytes, responseBytes) * READ_NANOS_PER_BYTE;
-          readDeadlines.put(this, nanoClock.getAsLong() + allowed);
+          readDeadlines.put(this, readDeadline(bytes));
         }
       }
+    }
+
+    /// As [#sending], for a longer response that passes through the reservation in pieces.
+    ///
+    /// @return to be run when the client has taken a piece. That renews its time, but not beyond
+    ///     the time for the whole response
+    public Runnable sendingInPieces(long responseBytes) {
+      sending();
+      long last = readDeadline(responseBytes);
+      return () -> {
+        synchronized (ResponseMemory.this) {
+          long next = readDeadline(bytes);
+          readDeadlines.replace(this, next - last < 0 ? next : last);
+        }
+      };
+    }
+
+    private long readDeadline(long unreadBytes) {
+      return nanoClock.getAsLong() + READ_TIME_NANOS + unreadBytes * READ_NANOS_PER_BYTE;
     }
 
     /// Gives the memory back, or stops waiting for it.

@@ -8,6 +8,7 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.cluster.admission.ResponseMemory;
+import dev.etcdj.server.cluster.admission.Waiter;
 import dev.etcdj.server.statemachine.wire.WireMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -115,6 +116,33 @@ class BigReadsTest {
     assertEquals(3, sent.size());
     assertEquals(List.of("disconnected"), oldest.errors);
     assertEquals(List.of(), younger.errors);
+  }
+
+  @Test
+  void aResponseInPiecesKeepsItsMemoryOnlyWhileItMoves() {
+    var streamed = new RecordingCall<>(1, RangeRequest.getDefaultInstance(), sent);
+    ResponseMemory.Reservation held =
+        memory.newReservation(1, streamed::disconnect, new IdleWaiter());
+    streamed.onClose(held::release);
+    assertEquals(true, held.reserve(25, 0));
+    Runnable progress = held.sendingInPieces(1L << 30);
+    var _ = submit("waits", 2, 100);
+    for (int i = 0; i < 3; i++) {
+      pass(READ_SECONDS);
+      progress.run();
+    }
+    assertEquals(List.of(), streamed.errors);
+    pass(READ_SECONDS + 1);
+    assertEquals(List.of("disconnected"), streamed.errors);
+    assertEquals(1, sent.size());
+  }
+
+  private static final class IdleWaiter implements Waiter {
+    @Override
+    public void granted() {}
+
+    @Override
+    public void failed(EtcdException why) {}
   }
 
   private void pass(int seconds) {

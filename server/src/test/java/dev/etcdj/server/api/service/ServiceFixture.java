@@ -18,7 +18,6 @@ import dev.etcdj.server.api.login.TokenOptions;
 import dev.etcdj.server.cluster.admission.Admission;
 import dev.etcdj.server.cluster.lease.LeadershipCheck;
 import dev.etcdj.server.cluster.lease.LeaseRenewals;
-import dev.etcdj.server.cluster.memory.SizeLimits;
 import dev.etcdj.server.statemachine.apply.Machine;
 import dev.etcdj.server.statemachine.apply.ScriptedRaft;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
@@ -44,10 +43,6 @@ final class ServiceFixture {
   long watchBacklogNanos;
 
   ServiceFixture() {
-    this(SizeLimits.NONE);
-  }
-
-  ServiceFixture(SizeLimits sizes) {
     WatchHub watches =
         new WatchHub(
             new WatchHub.Options(1 << 20, 1_000, 2 << 20, 600 * Machine.SECOND, 1_000),
@@ -67,8 +62,7 @@ final class ServiceFixture {
         new LeadershipCheck(raft, machine.reads, machine.nanos::get, Machine.SECOND / 10);
     admission =
         new Admission(
-            new Admission.Limits(
-                1_000, 1 << 20, 100_000, 1_000, 800_000, 64 << 20, 5_000, Long.MAX_VALUE, sizes),
+            new Admission.Limits(1_000, 1 << 20, 100_000, 1_000, 800_000, 64 << 20, 5_000),
             false,
             7 * Machine.SECOND,
             machine.proposer,
