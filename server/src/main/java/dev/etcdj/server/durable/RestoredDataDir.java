@@ -22,6 +22,7 @@ import dev.etcdj.wal.record.WalSnapshot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
@@ -155,12 +156,32 @@ public final class RestoredDataDir implements AutoCloseable {
     }
     try {
       scratch.close();
-      // Only if it is empty: a volume may have been mounted there meanwhile.
-      if (makesRoot && files.list(target.root()).isEmpty()) {
-        files.delete(target.root());
+      if (makesRoot) {
+        deleteIfEmpty(target.root());
       }
     } catch (IOException e) {
       throw new UncheckedIOException("cannot remove " + parts.root(), e);
+    }
+  }
+
+  /// Deletes directories that hold no file. A volume may have been mounted there meanwhile.
+  private void deleteIfEmpty(Path folder) throws IOException {
+    if (!Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)) {
+      return;
+    }
+    for (String name : files.list(folder)) {
+      Path inside = folder.resolve(name);
+      // Only a WAL's directory can have been made inside.
+      if (target
+          .wal()
+          .toAbsolutePath()
+          .normalize()
+          .startsWith(inside.toAbsolutePath().normalize())) {
+        deleteIfEmpty(inside);
+      }
+    }
+    if (files.list(folder).isEmpty()) {
+      files.delete(folder);
     }
   }
 }
