@@ -10,8 +10,7 @@ import dev.etcdj.mvcc.schema.WireKeyValue;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: the estimate is within a few percent of what the index takes, however the keys and
-// their changes
-/// are distributed. Method: the same changes go into a real index.
+/// their changes are distributed. Method: the same changes go into a real index.
 class IndexEstimateTest {
   private static final int LEASED_BYTES = 1_000;
 
