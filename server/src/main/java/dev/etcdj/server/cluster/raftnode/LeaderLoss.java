@@ -14,10 +14,11 @@ import org.jspecify.annotations.Nullable;
 /// within an election timeout, raft's own timers go on.
 ///
 /// A leader that lives after all loses nothing: it is followed again at its next heartbeat, and
-/// stays unless a majority saw it gone. Where ports refuse connections for a moment again and
-// again,
-/// as behind a proxy that restarts, each moment would cost an election. So after repeated false
-/// alarms this node waits for the election timeout, until they have stopped for a while.
+/// stays unless a majority saw it gone.
+///
+/// Where ports refuse connections for a moment again and again, as behind a proxy that restarts,
+/// each moment would cost an election. So after repeated false alarms this node waits for the
+/// election timeout, until they have stopped for a while.
 @OwnedBy("raft-loop")
 final class LeaderLoss {
   /// Time enough for two rounds of messages and a sync.
@@ -29,8 +30,7 @@ final class LeaderLoss {
   /// One false alarm may be a member that restarted quickly.
   private static final int MAX_FALSE_ALARMS = 2;
 
-  /// False alarms are forgotten after so many election timeouts without one: five minutes by
-  // default.
+  /// False alarms are forgotten after so many election timeouts without one.
   static final int FORGET_TIMEOUTS = 300;
 
   private final RawNode node;

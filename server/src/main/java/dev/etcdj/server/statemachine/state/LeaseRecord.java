@@ -30,8 +30,7 @@ public final class LeaseRecord {
   }
 
   /// The index of the entry that granted the lease, or a later one. It tells a lease from an
-  // earlier
-  /// one with the same ID. It is not stored, and may differ between members.
+  /// earlier one with the same ID. It is not stored, and may differ between members.
   public long grantIndex() {
     return grantIndex;
   }

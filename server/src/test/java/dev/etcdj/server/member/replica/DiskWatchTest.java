@@ -24,8 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: a leader whose disk is full, stalled or slow hands leadership over, but only to a
-// voter
-/// that is known to be better, and not without end.
+/// voter that is known to be better, and not without end.
 ///
 /// Method: a leader with a scripted raft asks two followers, which are [DiskHandOver]s too. The
 /// simulation and `DiskFullTest` show that others then lead.
