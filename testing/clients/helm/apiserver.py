@@ -127,8 +127,9 @@ class ApiServer:
         try:
             connection.request(method, path, json.dumps(body or {}), {"Authorization": "Bearer admin", "Content-Type": kind})
             response = connection.getresponse()
+            text = response.read().decode()
             if response.status >= 300 and response.status not in (404, 409):
-                raise Failure(f"{method} {path}: {response.read().decode()}")
+                raise Failure(f"{method} {path}: {text}")
         finally:
             connection.close()
 
