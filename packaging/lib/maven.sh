@@ -45,6 +45,7 @@ build_release() (
   source_files | tar -C "$ROOT" --null -T - -c | tar -C "$1" -x
   cd "$1" || exit
   take_version
+  # shellcheck disable=SC2154 # take_version sets it
   echo "commit=$commit" >>server/src/main/resources/dev/etcdj/server/cluster/version/version.properties
   find . -name pom.xml -exec sed -i "s|<version>$2-SNAPSHOT<|<version>$2<|" {} +
   if [ -n "${PROJECT_URL:-}" ]; then sed -i "s|<etcdj.home>[^<]*|<etcdj.home>$PROJECT_URL|" pom.xml testing/bom/pom.xml; fi

@@ -10,7 +10,7 @@
   <properties>
     <maven.compiler.release>21</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <quarkus.version>3.40.1.2</quarkus.version>
+    <quarkus.version>3.33.2.1</quarkus.version>
   </properties>
 
   <dependencyManagement>
