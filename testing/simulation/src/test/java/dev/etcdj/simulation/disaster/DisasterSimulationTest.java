@@ -77,7 +77,7 @@ class DisasterSimulationTest {
 
   @Test
   void aSeedRepeats() {
-    assertEquals(runs().run(1, 1, 1).hash, runs().run(1, 1, 1).hash);
+    assertEquals(runs().run(1).hash(), runs().run(1).hash());
   }
 
   private static SeedRuns runs() {
@@ -86,6 +86,6 @@ class DisasterSimulationTest {
 
   /// For `MutantTest`.
   static String[] firstFailure(long from, long count) {
-    return runs().run(from, count, 1).firstFailure();
+    return runs().firstFailure(from, count);
   }
 }

@@ -43,6 +43,6 @@ class JoinSimulationTest {
 
   /// For `MutantTest`.
   static String[] firstFailure(long from, long count) {
-    return runs().run(from, count, 1).firstFailure();
+    return runs().firstFailure(from, count);
   }
 }

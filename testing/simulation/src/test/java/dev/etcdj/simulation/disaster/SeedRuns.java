@@ -5,23 +5,26 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 
-/// Runs a scenario for a range of seeds, and adds up what happened.
+/// Runs a scenario for a range of seeds, each seed on one thread, and adds up what happened.
 final class SeedRuns {
   private static final long SEEDS_PER_LINE = 250;
 
-  /// A seed in which a check has failed.
-  record Failure(long seed, String check, String report) {}
+  /// What one seed has done.
+  ///
+  /// @param hash of all events and their times
+  /// @param check the one that has failed; null if none has, and so is `report`
+  record SeedResult(
+      long seed, Map<String, Long> counts, long hash, long cpuNanos, String check, String report) {}
 
   final Map<String, Long> counts = new TreeMap<>();
-  final List<Failure> failures = new ArrayList<>();
-
-  /// Of all events and their times.
-  long hash;
+  final List<SeedResult> failures = new ArrayList<>();
 
   private final String prefix;
   private final Consumer<PodWorld> scenario;
@@ -40,56 +43,66 @@ final class SeedRuns {
     long count = Long.getLong(prefix + "Seeds", defaultCount);
     int mostFailures = Integer.getInteger("mostFailures", 1);
     for (long done = 0; done < count && failures.size() < mostFailures; done += SEEDS_PER_LINE) {
-      long first = from + done;
-      long seeds = Math.min(SEEDS_PER_LINE, count - done);
-      int known = failures.size();
-      long began = cpuNanos();
-      run(first, seeds, mostFailures);
-      failures.subList(known, failures.size()).forEach(one -> System.out.println(one.report));
-      System.out.printf(
-          "%s seeds %d to %d: %.1f ms of CPU each, %d failed%n",
-          prefix,
-          first,
-          first + seeds - 1,
-          (cpuNanos() - began) / 1e6 / seeds,
-          failures.size() - known);
+      runRange(from + done, from + Math.min(count, done + SEEDS_PER_LINE) - 1);
     }
     System.out.println(counts);
     return count;
+  }
+
+  private void runRange(long first, long last) {
+    List<SeedResult> results =
+        LongStream.rangeClosed(first, last).parallel().mapToObj(this::run).toList();
+    List<SeedResult> failed = results.stream().filter(one -> one.check != null).toList();
+    results.forEach(one -> one.counts.forEach((kind, n) -> counts.merge(kind, n, Long::sum)));
+    failures.addAll(failed);
+    failed.forEach(one -> System.out.println(one.report));
+    double millis = results.stream().mapToLong(SeedResult::cpuNanos).average().orElseThrow() / 1e6;
+    System.out.printf(
+        "%s seeds %d to %d: %.1f ms of CPU each, %d failed%n",
+        prefix, first, last, millis, failed.size());
+  }
+
+  SeedResult run(long seed) {
+    long began = cpuNanos();
+    Map<String, Long> happened = new HashMap<>();
+    PodWorld world = new PodWorld(seed, happened);
+    Broken broken = null;
+    try {
+      scenario.accept(world);
+    } catch (RuntimeException | Error thrown) {
+      broken = world.fail(thrown);
+    }
+    happened.put("simulated seconds", world.time.now() / PodWorld.SECOND);
+    return new SeedResult(
+        seed,
+        happened,
+        world.events().hashCode(),
+        cpuNanos() - began,
+        broken == null ? null : broken.check(),
+        broken == null ? null : report(seed, world, broken));
   }
 
   private static long cpuNanos() {
     return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
   }
 
-  SeedRuns run(long from, long count, int mostFailures) {
-    for (long seed = from; seed < from + count && failures.size() < mostFailures; seed++) {
-      PodWorld world = new PodWorld(seed, counts);
-      try {
-        scenario.accept(world);
-      } catch (RuntimeException | Error thrown) {
-        failures.add(failure(seed, world, world.fail(thrown)));
-      }
-      hash = 31 * hash + world.events().hashCode();
-      counts.merge("simulated seconds", world.time.now() / PodWorld.SECOND, Long::sum);
-    }
-    return this;
-  }
-
-  private Failure failure(long seed, PodWorld world, Broken broken) {
+  private String report(long seed, PodWorld world, Broken broken) {
     StringWriter report = new StringWriter();
     PrintWriter out = new PrintWriter(report);
     out.printf("-D%sSeeds=1 -D%1$sFrom=%d: %s%n%s%n", prefix, seed, broken.getMessage(), world);
     List<String> events = world.events();
-    events.subList(Math.max(0, events.size() - 60), events.size()).forEach(out::println);
+    events.subList(Math.max(0, events.size() - 80), events.size()).forEach(out::println);
     broken.printStackTrace(out);
-    return new Failure(seed, broken.check(), report.toString());
+    return report.toString();
   }
 
-  /// For `MutantTest`, in another class loader: the seed, the check and the report; or null.
-  String[] firstFailure() {
-    return failures.stream()
-        .map(first -> new String[] {Long.toString(first.seed), first.check, first.report})
+  /// For `MutantTest`, in another class loader: the first seed that fails, its check and its
+  /// report; or null.
+  String[] firstFailure(long from, long count) {
+    return LongStream.range(from, from + count)
+        .mapToObj(this::run)
+        .filter(one -> one.check != null)
+        .map(one -> new String[] {Long.toString(one.seed), one.check, one.report})
         .findFirst()
         .orElse(null);
   }
