@@ -57,7 +57,7 @@ final class BackupChecks {
       return;
     }
     world.count("objects expired");
-    long ageNanos = world.time.now() - stored.writtenNanos();
+    long ageNanos = world.time.now() - stored.sinceNanos();
     world.require(
         ageNanos > world.retentionNanos - 15 * SECOND,
         Rule.DELETES,

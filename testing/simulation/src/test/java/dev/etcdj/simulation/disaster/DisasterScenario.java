@@ -90,22 +90,19 @@ final class DisasterScenario {
     switch (random.nextInt(7)) {
       case 0 -> setFault(Fault.DOWN, "outages of the store");
       case 1 -> setFault(Fault.READ_ONLY, "stores that refuse writes");
-      case 2, 3 -> setFault(Fault.SLOW, "slow stores");
-      case 4 -> {
-        Share share = share();
-        setFault(Fault.VANISHED, "vanished stores");
-        // No log can tell an empty mount point from a new backup, so it comes back by itself.
-        world.time.after(random.nextLong(10 * SECOND), () -> endVanishing(share));
-      }
+      // No log names a store that is slow now and then, or tells an empty mount point from a new
+      // backup. So these end by themselves.
+      case 2, 3 -> setFaultFor(25, Fault.SLOW, "slow stores");
+      case 4 -> setFaultFor(10, Fault.VANISHED, "vanished stores");
       default ->
           share().loseObject(List.of("log", "log", "parts", "snapshots").get(random.nextInt(4)));
     }
   }
 
-  private static void endVanishing(Share share) {
-    if (share.fault() == Fault.VANISHED) {
-      share.set(Fault.NONE);
-    }
+  private void setFaultFor(int seconds, Fault fault, String kind) {
+    Share share = share();
+    setFault(fault, kind);
+    world.time.after(random.nextLong(seconds * SECOND), () -> share.end(fault));
   }
 
   private void setFault(Fault fault, String kind) {
@@ -303,10 +300,8 @@ final class DisasterScenario {
     await(world::isSettled, false);
     world.checks.settled();
     if (withBackup) {
-      endVanishing(share());
-      if (share().fault() == Fault.SLOW) {
-        share().set(Fault.NONE);
-      }
+      share().end(Fault.VANISHED);
+      share().end(Fault.SLOW);
       world.backupChecks.calmSinceNanos = world.time.now();
       await(this::isBackedUp, true);
       world.note("the cluster and its backup work");

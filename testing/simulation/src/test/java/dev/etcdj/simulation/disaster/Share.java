@@ -29,8 +29,8 @@ final class Share {
     VANISHED
   }
 
-  /// @param writer null for the operator
-  record Stored(byte[] bytes, long writtenNanos, PodProcess writer) {}
+  /// @param sinceNanos when it was written; for a snapshot, when the log object before it was
+  record Stored(byte[] bytes, long sinceNanos, PodProcess writer) {}
 
   private final PodWorld world;
   private final String name;
@@ -71,12 +71,24 @@ final class Share {
     fault = next;
   }
 
+  void end(Fault ending) {
+    if (fault == ending) {
+      set(Fault.NONE);
+    }
+  }
+
   private void damaged() {
     damagedNanos = world.time.now();
   }
 
   private NavigableMap<String, Stored> folder(String folder, String after) {
     return objects.subMap(folder + "/" + after, false, folder + "0", false);
+  }
+
+  /// The log object with the same sequence number.
+  private static String logObjectOf(String object) {
+    int digits = object.indexOf('/') + 1;
+    return "log/" + object.substring(digits, Math.min(object.length(), digits + 16));
   }
 
   boolean hasSnapshot() {
@@ -99,7 +111,7 @@ final class Share {
     if (last != null) {
       Stored whole = last.getValue();
       byte[] part = Arrays.copyOf(whole.bytes, world.random.nextInt(whole.bytes.length));
-      objects.put(last.getKey(), new Stored(part, whole.writtenNanos, whole.writer));
+      objects.put(last.getKey(), new Stored(part, whole.sinceNanos, whole.writer));
       damaged();
       world.happened("objects cut off", last.getKey());
     }
@@ -152,7 +164,9 @@ final class Share {
     }
 
     private Stored store(String object, byte[] contents) {
-      return objects.put(object, new Stored(contents, world.time.now(), caller));
+      Stored logObject = objects.get(logObjectOf(object));
+      long sinceNanos = logObject == null ? world.time.now() : logObject.sinceNanos;
+      return objects.put(object, new Stored(contents, sinceNanos, caller));
     }
 
     @Override
