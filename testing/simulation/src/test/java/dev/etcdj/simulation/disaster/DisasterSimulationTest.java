@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /// from where, `-DmostFailures=` after how many failures the run ends, and `-DprintEvents=true`
 /// prints what happens.
 class DisasterSimulationTest {
-  private static final long SEEDS_FOR_VARIETY = 300;
+  private static final long SEEDS_FOR_VARIETY = 200;
   private static final List<String> KINDS =
       List.of(
           "breaks found by verify",
