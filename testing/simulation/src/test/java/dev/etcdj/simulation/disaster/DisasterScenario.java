@@ -51,6 +51,18 @@ final class DisasterScenario {
         world.backupChecks.tryCommand(share(), beganNanos);
       }
     }
+    // One member is the cheapest to run for that long.
+    if (size == 1 && world.retentionNanos < EXIT_NANOS) {
+      outlastRetention();
+    }
+  }
+
+  private void outlastRetention() {
+    for (int third = 0; third < 3; third++) {
+      setClocks(world.pods);
+      world.runFor(world.retentionNanos / 2);
+    }
+    recover(true);
   }
 
   private Share share() {
