@@ -244,7 +244,9 @@ public final class BackupUploader {
       return null;
     }
     if (head == null || next == Verdict.BEGIN_TIMELINE) {
-      return isTurn(0, flush) ? object.restart(random.getAsLong(), nextTimeline()) : null;
+      // A member that is cut off from its cluster would give an old state the current time.
+      boolean mayBegin = (head == null || isCurrent) && isTurn(0, flush);
+      return mayBegin ? object.restart(random.getAsLong(), nextTimeline()) : null;
     }
     if (next == Verdict.CONTINUE_WITH_GAP || head.sequence() != known.lastSequence()) {
       // Another member may still have the entries.
