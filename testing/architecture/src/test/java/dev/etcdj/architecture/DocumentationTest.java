@@ -88,7 +88,7 @@ class DocumentationTest {
             "../server/src/main/java/dev/etcdj/server/config/flags/GatewayFlags.java")) {
       unknown.removeAll(find(name, Files.readString(DOCS.resolve(reference))));
     }
-    assertEquals(Set.of(), unknown);
+    assertEquals(Set.of("--reuse-values", "--set"), unknown, "only Helm's flags");
   }
 
   @Test
