@@ -1,5 +1,6 @@
 package dev.etcdj.server.member;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -29,6 +30,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -89,8 +91,19 @@ class DowngradeEndTest {
     Path store = new DataDir(folder).db();
     assertTrue(BboltReader.isBbolt(store));
 
-    ServerConfig refused = settings.auth(auth -> auth.file(folder.resolve("missing"))).build();
-    assertThrows(StartException.class, () -> start(refused));
+    // The peer port is taken after the first checks, so the start fails with its store open.
+    ServerConfig config = settings.build();
+    try (ServerSocket taken = new ServerSocket()) {
+      RunningMember.StorageOpener opener =
+          (given, options, logBytes, cluster) -> {
+            int port = config.peers().urls().getFirst().getPort();
+            assertDoesNotThrow(() -> taken.bind(new InetSocketAddress("127.0.0.1", port)));
+            return DirectoryImport.open(given, options, logBytes, cluster);
+          };
+      assertThrows(
+          StartException.class,
+          () -> RunningMember.start(config, RunningMember.SYSTEM_CLOCK, opener));
+    }
     assertFalse(BboltReader.isBbolt(store));
   }
 
