@@ -21,6 +21,7 @@ import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchGrpc;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
+import dev.etcdj.proto.v3electionpb.LeaderRequest;
 import dev.etcdj.robustness.AnyTransport.Kind;
 import dev.etcdj.robustness.AnyTransport.Outcome;
 import dev.etcdj.testkit.RawHttp2;
@@ -139,6 +140,7 @@ class GeneratedSizesTest {
 
     everyRpc(SCALE);
     readsOf("/large/", LISTED_BYTES);
+    observe("/large");
     assertNames("read", "Range", range("/large/").setSortTarget(RangeRequest.SortTarget.VALUE));
     TxnRequest.Builder rewrite = TxnRequest.newBuilder();
     for (int i = 0; i < Math.min(keys, 128); i++) {
@@ -268,6 +270,20 @@ class GeneratedSizesTest {
                 .setSortTarget(RangeRequest.SortTarget.MOD)
                 .setSortOrder(RangeRequest.SortOrder.DESCEND));
     assertDelivers(minBytes, client.call(Kind.GRPC, rpc("Txn"), txn.build(), 0));
+  }
+
+  /// The keys below `election` are its candidates, and the oldest one leads.
+  private void observe(String election) throws Exception {
+    MethodDescriptor observe =
+        LeaderRequest.getDescriptor()
+            .getFile()
+            .getServices()
+            .getFirst()
+            .findMethodByName("Observe");
+    Message request = LeaderRequest.newBuilder().setName(key(election)).build();
+    for (Kind kind : Kind.values()) {
+      assertDelivers(100_000, client.call(kind, observe, request, 100_000));
+    }
   }
 
   private void watchLastRevision(String prefix, long minBytes) throws Exception {
