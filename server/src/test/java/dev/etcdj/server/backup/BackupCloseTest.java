@@ -42,6 +42,7 @@ class BackupCloseTest {
             1 << 20,
             new ContinuousBackup.Seams(System::nanoTime, InstantSource.system(), () -> 7));
     running.uploader().applied(new Entry(1, 1, EntryType.NORMAL, Bytes.wrap(new byte[1])), 1);
+    running.uploader().tick();
     running.start();
     Thread task = member.caller.get(30, TimeUnit.SECONDS);
 

@@ -50,7 +50,7 @@ public final class ChainCheck {
   /// @param wholeObjects how many objects the round may read whole
   /// @throws DamagedObjectException if the chain is broken
   public void run(LogHeader head, int wholeObjects) throws IOException {
-    if (!backup.readManifest(snapshot.sequence()).contents().equals(snapshot.contents())) {
+    if (!backup.manifest(snapshot.sequence()).contents().equals(snapshot.contents())) {
       throw DamagedObjectException.foreign(Backup.name(Backup.SNAPSHOTS, snapshot.sequence()));
     }
     backup.requireParts(snapshot);

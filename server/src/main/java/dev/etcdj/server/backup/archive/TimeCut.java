@@ -107,8 +107,9 @@ record TimeCut(long millis, LogHeader last, List<LogHeader> runs) {
     return header != null && header.sequence() > run().sequence();
   }
 
-  /// Whether the clock has jumped over the wanted time between two objects of the run. Across a
-  /// restart such a jump looks like downtime, until another run begins or ends within it.
+  /// Whether the clock has jumped over the wanted time between two objects of the run. When
+  /// another member takes over in an idle cluster, such a jump looks like a pause, until another
+  /// run begins or ends within it.
   ///
   /// @param fromMillis the last time in the first object
   /// @param toMillis the first time in the second

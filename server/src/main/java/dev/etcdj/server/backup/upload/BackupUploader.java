@@ -12,6 +12,7 @@ import dev.etcdj.server.backup.upload.BackupOwnership.Verdict;
 import dev.etcdj.server.backup.upload.NextObject.Upload;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -245,16 +246,17 @@ public final class BackupUploader {
     }
     if (head == null || next == Verdict.BEGIN_TIMELINE) {
       // A member that is cut off from its cluster would give an old state the current time.
-      boolean mayBegin = (head == null || isCurrent) && isTurn(0, flush);
-      return mayBegin ? object.restart(random.getAsLong(), nextTimeline()) : null;
+      return isCurrent && isTurn(0, flush)
+          ? object.restart(random.getAsLong(), nextTimeline())
+          : null;
     }
     if (next == Verdict.CONTINUE_WITH_GAP || head.sequence() != known.lastSequence()) {
       // Another member may still have the entries.
-      return isTurn(isUploader ? 0 : 2 * TAKEOVER_NANOS, flush)
+      return isCurrent && isTurn(isUploader ? 0 : 2 * TAKEOVER_NANOS, flush)
           ? object.restart(head.timelineId(), head.end().timeline())
           : null;
     }
-    List<Applied> entries = log.after(head.end().index(), buffer.logObjectBytes());
+    List<Applied> entries = new ArrayList<>(log.after(head.end().index(), buffer.logObjectBytes()));
     confirm(head, log.applied(head.end().index()), entries.isEmpty() && isCurrent);
     boolean isDue;
     if (entries.isEmpty()) {
@@ -263,7 +265,11 @@ public final class BackupUploader {
       // A member that is not current does not know that nothing has happened.
       isDue = !flush && isCurrent && isHeartbeatDue();
     } else {
-      isDue = flush || isTurn(0, false);
+      // The time of a late entry dates the state only if the cluster has nothing newer.
+      while (!isCurrent && !entries.isEmpty() && entries.getLast().isLate()) {
+        entries.removeLast();
+      }
+      isDue = !entries.isEmpty() && (flush || isTurn(0, false));
     }
     return isDue ? object.extend(head, entries, isBroken, monitor.hashed()) : null;
   }
@@ -405,7 +411,7 @@ public final class BackupUploader {
       // Another member may have finished one since the last listing.
       known.readSnapshot();
     }
-    if (wantsSnapshot() || snapshots.isDue(known)) {
+    if ((wantsSnapshot() || snapshots.isDue(known)) && clock.isCurrent()) {
       isSnapshotForRequest = snapshotRequest.isOpen();
       awaitsSnapshot = true;
       snapshots.begin(header);

@@ -111,9 +111,13 @@ record NextObject(
     }
     // Both members have applied the entry at which `last` ends.
     Applied shared = log.applied(last.end().index());
-    return !shared.isLate()
-        && (shared.timeMillis() > theirs + ClockRun.TOLERANCE_MILLIS
-            || shared.at().jumps() != next.jumps());
+    long aheadMillis = now.millis() - theirs - TimeUnit.NANOSECONDS.toMillis(known.ageNanos());
+    if (aheadMillis < -ClockRun.TOLERANCE_MILLIS || shared.at().jumps() != next.jumps()) {
+      return true;
+    }
+    // After a restart nobody can tell downtime from a jump, so it counts as one.
+    return (shared.isLate() ? aheadMillis : shared.timeMillis() - theirs)
+        > ClockRun.TOLERANCE_MILLIS;
   }
 
   /// Returns an empty object behind which the log begins again. Older entries are of no use, since

@@ -175,6 +175,7 @@ class BackupUploaderTest extends BackupWorld {
   @Test
   void retentionNeverListsTheWholeLog() throws IOException {
     Node leader = new Node(1, "a").leads();
+    leader.uploader.tick();
     for (int object = 0; object < 3_000; object++) {
       leader.apply(1);
       assertFalse(leader.uploader.step(false));
@@ -235,7 +236,7 @@ class BackupUploaderTest extends BackupWorld {
     requests.clear();
     idle(240, nodes);
     // With a read a second by each member and a heartbeat every 5 s, there would be 864.
-    assertEquals(Map.of("GET", 40, "LIST", 4, "PUT", 8), requests);
+    assertEquals(Map.of("GET", 42, "LIST", 4, "PUT", 8), requests);
     for (Node node : nodes) {
       assertEquals(State.HEALTHY, node.state());
       assertEquals(1, node.uploader.status().ageSeconds());
@@ -250,7 +251,7 @@ class BackupUploaderTest extends BackupWorld {
     requests.clear();
     idle(240, member);
     // With a read a second and a heartbeat every 5 s, there would be 320.
-    assertEquals(Map.of("GET", 12, "LIST", 4, "PUT", 8), requests);
+    assertEquals(Map.of("GET", 14, "LIST", 4, "PUT", 8), requests);
   }
 
   @Test
@@ -259,7 +260,7 @@ class BackupUploaderTest extends BackupWorld {
     run(60, nodes);
     requests.clear();
     run(60, nodes);
-    assertEquals(Map.of("GET", 432, "LIST", 8, "PUT", 60), requests);
+    assertEquals(Map.of("GET", 436, "LIST", 8, "PUT", 60), requests);
   }
 
   @Test

@@ -41,7 +41,7 @@ class RestoreByTimeTest extends BackupWorld {
     long moment = nowMillis + 500;
     run(1, leader);
     run(3, leader.restarted(23));
-    assertRefused(moment, "up to revision 23, because");
+    assertRefused(moment, "no state of that time");
     assertEquals(2, restoreTime(before));
     assertEquals(25, restoreTime(nowMillis - 500));
   }
@@ -62,12 +62,12 @@ class RestoreByTimeTest extends BackupWorld {
   }
 
   @Test
-  void theTimeOfAClusterThatWasStoppedCleanlyHasItsLastState() throws IOException {
+  void downtimeCannotBeToldFromAJumpAndIsRefused() throws IOException {
     Node leader = new Node(1, "a").leads();
     run(5, leader);
     nowMillis += DAY_MILLIS;
     run(3, leader.restarted(5));
-    assertEquals(5, restoreTime(nowMillis - DAY_MILLIS / 2));
+    assertRefused(nowMillis - DAY_MILLIS / 2, "up to revision 5 of");
   }
 
   @ParameterizedTest
@@ -97,7 +97,7 @@ class RestoreByTimeTest extends BackupWorld {
       leader = leader.restarted((int) leader.applied);
       run(10, leader);
     }
-    assertRefused(start + 15_500, "has jumped over that time");
+    assertRefused(start + 15_500, "no state of that time");
   }
 
   @Test
@@ -144,6 +144,20 @@ class RestoreByTimeTest extends BackupWorld {
     Restored newest = restore(RestoreTarget.at(newest()));
     assertEquals(5, newest.age(nowMillis).toSeconds());
     assertNull(newest.beyond());
+  }
+
+  @Test
+  void aSurvivorWithoutAQuorumDoesNotDateItsOldState() throws IOException {
+    Node leader = new Node(1, "a").leads();
+    run(2, leader);
+    leader.isCutOff = true;
+    run(3, leader);
+    Node survivor = leader.restarted(5);
+    survivor.isCutOff = false;
+    survivor.isLeader = false;
+    survivor.hasLeader = false;
+    idle(60, survivor);
+    assertEquals(63, restore(RestoreTarget.at(newest())).age(nowMillis).toSeconds());
   }
 
   private void assertRefused(long millis, String why) {
