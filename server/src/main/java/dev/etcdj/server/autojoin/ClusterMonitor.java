@@ -4,6 +4,7 @@ import dev.etcdj.server.autojoin.AutoJoinFiles.Taken;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.membership.Member;
+import dev.etcdj.server.membership.Membership;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Supplier;
@@ -54,6 +55,9 @@ final class ClusterMonitor {
   /// The members to whose cluster this one yields. Their silence does not end that, because they
   /// may only be restarting.
   private List<Integer> yieldsTo = List.of();
+
+  /// Whether the last round could not rule out that this founder runs on an old copy of its volume.
+  private boolean mayBeOldCopy;
 
   private boolean serving;
   private long backupRevision;
@@ -109,7 +113,7 @@ final class ClusterMonitor {
     if (actions.isStopping()) {
       return;
     }
-    if (!serving && unopposed && (!joining || hasJoined())) {
+    if (!serving && unopposed && !mayBeOldCopy && (!joining || hasJoined())) {
       serving = true;
       actions.serve();
     }
@@ -216,7 +220,22 @@ final class ClusterMonitor {
       yieldsTo = winners;
     }
     unopposed = winners.isEmpty() && !yields();
+    mayBeOldCopy = mayBeOldCopy(survey, now);
     troubled = yields() || survey.hasRival() || !survey.missing(size).isEmpty();
+  }
+
+  /// A founder's volume from before the others joined is a quorum by itself. Only the other wanted
+  /// members can tell that the cluster has moved on, so one of them must respond. A size that stays
+  /// unknown does not keep a cluster of one from serving: its source may need that cluster.
+  private boolean mayBeOldCopy(Survey survey, long now) {
+    Membership membership = parts.membership();
+    if (membership.hasRemovedAny()
+        || membership.members().stream().filter(m -> !m.learner()).count() > 1) {
+      return false;
+    }
+    return size == WantedSize.UNKNOWN
+        ? now - startNanos < patienceNanos
+        : size > 1 && survey.missing(size).size() >= size - 1;
   }
 
   /// Logs and returns the advice; null if there is none.

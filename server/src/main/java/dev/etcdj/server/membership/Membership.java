@@ -26,6 +26,9 @@ public interface Membership {
   /// Whether `id` was a member once and never may be again.
   boolean isRemoved(long id);
 
+  /// Whether the cluster has ever removed a member.
+  boolean hasRemovedAny();
+
   /// `major.minor.patch`, or null until decided (RAFT-161).
   @Nullable String clusterVersion();
 }

@@ -13,6 +13,11 @@ public record FixedMembership(long self, long clusterId, List<Member> members, S
   }
 
   @Override
+  public boolean hasRemovedAny() {
+    return false;
+  }
+
+  @Override
   public boolean isRemoved(long id) {
     return removed.contains(id);
   }

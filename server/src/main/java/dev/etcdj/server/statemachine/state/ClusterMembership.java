@@ -158,6 +158,11 @@ public final class ClusterMembership implements Membership, StatePart {
   }
 
   @Override
+  public boolean hasRemovedAny() {
+    return !records.removed.isEmpty();
+  }
+
+  @Override
   public @Nullable String clusterVersion() {
     return records.clusterVersion;
   }

@@ -51,6 +51,11 @@ class QuorumGuardTest {
     }
 
     @Override
+    public boolean hasRemovedAny() {
+      return false;
+    }
+
+    @Override
     public boolean isRemoved(long id) {
       return false;
     }

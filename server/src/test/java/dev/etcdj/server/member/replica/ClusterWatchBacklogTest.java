@@ -39,6 +39,11 @@ class ClusterWatchBacklogTest {
     }
 
     @Override
+    public boolean hasRemovedAny() {
+      return false;
+    }
+
+    @Override
     public boolean isRemoved(long id) {
       return false;
     }
