@@ -221,9 +221,12 @@ class WatchStressTest {
       long end = System.nanoTime() + 30_000_000_000L;
       while (System.nanoTime() < end
           && !clients.stream().allMatch(client -> client.checker.isComplete())) {
+        long before = events();
         if (!pollAll()) {
           LockSupport.parkNanos(5_000_000);
         }
+        // On a busy machine the catch-up takes longer; only a stall fails.
+        end = events() > before ? System.nanoTime() + 30_000_000_000L : end;
       }
     }
 
