@@ -120,7 +120,7 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
     RangeQuery chunk = chunk(asked, Math.min(chunkKeys, left));
     KvStore store = context.stores().kv();
     // The sizes of earlier chunks say nothing about the next values.
-    long maxBytes = Math.min(2L * context.limits().maxRequestBytes(), context.readBytes() / 2);
+    long maxBytes = context.readBytes() / 2;
     boolean counts = !begun;
     Supplier<RangeResult> read = () -> store.rangeChunk(chunk, maxBytes, counts);
     if (context.mayBeCold()) {
