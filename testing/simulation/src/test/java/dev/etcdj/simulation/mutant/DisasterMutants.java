@@ -29,10 +29,10 @@ final class DisasterMutants {
               ""),
           Mutant.ofRule(
               Rule.RESTORES,
-              "disaster: a restore trusts the times of entries although they were uploaded late",
-              SERVER + "backup/archive/RestorePlan.java",
-              "if (hasRequest) {",
-              "if (false) {"),
+              "disaster: a restore by time ignores that the clock has jumped",
+              SERVER + "backup/upload/NextObject.java",
+              "hasJumped(last, first)",
+              "false && hasJumped(last, first)"),
           Mutant.ofRule(
               Rule.REVISIONS,
               "disaster: a recovered quorum keeps its revision",
