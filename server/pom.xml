@@ -188,6 +188,10 @@
         <configuration>
           <!-- Most modules wait for this one, and its tests wait for timeouts about half of the time. -->
           <forkCount>3</forkCount>
+          <systemPropertyVariables>
+            <!-- A member sets this, but the JDK reads it only once, and a mock may serve TLS first. -->
+            <jdk.tls.rejectClientInitiatedRenegotiation>true</jdk.tls.rejectClientInitiatedRenegotiation>
+          </systemPropertyVariables>
         </configuration>
       </plugin>
       <plugin>

@@ -84,8 +84,14 @@ class MemoryMemberTest {
       openAndClose(3);
       Holdings before = Holdings.now();
       int port = openAndClose(MEMBERS);
-      assertEquals(before, Holdings.now());
-      assertEquals(Set.of(), before.folders);
+      // What earlier tests have left in this JVM may go meanwhile.
+      Holdings after = Holdings.now();
+      assertTrue(
+          before.threads.containsAll(after.threads)
+              && after.files <= before.files
+              && after.directBytes <= before.directBytes,
+          () -> before + " became " + after);
+      assertEquals(Set.of(), after.folders);
       assertThrows(ConnectException.class, () -> new Socket("127.0.0.1", port).close());
     } finally {
       idle.shutdownNow();
