@@ -4,7 +4,7 @@ import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ProcessText;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.member.logging.ProcessLog;
+import dev.etcdj.server.observability.logging.ProcessLog;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

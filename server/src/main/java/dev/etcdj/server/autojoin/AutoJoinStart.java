@@ -1,10 +1,10 @@
 package dev.etcdj.server.autojoin;
 
 import dev.etcdj.server.autojoin.Joiner.Decision;
-import dev.etcdj.server.cluster.peer.PeerCalls;
-import dev.etcdj.server.cluster.propose.Timers;
 import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.membership.MemberIds;

@@ -1,10 +1,10 @@
 package dev.etcdj.server.autojoin;
 
-import dev.etcdj.server.cluster.peer.Dialer;
-import dev.etcdj.server.cluster.peer.PeerCalls;
-import dev.etcdj.server.cluster.peer.PeerClient;
-import dev.etcdj.server.cluster.propose.Timers;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.consensus.peer.Dialer;
+import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.peer.PeerClient;
+import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.statemachine.agent.AgentThreads;
 import dev.etcdj.server.statemachine.agent.Wakeup;

@@ -2,10 +2,10 @@ package dev.etcdj.server.autojoin;
 
 import dev.etcdj.server.autojoin.JoinMessages.Sender;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
-import dev.etcdj.server.cluster.peer.PeerCalls;
-import dev.etcdj.server.cluster.propose.Timers;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
+import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.membership.Member;
 import java.util.ArrayList;
 import java.util.Collections;

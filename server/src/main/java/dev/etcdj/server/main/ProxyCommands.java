@@ -3,7 +3,7 @@ package dev.etcdj.server.main;
 import com.sun.management.UnixOperatingSystemMXBean;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.flags.GatewayFlags;
-import dev.etcdj.server.member.logging.ProcessLog;
+import dev.etcdj.server.observability.logging.ProcessLog;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.tcpproxy.ProxyTarget;
 import dev.etcdj.server.transport.tcpproxy.TcpProxy;

@@ -3,8 +3,8 @@ package dev.etcdj.server.main;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import dev.etcdj.server.member.logging.ExitLog;
-import dev.etcdj.server.member.logging.ProcessLog;
+import dev.etcdj.server.observability.logging.ExitLog;
+import dev.etcdj.server.observability.logging.ProcessLog;
 import java.io.IOException;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.reflect.Proxy;

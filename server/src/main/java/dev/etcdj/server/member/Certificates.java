@@ -3,7 +3,7 @@ package dev.etcdj.server.member;
 import dev.etcdj.server.config.ListenConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.member.metrics.Metrics;
+import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.transport.tls.Tls;
 import java.io.IOException;
 import java.net.URI;

@@ -1,15 +1,15 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.api.gateway.Gateway;
 import dev.etcdj.server.api.grpc.GrpcServices;
 import dev.etcdj.server.api.service.Pipeline;
 import dev.etcdj.server.api.service.StatusReporter;
-import dev.etcdj.server.cluster.admission.RequestMemory;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.member.debug.DebugVars;
-import dev.etcdj.server.member.debug.FlightRecordings;
-import dev.etcdj.server.member.metrics.Metrics;
+import dev.etcdj.server.observability.debug.DebugVars;
+import dev.etcdj.server.observability.debug.FlightRecordings;
+import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.http.HealthEndpoints;

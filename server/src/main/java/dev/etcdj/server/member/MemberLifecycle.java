@@ -1,7 +1,7 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.server.cluster.corruption.MemberCorruptException;
-import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.membership.MemberRemovedException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

@@ -1,7 +1,7 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.server.cluster.peer.PeerEvents;
+import dev.etcdj.server.consensus.peer.PeerEvents;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import dev.etcdj.server.member.replica.Replica;
 import java.io.IOException;

@@ -1,12 +1,12 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.server.cluster.peer.HttpPeerTransport;
-import dev.etcdj.server.cluster.raftnode.RaftHandle;
 import dev.etcdj.server.cluster.reconfig.MemberChanges;
 import dev.etcdj.server.cluster.reconfig.PromotionForwarder;
 import dev.etcdj.server.cluster.reconfig.QuorumGuard;
 import dev.etcdj.server.cluster.reconfig.Succession;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.consensus.peer.HttpPeerTransport;
+import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.member.replica.StateMachine;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;

@@ -1,16 +1,16 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.mvcc.backend.BackendOptions;
+import dev.etcdj.server.admission.memory.MemoryBudget;
+import dev.etcdj.server.admission.memory.ProcessMemory;
 import dev.etcdj.server.api.login.TokenOptions;
 import dev.etcdj.server.backup.ContinuousBackup;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.cluster.compactor.AutoCompactor;
-import dev.etcdj.server.cluster.memory.MemoryBudget;
-import dev.etcdj.server.cluster.memory.ProcessMemory;
-import dev.etcdj.server.cluster.raftnode.RaftLoop;
 import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
+import dev.etcdj.server.consensus.raftnode.RaftLoop;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.RefetchMark;
 import dev.etcdj.server.durable.StartException;

@@ -1,8 +1,8 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.server.cluster.raftnode.RaftLoop;
-import dev.etcdj.server.cluster.raftnode.TransferReason;
 import dev.etcdj.server.config.TimingConfig;
+import dev.etcdj.server.consensus.raftnode.RaftLoop;
+import dev.etcdj.server.consensus.raftnode.TransferReason;
 import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.membership.Membership;
 import java.util.concurrent.ExecutionException;

@@ -1,7 +1,7 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.server.member.metrics.Histogram;
-import dev.etcdj.server.member.metrics.ServerMetrics;
+import dev.etcdj.server.observability.metrics.Histogram;
+import dev.etcdj.server.observability.metrics.ServerMetrics;
 import dev.etcdj.server.statemachine.apply.ApplyListener;
 import dev.etcdj.server.statemachine.apply.EntryTimes;
 import dev.etcdj.server.statemachine.apply.LocalProposals;

@@ -11,7 +11,7 @@ import dev.etcdj.server.config.TlsConfig;
 import dev.etcdj.server.config.Urls;
 import dev.etcdj.server.config.flags.AuthFile;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.member.tracing.RequestTracing;
+import dev.etcdj.server.observability.tracing.RequestTracing;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.server.api.service.WatchTimes;
-import dev.etcdj.server.member.metrics.StorageMetrics;
+import dev.etcdj.server.observability.metrics.StorageMetrics;
 import java.util.function.LongSupplier;
 
 /// Times what is sent to watchers.

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.etcdj.server.autojoin.JoinMessages.Sender;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
-import dev.etcdj.server.cluster.propose.Timers;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.consensus.propose.Timers;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,7 +8,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
-import dev.etcdj.server.member.metrics.Metrics;
+import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.statemachine.apply.EntryTimes;
 import dev.etcdj.server.statemachine.apply.LocalProposals;
 import dev.etcdj.server.statemachine.state.ApplyResult;

@@ -28,10 +28,13 @@ class ArchitectureTest {
           "statemachine",
           "durable",
           "transport",
+          "admission",
+          "consensus",
           "cluster",
           "api",
           "backup",
           "autojoin",
+          "observability",
           "member",
           "embed",
           "main");
@@ -41,7 +44,7 @@ class ArchitectureTest {
   private static final String[] EDGES = {
     "dev.etcdj.server.member",
     "dev.etcdj.server.main..",
-    "dev.etcdj.server.member.logging..",
+    "dev.etcdj.server.observability.logging..",
     "dev.etcdj.server.statemachine.agent..",
     "dev.etcdj.client..",
     "dev.etcdj.etcdctl..",
@@ -61,8 +64,8 @@ class ArchitectureTest {
     "dev.etcdj.server.main..",
     // The operator's files: settings and log lines.
     "dev.etcdj.server.config.flags..",
-    "dev.etcdj.server.member.logging..",
-    "dev.etcdj.server.member.metrics..",
+    "dev.etcdj.server.observability.logging..",
+    "dev.etcdj.server.observability.metrics..",
     "dev.etcdj.server.transport.http..",
     "dev.etcdj.server.transport.tls..",
     "dev.etcdj.proto.x509..",
@@ -153,11 +156,11 @@ class ArchitectureTest {
           .that()
           .resideInAnyPackage(
               "dev.etcdj.server.api.service..",
-              "dev.etcdj.server.cluster.admission..",
+              "dev.etcdj.server.admission..",
               "dev.etcdj.server.statemachine.wire..",
               "dev.etcdj.server.statemachine.auth..",
-              "dev.etcdj.server.cluster.propose..",
-              "dev.etcdj.server.cluster.read..")
+              "dev.etcdj.server.consensus.propose..",
+              "dev.etcdj.server.consensus.read..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
@@ -188,15 +191,15 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage(
               "dev.etcdj.server.api.service..",
-              "dev.etcdj.server.cluster.propose..",
-              "dev.etcdj.server.cluster.read..");
+              "dev.etcdj.server.consensus.propose..",
+              "dev.etcdj.server.consensus.read..");
 
   @ArchTest
   static final ArchRule THE_WAY_INTO_THE_LOG_KNOWS_NO_SERVICE =
       noClasses()
           .that()
           .resideInAnyPackage(
-              "dev.etcdj.server.cluster.propose..", "dev.etcdj.server.cluster.read..")
+              "dev.etcdj.server.consensus.propose..", "dev.etcdj.server.consensus.read..")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("dev.etcdj.server.api.service..");
@@ -217,7 +220,7 @@ class ArchitectureTest {
           .resideInAPackage("dev.etcdj.server.durable..")
           .should()
           .dependOnClassesThat()
-          .resideInAPackage("dev.etcdj.server.cluster.peer..");
+          .resideInAPackage("dev.etcdj.server.consensus.peer..");
 
   @ArchTest
   static final ArchRule CLIENTS_KNOW_NO_SERVER =

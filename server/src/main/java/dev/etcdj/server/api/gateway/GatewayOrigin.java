@@ -1,11 +1,11 @@
 package dev.etcdj.server.api.gateway;
 
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.admission.ConnectionCalls;
 import dev.etcdj.server.api.eventloop.CallLoop;
 import dev.etcdj.server.api.service.Call;
 import dev.etcdj.server.api.service.CallOrigin;
 import dev.etcdj.server.api.service.Caller;
-import dev.etcdj.server.cluster.admission.ConnectionCalls;
 import dev.etcdj.server.transport.http.Route;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.util.concurrent.Future;

@@ -2,7 +2,7 @@ package dev.etcdj.server.api.gateway;
 
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.cluster.admission.RefusalReason;
+import dev.etcdj.server.admission.RefusalReason;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

@@ -8,7 +8,7 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
-import dev.etcdj.server.cluster.admission.RefusalReason;
+import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.statemachine.wire.WireMessage;
 import dev.etcdj.server.transport.grpcnetty.WireStream;
 import io.grpc.KnownLength;

@@ -1,6 +1,6 @@
 package dev.etcdj.server.api.login;
 
-import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.statemachine.state.AuthStore;
 import java.time.InstantSource;
 import java.util.concurrent.Executor;

@@ -8,7 +8,7 @@ import com.nimbusds.jose.JWSSigner;
 import com.nimbusds.jose.Payload;
 import com.nimbusds.jose.util.Base64URL;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.cluster.admission.RefusalReason;
+import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import java.text.ParseException;

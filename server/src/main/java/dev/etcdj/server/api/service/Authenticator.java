@@ -1,6 +1,6 @@
 package dev.etcdj.server.api.service;
 
-import dev.etcdj.server.cluster.read.ReadCallback;
+import dev.etcdj.server.consensus.read.ReadCallback;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import org.jspecify.annotations.Nullable;
 

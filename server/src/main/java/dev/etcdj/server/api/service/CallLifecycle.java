@@ -2,9 +2,9 @@ package dev.etcdj.server.api.service;
 
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.cluster.admission.ConnectionCalls;
-import dev.etcdj.server.cluster.admission.Permit;
-import dev.etcdj.server.cluster.admission.RequestClass;
+import dev.etcdj.server.admission.ConnectionCalls;
+import dev.etcdj.server.admission.Permit;
+import dev.etcdj.server.admission.RequestClass;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;

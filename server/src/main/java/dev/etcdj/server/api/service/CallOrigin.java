@@ -1,6 +1,6 @@
 package dev.etcdj.server.api.service;
 
-import dev.etcdj.server.cluster.admission.ConnectionCalls;
+import dev.etcdj.server.admission.ConnectionCalls;
 import org.jspecify.annotations.Nullable;
 
 /// Where a request comes from. What a call that is made on behalf of another one has from that.

@@ -3,7 +3,7 @@ package dev.etcdj.server.api.service;
 import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.cluster.lease.LeaseRenewals;
-import dev.etcdj.server.cluster.read.ReadCallback;
+import dev.etcdj.server.consensus.read.ReadCallback;
 import dev.etcdj.server.statemachine.wire.KeepAliveReply;
 import org.jspecify.annotations.Nullable;
 

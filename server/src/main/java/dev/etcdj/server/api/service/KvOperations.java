@@ -16,7 +16,7 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RequestOp;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.cluster.admission.RefusalReason;
+import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.auth.Permission;
 import dev.etcdj.server.statemachine.auth.Permissions;

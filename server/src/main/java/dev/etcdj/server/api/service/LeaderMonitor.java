@@ -1,7 +1,7 @@
 package dev.etcdj.server.api.service;
 
-import dev.etcdj.server.cluster.propose.Timers;
-import dev.etcdj.server.cluster.raftnode.RaftHandle;
+import dev.etcdj.server.consensus.propose.Timers;
+import dev.etcdj.server.consensus.raftnode.RaftHandle;
 
 /// Ends the streams that want a leader when three checks in a row, one per election timeout, have
 /// found none (WATCH-101).

@@ -1,7 +1,7 @@
 package dev.etcdj.server.api.service;
 
 import com.google.protobuf.MessageLite;
-import dev.etcdj.server.cluster.admission.RequestClass;
+import dev.etcdj.server.admission.RequestClass;
 import dev.etcdj.server.statemachine.auth.Permission;
 
 /// How one RPC is served: what [Operations] has a row for. Stateless: one object serves all calls.

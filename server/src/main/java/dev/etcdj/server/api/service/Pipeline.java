@@ -3,8 +3,8 @@ package dev.etcdj.server.api.service;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.api.login.Credentials;
-import dev.etcdj.server.cluster.admission.Admission;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 
 /// The stages of every request, on every transport. Their order decides which error a client sees

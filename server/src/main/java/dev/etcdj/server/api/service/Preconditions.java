@@ -2,8 +2,8 @@ package dev.etcdj.server.api.service;
 
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.cluster.propose.Proposer;
-import dev.etcdj.server.cluster.raftnode.RaftHandle;
+import dev.etcdj.server.consensus.propose.Proposer;
+import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.membership.Membership;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;

@@ -1,7 +1,7 @@
 package dev.etcdj.server.api.service;
 
 import com.google.protobuf.MessageLite;
-import dev.etcdj.server.cluster.propose.Proposer;
+import dev.etcdj.server.consensus.propose.Proposer;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.server.statemachine.state.Command;

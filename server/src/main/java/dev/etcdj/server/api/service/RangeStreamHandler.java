@@ -7,7 +7,7 @@ import dev.etcdj.mvcc.txn.RangeResult;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.cluster.read.ReadCallback;
+import dev.etcdj.server.consensus.read.ReadCallback;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.wire.Commands;
 import dev.etcdj.server.statemachine.wire.KeyRanges;

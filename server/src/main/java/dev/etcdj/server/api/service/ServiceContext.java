@@ -1,14 +1,14 @@
 package dev.etcdj.server.api.service;
 
 import dev.etcdj.mvcc.watch.WatchHub;
-import dev.etcdj.server.cluster.admission.Admission;
+import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.cluster.lease.LeaseRenewals;
-import dev.etcdj.server.cluster.propose.Proposer;
-import dev.etcdj.server.cluster.propose.RequestIds;
-import dev.etcdj.server.cluster.propose.Timers;
-import dev.etcdj.server.cluster.raftnode.RaftHandle;
-import dev.etcdj.server.cluster.read.LinearizableReads;
 import dev.etcdj.server.cluster.reconfig.MemberChanges;
+import dev.etcdj.server.consensus.propose.Proposer;
+import dev.etcdj.server.consensus.propose.RequestIds;
+import dev.etcdj.server.consensus.propose.Timers;
+import dev.etcdj.server.consensus.raftnode.RaftHandle;
+import dev.etcdj.server.consensus.read.LinearizableReads;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.statemachine.apply.Applier;

@@ -6,7 +6,7 @@ import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.proto.etcdserverpb.DowngradeInfo;
 import dev.etcdj.proto.etcdserverpb.StatusResponse;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.statemachine.space.StoreSpace;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -3,7 +3,7 @@ package dev.etcdj.server.api.service;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.cluster.memory.ByteCount;
+import dev.etcdj.server.admission.memory.ByteCount;
 import dev.etcdj.server.statemachine.wire.WireMessage;
 import org.jspecify.annotations.Nullable;
 

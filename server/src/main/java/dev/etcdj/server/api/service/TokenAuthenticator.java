@@ -3,7 +3,7 @@ package dev.etcdj.server.api.service;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.api.login.TokenProvider;
-import dev.etcdj.server.cluster.read.ReadCallback;
+import dev.etcdj.server.consensus.read.ReadCallback;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import org.jspecify.annotations.Nullable;
 

@@ -2,9 +2,9 @@ package dev.etcdj.server.api.service;
 
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.cluster.propose.Proposal;
-import dev.etcdj.server.cluster.propose.ProposalCallback;
-import dev.etcdj.server.cluster.read.ReadCallback;
+import dev.etcdj.server.consensus.propose.Proposal;
+import dev.etcdj.server.consensus.propose.ProposalCallback;
+import dev.etcdj.server.consensus.read.ReadCallback;
 import dev.etcdj.server.statemachine.wire.WireMessage;
 
 /// A call with one request and one response, as its operation sees it. It is also the callback of

@@ -2,9 +2,9 @@ package dev.etcdj.server.api.service;
 
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.cluster.admission.Admission;
-import dev.etcdj.server.cluster.admission.ResponseMemory;
-import dev.etcdj.server.cluster.admission.Waiter;
+import dev.etcdj.server.admission.Admission;
+import dev.etcdj.server.admission.ResponseMemory;
+import dev.etcdj.server.admission.Waiter;
 import org.jspecify.annotations.Nullable;
 
 /// The memory of one stream's messages, from before they are made until the transport has room

@@ -6,7 +6,7 @@ import dev.etcdj.mvcc.watch.WatchStream;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.cluster.read.ReadCallback;
+import dev.etcdj.server.consensus.read.ReadCallback;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.wire.WatchReply;
 import dev.etcdj.server.statemachine.wire.WireMessage;

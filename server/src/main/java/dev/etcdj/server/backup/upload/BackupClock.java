@@ -3,7 +3,7 @@ package dev.etcdj.server.backup.upload;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.server.backup.archive.LogHeader.ClockRun;
-import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.consensus.raftnode.RaftView;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

@@ -2,7 +2,7 @@ package dev.etcdj.server.backup.upload;
 
 import dev.etcdj.server.backup.archive.StateHash;
 import dev.etcdj.server.backup.archive.TimelineClaim;
-import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import java.io.IOException;
 import java.util.List;

@@ -2,10 +2,10 @@ package dev.etcdj.server.cluster.compactor;
 
 import dev.etcdj.proto.etcdserverpb.CompactionRequest;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
-import dev.etcdj.server.cluster.propose.ProposalCallback;
-import dev.etcdj.server.cluster.propose.Proposer;
-import dev.etcdj.server.cluster.propose.Timers;
 import dev.etcdj.server.config.CompactionConfig.Auto;
+import dev.etcdj.server.consensus.propose.ProposalCallback;
+import dev.etcdj.server.consensus.propose.Proposer;
+import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import java.util.ArrayDeque;
 import java.util.Deque;

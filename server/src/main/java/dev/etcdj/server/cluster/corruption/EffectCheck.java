@@ -1,9 +1,9 @@
 package dev.etcdj.server.cluster.corruption;
 
 import dev.etcdj.proto.check.OwnedBy;
-import dev.etcdj.server.cluster.peer.PeerCalls;
-import dev.etcdj.server.cluster.propose.Timers;
-import dev.etcdj.server.cluster.raftnode.RaftHandle;
+import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.propose.Timers;
+import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.membership.Membership;

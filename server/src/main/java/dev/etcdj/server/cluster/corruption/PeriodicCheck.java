@@ -3,7 +3,7 @@ package dev.etcdj.server.cluster.corruption;
 import dev.etcdj.mvcc.HashResult;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.cluster.read.LinearizableReads;
+import dev.etcdj.server.consensus.read.LinearizableReads;
 import dev.etcdj.server.membership.MemberIds;
 import java.util.concurrent.CompletionException;
 import java.util.function.LongConsumer;

@@ -2,8 +2,8 @@ package dev.etcdj.server.cluster.corruption;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.raft.check.LostEntries;
-import dev.etcdj.server.cluster.peer.PeerCalls;
-import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.Watermarks;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.MemberIds;

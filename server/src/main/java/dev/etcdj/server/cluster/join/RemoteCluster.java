@@ -2,11 +2,11 @@ package dev.etcdj.server.cluster.join;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.etcdj.server.cluster.peer.PeerClient;
-import dev.etcdj.server.cluster.peer.PeerIdentity;
 import dev.etcdj.server.cluster.version.ReleaseNumber;
 import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.consensus.peer.PeerClient;
+import dev.etcdj.server.consensus.peer.PeerIdentity;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.MemberStorage;

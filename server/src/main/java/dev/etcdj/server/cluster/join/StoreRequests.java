@@ -3,7 +3,7 @@ package dev.etcdj.server.cluster.join;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Snapshot;
-import dev.etcdj.server.cluster.peer.PeerClient;
+import dev.etcdj.server.consensus.peer.PeerClient;
 import dev.etcdj.server.durable.RunningCluster;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.membership.Member;

@@ -1,10 +1,10 @@
 package dev.etcdj.server.cluster.lease;
 
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.cluster.raftnode.RaftHandle;
-import dev.etcdj.server.cluster.raftnode.RaftView;
-import dev.etcdj.server.cluster.read.LinearizableReads;
-import dev.etcdj.server.cluster.read.ReadCallback;
+import dev.etcdj.server.consensus.raftnode.RaftHandle;
+import dev.etcdj.server.consensus.raftnode.RaftView;
+import dev.etcdj.server.consensus.read.LinearizableReads;
+import dev.etcdj.server.consensus.read.ReadCallback;
 import java.util.function.LongSupplier;
 
 /// Makes sure that this member leads, not only that it did before its disk or process stalled

@@ -2,8 +2,8 @@ package dev.etcdj.server.cluster.lease;
 
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseRevokeRequest;
-import dev.etcdj.server.cluster.propose.Proposer;
-import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.consensus.propose.Proposer;
+import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.state.Command;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.etcdj.server.cluster.lease;
 
-import dev.etcdj.server.cluster.peer.PeerServer;
+import dev.etcdj.server.consensus.peer.PeerServer;
 import java.util.function.BiConsumer;
 
 /// Where the leader answers lease calls of other members (LEASE-90..92).

@@ -3,7 +3,7 @@ package dev.etcdj.server.cluster.lease;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.leasepb.Lease;
-import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.statemachine.state.LeaseListener;
 import dev.etcdj.server.statemachine.state.LeaseRecord;
 import dev.etcdj.server.statemachine.state.LeaseStore;

@@ -1,7 +1,7 @@
 package dev.etcdj.server.cluster.lease;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.consensus.peer.PeerCalls;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -2,10 +2,10 @@ package dev.etcdj.server.cluster.reconfig;
 
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.cluster.peer.PeerClient;
-import dev.etcdj.server.cluster.propose.ProposalCallback;
-import dev.etcdj.server.cluster.propose.Timers;
-import dev.etcdj.server.cluster.raftnode.RaftHandle;
+import dev.etcdj.server.consensus.peer.PeerClient;
+import dev.etcdj.server.consensus.propose.ProposalCallback;
+import dev.etcdj.server.consensus.propose.Timers;
+import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.MemberJson;
 import dev.etcdj.server.membership.Membership;

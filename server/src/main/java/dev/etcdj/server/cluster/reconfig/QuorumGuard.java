@@ -1,7 +1,7 @@
 package dev.etcdj.server.cluster.reconfig;
 
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.cluster.propose.Connections;
+import dev.etcdj.server.consensus.propose.Connections;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.etcdj.server.cluster.reconfig;
 
-import dev.etcdj.server.cluster.propose.Timers;
-import dev.etcdj.server.cluster.raftnode.RaftHandle;
-import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.consensus.propose.Timers;
+import dev.etcdj.server.consensus.raftnode.RaftHandle;
+import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.membership.Membership;
 import java.util.function.LongSupplier;
 

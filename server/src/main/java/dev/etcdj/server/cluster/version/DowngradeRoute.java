@@ -1,7 +1,7 @@
 package dev.etcdj.server.cluster.version;
 
-import dev.etcdj.server.cluster.peer.PeerServer;
-import dev.etcdj.server.cluster.read.LinearizableReads;
+import dev.etcdj.server.consensus.peer.PeerServer;
+import dev.etcdj.server.consensus.read.LinearizableReads;
 import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.statemachine.state.DowngradeJob;

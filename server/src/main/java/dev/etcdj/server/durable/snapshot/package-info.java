@@ -3,7 +3,7 @@
 /// To follow a snapshot that is sent, read [SnapshotTaker], [SnapshotSource], `StreamedSnapshot`
 /// (bbolt) or `PackedSnapshot` (between members of etcd-j), and `Spool`. To follow one that is
 /// received, read [SnapshotStore], [SnapshotInstall] and [StoreInstaller]. The package
-/// `cluster.peer` carries the bytes.
+/// `consensus.peer` carries the bytes.
 ///
 /// The apply loop takes and installs a snapshot between two entries. Each transfer reads or writes
 /// the contents on a thread of its own, and may block on the disk.

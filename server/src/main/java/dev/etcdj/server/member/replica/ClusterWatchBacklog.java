@@ -1,8 +1,8 @@
 package dev.etcdj.server.member.replica;
 
 import dev.etcdj.proto.check.OwnedBy;
-import dev.etcdj.server.cluster.admission.Admission;
-import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.admission.Admission;
+import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
 import java.nio.ByteBuffer;

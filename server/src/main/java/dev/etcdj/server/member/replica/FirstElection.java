@@ -1,8 +1,8 @@
 package dev.etcdj.server.member.replica;
 
-import dev.etcdj.server.cluster.peer.PeerTransport;
-import dev.etcdj.server.cluster.propose.Timers;
-import dev.etcdj.server.cluster.raftnode.RaftLoop;
+import dev.etcdj.server.consensus.peer.PeerTransport;
+import dev.etcdj.server.consensus.propose.Timers;
+import dev.etcdj.server.consensus.raftnode.RaftLoop;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;

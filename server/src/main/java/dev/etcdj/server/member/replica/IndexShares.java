@@ -1,7 +1,7 @@
 package dev.etcdj.server.member.replica;
 
-import dev.etcdj.server.cluster.peer.PeerCalls;
-import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.statemachine.space.IndexSpace;

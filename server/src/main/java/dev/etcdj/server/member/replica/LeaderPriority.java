@@ -1,13 +1,13 @@
 package dev.etcdj.server.member.replica;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.etcdj.server.cluster.peer.PeerCalls;
-import dev.etcdj.server.cluster.propose.Connections;
-import dev.etcdj.server.cluster.propose.Timers;
-import dev.etcdj.server.cluster.raftnode.RaftHandle;
-import dev.etcdj.server.cluster.raftnode.RaftView;
-import dev.etcdj.server.cluster.raftnode.TransferReason;
 import dev.etcdj.server.config.TimingConfig;
+import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.propose.Connections;
+import dev.etcdj.server.consensus.propose.Timers;
+import dev.etcdj.server.consensus.raftnode.RaftHandle;
+import dev.etcdj.server.consensus.raftnode.RaftView;
+import dev.etcdj.server.consensus.raftnode.TransferReason;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
 import java.util.Comparator;

@@ -1,8 +1,8 @@
 package dev.etcdj.server.member.replica;
 
-import dev.etcdj.server.cluster.admission.Admission;
-import dev.etcdj.server.cluster.memory.MemoryBudget;
-import dev.etcdj.server.cluster.memory.MemoryShare;
+import dev.etcdj.server.admission.Admission;
+import dev.etcdj.server.admission.memory.MemoryBudget;
+import dev.etcdj.server.admission.memory.MemoryShare;
 
 /// How much of everything a replica holds at most.
 public record Limits(
@@ -82,7 +82,7 @@ public record Limits(
   /// @param inflightBytes and their payload
   public record Raft(Log log, long messageBytes, int inflightMessages, long inflightBytes) {}
 
-  /// Of the log; see [dev.etcdj.server.cluster.raftnode.LogCompactor.Limits].
+  /// Of the log; see [dev.etcdj.server.consensus.raftnode.LogCompactor.Limits].
   ///
   /// @param memoryCutInterval applied entries between two cuts of the log in memory (LIM-30)
   /// @param memoryBytes that it takes in memory

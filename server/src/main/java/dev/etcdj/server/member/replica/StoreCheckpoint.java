@@ -1,8 +1,8 @@
 package dev.etcdj.server.member.replica;
 
 import dev.etcdj.mvcc.backend.Backend;
-import dev.etcdj.server.cluster.raftnode.Checkpoint;
-import dev.etcdj.server.cluster.raftnode.Checkpointer;
+import dev.etcdj.server.consensus.raftnode.Checkpoint;
+import dev.etcdj.server.consensus.raftnode.Checkpointer;
 import dev.etcdj.server.durable.snapshot.SnapshotInstall;
 import dev.etcdj.server.statemachine.apply.ApplyLoop;
 import dev.etcdj.server.statemachine.state.ClusterMembership;

@@ -1,6 +1,6 @@
 package dev.etcdj.server.member.replica;
 
-import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
 import java.nio.ByteBuffer;

@@ -1,6 +1,6 @@
 package dev.etcdj.server.member.replica;
 
-import dev.etcdj.server.cluster.raftnode.TransferReason;
+import dev.etcdj.server.consensus.raftnode.TransferReason;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 

@@ -3,7 +3,7 @@ package dev.etcdj.server.api.service;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
-import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.statemachine.apply.ScriptedRaft;
 import java.util.ArrayList;
 import java.util.List;

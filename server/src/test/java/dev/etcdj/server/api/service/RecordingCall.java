@@ -2,7 +2,7 @@ package dev.etcdj.server.api.service;
 
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.cluster.propose.Proposal;
+import dev.etcdj.server.consensus.propose.Proposal;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.server.statemachine.wire.WireMessage;
 import java.util.ArrayList;

@@ -9,7 +9,7 @@ import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.cluster.read.ReadCallback;
+import dev.etcdj.server.consensus.read.ReadCallback;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import java.util.ArrayList;
 import java.util.List;

@@ -19,7 +19,7 @@ import dev.etcdj.server.backup.archive.SnapshotManifest;
 import dev.etcdj.server.backup.archive.StateHash;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.store.ObjectStore;
-import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import java.io.IOException;
 import java.io.OutputStream;

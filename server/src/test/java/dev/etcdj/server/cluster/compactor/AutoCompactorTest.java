@@ -3,8 +3,8 @@ package dev.etcdj.server.cluster.compactor;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.cluster.propose.Timers;
 import dev.etcdj.server.config.CompactionConfig.Auto;
+import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.etcdj.server.cluster.peer.PeerCalls;
-import dev.etcdj.server.cluster.propose.Timers;
+import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.Watermarks;
 import dev.etcdj.server.membership.FixedMembership;
 import dev.etcdj.server.membership.Member;

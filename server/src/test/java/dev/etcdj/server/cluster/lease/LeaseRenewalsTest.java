@@ -18,7 +18,7 @@ import dev.etcdj.raft.ReadState;
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.EntryType;
-import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.statemachine.apply.Machine;
 import dev.etcdj.server.statemachine.apply.ScriptedRaft;
 import dev.etcdj.server.statemachine.state.LeaseRecord;

@@ -17,7 +17,7 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.raft.Role;
 import dev.etcdj.server.cluster.lease.Lessor.Renewed;
-import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.statemachine.state.LeaseStore;
 import java.util.ArrayList;
 import java.util.HashMap;

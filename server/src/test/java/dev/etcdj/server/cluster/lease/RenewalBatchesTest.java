@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.consensus.peer.PeerCalls;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.cluster.peer.PeerClient;
+import dev.etcdj.server.consensus.peer.PeerClient;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.statemachine.apply.ApplyTask;
 import dev.etcdj.server.statemachine.apply.Machine;

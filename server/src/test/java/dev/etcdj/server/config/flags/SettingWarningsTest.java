@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.server.config.ConfigException;
-import dev.etcdj.server.member.logging.CapturedWarnings;
+import dev.etcdj.server.observability.logging.CapturedWarnings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

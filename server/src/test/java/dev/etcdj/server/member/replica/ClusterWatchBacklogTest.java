@@ -2,8 +2,8 @@ package dev.etcdj.server.member.replica;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.etcdj.server.cluster.admission.Admission;
-import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.admission.Admission;
+import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
 import java.util.ArrayList;

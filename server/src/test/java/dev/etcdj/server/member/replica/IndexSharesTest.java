@@ -14,7 +14,7 @@ import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.EntryType;
-import dev.etcdj.server.cluster.peer.PeerCalls;
+import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.MemberJson;
 import dev.etcdj.server.statemachine.apply.Machine;

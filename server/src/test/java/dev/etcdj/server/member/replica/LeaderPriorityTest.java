@@ -2,9 +2,9 @@ package dev.etcdj.server.member.replica;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.etcdj.server.cluster.peer.PeerCalls;
-import dev.etcdj.server.cluster.propose.Timers;
-import dev.etcdj.server.cluster.raftnode.TransferReason;
+import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.propose.Timers;
+import dev.etcdj.server.consensus.raftnode.TransferReason;
 import dev.etcdj.server.membership.FixedMembership;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.statemachine.apply.Machine;

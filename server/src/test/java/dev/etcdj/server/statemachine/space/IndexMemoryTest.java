@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.etcdj.server.cluster.memory.MemoryBudget;
-import dev.etcdj.server.cluster.memory.MemoryShare;
-import dev.etcdj.server.cluster.memory.ProcessMemory;
+import dev.etcdj.server.admission.memory.MemoryBudget;
+import dev.etcdj.server.admission.memory.MemoryShare;
+import dev.etcdj.server.admission.memory.ProcessMemory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

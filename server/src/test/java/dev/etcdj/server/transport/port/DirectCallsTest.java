@@ -12,7 +12,7 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
-import dev.etcdj.server.cluster.admission.RequestMemory;
+import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;

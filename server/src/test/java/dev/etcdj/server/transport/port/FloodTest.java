@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.etcdj.proto.etcdserverpb.WatchGrpc;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
-import dev.etcdj.server.cluster.admission.RequestMemory;
+import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;

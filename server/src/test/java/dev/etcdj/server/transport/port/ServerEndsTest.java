@@ -11,7 +11,7 @@ import dev.etcdj.proto.etcdserverpb.RangeResponse;
 import dev.etcdj.proto.etcdserverpb.WatchGrpc;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
-import dev.etcdj.server.cluster.admission.RequestMemory;
+import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
-import dev.etcdj.server.cluster.admission.RequestMemory;
+import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.transport.http.ConnectionCounts;

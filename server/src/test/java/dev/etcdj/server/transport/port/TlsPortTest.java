@@ -8,7 +8,7 @@ import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
 import dev.etcdj.proto.mvccpb.KeyValue;
-import dev.etcdj.server.cluster.admission.RequestMemory;
+import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;

@@ -2,7 +2,7 @@ package dev.etcdj.simulation.check;
 
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.World;
 import java.util.HashMap;

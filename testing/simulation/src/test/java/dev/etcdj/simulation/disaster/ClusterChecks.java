@@ -2,7 +2,7 @@ package dev.etcdj.simulation.disaster;
 
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
-import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import java.util.ArrayList;
 import java.util.HashMap;

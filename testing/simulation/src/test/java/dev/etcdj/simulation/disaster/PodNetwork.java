@@ -3,9 +3,9 @@ package dev.etcdj.simulation.disaster;
 import static dev.etcdj.simulation.disaster.PodWorld.MILLI;
 
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.server.cluster.peer.PeerCalls;
-import dev.etcdj.server.cluster.peer.PeerServer;
-import dev.etcdj.server.cluster.peer.PeerTransport;
+import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.peer.PeerServer;
+import dev.etcdj.server.consensus.peer.PeerTransport;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
 import dev.etcdj.server.member.replica.StateMachine;
 import dev.etcdj.simulation.disk.MemorySnapshotStore;

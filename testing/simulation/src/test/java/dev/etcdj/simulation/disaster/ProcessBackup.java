@@ -7,7 +7,7 @@ import dev.etcdj.server.backup.archive.StateHash;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.upload.BackupSource;
 import dev.etcdj.server.backup.upload.BackupUploader;
-import dev.etcdj.server.cluster.raftnode.RaftView;
+import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
 import dev.etcdj.server.member.replica.StateMachine;

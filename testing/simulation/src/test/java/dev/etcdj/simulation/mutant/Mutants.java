@@ -13,12 +13,12 @@ final class Mutants {
       List.of(
           Mutant.of(
               "acknowledge before fsync",
-              SERVER + "cluster/raftnode/ReadyPump.java",
+              SERVER + "consensus/raftnode/ReadyPump.java",
               "? WalAppend.Promise.DURABLE",
               "? WalAppend.Promise.ORDERED"),
           Mutant.of(
               "answer before an earlier fsync",
-              SERVER + "cluster/raftnode/ReadyPump.java",
+              SERVER + "consensus/raftnode/ReadyPump.java",
               "if (!mustSync && undurable == 0) {",
               "if (!mustSync) {"),
           Mutant.of(
@@ -65,7 +65,7 @@ final class Mutants {
               "answer(request, log.committed());"),
           Mutant.of(
               "read before applied ≥ read index",
-              SERVER + "cluster/read/LinearizableReads.java",
+              SERVER + "consensus/read/LinearizableReads.java",
               "appliedWaits.await(state.index(), () -> release(answered.reads));",
               "release(answered.reads);"),
           Mutant.of(
@@ -101,10 +101,10 @@ final class Mutants {
               "if (segment.name().firstIndex() <= lastIndex) {"),
           Mutant.of(
               "propose again what an earlier leader decided",
-              SERVER + "cluster/propose/Proposal.java",
+              SERVER + "consensus/propose/Proposal.java",
               "return term != 0 && term < begun;",
               "return term != 0;",
-              SERVER + "cluster/propose/Proposal.java",
+              SERVER + "consensus/propose/Proposal.java",
               "if (onlyInTerm != 0 && present != onlyInTerm) {",
               "if (onlyInTerm < 0) {"),
           Mutant.of(
@@ -134,7 +134,7 @@ final class Mutants {
               SERVER + "api/service/UnaryLifecycle.java",
               "case WAITING -> {}",
               "case WAITING -> { if (finish()) transport.sendError("
-                  + "dev.etcdj.server.cluster.admission.RefusalReason.RESPONSE_MEMORY.exception()); }"),
+                  + "dev.etcdj.server.admission.RefusalReason.RESPONSE_MEMORY.exception()); }"),
           Mutant.of(
               "let a removed member stay",
               SERVER + "statemachine/state/Executor.java",

@@ -23,7 +23,7 @@ final class ReactionMutants {
               "if (slow > SlowSyncs.SECONDS) {"),
           Mutant.ofSharedCondition(
               "reaction: elect early at every false alarm",
-              SERVER + "cluster/raftnode/LeaderLoss.java",
+              SERVER + "consensus/raftnode/LeaderLoss.java",
               "if (falseAlarms < MAX_FALSE_ALARMS) {",
               "if (falseAlarms <= MAX_FALSE_ALARMS) {"),
           Mutant.ofSharedCondition(

@@ -17,7 +17,7 @@ import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.mvccpb.KeyValue;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.cluster.read.ReadCallback;
+import dev.etcdj.server.consensus.read.ReadCallback;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.server.statemachine.state.Command;

@@ -1,6 +1,6 @@
 package dev.etcdj.simulation.world;
 
-import dev.etcdj.server.cluster.admission.Admission;
+import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.member.replica.Limits;
 import java.util.random.RandomGenerator;
 

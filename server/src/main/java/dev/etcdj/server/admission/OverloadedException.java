@@ -1,0 +1,16 @@
+package dev.etcdj.server.admission;
+
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+
+/// A refusal, with the reason that the metric needs.
+final class OverloadedException extends EtcdException {
+  private static final long serialVersionUID = 1L;
+
+  final RefusalReason reason;
+
+  OverloadedException(RefusalReason reason, String text) {
+    super(RpcError.REQUEST_TOO_MANY_REQUESTS.code(), text);
+    this.reason = reason;
+  }
+}

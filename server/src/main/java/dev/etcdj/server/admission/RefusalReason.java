@@ -1,0 +1,61 @@
+package dev.etcdj.server.admission;
+
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import java.util.Locale;
+
+/// Why a call was refused. The name is the label of a metric.
+public enum RefusalReason {
+  /// As many calls are open as the heap allows.
+  OPEN_CALLS,
+  /// The requests under way have used up their share of memory.
+  REQUEST_MEMORY,
+  /// A write waited for its whole time limit for the memory that its response needs.
+  RESPONSE_MEMORY,
+  /// The request exceeds one of the [dev.etcdj.server.admission.memory.SizeLimits]. Its error names
+  /// the limit, because a retry would not help.
+  SIZE_LIMIT,
+
+  /// Too many committed entries wait for apply (KV-24).
+  APPLY_BACKLOG,
+  /// More proposals are pending than the cluster finishes soon.
+  PROPOSAL_BACKLOG,
+  /// The member has not yet sent the events of earlier writes to watchers that read.
+  WATCH_BACKLOG,
+  /// The queue of proposals for the raft loop is full.
+  RAFT_QUEUE,
+  /// The queue of linearizable reads, or that of large reads, is full.
+  READ_QUEUE,
+  /// The queue for checking passwords and signing tokens is full.
+  PASSWORD_QUEUE,
+  /// The limit of a [MaintenanceTask] is reached.
+  MAINTENANCE;
+
+  /// The value of the metric's label.
+  public String label() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  /// The error for the client.
+  public EtcdException exception() {
+    return new OverloadedException(this, RpcError.REQUEST_TOO_MANY_REQUESTS.text());
+  }
+
+  /// The error for [#SIZE_LIMIT].
+  ///
+  /// @param what the subject of the sentence
+  /// @param limit its name in the table of limits
+  /// @param size the limit, with its unit
+  /// @param remedy what the client can do
+  public static EtcdException exceeds(String what, String limit, String size, String remedy) {
+    return new OverloadedException(
+        SIZE_LIMIT,
+        "etcdserver: %s exceeds the member's limit \"%s\" of %s; %s, or raise --memory-limit"
+            .formatted(what, limit, size, remedy));
+  }
+
+  /// The error for a request with more than `max` fields.
+  public static EtcdException tooManyFields(long max) {
+    return exceeds("the request", "request_fields", max + " fields", "split it");
+  }
+}

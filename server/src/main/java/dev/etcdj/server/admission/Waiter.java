@@ -1,0 +1,12 @@
+package dev.etcdj.server.admission;
+
+import dev.etcdj.proto.status.EtcdException;
+
+/// A call that waits for capacity. One of the methods is called once, on any thread.
+public interface Waiter {
+  /// The call may go on.
+  void granted();
+
+  /// The call has waited too long and is refused.
+  void failed(EtcdException why);
+}

@@ -1,0 +1,54 @@
+package dev.etcdj.server.admission.memory;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Bytes that are held at the moment, up to a limit. Thread-safe.
+public final class ByteCount {
+  private final long limit;
+  private final AtomicLong held = new AtomicLong();
+
+  public ByteCount(long limit) {
+    this.limit = limit;
+  }
+
+  /// Counts `bytes` if there is room for them; one that is alone always has it.
+  public boolean take(long bytes) {
+    return takeMore(bytes, 0);
+  }
+
+  /// As [#take], for a holder that has `ownBytes` already.
+  public boolean takeMore(long bytes, long ownBytes) {
+    long now = held.addAndGet(bytes);
+    if (now <= limit || now == ownBytes + bytes) {
+      return true;
+    }
+    held.addAndGet(-bytes);
+    return false;
+  }
+
+  /// Counts `bytes` only if they fit into the limit.
+  public boolean takeIfRoom(long bytes) {
+    if (held.addAndGet(bytes) <= limit) {
+      return true;
+    }
+    held.addAndGet(-bytes);
+    return false;
+  }
+
+  /// Counts bytes that are in use already, whether or not there is room for them.
+  public void add(long bytes) {
+    held.addAndGet(bytes);
+  }
+
+  public boolean isFull() {
+    return held.get() >= limit;
+  }
+
+  public void giveBack(long bytes) {
+    held.addAndGet(-bytes);
+  }
+
+  public long held() {
+    return held.get();
+  }
+}

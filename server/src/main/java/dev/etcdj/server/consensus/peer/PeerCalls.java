@@ -1,0 +1,40 @@
+package dev.etcdj.server.consensus.peer;
+
+import java.net.URI;
+
+/// Posts to another member's peer port. Never blocks.
+@FunctionalInterface
+public interface PeerCalls {
+  /// @param peerUrl base URL of the member
+  /// @param timeoutNanos after which the answer no longer matters
+  void post(String peerUrl, String path, byte[] body, long timeoutNanos, Answer answer);
+
+  /// Receives the one answer, on any thread. Must not block.
+  @FunctionalInterface
+  interface Answer {
+    /// @param status HTTP status, 0 when there was no answer
+    void done(int status, byte[] body);
+  }
+
+  /// By HTTP, with bodies in protobuf.
+  static PeerCalls by(PeerClient client) {
+    return (peerUrl, path, body, timeoutNanos, answer) ->
+        client
+            .call(
+                URI.create(peerUrl),
+                "POST",
+                path,
+                body,
+                PeerServer.PROTOBUF,
+                timeoutNanos,
+                PeerServer.MAX_ANSWER_BYTES)
+            .whenComplete(
+                (response, failure) -> {
+                  if (failure == null) {
+                    answer.done(response.status(), response.body());
+                  } else {
+                    answer.done(0, new byte[0]);
+                  }
+                });
+  }
+}

@@ -1,0 +1,245 @@
+package dev.etcdj.server.consensus.raftnode;
+
+import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.raft.log.ConfState;
+import dev.etcdj.raft.log.Entry;
+import dev.etcdj.raft.log.MemoryLog;
+import dev.etcdj.server.statemachine.agent.AgentGuard;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Decides when the log may be cut.
+///
+/// Every `snapshotCount` applied entries it has the store made durable (a [Checkpoint]), writes a
+/// snapshot mark to the log on disk and lets go of the segments before it (RAFT-151). In memory,
+/// entries stay for followers that are a little behind (RAFT-150), and all of them while a
+/// snapshot is on its way, so that its receiver finds the entries after it (RAFT-153).
+///
+/// Both are bounded in bytes as well, because ten thousand entries can be some kilobytes or many
+/// gigabytes. Entries that leave the memory go to the [CatchUpLog] if the receiver of a snapshot
+/// needs them, or any follower of a large store. Any other follower that needs one gets a snapshot.
+///
+/// Invariant: no mark and no release lies past the index that the store has durably committed.
+@OwnedBy("raft-loop")
+public final class LogCompactor {
+  private static final Logger LOG = LoggerFactory.getLogger(LogCompactor.class);
+
+  /// After a snapshot was sent the log stays this long (LIM-31).
+  private static final long KEEP_AFTER_SNAPSHOT_NANOS = 30_000_000_000L;
+
+  /// A snapshot that takes longer than this holds the log in memory no more: its receiver may need
+  /// another one, but the log stays bounded.
+  private static final long SEND_LIMIT_NANOS = 600_000_000_000L;
+
+  /// How much of the log is kept.
+  ///
+  /// @param snapshotCount applied entries between two checkpoints
+  /// @param checkpointBytes and their weight
+  /// @param catchupEntries applied entries that stay in memory for followers
+  /// @param memoryCutInterval applied entries between two cuts of the log in memory (LIM-30)
+  /// @param memoryBytes most that the log takes in memory; twice as much while a snapshot is on its
+  ///     way, and three times as much when entries wait to be applied
+  public record Limits(
+      long snapshotCount,
+      long checkpointBytes,
+      long catchupEntries,
+      long memoryCutInterval,
+      long memoryBytes) {}
+
+  private final CatchUpLog catchUp;
+  private final MemoryLog log;
+  private final Checkpointer checkpointer;
+  private final LongConsumer releaseSegments;
+  private final Limits limits;
+
+  /// Receiver of a snapshot to the time until which the log is kept for it.
+  private final Map<Long, Long> keptUntilNanos = new HashMap<>();
+
+  /// Receiver of a snapshot to an index that the snapshot contains, until it acknowledges that.
+  private final Map<Long, Long> snapshotIndexes = new HashMap<>();
+
+  private Supplier<Map<Long, Long>> matches = Map::of;
+  private long lastApplied;
+  private AgentGuard guard = new AgentGuard("raft-loop");
+  private @Nullable Consumer<Input> answers;
+  private @Nullable Supplier<ConfState> inForce;
+  private long lastCheckpoint;
+
+  /// Weight of the entries applied since a checkpoint was last begun.
+  private long uncheckedBytes;
+
+  private long lastMemoryCut;
+  private boolean checkpointing;
+
+  /// @param releaseSegments lets go of log segments that hold only entries up to an index
+  /// @param lastCheckpoint index of the newest snapshot mark in the log
+  public LogCompactor(
+      CatchUpLog catchUp,
+      Checkpointer checkpointer,
+      LongConsumer releaseSegments,
+      Limits limits,
+      long lastCheckpoint) {
+    this.catchUp = catchUp;
+    this.log = catchUp.memory();
+    this.checkpointer = checkpointer;
+    this.releaseSegments = releaseSegments;
+    this.limits = limits;
+    this.lastCheckpoint = lastCheckpoint;
+    this.lastMemoryCut = log.firstIndex() - 1;
+  }
+
+  /// @param owner the loop, inside which all else here is called
+  /// @param inForce the configuration as of the last applied entry
+  /// @param matches the match index of each member; empty unless this one leads
+  void connect(
+      AgentGuard owner,
+      Consumer<Input> answers,
+      Supplier<ConfState> inForce,
+      Supplier<Map<Long, Long>> matches) {
+    this.matches = matches;
+    this.guard = owner;
+    this.answers = answers;
+    this.inForce = inForce;
+  }
+
+  /// `entries`, of which there is at least one, and everything before them is applied.
+  void applied(List<Entry> entries, long nowNanos) {
+    guard.check();
+    long index = entries.getLast().index();
+    lastApplied = index;
+    uncheckedBytes += MemoryLog.weightOf(entries);
+    boolean due =
+        index - lastCheckpoint > limits.snapshotCount || uncheckedBytes > limits.checkpointBytes;
+    if (due && !checkpointing) {
+      checkpointing = true;
+      uncheckedBytes = 0;
+      LOG.atInfo()
+          .addKeyValue("local-member-applied-index", index)
+          .addKeyValue("local-member-snapshot-index", lastCheckpoint)
+          .addKeyValue("local-member-snapshot-count", limits.snapshotCount)
+          .log("triggering snapshot");
+      checkpointer
+          .checkpoint()
+          .whenComplete(
+              (checkpoint, failure) ->
+                  answer(
+                      failure == null
+                          ? new Input.Checkpointed(checkpoint)
+                          : new Input.CheckpointFailed()));
+    }
+    cutMemory(index, nowNanos);
+  }
+
+  void checkpointed(Checkpoint checkpoint, ReadyPump pump) {
+    guard.check();
+    checkpointing = false;
+    if (checkpoint.index() <= lastCheckpoint) {
+      return;
+    }
+    lastCheckpoint = checkpoint.index();
+    pump.mark(
+        checkpoint,
+        () -> {
+          LOG.atInfo()
+              .addKeyValue("snapshot-index", checkpoint.index())
+              .log("saved snapshot to disk");
+          releaseSegments.accept(checkpoint.index());
+        });
+  }
+
+  /// Nothing was cut; the next applied entry asks again.
+  void checkpointFailed() {
+    checkpointing = false;
+  }
+
+  /// A snapshot is on its way to a follower.
+  void snapshotLeaves(long to, long nowNanos) {
+    keptUntilNanos.put(to, nowNanos + SEND_LIMIT_NANOS);
+    snapshotIndexes.put(to, Math.max(lastApplied, log.firstIndex() - 1));
+  }
+
+  /// The sending of a snapshot has ended.
+  void snapshotSent(long to, boolean failed, long nowNanos) {
+    if (failed) {
+      keptUntilNanos.remove(to);
+      snapshotIndexes.remove(to);
+    } else {
+      keptUntilNanos.put(to, nowNanos + KEEP_AFTER_SNAPSHOT_NANOS);
+    }
+  }
+
+  /// What raft would send in place of the entries is the store's contents, which are at least as
+  /// new as what was applied.
+  private void cutMemory(long applied, long nowNanos) {
+    keptUntilNanos.values().removeIf(end -> nowNanos - end >= 0);
+    boolean kept = !keptUntilNanos.isEmpty();
+    long cut = 0;
+    // As in etcd, a small --snapshot-count also makes followers need a snapshot sooner.
+    long interval = Math.min(limits.memoryCutInterval, limits.snapshotCount);
+    if (!kept && applied - lastMemoryCut > interval) {
+      lastMemoryCut = applied;
+      cut = applied - limits.catchupEntries;
+    }
+    long allowed = kept ? 2 * limits.memoryBytes : limits.memoryBytes;
+    if (log.bytes() > allowed) {
+      cut = Math.max(cut, Math.min(applied, log.excessThrough(allowed)));
+    }
+    if (cut >= log.firstIndex()) {
+      log.createSnapshot(applied, connected(inForce).get(), Bytes.EMPTY);
+      catchUp.compact(cut, firstNeededIndex());
+    }
+  }
+
+  /// Frees the entries on disk also when nothing is applied.
+  void tick() {
+    if (catchUp.keepsEntries()) {
+      catchUp.release(firstNeededIndex());
+    }
+  }
+
+  /// The first entry that is worth keeping on disk for a follower; `Long.MAX_VALUE` for none.
+  private long firstNeededIndex() {
+    boolean forAll = catchUp.isStoreLarge() || catchUp.keepsEntries();
+    if (!forAll && keptUntilNanos.isEmpty() && snapshotIndexes.isEmpty()) {
+      return Long.MAX_VALUE;
+    }
+    Map<Long, Long> matched = matches.get();
+    snapshotIndexes
+        .entrySet()
+        .removeIf(sent -> matched.getOrDefault(sent.getKey(), Long.MAX_VALUE) >= sent.getValue());
+    long first = Long.MAX_VALUE;
+    for (Map.Entry<Long, Long> member : matched.entrySet()) {
+      long next = snapshotIndexes.getOrDefault(member.getKey(), member.getValue()) + 1;
+      if (next >= catchUp.firstIndex() && (forAll || keptUntilNanos.containsKey(member.getKey()))) {
+        first = Math.min(first, next);
+      }
+    }
+    return first;
+  }
+
+  /// Whether the log takes more memory than a cut can free, because entries wait to be applied.
+  ///
+  /// @param unwrittenBytes of entries that are not in the log yet
+  boolean isFull(long unwrittenBytes) {
+    return log.bytes() + unwrittenBytes > 3 * limits.memoryBytes;
+  }
+
+  private void answer(Input input) {
+    connected(answers).accept(input);
+  }
+
+  private static <T> T connected(@Nullable T part) {
+    if (part == null) {
+      throw new IllegalStateException("not connected");
+    }
+    return part;
+  }
+}

@@ -1,0 +1,118 @@
+package dev.etcdj.server.consensus.raftnode;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.raft.log.Entry;
+import dev.etcdj.raft.log.EntryType;
+import dev.etcdj.raft.message.Message;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/// Guarantee: however large values are, the log and what waits for it take a bounded amount of
+/// memory, and what was held back goes on when there is room again. Method: the loop with entries
+/// of a kilobyte and a limit of ten.
+class LogMemoryTest {
+  private static final int LIMIT = 10_000;
+  private static final String KILOBYTE = "x".repeat(1_000);
+
+  private static LoopHarness node(Long... voters) {
+    return new LoopHarness(1_000_000, LIMIT, List.of(voters));
+  }
+
+  @Test
+  void appliedEntriesGoWhenTheyWeighTooMuch() {
+    LoopHarness node = node(1L);
+    node.lead();
+    for (int i = 0; i < 50; i++) {
+      node.propose(KILOBYTE);
+      node.sync();
+      node.apply();
+      assertTrue(node.log.bytes() <= LIMIT, () -> node.log.bytes() + " bytes");
+    }
+    assertTrue(node.log.lastIndex() - node.log.firstIndex() >= 8, "more was cut than had to be");
+  }
+
+  @Test
+  void proposalsWaitWhileEntriesAreNotApplied() {
+    LoopHarness node = node(1L);
+    node.lead();
+    long before = node.log.lastIndex();
+    for (int i = 0; i < 60; i++) {
+      assertTrue(node.propose(KILOBYTE));
+      node.sync();
+    }
+    assertTrue(node.log.bytes() <= 3 * LIMIT + 2_000, () -> node.log.bytes() + " bytes");
+    while (!node.toApply.isEmpty()) {
+      node.apply();
+      node.sync();
+    }
+    assertEquals(before + 60, node.log.lastIndex());
+    assertTrue(node.log.bytes() <= LIMIT);
+  }
+
+  /// Of 60 that weigh 5,000 bytes each, the log takes 30,000 bytes and the queue 100,000.
+  @Test
+  void forwardedProposalsAreBoundedByTheirWeightTooWhileTheDiskStalls() {
+    LoopHarness node = node(1L, 2L);
+    RaftLoopTest.electAgainstTwo(node);
+    node.sync();
+    long before = node.log.lastIndex();
+    List<Entry> entries = List.of(new Entry(0, 0, EntryType.NORMAL, Bytes.wrap(new byte[5_000])));
+    for (int i = 0; i < 60; i++) {
+      node.loop.step(new Message.Propose(2, 1, node.loop.view().term(), entries));
+      node.settle();
+    }
+    assertFalse(node.propose("x".repeat(5_000)), "the queue is full");
+    node.sync();
+    assertEquals(before + 6, node.log.lastIndex());
+  }
+
+  private static Message.Append append(long index, long commit) {
+    Entry entry = new Entry(1, index, EntryType.NORMAL, Bytes.wrap(new byte[1_000]));
+    return new Message.Append(2, 1, 1, index == 1 ? 0 : 1, index - 1, List.of(entry), commit);
+  }
+
+  /// The leader sends again what was not acknowledged.
+  @Test
+  void aFollowerThatIsBehindWithApplyingTakesNoFurtherEntries() {
+    LoopHarness node = node(1L, 2L, 3L);
+    long index = 0;
+    // Raft hands a megabyte to the apply loop at once.
+    for (int i = 0; i < 1_100; i++) {
+      node.loop.step(append(++index, index - 1));
+      node.settle();
+      node.sync();
+    }
+    long held = node.log.lastIndex();
+    assertTrue(held < index, "everything was taken");
+    while (!node.toApply.isEmpty()) {
+      node.apply();
+      node.sync();
+    }
+    node.loop.step(append(held + 1, held));
+    node.settle();
+    node.sync();
+    assertEquals(held + 1, node.log.lastIndex());
+  }
+
+  @Test
+  void proposalsThatWaitForALeaderAreBoundedByTheirWeight() {
+    LoopHarness node = node(1L);
+    String large = "x".repeat(30_000);
+    assertTrue(node.propose(large));
+    assertTrue(node.propose(large));
+    assertTrue(node.propose(large));
+    assertFalse(node.propose(large), "the queue holds 100,000 bytes");
+    assertTrue(node.propose("small"));
+    node.lead();
+    while (!node.unsynced.isEmpty() || !node.toApply.isEmpty()) {
+      node.sync();
+      node.apply();
+    }
+    assertTrue(node.propose(large));
+    assertTrue(node.propose("x".repeat(200_000)), "one is always taken");
+  }
+}
