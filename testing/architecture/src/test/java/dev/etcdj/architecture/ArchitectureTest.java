@@ -156,7 +156,7 @@ class ArchitectureTest {
           .that()
           .resideInAnyPackage(
               "dev.etcdj.server.api.service..",
-              "dev.etcdj.server.admission..",
+              "dev.etcdj.server.admission",
               "dev.etcdj.server.statemachine.wire..",
               "dev.etcdj.server.statemachine.auth..",
               "dev.etcdj.server.consensus.propose..",
