@@ -1,0 +1,92 @@
+package dev.etcdj.server.admission;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.etcdj.proto.etcdserverpb.RequestOp;
+import dev.etcdj.proto.etcdserverpb.TxnRequest;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Who causes a piece of work: the user, and the first segments of the key.
+///
+/// Flows form a tree. The user is the first level, and each segment is one more. A segment ends
+/// with a slash, so the last part of a key, its name, is never one: `/registry/pods/default/web-0`
+/// is in `/registry/pods/default/`. A key without a slash, and a call without a key, have the empty
+/// prefix.
+///
+/// A client can make any number of flows. So whoever keeps something for each flow must drop it
+/// when the flow is idle, or keep a bounded number. Immutable.
+///
+/// @param user empty while authentication is off
+/// @param prefix at most [#MAX_SEGMENTS] segments in at most [#MAX_PREFIX_BYTES]; empty or ending
+///     with a slash
+public record Flow(String user, ByteString prefix) {
+  /// Enough for `/registry/GROUP/RESOURCE/NAMESPACE/`.
+  public static final int MAX_SEGMENTS = 4;
+
+  /// A segment that ends beyond this length is not part of the prefix.
+  public static final int MAX_PREFIX_BYTES = 256;
+
+  /// The flow of a request for `key`. It does not keep `key` in the heap.
+  public static Flow of(String user, ByteString key) {
+    return new Flow(user, copy(key, prefixLength(key, MAX_SEGMENTS)));
+  }
+
+  /// The key that decides the flow of a transaction: that of its first write, or else that of its
+  /// first read or comparison. It is empty if the transaction has none of them.
+  public static ByteString keyOf(TxnRequest txn) {
+    ByteString key = firstKey(txn, true);
+    if (key == null) {
+      key = firstKey(txn, false);
+    }
+    if (key != null) {
+      return key;
+    }
+    return txn.getCompareCount() > 0 ? txn.getCompare(0).getKey() : ByteString.EMPTY;
+  }
+
+  private static @Nullable ByteString firstKey(TxnRequest txn, boolean write) {
+    ByteString key = firstKey(txn.getSuccessList(), write);
+    return key != null ? key : firstKey(txn.getFailureList(), write);
+  }
+
+  private static @Nullable ByteString firstKey(List<RequestOp> ops, boolean write) {
+    for (RequestOp op : ops) {
+      ByteString key =
+          switch (op.getRequestCase()) {
+            case REQUEST_PUT -> op.getRequestPut().getKey();
+            case REQUEST_DELETE_RANGE -> op.getRequestDeleteRange().getKey();
+            case REQUEST_RANGE -> write ? null : op.getRequestRange().getKey();
+            case REQUEST_TXN -> firstKey(op.getRequestTxn(), write);
+            case REQUEST_NOT_SET -> null;
+          };
+      if (key != null) {
+        return key;
+      }
+    }
+    return null;
+  }
+
+  /// The length of the first `segments` segments of `key`, or of all if it has fewer. A slash at
+  /// the start belongs to the first segment.
+  public static int prefixLength(ByteString key, int segments) {
+    int length = 0;
+    int end = Math.min(key.size(), MAX_PREFIX_BYTES);
+    for (int i = 1, left = segments; i < end && left > 0; i++) {
+      if (key.byteAt(i) == '/') {
+        length = i + 1;
+        left--;
+      }
+    }
+    return length;
+  }
+
+  private static ByteString copy(ByteString key, int length) {
+    return UnsafeByteOperations.unsafeWrap(key.substring(0, length).toByteArray());
+  }
+
+  @Override
+  public String toString() {
+    return user.isEmpty() ? prefix.toStringUtf8() : user + ":" + prefix.toStringUtf8();
+  }
+}
