@@ -9,6 +9,7 @@ import dev.etcdj.server.api.login.Credentials;
 import dev.etcdj.server.api.login.TokenOptions;
 import dev.etcdj.server.api.service.BackupOperations;
 import dev.etcdj.server.api.service.BigReads;
+import dev.etcdj.server.api.service.InspectOperations;
 import dev.etcdj.server.api.service.Pipeline;
 import dev.etcdj.server.api.service.ServiceContext;
 import dev.etcdj.server.api.service.StatusReporter;
@@ -215,6 +216,8 @@ final class MemberParts {
     this.services = new GrpcServices(pipeline, metrics.grpc()::sentAlong);
     laterServices.set(services);
     this.backupCalls = pipeline.operations().backup();
+    InspectOperations inspect = pipeline.operations().inspect();
+    inspect.describe.connect(slowWork.reports(), _ -> MemberDescription.of(config, metrics));
 
     // The ports and the threads.
     DescriptorShares shares = DescriptorShares.ofProcess();

@@ -18,10 +18,13 @@ final class SlowWork implements AutoCloseable {
 
   private static final int MAX_WAITING_PASSWORDS = 256;
   private static final int MAX_WAITING_READS = 16;
+  private static final int MAX_WAITING_REPORTS = 64;
 
   private final ThreadPoolExecutor bigReads = pool("big-reads-", READERS, MAX_WAITING_READS);
   private final ThreadPoolExecutor passwords =
       pool("passwords-", PASSWORD_THREADS, MAX_WAITING_PASSWORDS);
+  private final ThreadPoolExecutor reports = pool("reports-", 1, MAX_WAITING_REPORTS);
+  private final ThreadPoolExecutor scans = pool("report-scans-", 1, MAX_WAITING_REPORTS);
 
   private static ThreadPoolExecutor pool(String name, int threads, int waiting) {
     ThreadPoolExecutor pool =
@@ -46,10 +49,23 @@ final class SlowWork implements AutoCloseable {
     return passwords;
   }
 
+  /// Builds the responses of `Inspect` that take a few milliseconds.
+  Executor reports() {
+    return reports;
+  }
+
+  /// Builds the responses of `Inspect` whose cost grows with the store, so that they do not delay
+  /// the others.
+  Executor reportScans() {
+    return scans;
+  }
+
   /// Lets the reads that were begun come to their end, and gives up on passwords.
   @Override
   public void close() {
     bigReads.shutdown();
     passwords.shutdownNow();
+    reports.shutdownNow();
+    scans.shutdownNow();
   }
 }

@@ -58,6 +58,13 @@ final class GatewayRoutes {
       election/leader                  v3electionpb.Election/Leader
       election/observe                 v3electionpb.Election/Observe
       election/resign                  v3electionpb.Election/Resign
+      inspect/usage                    etcdjpb.Inspect/Usage
+      inspect/top                      etcdjpb.Inspect/Top
+      inspect/watchstreams             etcdjpb.Inspect/WatchStreams
+      inspect/leaseholders             etcdjpb.Inspect/LeaseHolders
+      inspect/slowrequests             etcdjpb.Inspect/SlowRequests
+      inspect/quotas                   etcdjpb.Inspect/Quotas
+      inspect/describe                 etcdjpb.Inspect/Describe
       """;
 
   private GatewayRoutes() {}

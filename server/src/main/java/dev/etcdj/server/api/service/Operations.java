@@ -13,9 +13,11 @@ public final class Operations {
   private final Map<String, Operation<?>> served = new LinkedHashMap<>();
   private final ClusterOperations.MemberPromote memberPromote;
   private final BackupOperations backup;
+  private final InspectOperations inspect;
 
   private Operations(ServiceContext context) {
     this.backup = new BackupOperations(context);
+    this.inspect = new InspectOperations(context);
     this.memberPromote = new ClusterOperations.MemberPromote(context);
   }
 
@@ -58,6 +60,7 @@ public final class Operations {
         .row(new PasswordOperations.UserChangePassword(context, credentials.passwords()))
         .rows(AuthOperations.all(context))
         .rows(all.backup.all())
+        .rows(all.inspect.all())
         .row(new LockOperations.Lock(api))
         .row(new LockOperations.Unlock(api))
         .row(new ElectionOperations.Campaign(api))
@@ -87,6 +90,11 @@ public final class Operations {
   /// What a member connects its continuous backup to.
   public BackupOperations backup() {
     return backup;
+  }
+
+  /// What a member connects its reports to.
+  public InspectOperations inspect() {
+    return inspect;
   }
 
   /// The operation of an RPC such as `etcdserverpb.KV/Put`, or null.
