@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 /// One `Maintenance.Snapshot`: the state of one moment as a bbolt file in messages of 32 KiB, then
 /// its SHA-256 (MAINT-15..18).
 ///
-/// A virtual thread reads the file and is [#CHUNKS_AHEAD] messages ahead of the caller at most. A
-/// caller that takes nothing for [#STALL_NANOS], or up to twice as long, loses the call: the rest
+/// A thread of its own reads the file and is [#CHUNKS_AHEAD] messages ahead of the caller at most.
+/// A caller that takes nothing for [#STALL_NANOS], or up to twice as long, loses the call: the rest
 /// of its file may wait on this member's disk, and only a few backups run at once.
 final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallback {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotHandler.class);
@@ -103,7 +103,9 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
                     call.failed(CallErrors.stopped());
                   } else {
                     lookLater();
-                    Thread.ofVirtual().name("snapshot-save").start(() -> send(source));
+                    // While the caller keeps up this never blocks, so a virtual thread would keep
+                    // its carrier from other backups.
+                    Thread.ofPlatform().daemon().name("snapshot-save").start(() -> send(source));
                   }
                 });
   }
