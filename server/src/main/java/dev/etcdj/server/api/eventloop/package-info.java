@@ -1,7 +1,7 @@
 /// The threads that calls live on, for every adapter whose connections belong to Netty.
 ///
-/// [dev.etcdj.server.api.eventloop.CallLoop] gives each event loop a queue of what other threads
-/// bring to its calls, and a second one for work that can wait.
+/// [dev.etcdj.server.api.eventloop.CallLoop] hands the tasks of a call to the
+/// [dev.etcdj.server.transport.call.LoopScheduler] of its event loop.
 @NullMarked
 package dev.etcdj.server.api.eventloop;
 

@@ -2,6 +2,7 @@ package dev.etcdj.server.transport.port;
 
 import dev.etcdj.server.transport.call.ConnectionAttributes;
 import dev.etcdj.server.transport.call.LoopClock;
+import dev.etcdj.server.transport.call.LoopScheduler;
 import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.direct.DirectCalls;
 import dev.etcdj.server.transport.direct.DirectMethods;
@@ -44,7 +45,8 @@ final class GrpcConnections {
   /// Builds the pipeline of a connection behind `first`, which has seen the HTTP/2 preface.
   void start(ChannelHandlerContext first, GrpcCodec codec, Attributes ofPort) {
     Http2ConnectionHandler http2 = codec.handler();
-    FairReads reads = new FairReads(http2, LoopClock.of(first.executor()));
+    LoopScheduler.ConnectionSlices slices = LoopScheduler.of(first.executor()).newConnection();
+    FrameBatches reads = new FrameBatches(http2, slices, LoopClock.of(first.executor()));
     Attributes attributes =
         ofPort.toBuilder().set(ConnectionAttributes.READ_PAUSES, reads::pauses).build();
     ChannelPipeline pipeline = first.pipeline();
@@ -53,7 +55,7 @@ final class GrpcConnections {
     // The limit holds once the client has confirmed it. If it held before, a client that begins
     // with more calls would lose its connection.
     http2.connection().remote().maxActiveStreams(Integer.MAX_VALUE);
-    pipeline.addBefore(first.name(), null, new SmallWrites());
+    pipeline.addBefore(first.name(), null, new SmallWrites(slices));
     ChannelHandlerContext context = codec.start(first, attributes);
     pipeline.addAfter(first.name(), null, reads);
     // Each frame listener stands in front of those installed before it.

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlowController {
   private static final int WINDOW_BYTES = RequestBudget.WINDOW_BYTES;
 
-  /// Of the connection: the windows of the streams are what bounds it.
+  /// grpc-netty refills the window of the connection when bytes arrive, consumed or not. So streams
+  /// that wait hold only their own windows, and block no other call.
   private static final int CONNECTION_WINDOW_BYTES = 8 << 20;
 
   /// Of each message: whether it is compressed, and its length (gRPC over HTTP/2).

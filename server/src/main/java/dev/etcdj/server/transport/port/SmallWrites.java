@@ -1,5 +1,6 @@
 package dev.etcdj.server.transport.port;
 
+import dev.etcdj.server.transport.call.LoopScheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
@@ -20,13 +21,19 @@ final class SmallWrites extends ChannelOutboundHandlerAdapter {
   static final int SMALL_BYTES = 4 << 10;
   static final int GATHERED_BYTES = 32 << 10;
 
-  private final FairWrites fairness = new FairWrites();
+  private final LoopScheduler.ConnectionSlices slices;
   private @Nullable ByteBuf gathered;
   private List<ChannelPromise> promises = new ArrayList<>();
 
+  SmallWrites(LoopScheduler.ConnectionSlices slices) {
+    this.slices = slices;
+  }
+
+  /// HTTP/2 flushes at the high water mark, so a slice reaches the socket in one system call. Its
+  /// bytes would otherwise wait in the flow controller, so they take no further memory.
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
-    FairWrites.configure(ctx.channel());
+    ctx.channel().config().setWriteBufferHighWaterMark(LoopScheduler.WRITE_SLICE_BYTES);
   }
 
   @Override
@@ -34,7 +41,7 @@ final class SmallWrites extends ChannelOutboundHandlerAdapter {
     if (!(message instanceof ByteBuf bytes) || bytes.readableBytes() > SMALL_BYTES) {
       passOn(ctx);
       if (message instanceof ByteBuf large) {
-        fairness.wrote(ctx.channel(), large.readableBytes());
+        slices.wrote(ctx.channel(), large.readableBytes());
       }
       ctx.write(message, promise);
       return;

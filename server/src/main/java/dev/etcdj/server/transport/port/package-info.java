@@ -4,10 +4,10 @@
 /// `GrpcConnections` (builds the Netty pipeline of a gRPC connection), `GoStyleServices` (returns
 /// etcd's errors where grpc-java's differ).
 ///
-/// Several handlers keep one connection from harming others. `FairReads` and `FrameAllowance` limit
-/// its share of the event loop, `RequestFlow` its memory, and `FinishedStreams` its calls.
-/// `FairWrites` spreads a large response over several turns of the event loop. `SmallWrites`
-/// combines frames, and `CallDeadlines` and `ConnectionAbort` decide how calls end.
+/// Several handlers keep one connection from harming others. `FrameBatches` and `SmallWrites` keep
+/// it within its slices of the event loop, `FrameAllowance` closes it in a flood, `RequestFlow`
+/// limits its memory, and `FinishedStreams` its calls. `CallDeadlines` and `ConnectionAbort` decide
+/// how calls end.
 ///
 /// The code runs on the connection's event loop.
 @NullMarked

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
@@ -11,6 +12,7 @@ import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.PutResponse;
 import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
+import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
@@ -31,7 +33,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -42,13 +43,13 @@ class RequestFlowTest {
   private static final int LIMIT = 2 << 20;
 
   private final EventLoops loops = new EventLoops("test-flow", 2);
-  private final RequestMemory memory = new RequestMemory(LIMIT);
   private final Kv kv = new Kv();
   private final List<ManagedChannel> channels = new ArrayList<>();
+  private RequestMemory memory;
   private ClientPort port;
 
-  @BeforeEach
-  void open() throws IOException {
+  private void open(int limit) throws IOException {
+    memory = new RequestMemory(limit);
     port =
         ClientPort.open(
             loops,
@@ -85,6 +86,7 @@ class RequestFlowTest {
 
   @Test
   void largeRequestsTakeTurns() throws Exception {
+    open(LIMIT);
     List<ListenableFuture<PutResponse>> answers = new ArrayList<>();
     for (int i = 0; i < 60; i++) {
       answers.add(put(i, 300_000));
@@ -100,6 +102,7 @@ class RequestFlowTest {
 
   @Test
   void whatComesUnaskedIsBoundedToo() throws Exception {
+    open(LIMIT);
     kv.holding = true;
     List<ListenableFuture<PutResponse>> answers = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
@@ -132,9 +135,46 @@ class RequestFlowTest {
     put(1, 60_000).get();
   }
 
+  /// Admission keeps a request that waits for as long as this service does.
+  @Test
+  void requestsThatWaitForAdmissionDoNotBlockTheirConnection() throws Exception {
+    open(16 << 20);
+    kv.holding = true;
+    for (int i = 0; i < 1_200; i++) {
+      var _ = put(0, 10_000);
+    }
+    while (kv.held.size() < 1_200) {
+      Thread.sleep(5);
+    }
+    kv.holding = false;
+    assertNotNull(put(0, 10_000).get());
+    assertNotNull(put(0, 300_000).get());
+  }
+
+  /// The first windows of these requests add up to more than the connection's window.
+  @Test
+  void requestsThatWaitForMemoryDoNotBlockTheirConnection() throws Exception {
+    open(16 << 20);
+    RequestBudget.Rest allMemory = new RequestBudget.Rest(this, 16 << 20, () -> {});
+    assertTrue(memory.admit(allMemory));
+    List<ListenableFuture<PutResponse>> waiting = new ArrayList<>();
+    for (int i = 0; i < 200; i++) {
+      waiting.add(put(0, 70_000));
+    }
+    while (memory.bytes() < (16 << 20) + 200L * RequestBudget.WINDOW_BYTES) {
+      Thread.sleep(5);
+    }
+    assertNotNull(put(0, 60_000).get());
+    assertEquals(1, kv.served.get());
+
+    memory.release(allMemory);
+    assertEquals(200, Futures.allAsList(waiting).get().size());
+  }
+
   /// Clients that are gone leave nothing behind.
   @Test
   void connectionsThatEndGiveBackWhatTheyHeld() throws Exception {
+    open(LIMIT);
     kv.holding = true;
     for (int i = 0; i < 8; i++) {
       var _ = put(i, 300_000);

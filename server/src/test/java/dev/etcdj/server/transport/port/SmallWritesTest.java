@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.server.transport.call.LoopScheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -15,20 +16,28 @@ import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.util.ReferenceCountUtil;
+import io.netty.util.concurrent.MockTicker;
+import io.netty.util.concurrent.Ticker;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: bytes arrive in order, whole and once, and a promise speaks of the bytes it was made
 /// for. Method: an embedded channel.
 final class SmallWritesTest {
-  private final EmbeddedChannel channel = new EmbeddedChannel(smallWrites());
+  private final MockTicker clock = Ticker.newMockTicker();
+  private final EmbeddedChannel channel =
+      withSmallWrites(EmbeddedChannel.builder().ticker(clock).build());
 
-  private static SmallWrites smallWrites() {
-    return new SmallWrites();
+  private static EmbeddedChannel withSmallWrites(EmbeddedChannel channel) {
+    channel
+        .pipeline()
+        .addLast(new SmallWrites(LoopScheduler.of(channel.eventLoop()).newConnection()));
+    return channel;
   }
 
   @Test
@@ -65,7 +74,8 @@ final class SmallWritesTest {
               }
             });
     for (int i = 0; i < 4; i++) {
-      channel.write(bytes(1, FairWrites.TURN_BYTES / 2));
+      channel.write(bytes(1, LoopScheduler.WRITE_SLICE_BYTES / 2));
+      clock.advance(1, TimeUnit.NANOSECONDS);
       channel.runPendingTasks();
     }
     assertEquals(List.of(true, false, true, false), room);
@@ -142,8 +152,8 @@ final class SmallWritesTest {
                 ReferenceCountUtil.release(message);
                 promise.setFailure(broken);
               }
-            },
-            smallWrites());
+            });
+    withSmallWrites(failing);
     ChannelFuture first = failing.write(bytes(1, 9));
     ChannelFuture second = failing.write(bytes(1, 9));
     failing.flush();

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.server.transport.call.LoopScheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -20,6 +21,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -29,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 ///
 /// Method: a codec's place is taken by a handler for which each byte costs a tenth of a
 /// microsecond.
-class FairReadsTest {
+class FrameBatchesTest {
   private static final long BYTE_NANOS = 100;
 
   private final MockTicker clock = Ticker.newMockTicker();
@@ -40,11 +42,13 @@ class FairReadsTest {
           .server(true)
           .frameListener(new Http2FrameAdapter())
           .build();
-  private final EmbeddedChannel channel =
-      EmbeddedChannel.builder()
-          .ticker(clock)
-          .handlers(new FairReads(codec, clock::nanoTime), new Costly())
-          .build();
+  private final EmbeddedChannel channel = EmbeddedChannel.builder().ticker(clock).build();
+
+  @BeforeEach
+  void addHandlers() {
+    var slices = LoopScheduler.of(channel.eventLoop()).newConnection();
+    channel.pipeline().addLast(new FrameBatches(codec, slices, clock::nanoTime), new Costly());
+  }
 
   private final class Costly extends ChannelInboundHandlerAdapter {
     @Override
@@ -119,12 +123,12 @@ class FairReadsTest {
   @Test
   void aFewLongFramesEndATurn() {
     channel.writeInbound(Unpooled.wrappedBuffer(traffic(new Random(1), 0)));
-    int length = FairReads.BYTES_PER_PIECE / 2;
+    int length = FrameBatches.BATCH_BYTES / 2;
     for (int i = 0; i < 20; i++) {
       ByteBuf frame = Unpooled.buffer().writeMedium(length).writeByte(Http2FrameTypes.DATA);
       channel.pipeline().fireChannelRead(frame.writeByte(0).writeInt(1).writeZero(length));
     }
-    assertEquals(4, handedOn.size() / length, "one piece starts the clock, and one exceeds it");
+    assertEquals(4, handedOn.size() / length, "one batch starts the clock, and one exceeds it");
     channel.close();
   }
 
@@ -149,7 +153,7 @@ class FairReadsTest {
     channel.writeInbound(Unpooled.wrappedBuffer(traffic(new Random(1), 10)));
     assertTrue(channel.config().isAutoRead());
     // Written, and not taken by the client.
-    var _ = channel.write(Unpooled.wrappedBuffer(new byte[2 * FairReads.UNREAD_BYTES]));
+    var _ = channel.write(Unpooled.wrappedBuffer(new byte[2 * FrameBatches.UNREAD_BYTES]));
     channel.pipeline().fireChannelReadComplete();
     assertFalse(channel.config().isAutoRead());
     channel.flushOutbound();

@@ -1,12 +1,12 @@
-package dev.etcdj.server.api.eventloop;
+package dev.etcdj.server.transport.call;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.channel.ManualIoEventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.nio.NioIoHandler;
-import io.netty.util.concurrent.FastThreadLocal;
 import io.netty.util.concurrent.MockTicker;
 import io.netty.util.concurrent.Ticker;
 import java.util.ArrayList;
@@ -14,59 +14,78 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: no call keeps a loop from the rest of its work. Method: a real event loop, told what
 /// to do in an order that only taking turns can change.
-final class CallLoopTest {
+final class LoopSchedulerTest {
   private static final long TURN_AND_MORE_NANOS = 2_000_000;
 
   private final MultiThreadIoEventLoopGroup group =
       new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-
-  /// A test that ran on this thread before may have left a slice with another clock.
-  @BeforeEach
-  void forgetOtherLoops() {
-    FastThreadLocal.removeAll();
-  }
 
   @AfterEach
   void stop() {
     group.shutdownGracefully(0, 1, TimeUnit.SECONDS);
   }
 
-  /// Netty looks at its sockets and at what is due in the same place.
+  /// Netty polls its sockets where it runs its timers.
   @Test
-  void callsThatNeverEndLeaveTheLoopToItsSockets() throws Exception {
-    CompletableFuture<Integer> executed = new CompletableFuture<>();
-    group.execute(
+  void callsThatNeverEndLeaveTheLoopToItsSockets() {
+    MockTicker clock = Ticker.newMockTicker();
+    ManualIoEventLoop loop =
+        new ManualIoEventLoop(null, Thread.currentThread(), NioIoHandler.newFactory(), clock);
+    int[] done = {0};
+    loop.execute(
+        () ->
+            LoopScheduler.current()
+                .enqueue(
+                    new Runnable() {
+                      @Override
+                      public void run() {
+                        clock.advance(10, TimeUnit.MICROSECONDS);
+                        if (++done[0] < 1_000) {
+                          LoopScheduler.current().enqueue(this);
+                        }
+                      }
+                    }));
+    loop.runNow();
+    assertEquals(100, done[0], "the tasks of one millisecond");
+    shutDown(loop, clock);
+  }
+
+  @Test
+  void aConnectionWritesUntilTheBackgroundSliceEnds() {
+    MockTicker clock = Ticker.newMockTicker();
+    ManualIoEventLoop loop =
+        new ManualIoEventLoop(null, Thread.currentThread(), NioIoHandler.newFactory(), clock);
+    EmbeddedChannel channel = new EmbeddedChannel();
+    List<Boolean> writable = new ArrayList<>();
+    Runnable write =
         () -> {
-          CallLoop loop = CallLoop.current();
-          int[] count = {0};
-          Runnable again =
-              new Runnable() {
-                @Override
-                public void run() {
-                  count[0]++;
-                  if (!executed.isDone()) {
-                    loop.enqueue(this);
-                  }
-                }
-              };
-          loop.enqueue(again);
-          var unused = group.schedule(() -> executed.complete(count[0]), 1, TimeUnit.NANOSECONDS);
-        });
-    int tasks = executed.get(30, TimeUnit.SECONDS);
-    assertTrue(tasks <= 1_024, () -> tasks + " calls before the loop looked elsewhere");
+          var slices = LoopScheduler.current().newConnection();
+          for (int i = 0; i < 3; i++) {
+            clock.advance(4, TimeUnit.MILLISECONDS);
+            slices.wrote(channel, LoopScheduler.WRITE_SLICE_BYTES);
+            writable.add(channel.isWritable());
+          }
+        };
+    loop.execute(() -> LoopScheduler.current().enqueueBackground(write));
+    loop.runNow();
+    clock.advance(10, TimeUnit.MILLISECONDS);
+    loop.runNow();
+
+    assertEquals(List.of(true, true, false), writable);
+    channel.finishAndReleaseAll();
+    shutDown(loop, clock);
   }
 
   /// Such as one of a class that cannot be loaded: it must not silence the loop for good.
   @Test
   void anErrorInOneCallLeavesTheOthersTheirLoop() throws Exception {
-    CompletableFuture<CallLoop> started = new CompletableFuture<>();
-    group.execute(() -> started.complete(CallLoop.current()));
-    CallLoop loop = started.get(30, TimeUnit.SECONDS);
+    CompletableFuture<LoopScheduler> started = new CompletableFuture<>();
+    group.execute(() -> started.complete(LoopScheduler.current()));
+    LoopScheduler loop = started.get(30, TimeUnit.SECONDS);
     CompletableFuture<String> next = new CompletableFuture<>();
     loop.enqueue(
         () -> {
@@ -88,7 +107,7 @@ final class CallLoopTest {
     int[] done = {0};
     loop.execute(
         () -> {
-          CallLoop calls = CallLoop.current();
+          LoopScheduler calls = LoopScheduler.current();
           for (int i = 0; i < 5_000; i++) {
             calls.enqueue(
                 () -> {
@@ -116,7 +135,7 @@ final class CallLoopTest {
     int[] done = {0};
     loop.execute(
         () -> {
-          CallLoop calls = CallLoop.current();
+          LoopScheduler calls = LoopScheduler.current();
           calls.enqueueBackground(
               new Runnable() {
                 @Override
@@ -149,14 +168,12 @@ final class CallLoopTest {
         () -> {
           Runnable writable = () -> order.add("writable");
           var _ = group.schedule(() -> group.execute(writable), 0, TimeUnit.SECONDS);
-          CallLoop.current().enqueueAfterPoll(() -> done.complete(List.copyOf(order)));
+          LoopScheduler.current().enqueueAfterPoll(() -> done.complete(List.copyOf(order)));
         });
     assertEquals(List.of("writable"), done.get(30, TimeUnit.SECONDS));
   }
 
   private static void shutDown(ManualIoEventLoop loop, MockTicker clock) {
-    // The next test on this thread must not find this loop's CallLoop.
-    FastThreadLocal.removeAll();
     loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     for (int i = 0; i < 1_000 && !loop.isTerminated(); i++) {
       clock.advance(1, TimeUnit.SECONDS);
@@ -171,7 +188,7 @@ final class CallLoopTest {
     CompletableFuture<List<String>> done = new CompletableFuture<>();
     group.execute(
         () -> {
-          CallLoop loop = CallLoop.current();
+          LoopScheduler loop = LoopScheduler.current();
           loop.enqueueBackground(
               () -> {
                 order.add("background 1");
@@ -192,7 +209,7 @@ final class CallLoopTest {
     CompletableFuture<Integer> done = new CompletableFuture<>();
     group.execute(
         () -> {
-          CallLoop loop = CallLoop.current();
+          LoopScheduler loop = LoopScheduler.current();
           int[] left = {1_000};
           loop.enqueueBackground(
               new Runnable() {
