@@ -3,7 +3,6 @@ package dev.etcdj.mvcc;
 import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.WriteBatch;
-import dev.etcdj.mvcc.bbolt.BboltPages;
 import dev.etcdj.mvcc.compaction.CompactionMarks;
 import dev.etcdj.mvcc.compaction.Compactor;
 import dev.etcdj.mvcc.hash.BackendHash;
@@ -39,10 +38,6 @@ import org.jspecify.annotations.Nullable;
 /// Other threads may take the apply loop's turn, one at a time: what is checked is that no write
 /// begins while another is open.
 public final class KvStore implements AutoCloseable {
-  /// Leaves pruned before a write while a finished compaction leaves work in the index: some tens
-  /// of microseconds, which the next writes pay so that no write waits for all of it.
-  private static final int PRUNE_LEAVES = 8;
-
   private final Backend backend;
   private final LeaseAttachments leases;
   private final EventSink events;
@@ -54,13 +49,10 @@ public final class KvStore implements AutoCloseable {
   private final CompactionHashes hashes = new CompactionHashes();
   private final Compactor compactor;
   private final BboltSize bboltSize;
+  private final IndexPruner pruner;
 
   /// Written by the apply loop, read by every reader.
   private volatile StoreState state;
-
-  /// Up to where the index was pruned, or is being.
-  @OwnedBy("apply-loop")
-  private long pruned;
 
   @OwnedBy("apply-loop")
   private @Nullable StoreWrite open;
@@ -123,13 +115,13 @@ public final class KvStore implements AutoCloseable {
     this.bboltSize = new BboltSize(restored.pages());
     CompactionMarks marks = restored.marks();
     this.state = new StoreState(index.freeze(), restored.revision(), marks.compacted());
-    this.pruned = marks.finished();
+    this.pruner = new IndexPruner(index, marks.finished(), options.nanoClock(), options.metrics());
     this.compactor =
         new Compactor(
             backend,
             () -> state.index(),
             this::revision,
-            new CompactionListener(),
+            new CompactionListener(options.metrics(), hashes, bboltSize),
             options.compactionBatchLimit(),
             options.compactionSleepNanos(),
             options.nanoClock(),
@@ -137,34 +129,6 @@ public final class KvStore implements AutoCloseable {
             marks.finished());
     if (marks.scheduled() > marks.finished()) {
       compactor.resume(marks.scheduled());
-    }
-  }
-
-  /// Keeps the hashes of compactions and passes their times on.
-  private final class CompactionListener implements Compactor.Listener {
-    @Override
-    public void started(long revision) {
-      options.metrics().compactionStarted(revision);
-    }
-
-    @Override
-    public void sliced(long nanos, int removed) {
-      options.metrics().compactionSlice(nanos, removed);
-    }
-
-    @Override
-    public void hashed(int hash, long previous, long revision) {
-      hashes.compacted(hash, previous, revision);
-    }
-
-    @Override
-    public void measured(BboltPages kept, long removedRowBytes) {
-      bboltSize.compacted(kept, removedRowBytes);
-    }
-
-    @Override
-    public void finished(long revision, long nanos) {
-      options.metrics().compacted(revision, nanos);
     }
   }
 
@@ -370,6 +334,11 @@ public final class KvStore implements AutoCloseable {
     return now.index().count(IndexRange.all(), now.revision());
   }
 
+  /// The keys and bytes by prefix, as they are now. Any thread.
+  public StoreUsage usage() {
+    return new StoreUsage(state);
+  }
+
   /// Memory that keys and the changes they have had take, in bytes: values are not among it. Any
   /// thread.
   public long indexBytes() {
@@ -392,8 +361,9 @@ public final class KvStore implements AutoCloseable {
   /// Opens a write. Apply loop only; one at a time.
   public WriteTxn beginWrite() {
     Check.that(open == null, "two writes open");
-    if (beginPrune()) {
-      var _ = pruneStep();
+    if (pruner.step(compactor.finished()) && !index.isPruning()) {
+      // This write may change nothing, and then it publishes nothing.
+      state = state.withIndex(index.freeze());
     }
     StoreWrite write =
         new StoreWrite(this, state, index, backend, leases, options.maxResultBytes());
@@ -447,28 +417,11 @@ public final class KvStore implements AutoCloseable {
   ///
   /// @return whether there is more to do
   public boolean compactIndexStep() {
-    if (open != null || !beginPrune()) {
+    if (open != null || !pruner.step(compactor.finished())) {
       return false;
     }
-    boolean more = pruneStep();
     state = state.withIndex(index.freeze());
-    return more;
-  }
-
-  private boolean pruneStep() {
-    long began = options.nanoClock().getAsLong();
-    boolean more = index.pruneStep(PRUNE_LEAVES);
-    options.metrics().indexSlice(options.nanoClock().getAsLong() - began);
-    return more;
-  }
-
-  private boolean beginPrune() {
-    long finished = compactor.finished();
-    if (!index.isPruning() && finished > pruned) {
-      index.beginPrune(finished);
-      pruned = finished;
-    }
-    return index.isPruning();
+    return pruner.hasMore(compactor.finished());
   }
 
   /// KV-110..115. Any thread; slow.

@@ -34,6 +34,11 @@ record RestoredState(KeyIndex index, long revision, CompactionMarks marks, Bbolt
       marks = CompactionMarks.read(view);
       view.scanHeads(new byte[0], null, loader);
     }
+    if (loader.oldestDeletion <= marks.finished()) {
+      // A compaction keeps the tombstones of its own revision in the store, but not in the index.
+      loader.index.beginPrune(marks.finished());
+      var _ = loader.index.pruneStep(Integer.MAX_VALUE);
+    }
     loader.index.trim();
     loader.leaseOf.forEach(
         (key, lease) -> {
@@ -52,6 +57,7 @@ record RestoredState(KeyIndex index, long revision, CompactionMarks marks, Bbolt
     private final BboltPages pages = new BboltPages();
     private final long mostIndexBytes;
     private long lastMain;
+    private long oldestDeletion = Long.MAX_VALUE;
 
     Loader(long mostIndexBytes) {
       this.mostIndexBytes = mostIndexBytes;
@@ -65,7 +71,7 @@ record RestoredState(KeyIndex index, long revision, CompactionMarks marks, Bbolt
       lastMain = RevisionKey.main(row);
       if (head.length() == 0 && !tombstone) {
         // Only carries a revision.
-        index.load(new byte[0], lastMain, (int) RevisionKey.sub(row), lastMain, 1);
+        index.load(new byte[0], lastMain, (int) RevisionKey.sub(row), lastMain, 1, 0);
         return true;
       }
       byte[] key = kv.keyBytes();
@@ -74,7 +80,9 @@ record RestoredState(KeyIndex index, long revision, CompactionMarks marks, Bbolt
           lastMain,
           (int) RevisionKey.sub(row),
           tombstone ? 0 : kv.createRevision(),
-          tombstone ? 0 : kv.version());
+          tombstone ? 0 : kv.version(),
+          tombstone ? 0 : kv.valueLength(head.valueLength()));
+      oldestDeletion = tombstone ? Math.min(oldestDeletion, lastMain) : oldestDeletion;
       noteLease(key, tombstone ? 0 : kv.lease());
       if (index.bytes() > mostIndexBytes) {
         throw new IndexTooLargeException(mostIndexBytes);

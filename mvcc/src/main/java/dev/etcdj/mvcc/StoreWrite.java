@@ -6,6 +6,7 @@ import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.backend.WriteBatch;
+import dev.etcdj.mvcc.index.IndexEntry;
 import dev.etcdj.mvcc.index.IndexRange;
 import dev.etcdj.mvcc.index.IndexView;
 import dev.etcdj.mvcc.index.KeyIndex;
@@ -171,19 +172,18 @@ final class StoreWrite implements WriteTxn, ReadTxn {
 
   private OpResult.Put execute(TxnOp.Put put) {
     byte[] key = put.key().toByteArray();
-    KeyIndex.Put change = index.put(key, newMain(), events.size());
+    ByteString value = put.value();
+    long lease = put.lease();
+    WireKeyValue stored = put.ignoreValue() || put.ignoreLease() ? stored(key) : null;
+    if (stored != null) {
+      value = put.ignoreValue() ? stored.value() : value;
+      lease = put.ignoreLease() ? stored.lease() : lease;
+    }
+    KeyIndex.Put change = index.put(key, newMain(), events.size(), value.size());
     byte[] previous =
         put.prevKv() && !change.created()
             ? results.value(change.previousMain(), change.previousSub())
             : null;
-    ByteString value = put.value();
-    long lease = put.lease();
-    if ((put.ignoreValue() || put.ignoreLease()) && !change.created()) {
-      // Not through `results`: the new state depends on it.
-      WireKeyValue stored = WireKeyValue.parse(value(change.previousMain(), change.previousSub()));
-      value = put.ignoreValue() ? stored.value() : value;
-      lease = put.ignoreLease() ? stored.lease() : lease;
-    }
     byte[] raw =
         WireKeyValue.encode(key, change.create(), newMain(), change.version(), value, lease);
     // A new key is attached to no lease yet, so there is nothing to detach.
@@ -192,6 +192,15 @@ final class StoreWrite implements WriteTxn, ReadTxn {
     }
     record(put.key(), false, change.created(), raw);
     return new OpResult.Put(revision(), previous);
+  }
+
+  /// The key's newest put, if the key exists. It is not read through `results`, because the new
+  /// state depends on it.
+  private @Nullable WireKeyValue stored(byte[] key) {
+    IndexEntry entry = new IndexEntry();
+    return index.working().find(key, IndexView.NEWEST, entry)
+        ? WireKeyValue.parse(value(entry.modMain(), entry.modSub()))
+        : null;
   }
 
   private OpResult.DeleteRange execute(TxnOp.DeleteRange delete) {

@@ -3,7 +3,8 @@
 /// Read in this order: [dev.etcdj.mvcc.KvStore] (the whole interface),
 /// [dev.etcdj.mvcc.txn.RangeQuery] and `RangeReader` (reads), [dev.etcdj.mvcc.RangeView] (large
 /// ones, values left in place), [dev.etcdj.mvcc.WriteTxn], `TxnPlan`, `WriteChecks` and
-/// `StoreWrite` (writes), `StoreState` (where the two meet), `RestoredState` (opening); then the
+/// `StoreWrite` (writes), `StoreState` (where the two meet), `RestoredState` (opening),
+/// [dev.etcdj.mvcc.StoreUsage] (bytes by prefix); then the
 /// packages `index` (which revisions a key has), `backend` (where their values are), `compaction`,
 /// `hash`, `watch`.
 ///

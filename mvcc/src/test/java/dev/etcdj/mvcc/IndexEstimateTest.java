@@ -20,7 +20,8 @@ class IndexEstimateTest {
 
   private void put(String key, long lease) {
     byte[] bytes = key.getBytes(UTF_8);
-    KeyIndex.Put put = index.put(bytes, ++revision, 0);
+    revision++;
+    KeyIndex.Put put = index.put(bytes, revision, 0, 1_000 + (int) (revision % 200));
     byte[] row =
         WireKeyValue.encode(bytes, put.create(), revision, put.version(), ByteString.EMPTY, lease);
     estimate.add(RevisionKey.encode(revision, 0, false), row, row.length);

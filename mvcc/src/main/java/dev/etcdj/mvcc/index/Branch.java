@@ -4,6 +4,8 @@ import java.util.Arrays;
 
 /// Children in key order. Child i + 1 holds the keys ≥ `separators[i]`; `lives[i]` is child i's
 /// live count, kept here so that a count need not visit children.
+///
+/// Splits and merges of children do not change the sums of bytes, so only [#addBytes] does.
 final class Branch extends Node {
   static final int MAX_CHILDREN = 64;
 
@@ -29,6 +31,8 @@ final class Branch extends Node {
     super(owner);
     size = older.size;
     live = older.live;
+    liveBytes = older.liveBytes;
+    historyBytes = older.historyBytes;
     maxMod = older.maxMod;
     children = Arrays.copyOf(older.children, size);
     separators = older.separators;
@@ -86,6 +90,12 @@ final class Branch extends Node {
   /// This branch if `epoch` may change it, else a copy.
   Branch owned(long epoch) {
     return owner == epoch ? this : new Branch(epoch, this);
+  }
+
+  /// Records by how much the sums of a leaf below have changed.
+  void addBytes(long moreLive, long moreHistory) {
+    liveBytes += moreLive;
+    historyBytes += moreHistory;
   }
 
   /// Puts a changed child in the place of its former self.
@@ -146,6 +156,8 @@ final class Branch extends Node {
     }
     size = at;
     live = left.live;
+    liveBytes = left.liveBytes;
+    historyBytes = left.historyBytes;
     maxMod = left.maxMod;
     children = left.children;
     separators = left.separators;
@@ -175,6 +187,7 @@ final class Branch extends Node {
     children[size] = child;
     lives[size] = child.live;
     size++;
+    addBytes(child.liveBytes, child.historyBytes);
     live += child.live;
     maxMod = Math.max(maxMod, child.maxMod);
   }

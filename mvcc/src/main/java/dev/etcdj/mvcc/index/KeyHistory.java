@@ -6,18 +6,22 @@ import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /// The superseded changes of one key, oldest first, in rows that are as wide as the widest needs:
-/// three bytes over eight million revisions, and one more where a transaction had written something
-/// before. Creation and version are counted when they are asked for: they follow from the deletions
-/// between the changes.
+/// three bytes over eight million revisions, one more where a transaction had written something
+/// before, and up to two more while the lengths of the values differ by less than 32 KiB. Creation
+/// and version are counted when they are asked for: they follow from the deletions between the
+/// changes.
 ///
 /// ```
-/// | create 8 | puts before 8 | base 8 | change bytes 1 | sub bytes 1 | change | sub | change | …
-/// change: (main revision - base) * 2, plus 1 for a deletion              all little-endian
+/// head:   | create 8 | puts before 8 | base 8 | base length 4 |
+///         | change bytes 1 | sub bytes 1 | length bytes 1 |
+/// row:    | change | sub | length |                                      all little-endian
+/// change: (main revision - base) * 2, plus 1 for a deletion
+/// length: the value's length - base length, in ZigZag encoding; 0 for a deletion
 /// ```
 ///
 /// The first two tell of the generation that the oldest change belongs to what compaction may have
 /// taken: its first main revision, and its puts before that change. `base` is that change's main
-/// revision.
+/// revision, and `base length` the length of a value that the key has had.
 ///
 /// Immutable to its readers. [#append] may write behind the changes they see into the same array:
 /// only the newest version of a history is ever appended to, because a write that was begun is
@@ -26,50 +30,66 @@ final class KeyHistory {
   private static final int CREATE = 0;
   private static final int BEFORE = 8;
   private static final int BASE = 16;
-  private static final int CHANGE_BYTES = 24;
-  private static final int SUB_BYTES = 25;
-  private static final int ROWS = 26;
+  private static final int BASE_LENGTH = 24;
+  private static final int CHANGE_BYTES = 28;
+  private static final int SUB_BYTES = 29;
+  private static final int LENGTH_BYTES = 30;
+  private static final int ROWS = 31;
 
   /// This object and its array, without what that holds.
-  private static final int OBJECT_BYTES = 32;
+  private static final int OBJECT_BYTES = 40;
 
   /// What a history takes beside its rows.
   static final int FIXED_BYTES = OBJECT_BYTES + ROWS;
 
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+  private static final VarHandle INT =
+      MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
 
   private final byte[] bytes;
   private final int count;
+  private final long valueBytes;
 
-  private KeyHistory(byte[] bytes, int count) {
+  /// The bytes that each column of a row takes.
+  private record Widths(int change, int sub, int length) {}
+
+  private KeyHistory(byte[] bytes, int count, long valueBytes) {
     this.bytes = bytes;
     this.count = count;
+    this.valueBytes = valueBytes;
   }
 
   /// `history` (null: none) with one more change, which continues it: see [#continues].
+  ///
+  /// @param length of the value; 0 for a deletion
   static KeyHistory append(
-      @Nullable KeyHistory history, long main, int sub, long create, long version) {
+      @Nullable KeyHistory history, long main, int sub, long create, long version, int length) {
+    boolean deletes = version == 0;
     KeyHistory roomy =
         history == null
-            ? new KeyHistory(head(create, version - 1, main, 1, width(sub), 1), 0)
-            : history.withRoomFor(main, sub);
-    roomy.write(roomy.count, main, sub, version == 0);
-    return new KeyHistory(roomy.bytes, roomy.count + 1);
+            ? new KeyHistory(
+                head(create, version - 1, main, length, new Widths(1, width(sub), 0), 1), 0, 0)
+            : history.withRoomFor(main, sub, history.encodeLength(length, deletes));
+    roomy.write(roomy.count, main, sub, deletes, length);
+    return new KeyHistory(roomy.bytes, roomy.count + 1, roomy.valueBytes + length);
   }
 
-  private KeyHistory withRoomFor(long main, int sub) {
+  private KeyHistory withRoomFor(long main, int sub, long encodedLength) {
     int changeBytes = changeWidth(main - field(BASE));
     int subBytes = Math.max(bytes[SUB_BYTES], width(sub));
+    int lengthBytes = Math.max(bytes[LENGTH_BYTES], width(encodedLength));
     boolean fits =
         changeBytes <= bytes[CHANGE_BYTES]
             && subBytes == bytes[SUB_BYTES]
+            && lengthBytes == bytes[LENGTH_BYTES]
             && start(count + 1) <= bytes.length;
     if (fits) {
       return this;
     }
     int room = Math.max(2, count + count / 2);
-    return copy(0, head(field(CREATE), field(BEFORE), field(BASE), changeBytes, subBytes, room));
+    Widths widths = new Widths(changeBytes, subBytes, lengthBytes);
+    return copy(0, head(field(CREATE), field(BEFORE), field(BASE), baseLength(), widths, room));
   }
 
   /// Whether a change may follow another one of the same key: nothing is missing between them.
@@ -109,6 +129,17 @@ final class KeyHistory {
 
   int sub(int row) {
     return (int) read(start(row) + bytes[CHANGE_BYTES], bytes[SUB_BYTES]);
+  }
+
+  /// The length of the change's value; 0 for a deletion.
+  int length(int row) {
+    long encoded = read(start(row + 1) - bytes[LENGTH_BYTES], bytes[LENGTH_BYTES]);
+    return deletes(row) ? 0 : (int) (baseLength() + ((encoded >>> 1) ^ -(encoded & 1)));
+  }
+
+  /// The sum of all [#length]s.
+  long valueBytes() {
+    return valueBytes;
   }
 
   /// Whether the change deleted the key.
@@ -160,38 +191,55 @@ final class KeyHistory {
     long base = main(oldest);
     int changeBytes = changeWidth(main(count - 1) - base);
     long before = version(oldest) - 1;
-    return copy(
-        oldest, head(create(oldest), before, base, changeBytes, bytes[SUB_BYTES], count - oldest));
+    Widths widths = new Widths(changeBytes, bytes[SUB_BYTES], bytes[LENGTH_BYTES]);
+    return copy(oldest, head(create(oldest), before, base, baseLength(), widths, count - oldest));
   }
 
   /// An array without rows, and with `room` for so many.
   private static byte[] head(
-      long create, long before, long base, int changeBytes, int subBytes, int room) {
-    byte[] bytes = new byte[Math.toIntExact(ROWS + (long) room * (changeBytes + subBytes))];
+      long create, long before, long base, int baseLength, Widths widths, int room) {
+    long rowBytes = (long) widths.change + widths.sub + widths.length;
+    byte[] bytes = new byte[Math.toIntExact(ROWS + room * rowBytes)];
     LONG.set(bytes, CREATE, create);
     LONG.set(bytes, BEFORE, before);
     LONG.set(bytes, BASE, base);
-    bytes[CHANGE_BYTES] = (byte) changeBytes;
-    bytes[SUB_BYTES] = (byte) subBytes;
+    INT.set(bytes, BASE_LENGTH, baseLength);
+    bytes[CHANGE_BYTES] = (byte) widths.change;
+    bytes[SUB_BYTES] = (byte) widths.sub;
+    bytes[LENGTH_BYTES] = (byte) widths.length;
     return bytes;
   }
 
   /// The rows from `first` on, behind another head.
   private KeyHistory copy(int first, byte[] head) {
-    KeyHistory copy = new KeyHistory(head, count - first);
+    long keptBytes = valueBytes;
+    for (int row = 0; row < first; row++) {
+      keptBytes -= length(row);
+    }
+    KeyHistory copy = new KeyHistory(head, count - first, keptBytes);
     if (first == 0 && copy.start(count) == start(count)) { // no column has become wider
       System.arraycopy(bytes, ROWS, head, ROWS, start(count) - ROWS);
     } else {
       for (int row = first; row < count; row++) {
-        copy.write(row - first, main(row), sub(row), deletes(row));
+        copy.write(row - first, main(row), sub(row), deletes(row), length(row));
       }
     }
     return copy;
   }
 
-  private void write(int row, long main, int sub, boolean deletes) {
+  private void write(int row, long main, int sub, boolean deletes, int length) {
     write(start(row), bytes[CHANGE_BYTES], (main - field(BASE)) << 1 | (deletes ? 1 : 0));
     write(start(row) + bytes[CHANGE_BYTES], bytes[SUB_BYTES], sub);
+    write(start(row + 1) - bytes[LENGTH_BYTES], bytes[LENGTH_BYTES], encodeLength(length, deletes));
+  }
+
+  private long encodeLength(int length, boolean deletes) {
+    long difference = deletes ? 0 : (long) length - baseLength();
+    return (difference << 1) ^ (difference >> 63);
+  }
+
+  private int baseLength() {
+    return (int) INT.get(bytes, BASE_LENGTH);
   }
 
   private void write(int at, int width, long number) {
@@ -210,7 +258,7 @@ final class KeyHistory {
   }
 
   private int start(int row) {
-    return ROWS + row * (bytes[CHANGE_BYTES] + bytes[SUB_BYTES]);
+    return ROWS + row * (bytes[CHANGE_BYTES] + bytes[SUB_BYTES] + bytes[LENGTH_BYTES]);
   }
 
   private static int changeWidth(long sinceBase) {

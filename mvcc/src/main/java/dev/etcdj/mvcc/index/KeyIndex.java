@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 @OwnedBy("apply-loop")
 public final class KeyIndex {
   /// What a superseded change takes on average, spare room included.
-  public static final int BYTES_PER_CHANGE = 5;
+  public static final int BYTES_PER_CHANGE = 6;
 
   private static final int MAX_DEPTH = 16;
 
@@ -34,6 +34,11 @@ public final class KeyIndex {
   private final int[] steps = new int[MAX_DEPTH];
   private int depth;
   private Leaf leaf = Leaf.EMPTY;
+
+  /// The sums of `leaf` that the branches of `path` include.
+  private long countedLiveBytes;
+
+  private long countedHistoryBytes;
 
   /// Whether that is still the way to `leaf`: nothing was split or merged since.
   private boolean pathHolds;
@@ -56,20 +61,22 @@ public final class KeyIndex {
   }
 
   /// Records a put of `key` at a revision greater than all before.
-  public Put put(byte[] key, long main, int sub) {
+  ///
+  /// @param length of the value
+  public Put put(byte[] key, long main, int sub, int length) {
     descend(key);
     int at = leaf.lowerBound(key);
     if (!leaf.holds(at, key)) {
-      insert(at, key, main, sub, main, 1);
+      insert(at, key, main, sub, main, 1, length);
       return new Put(main, 1, 0, 0);
     }
     long version = leaf.versions[at];
     if (version == 0) {
-      supersede(at, main, sub, main, 1);
+      supersede(at, main, sub, main, 1, length);
       return new Put(main, 1, 0, 0);
     }
     Put put = new Put(leaf.creates[at], version + 1, leaf.mods[at], leaf.sub(at));
-    supersede(at, main, sub, put.create, put.version);
+    supersede(at, main, sub, put.create, put.version, length);
     return put;
   }
 
@@ -82,22 +89,24 @@ public final class KeyIndex {
     if (!leaf.holds(at, key) || leaf.versions[at] == 0) {
       return false;
     }
-    supersede(at, main, sub, 0, 0);
+    supersede(at, main, sub, 0, 0, 0);
     return true;
   }
 
   /// Records a stored change while the index is rebuilt; `version` 0 for a tombstone. Where changes
   /// are missing before it, they have been compacted, and nothing older can be read.
-  public void load(byte[] key, long main, int sub, long create, long version) {
+  ///
+  /// @param length of the value; 0 for a tombstone
+  public void load(byte[] key, long main, int sub, long create, long version, int length) {
     descend(key);
     int at = leaf.lowerBound(key);
     if (!leaf.holds(at, key)) {
-      insert(at, key, main, sub, create, version);
+      insert(at, key, main, sub, create, version, length);
     } else if (KeyHistory.continues(leaf.creates[at], leaf.versions[at], create, version)) {
-      supersede(at, main, sub, create, version);
+      supersede(at, main, sub, create, version, length);
     } else {
       leaf = leaf.owned(epoch, 0, 0);
-      bytes += leaf.replace(at, main, sub, create, version);
+      bytes += leaf.replace(at, main, sub, create, version, length);
       climb(null, null, false);
     }
   }
@@ -161,9 +170,14 @@ public final class KeyIndex {
 
   /// Keys that are deleted together are neighbours, and so are many that are loaded.
   private void descend(byte[] key) {
-    if (pathHolds && leaf.beginsUpTo(key) && isBelowUpperBound(key)) {
-      return;
+    if (!pathHolds || !leaf.beginsUpTo(key) || !isBelowUpperBound(key)) {
+      descendFromRoot(key);
     }
+    countedLiveBytes = leaf.liveBytes;
+    countedHistoryBytes = leaf.historyBytes;
+  }
+
+  private void descendFromRoot(byte[] key) {
     pathHolds = true;
     Node node = root;
     depth = 0;
@@ -191,16 +205,17 @@ public final class KeyIndex {
     return null;
   }
 
-  private void supersede(int at, long main, int sub, long create, long version) {
+  private void supersede(int at, long main, int sub, long create, long version, int length) {
     leaf = leaf.owned(epoch, 0, 0);
-    bytes += leaf.supersede(at, main, sub, create, version);
+    bytes += leaf.supersede(at, main, sub, create, version, length);
     climb(null, null, false);
   }
 
-  private void insert(int at, byte[] key, long main, int sub, long create, long version) {
+  private void insert(
+      int at, byte[] key, long main, int sub, long create, long version, int length) {
     boolean last = at == leaf.size() && upperBound() == null;
     leaf = leaf.owned(epoch, 1, key.length);
-    leaf.insert(at, key, main, sub, create, version);
+    leaf.insert(at, key, main, sub, create, version, length);
     bytes += Leaf.ENTRY_BYTES + key.length;
     if (!leaf.isOverfull()) {
       climb(null, null, false);
@@ -224,9 +239,13 @@ public final class KeyIndex {
     Node changed = leaf;
     byte[] bound = separator;
     Node right = sibling;
+    long moreLive = leaf.liveBytes + (right == null ? 0 : right.liveBytes) - countedLiveBytes;
+    long moreHistory =
+        leaf.historyBytes + (right == null ? 0 : right.historyBytes) - countedHistoryBytes;
     for (int i = depth - 1; i >= 0; i--) {
       Branch parent = path[i].owned(epoch);
       path[i] = parent;
+      parent.addBytes(moreLive, moreHistory);
       parent.replace(steps[i], changed);
       if (right != null && bound != null) {
         parent.insert(steps[i] + 1, bound, right);

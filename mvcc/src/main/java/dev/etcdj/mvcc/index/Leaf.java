@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// subs      its sub revision; absent while all are 0
 /// creates   main revision that began the generation; 0 after a deletion
 /// versions  puts in the generation; 0 after a deletion
+/// lengths   of the value; 0 after a deletion
 /// histories superseded changes; absent while no key has any
 /// ```
 final class Leaf extends Node {
@@ -33,6 +34,7 @@ final class Leaf extends Node {
   private int @Nullable [] subs;
   long[] creates;
   long[] versions;
+  private int[] lengths;
   private @Nullable KeyHistory @Nullable [] histories;
 
   /// Whether `keys` and `ends` belong to an older leaf too.
@@ -48,6 +50,7 @@ final class Leaf extends Node {
     mods = new long[capacity];
     creates = new long[capacity];
     versions = new long[capacity];
+    lengths = new int[capacity];
   }
 
   /// Has all its columns in common with `older`.
@@ -71,12 +74,12 @@ final class Leaf extends Node {
   long bytes() {
     long bytes = (long) size * ENTRY_BYTES + keyBytes();
     for (int i = 0; histories != null && i < size; i++) {
-      bytes += historyBytes(i);
+      bytes += historyHeapBytes(i);
     }
     return bytes;
   }
 
-  private long historyBytes(int at) {
+  private long historyHeapBytes(int at) {
     KeyHistory history = history(at);
     return history == null ? 0 : history.bytes();
   }
@@ -95,6 +98,24 @@ final class Leaf extends Node {
 
   byte[] key(int at) {
     return Arrays.copyOfRange(keys, start(at), ends[at]);
+  }
+
+  int keyLength(int at) {
+    return ends[at] - start(at);
+  }
+
+  /// What entry `at` adds to [#liveBytes].
+  long liveBytesOf(int at) {
+    return versions[at] > 0 ? (long) keyLength(at) + lengths[at] : 0;
+  }
+
+  /// What entry `at` adds to [#historyBytes].
+  long historyBytesOf(int at) {
+    KeyHistory history = history(at);
+    long bytes = versions[at] > 0 ? 0 : keyLength(at);
+    return history == null
+        ? bytes
+        : bytes + (long) history.count() * keyLength(at) + history.valueBytes();
   }
 
   /// Position of the first key ≥ `key`.
@@ -152,31 +173,32 @@ final class Leaf extends Node {
   /// Replaces the newest change of entry `at`, which becomes history.
   ///
   /// @return bytes that this takes in memory
-  long supersede(int at, long main, int sub, long create, long version) {
-    long before = historyBytes(at);
+  long supersede(int at, long main, int sub, long create, long version, int length) {
+    long before = historyHeapBytes(at);
     if (histories == null) {
       histories = new KeyHistory[mods.length];
     }
-    histories[at] = KeyHistory.append(histories[at], mods[at], sub(at), creates[at], versions[at]);
-    live += (version > 0 ? 1 : 0) - (versions[at] > 0 ? 1 : 0);
-    set(at, main, sub, create, version);
-    return historyBytes(at) - before;
+    count(at, -1);
+    histories[at] =
+        KeyHistory.append(histories[at], mods[at], sub(at), creates[at], versions[at], lengths[at]);
+    set(at, main, sub, create, version, length);
+    return historyHeapBytes(at) - before;
   }
 
   /// Replaces all that is known of entry `at`.
   ///
   /// @return bytes that this takes in memory, never more than 0
-  long replace(int at, long main, int sub, long create, long version) {
-    long before = historyBytes(at);
+  long replace(int at, long main, int sub, long create, long version, int length) {
+    long before = historyHeapBytes(at);
+    count(at, -1);
     if (histories != null) {
       histories[at] = null;
     }
-    live += (version > 0 ? 1 : 0) - (versions[at] > 0 ? 1 : 0);
-    set(at, main, sub, create, version);
+    set(at, main, sub, create, version, length);
     return -before;
   }
 
-  void insert(int at, byte[] key, long main, int sub, long create, long version) {
+  void insert(int at, byte[] key, long main, int sub, long create, long version, int length) {
     makeRoom(key.length);
     int from = start(at);
     int moved = size - at;
@@ -189,6 +211,7 @@ final class Leaf extends Node {
     System.arraycopy(mods, at, mods, at + 1, moved);
     System.arraycopy(creates, at, creates, at + 1, moved);
     System.arraycopy(versions, at, versions, at + 1, moved);
+    System.arraycopy(lengths, at, lengths, at + 1, moved);
     if (subs != null) {
       System.arraycopy(subs, at, subs, at + 1, moved);
     }
@@ -197,8 +220,7 @@ final class Leaf extends Node {
       histories[at] = null;
     }
     size++;
-    live += version > 0 ? 1 : 0;
-    set(at, main, sub, create, version);
+    set(at, main, sub, create, version, length);
   }
 
   /// Moves the entries from `at` on into a new leaf.
@@ -297,17 +319,24 @@ final class Leaf extends Node {
       histories[size] = history;
     }
     int at = size++;
-    live += source.versions[i] > 0 ? 1 : 0;
-    set(at, source.mods[i], source.sub(i), source.creates[i], source.versions[i]);
+    set(
+        at,
+        source.mods[i],
+        source.sub(i),
+        source.creates[i],
+        source.versions[i],
+        source.lengths[i]);
   }
 
-  private void set(int at, long main, int sub, long create, long version) {
+  /// Writes the newest change of an entry that the sums do not include, and adds the entry to them.
+  private void set(int at, long main, int sub, long create, long version, int length) {
     mods[at] = main;
     if (creates[at] != create) {
       ownCreates();
       creates[at] = create;
     }
     versions[at] = version;
+    lengths[at] = length;
     if (subs == null && sub != 0) {
       subs = new int[mods.length];
     }
@@ -315,6 +344,14 @@ final class Leaf extends Node {
       subs[at] = sub;
     }
     maxMod = Math.max(maxMod, main);
+    count(at, 1);
+  }
+
+  /// Adds entry `at` to the sums, or with a `sign` of -1 takes it out.
+  private void count(int at, int sign) {
+    live += versions[at] > 0 ? sign : 0;
+    liveBytes += sign * liveBytesOf(at);
+    historyBytes += sign * historyBytesOf(at);
   }
 
   private void makeRoom(int moreKeyBytes) {
@@ -348,6 +385,7 @@ final class Leaf extends Node {
   private void resizeChanges(int capacity) {
     mods = Arrays.copyOf(mods, capacity);
     versions = Arrays.copyOf(versions, capacity);
+    lengths = Arrays.copyOf(lengths, capacity);
     subs = subs == null ? null : Arrays.copyOf(subs, capacity);
     histories = histories == null ? null : Arrays.copyOf(histories, capacity);
   }
@@ -355,6 +393,8 @@ final class Leaf extends Node {
   private void take(Leaf other) {
     size = other.size;
     live = other.live;
+    liveBytes = other.liveBytes;
+    historyBytes = other.historyBytes;
     maxMod = other.maxMod;
     keys = other.keys;
     ends = other.ends;
@@ -364,6 +404,7 @@ final class Leaf extends Node {
     subs = other.subs;
     creates = other.creates;
     versions = other.versions;
+    lengths = other.lengths;
     histories = other.histories;
   }
 

@@ -9,12 +9,22 @@ abstract sealed class Node permits Leaf, Branch {
   /// Keys below whose newest change is a put.
   int live;
 
+  /// The lengths of those keys and of their values.
+  long liveBytes;
+
+  /// The same for all other changes below: superseded puts, and deletions, which have no value.
+  long historyBytes;
+
   /// No change below has a greater main revision: what a reader at that revision or later sees
   /// here is what is newest here.
   long maxMod;
 
   Node(long owner) {
     this.owner = owner;
+  }
+
+  final long totalBytes() {
+    return liveBytes + historyBytes;
   }
 
   /// Entries or children.

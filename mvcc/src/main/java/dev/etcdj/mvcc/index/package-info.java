@@ -3,7 +3,8 @@
 /// backend holds it.
 ///
 /// Read in this order: [dev.etcdj.mvcc.index.Leaf] (what is kept per key),
-/// [dev.etcdj.mvcc.index.KeyIndex] (one writer), [dev.etcdj.mvcc.index.IndexView] (readers).
+/// [dev.etcdj.mvcc.index.KeyIndex] (one writer), [dev.etcdj.mvcc.index.IndexView] (readers),
+/// [dev.etcdj.mvcc.index.IndexSums] (the bytes of a range).
 ///
 /// | thread     | owns     | may do                                            |
 /// |------------|----------|---------------------------------------------------|
@@ -14,7 +15,8 @@
 /// written before and is not written again.
 ///
 /// Invariants: revisions given to the writer grow; `live` of a node is the number of keys below
-/// whose newest change is a put; no change below a node is newer than its `maxMod`.
+/// whose newest change is a put; its `liveBytes` and `historyBytes` are the sums of its children's;
+/// no change below a node is newer than its `maxMod`.
 ///
 /// Pruning after a compaction runs on the apply loop, a few leaves at a time between writes: the
 /// tree keeps one writer, so neither lock nor hand-off is needed, and a write is delayed by the

@@ -111,6 +111,22 @@ public final class WireKeyValue {
     return ByteString.copyFrom(raw, valueFrom, valueTo - valueFrom);
   }
 
+  /// The length of the value, also if this was parsed from a head, which lacks the value's field.
+  ///
+  /// @param wholeLength of the message with that field
+  public int valueLength(int wholeLength) {
+    if (wholeLength == end) {
+      return valueTo - valueFrom;
+    }
+    // The missing bytes are the field's tag, the length as a varint, and the value.
+    int afterTag = wholeLength - end - 1;
+    int lengthBytes = 1;
+    while (afterTag > lengthBytes && varintSize(afterTag - lengthBytes) > lengthBytes) {
+      lengthBytes++;
+    }
+    return afterTag - lengthBytes;
+  }
+
   /// Main revision that began the key's generation; 0 in a tombstone.
   public long createRevision() {
     return createRevision;

@@ -9,10 +9,10 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class KeyHistoryTest {
-  /// `version` and `create` are 0 for a deletion.
-  private record Change(long main, int sub, long create, long version) {
+  /// `version`, `create` and `length` are 0 for a deletion.
+  private record Change(long main, int sub, long create, long version, int length) {
     KeyHistory after(KeyHistory history) {
-      return KeyHistory.append(history, main, sub, create, version);
+      return KeyHistory.append(history, main, sub, create, version, length);
     }
   }
 
@@ -43,16 +43,18 @@ class KeyHistoryTest {
   @Test
   void theLastRevisionThereIsMayFollowTheFirst() {
     List<Change> changes =
-        List.of(new Change(2, 0, 2, 1), new Change(Long.MAX_VALUE, Integer.MAX_VALUE, 0, 0));
+        List.of(
+            new Change(2, 0, 2, 1, Integer.MAX_VALUE),
+            new Change(Long.MAX_VALUE, Integer.MAX_VALUE, 0, 0, 0));
 
     assertEquals(changes, read(changes.getLast().after(changes.getFirst().after(null))));
   }
 
   @Test
-  void aChangeTakesLessThanFiveBytesOverEightMillionRevisions() {
+  void aChangeTakesLessThanFiveBytesOverEightMillionRevisionsIfItsLengthStays() {
     KeyHistory history = null;
     for (int put = 1; put <= 800; put++) {
-      history = KeyHistory.append(history, put * 10_000L, 0, 10_000, put);
+      history = KeyHistory.append(history, put * 10_000L, 0, 10_000, put, 5_000);
     }
 
     assertTrue(history.bytes() < 800 * 5, history.bytes() + " bytes");
@@ -62,16 +64,18 @@ class KeyHistoryTest {
     int mainBits = 1 + random.nextInt(56);
     int subBits = random.nextInt(32);
     List<Change> changes = new ArrayList<>();
-    Change last = new Change(100, 0, 7, 40);
+    Change last = new Change(100, 0, 7, 40, 9);
+    int lengthBits = random.nextInt(32);
     for (int left = 2 + random.nextInt(40); left > 0; left--) {
       long main = last.main + 1 + random.nextLong(1L << random.nextInt(mainBits));
       int sub = (int) random.nextLong(1L << random.nextInt(subBits + 1));
+      int length = (int) random.nextLong(1L << random.nextInt(lengthBits + 1));
       if (last.version == 0) {
-        last = new Change(main, sub, main, 1);
+        last = new Change(main, sub, main, 1, length);
       } else if (random.nextInt(4) == 0) {
-        last = new Change(main, sub, 0, 0);
+        last = new Change(main, sub, 0, 0, 0);
       } else {
-        last = new Change(main, sub, last.create, last.version + 1);
+        last = new Change(main, sub, last.create, last.version + 1, length);
       }
       changes.add(last);
     }
@@ -84,10 +88,15 @@ class KeyHistoryTest {
       assertEquals(row, history.find(history.main(row)));
       changes.add(
           history.deletes(row)
-              ? new Change(history.main(row), history.sub(row), 0, 0)
+              ? new Change(history.main(row), history.sub(row), 0, 0, history.length(row))
               : new Change(
-                  history.main(row), history.sub(row), history.create(row), history.version(row)));
+                  history.main(row),
+                  history.sub(row),
+                  history.create(row),
+                  history.version(row),
+                  history.length(row)));
     }
+    assertEquals(changes.stream().mapToLong(Change::length).sum(), history.valueBytes());
     return changes;
   }
 }

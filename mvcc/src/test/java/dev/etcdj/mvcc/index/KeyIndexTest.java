@@ -75,7 +75,7 @@ class KeyIndexTest {
   void emptiesAndFillsAgain() {
     for (int round = 0; round < 3; round++) {
       for (int i = 0; i < 10_000; i++) {
-        index.put(("key" + i).getBytes(StandardCharsets.US_ASCII), ++main, 0);
+        index.put(("key" + i).getBytes(StandardCharsets.US_ASCII), ++main, 0, i);
       }
       assertEquals(10_000, index.freeze().count(IndexRange.all(), IndexView.NEWEST));
       for (int i = 0; i < 10_000; i++) {
@@ -97,11 +97,11 @@ class KeyIndexTest {
   @Test
   void isRebuiltFromWhatACompactionLeft() {
     byte[] key = {'k'};
-    index.load(key, 20, 0, 7, 5);
-    index.load(key, 21, 3, 7, 6);
-    index.load(key, 25, 0, 0, 0);
-    index.load(key, 26, 0, 26, 1);
-    index.load(key, 27, 0, 26, 2);
+    index.load(key, 20, 0, 7, 5, 0);
+    index.load(key, 21, 3, 7, 6, 0);
+    index.load(key, 25, 0, 0, 0, 0);
+    index.load(key, 26, 0, 26, 1, 0);
+    index.load(key, 27, 0, 26, 2, 0);
     assertEquals(
         List.of("20_0 7v5", "21_3 7v6", "none", "26_0 26v1", "27_0 26v2"),
         List.of(at(key, 20), at(key, 24), at(key, 25), at(key, 26), at(key, 30)));
@@ -111,10 +111,10 @@ class KeyIndexTest {
   @Test
   void forgetsWhatIsOlderThanAGap() {
     byte[] key = {'k'};
-    index.load(key, 10, 0, 7, 2);
-    index.load(key, 11, 0, 7, 3);
-    index.load(key, 20, 0, 7, 9);
-    index.load(key, 21, 0, 7, 10);
+    index.load(key, 10, 0, 7, 2, 0);
+    index.load(key, 11, 0, 7, 3, 0);
+    index.load(key, 20, 0, 7, 9, 0);
+    index.load(key, 21, 0, 7, 10, 0);
     assertEquals(
         List.of("none", "20_0 7v9", "21_0 7v10"), List.of(at(key, 12), at(key, 20), at(key, 21)));
     TreeCheck.of(index.freeze());
@@ -142,7 +142,7 @@ class KeyIndexTest {
         live
             ? new Change(main, sub, last.create, last.version + 1)
             : new Change(main, sub, main, 1);
-    KeyIndex.Put put = index.put(key, main, sub);
+    KeyIndex.Put put = index.put(key, main, sub, (int) (main * 31 + sub) % 700);
     assertEquals(next.create, put.create());
     assertEquals(next.version, put.version());
     assertEquals(!live, put.created());

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Arrays;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// The tree's invariants: keys ascend and lie where separators say, no node is overfull, live
@@ -32,9 +33,13 @@ final class TreeCheck {
   private void branch(Branch branch, int depth, byte @Nullable [] from, byte @Nullable [] to) {
     assertTrue(branch.size() > 0 && branch.size() <= Branch.MAX_CHILDREN);
     int live = 0;
+    long liveBytes = 0;
+    long historyBytes = 0;
     for (int i = 0; i < branch.size(); i++) {
       Node child = branch.child(i);
       live += child.live;
+      liveBytes += child.liveBytes;
+      historyBytes += child.historyBytes;
       assertEquals(live, branch.liveBefore(i + 1));
       assertTrue(child.maxMod <= branch.maxMod);
       visit(
@@ -44,6 +49,8 @@ final class TreeCheck {
           i + 1 == branch.size() ? to : branch.lowerBoundOf(i + 1));
     }
     assertEquals(live, branch.live);
+    assertEquals(liveBytes, branch.liveBytes);
+    assertEquals(historyBytes, branch.historyBytes);
   }
 
   private void leaf(Leaf leaf, int depth, byte @Nullable [] from, byte @Nullable [] to) {
@@ -53,6 +60,10 @@ final class TreeCheck {
     assertTrue(leaf.size() > 0 || depth == 0);
     assertTrue(leaf.size() <= Leaf.MAX_ENTRIES);
     assertEquals(leaf.liveBefore(leaf.size()), leaf.live);
+    assertEquals(
+        IntStream.range(0, leaf.size()).mapToLong(leaf::liveBytesOf).sum(), leaf.liveBytes);
+    assertEquals(
+        IntStream.range(0, leaf.size()).mapToLong(leaf::historyBytesOf).sum(), leaf.historyBytes);
     for (int i = 0; i < leaf.size(); i++) {
       byte[] key = leaf.key(i);
       assertTrue(last == null || Arrays.compareUnsigned(last, key) < 0);
