@@ -43,6 +43,9 @@ public final class Applier {
   private final Executor executor;
   private final AgentGuard guard = new AgentGuard("apply-loop");
 
+  /// The compaction whose end wakes the apply loop.
+  private @Nullable CompletableFuture<Void> awaitedCompaction;
+
   // Written by the apply loop, read by proposers and readers.
   private volatile long appliedIndex;
   private volatile long appliedTerm;
@@ -210,8 +213,14 @@ public final class Applier {
 
   /// Work of the store that is put off until there is nothing to apply.
   ///
+  /// @param wake runs when a compaction has finished, which leaves such work
   /// @return whether there is more
-  boolean idleStep() {
+  boolean idleStep(Runnable wake) {
+    CompletableFuture<Void> compaction = state.kv().compactionIdle();
+    if (!compaction.isDone() && !compaction.equals(awaitedCompaction)) {
+      awaitedCompaction = compaction;
+      var _ = compaction.thenRun(wake);
+    }
     return state.kv().compactIndexStep();
   }
 

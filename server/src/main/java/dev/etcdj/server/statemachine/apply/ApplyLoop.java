@@ -163,7 +163,7 @@ public final class ApplyLoop implements Agent {
     }
     ApplyTask task = current != null ? current : tasks.poll();
     if (task == null) {
-      return worked || applier.idleStep();
+      return worked || applier.idleStep(wake);
     }
     current = task;
     switch (task) {
