@@ -81,7 +81,8 @@ class Pod:
         path = self.node.server if program == "etcd-j" else Path(__file__).resolve().parents[3] / "bin" / program
         outside = {name: value for name, value in os.environ.items() if not name.startswith("ETCD_")}
         # The member would read the memory limit from its cgroup.
-        variables.update(ETCDJ_JAVA_OPTIONS=f"-Djdk.net.hosts.file={self.node.hosts}", AWS_EC2_METADATA_DISABLED="true",
+        options = f"{os.environ.get('ETCDJ_JAVA_OPTIONS', '')} -Djdk.net.hosts.file={self.node.hosts}"
+        variables.update(ETCDJ_JAVA_OPTIONS=options, AWS_EC2_METADATA_DISABLED="true",
                          ETCD_MEMORY_LIMIT=self.container["resources"]["limits"]["memory"])
         with (self.node.folder / f"{self.name}.log").open("a") as log:
             self.process = subprocess.Popen([path, *flags], env=outside | variables, stdout=log, stderr=log)
