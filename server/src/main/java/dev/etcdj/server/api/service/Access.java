@@ -23,9 +23,14 @@ public final class Access {
 
   /// Who called; null when `waiting` will be called back.
   @Nullable AuthInfo authenticate(Call call, ReadCallback waiting) {
-    return state.auth().current().enabled()
-        ? authenticator.authenticate(call, waiting)
-        : AuthInfo.NONE;
+    if (!state.auth().current().enabled()) {
+      return AuthInfo.NONE;
+    }
+    AuthInfo who = authenticator.authenticate(call, waiting);
+    if (who != null && call instanceof CallLifecycle lifecycle) {
+      lifecycle.authenticated(who.user());
+    }
+    return who;
   }
 
   /// Whether the caller may have `request` served now. When not, either the call has been ended

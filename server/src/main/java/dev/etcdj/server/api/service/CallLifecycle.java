@@ -1,10 +1,12 @@
 package dev.etcdj.server.api.service;
 
+import com.google.common.net.InetAddresses;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.admission.ConnectionCalls;
 import dev.etcdj.server.admission.Permit;
 import dev.etcdj.server.admission.RequestClass;
+import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +22,7 @@ public abstract sealed class CallLifecycle implements Call permits UnaryLifecycl
   private final CallOrigin origin;
   private @Nullable Permit permit;
   private @Nullable Runnable onClose;
+  private String user = "";
 
   /// Set once, by the loop or by the thread of a large read, whichever ends the call.
   private final AtomicBoolean finished = new AtomicBoolean();
@@ -51,6 +54,31 @@ public abstract sealed class CallLifecycle implements Call permits UnaryLifecycl
   /// The permit of a call that was admitted.
   public final Permit permit() {
     return Objects.requireNonNull(permit, "the call was not admitted");
+  }
+
+  /// Service and method, such as `etcdserverpb.KV/Put`.
+  public final String method() {
+    return operation.name();
+  }
+
+  final void authenticated(String name) {
+    user = name;
+  }
+
+  /// The authenticated user, or else the common name in the client's certificate. It is empty if
+  /// there is neither.
+  public final String user() {
+    return user.isEmpty() ? Objects.requireNonNullElse(caller().certificateName(), "") : user;
+  }
+
+  /// The client's IP address and port. It is `@` on a Unix socket, as in etcd's log.
+  public final String address() {
+    if (!(caller().peer() instanceof InetSocketAddress peer)) {
+      return "@";
+    }
+    return peer.isUnresolved()
+        ? peer.getHostString() + ":" + peer.getPort()
+        : InetAddresses.toUriString(peer.getAddress()) + ":" + peer.getPort();
   }
 
   /// The last byte was sent, or the client is gone. A second call does nothing.

@@ -15,6 +15,9 @@ public final class Operations {
   private final BackupOperations backup;
   private final InspectOperations inspect;
 
+  /// Set before any port listens, and read by the event loops.
+  private volatile CallObserver observer = CallObserver.NONE;
+
   private Operations(ServiceContext context) {
     this.backup = new BackupOperations(context);
     this.inspect = new InspectOperations(context);
@@ -95,6 +98,15 @@ public final class Operations {
   /// What a member connects its reports to.
   public InspectOperations inspect() {
     return inspect;
+  }
+
+  /// Reports every request that begins from here on to `requests`.
+  public void observe(CallObserver requests) {
+    observer = requests;
+  }
+
+  CallObserver observer() {
+    return observer;
   }
 
   /// The operation of an RPC such as `etcdserverpb.KV/Put`, or null.

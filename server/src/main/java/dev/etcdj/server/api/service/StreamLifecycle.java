@@ -17,6 +17,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
   private final StreamTransport transport;
   private final UnreadMessages unread;
   private final Messages messages;
+  private final StreamRecords records;
 
   /// Null before the stream is served and after it has ended.
   private @Nullable StreamHandler<Q> handler;
@@ -32,7 +33,8 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
     this.operation = operation;
     this.transport = transport;
     this.unread = new UnreadMessages(pipeline.admission(), this, this::tellReady);
-    this.messages = new Messages(unread, pipeline.admission().unreadMessages());
+    this.records = new StreamRecords(this, operation.takesOneRequest());
+    this.messages = new Messages(unread, records, pipeline.admission().unreadMessages());
   }
 
   // ---- from the adapter -------------------------------------------------------------------------
@@ -60,6 +62,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
   public void onRequest(Q request) {
     try {
       if (handler != null) {
+        records.received(request);
         handler.onRequest(request);
       }
     } catch (RuntimeException e) {
@@ -96,6 +99,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
 
   @Override
   void release() {
+    records.end(RequestRecord.CLIENT_GONE);
     StreamHandler<Q> ending = handler;
     handler = null;
     messages.putBack = null;
@@ -121,6 +125,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
   public void open() {
     if (!headersSent && !hasEnded()) {
       headersSent = true;
+      records.opened();
       transport.sendHeaders();
     }
   }
@@ -155,6 +160,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
     if (!hasEnded()) {
       open();
       unread.add(message.serializedSize());
+      records.sent(message);
       transport.send(message);
       written();
     }
@@ -197,6 +203,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
 
   private void end(@Nullable EtcdException error) {
     if (finish()) {
+      records.end(error);
       release();
       transport.sendStatus(error == null ? null : pipeline.admission().record(error));
     }
@@ -208,10 +215,12 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
     private @Nullable WireMessage putBack;
 
     private final UnreadMessages unread;
+    private final StreamRecords records;
     private final ByteCount allUnread;
 
-    private Messages(UnreadMessages unread, ByteCount allUnread) {
+    private Messages(UnreadMessages unread, StreamRecords records, ByteCount allUnread) {
       this.unread = unread;
+      this.records = records;
       this.allUnread = allUnread;
     }
 
@@ -225,6 +234,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
       WireMessage next = source.poll();
       if (next != null) {
         unread.add(next.serializedSize());
+        records.sent(next);
       }
       return next;
     }

@@ -35,6 +35,11 @@ public final class PagedReplies {
 
   private record Range(byte[] header, PagedRange range, int serializedSize) implements WireMessage {
     @Override
+    public long keyCount() {
+      return range.count();
+    }
+
+    @Override
     public void writeTo(CodedOutputStream out) throws IOException {
       out.writeByteArray(RangeResponse.HEADER_FIELD_NUMBER, header);
       for (List<byte[]> page = range.nextPage(); !page.isEmpty(); page = range.nextPage()) {

@@ -49,6 +49,11 @@ public final class Replies {
     }
 
     @Override
+    public long keyCount() {
+      return count;
+    }
+
+    @Override
     public void writeTo(CodedOutputStream out) throws IOException {
       if (header != null) {
         out.writeByteArray(RangeResponse.HEADER_FIELD_NUMBER, header);
@@ -78,6 +83,11 @@ public final class Replies {
     @Override
     public int serializedSize() {
       return size;
+    }
+
+    @Override
+    public long keyCount() {
+      return range.count();
     }
 
     @Override
@@ -145,6 +155,11 @@ public final class Replies {
     @Override
     public int serializedSize() {
       return size;
+    }
+
+    @Override
+    public long keyCount() {
+      return deleted;
     }
 
     @Override
@@ -220,6 +235,15 @@ public final class Replies {
     }
 
     @Override
+    public long keyCount() {
+      long count = 0;
+      for (int i = 0; i < responses.size(); i++) {
+        count += responses.get(i).keyCount();
+      }
+      return count;
+    }
+
+    @Override
     public void writeTo(CodedOutputStream out) throws IOException {
       out.writeByteArray(TxnResponse.HEADER_FIELD_NUMBER, header);
       if (succeeded) {
@@ -241,6 +265,11 @@ public final class Replies {
     @Override
     public int serializedSize() {
       return nestedSize(field, inner.serializedSize());
+    }
+
+    @Override
+    public long keyCount() {
+      return inner.keyCount();
     }
 
     @Override

@@ -16,6 +16,12 @@ public interface WireMessage {
     return serializedSize();
   }
 
+  /// The `count` of a range or the `deleted` of a delete, summed over a transaction. It is 0 for
+  /// other responses.
+  default long keyCount() {
+    return 0;
+  }
+
   /// Writes the wire form.
   void writeTo(CodedOutputStream out) throws IOException;
 
