@@ -154,6 +154,9 @@ public final class BigReads {
     public void run() {
       try {
         if (!closed) {
+          if (call instanceof UnaryLifecycle<?> lifecycle) {
+            lifecycle.record().admitted();
+          }
           respond();
         }
       } catch (EtcdException e) {

@@ -22,6 +22,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     implements UnaryCall<Q>, Waiter, Runnable {
   final UnaryOperation<Q> operation;
   private final UnaryTransport transport;
+  private final RequestRecord record = new RequestRecord(this);
   private @Nullable Q request;
   private byte @Nullable [] requestBytes;
   private @Nullable Proposal proposal;
@@ -59,6 +60,8 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     request = received;
     requestBytes = bytes;
     try {
+      int size = bytes == null ? received.getSerializedSize() : bytes.length;
+      record.received(received, size, operation.route(received));
       pipeline.start(this, bytes == null ? 0 : bytes.length);
     } catch (RuntimeException e) {
       thrown(e);
@@ -80,8 +83,13 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     return applied;
   }
 
+  public RequestRecord record() {
+    return record;
+  }
+
   @Override
   void release() {
+    record.closed();
     if (proposal != null) {
       proposal.cancel();
       proposal = null;
@@ -116,6 +124,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   @Override
   public void waitsFor(Proposal pending) {
     proposal = pending;
+    record.proposed(pending.proposedNanos());
   }
 
   @Override
@@ -129,8 +138,10 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     if (finish()) {
       releaseSlot();
       boolean misleading = applied && CallErrors.meansNothingHappened(why);
-      transport.sendError(
-          misleading ? CallErrors.outcomeUnknown() : pipeline.admission().record(why));
+      EtcdException sent =
+          misleading ? CallErrors.outcomeUnknown() : pipeline.admission().record(why);
+      record.end(sent);
+      transport.sendError(sent);
     }
   }
 
@@ -219,6 +230,8 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
       if (reservation != null) {
         reservation.sending();
       }
+      record.responded(response);
+      record.end(null);
       write(response, false);
     }
   }
@@ -242,6 +255,8 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     if (response.serializedSize() == Integer.MAX_VALUE) {
       failed(CallErrors.responseTooLarge());
     } else if (finish()) {
+      record.executed();
+      record.responded(response);
       write(response, paced);
     }
   }
@@ -255,6 +270,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
 
   @Override
   public void done(ApplyResult outcome) {
+    record.decided(outcome);
     result = outcome;
     loop().execute(this);
   }
@@ -263,11 +279,13 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   /// for the next: run at once, they would nest without bound.
   @Override
   public void granted() {
+    record.admitted();
     loop().enqueue(this);
   }
 
   @Override
   public void ready() {
+    record.readIndexReached();
     loop().execute(this);
   }
 
