@@ -30,7 +30,9 @@ public enum Feature {
   /// Not a gate of etcd. When it is off, `--force-new-cluster` keeps the revision, as in etcd.
   FORCE_NEW_CLUSTER_BUMP("ForceNewClusterBumpRevision", Stage.BETA, true, "", ""),
   /// Not a gate of etcd. When it is off, every gRPC call goes through grpc-java's server (ADR 14).
-  GRPC_FAST_PATH("GRPCFastPath", Stage.BETA, true, "", "");
+  GRPC_FAST_PATH("GRPCFastPath", Stage.BETA, true, "", ""),
+  /// Not a gate of etcd. When it is off, each progress request gets one response at most.
+  PROGRESS_AFTER_READS("WatchProgressAfterReads", Stage.BETA, true, "", "");
 
   /// How ripe etcd thinks it is.
   public enum Stage {

@@ -25,7 +25,10 @@ final class OwnServer extends Target {
   static OwnServer start(Listener listener, Seat seat, String... furtherFlags) throws Exception {
     Path folder = newFolder("etcdj");
     List<String> flags = new ArrayList<>(flags(folder, seat, listener));
-    flags.add("--feature-gates=GRPCFastPath=" + System.getProperty("fastPath", "true"));
+    // Scripts compare every progress notification with etcd's (docs/divergence.md, WATCH-74).
+    flags.add(
+        "--feature-gates=WatchProgressAfterReads=false,GRPCFastPath="
+            + System.getProperty("fastPath", "true"));
     flags.addAll(List.of(furtherFlags));
     if (!(new ConfigLoader(Map.of(), "").load(flags.toArray(String[]::new))
         instanceof ConfigLoader.Request.Run run)) {

@@ -35,16 +35,61 @@ public record ServiceContext(
     BigReads bigReads,
     Admission admission,
     Supplier<CompletableFuture<SnapshotSource>> snapshots,
-    WatchTimes watchTimes) {
+    WatchTimes watchTimes,
+    ProgressAfterReads progress) {
+
+  /// Creates the [ProgressAfterReads] of these parts.
+  public ServiceContext(
+      Limits limits,
+      State state,
+      Consensus consensus,
+      LeaseRenewals leases,
+      WatchHub watches,
+      Timers timers,
+      ResponseHeaders headers,
+      BigReads bigReads,
+      Admission admission,
+      Supplier<CompletableFuture<SnapshotSource>> snapshots,
+      WatchTimes watchTimes) {
+    this(
+        limits,
+        state,
+        consensus,
+        leases,
+        watches,
+        timers,
+        headers,
+        bigReads,
+        admission,
+        snapshots,
+        watchTimes,
+        new ProgressAfterReads(
+            limits.progressAfterReads(),
+            () -> state.stores().revision(),
+            () -> state.membership().members().size() > 1,
+            timers::nanoTime));
+  }
 
   /// @param version as reported by Status (CLUS-130)
   /// @param quotaConfiguredBytes as configured (CLUS-131)
+  /// @param progressAfterReads the feature gate of [ProgressAfterReads]
   public record Limits(
       String version,
       int maxTxnOps,
       int maxRequestBytes,
       long quotaConfiguredBytes,
-      long electionTimeoutNanos) {}
+      long electionTimeoutNanos,
+      boolean progressAfterReads) {
+    /// With progress notifications as in etcd.
+    public Limits(
+        String version,
+        int maxTxnOps,
+        int maxRequestBytes,
+        long quotaConfiguredBytes,
+        long electionTimeoutNanos) {
+      this(version, maxTxnOps, maxRequestBytes, quotaConfiguredBytes, electionTimeoutNanos, false);
+    }
+  }
 
   /// What the log has made of this member so far.
   public record State(

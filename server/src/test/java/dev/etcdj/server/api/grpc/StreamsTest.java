@@ -95,6 +95,15 @@ class StreamsTest {
     WatchResponse progress = received.next();
     assertEquals(-1, progress.getWatchId());
     assertEquals(3, progress.getHeader().getRevision());
+
+    // A stream that has requested progress is notified of the revision that a read returns.
+    var _ = kv.put(put("x", "1"));
+    assertEquals(
+        4,
+        kv.range(RangeRequest.newBuilder().setKey(bytes("x")).build()).getHeader().getRevision());
+    progress = received.next();
+    assertEquals(-1, progress.getWatchId());
+    assertEquals(4, progress.getHeader().getRevision());
     requests.onCompleted();
     var _ = kv.put(put("a", "3"));
     assertEquals("3", received.next().getEvents(0).getKv().getValue().toStringUtf8());
