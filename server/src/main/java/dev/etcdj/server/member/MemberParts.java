@@ -343,6 +343,7 @@ final class MemberParts {
         config.limits().maxTxnOps(),
         config.limits().maxRequestBytes(),
         config.limits().quotaBackendBytes(),
-        config.timing().electionNanos());
+        config.timing().electionNanos(),
+        config.features().has(Feature.PROGRESS_AFTER_READS));
   }
 }

@@ -84,6 +84,7 @@ public final class Pipeline {
         && preconditions.isLearner()) {
       call.fail(RpcError.NOT_SUPPORTED_FOR_LEARNER.exception());
     } else {
+      context.progress().follow(call);
       context.reads().await(call);
     }
   }

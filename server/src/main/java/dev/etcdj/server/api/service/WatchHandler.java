@@ -27,6 +27,7 @@ final class WatchHandler
   private final StreamCall call;
   private final Access access;
   private final WatchStream stream;
+  private final ProgressAfterReads.StreamProgress progress;
   private final ClientFullCheck fullCheck;
   // Several wake-ups before the loop gets to send are one.
   private final AtomicBoolean woken = new AtomicBoolean();
@@ -62,6 +63,7 @@ final class WatchHandler
     this.access = access;
     this.stream = context.watches().openStream(this::wake, call::reserve);
     this.fullCheck = new ClientFullCheck(call, stream);
+    this.progress = context.progress().open(call.connection(), call.loop(), stream, this::wake);
     call.limitQueuedBytes(QUEUED_BYTES);
     call.request(1);
   }
@@ -115,7 +117,7 @@ final class WatchHandler
         }
       }
       case CANCEL_REQUEST -> stream.cancel(request.getCancelRequest().getWatchId());
-      case PROGRESS_REQUEST -> stream.requestProgress();
+      case PROGRESS_REQUEST -> progress.request();
       // WATCH-1
       case REQUESTUNION_NOT_SET -> {}
     }
@@ -276,7 +278,7 @@ final class WatchHandler
 
   @Override
   public @Nullable WireMessage poll() {
-    WatchMessage message = stream.poll();
+    WatchMessage message = progress.poll();
     if (message == null) {
       // A stream that is behind keeps its reservation while it waits for history.
       if (!stream.isBehind()) {
@@ -311,6 +313,7 @@ final class WatchHandler
   @Override
   public void onEnd() {
     releaseBudget();
+    progress.close();
     stream.close();
   }
 }

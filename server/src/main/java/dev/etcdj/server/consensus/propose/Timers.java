@@ -55,6 +55,11 @@ public final class Timers implements Agent {
     return task;
   }
 
+  /// Reads the monotonic clock of these timers. Any thread.
+  public long nanoTime() {
+    return nanoClock.getAsLong();
+  }
+
   @Override
   public String name() {
     return "timers";
