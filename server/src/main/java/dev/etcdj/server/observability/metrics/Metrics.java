@@ -157,6 +157,10 @@ public final class Metrics implements HealthCounts, AutoCloseable {
     backup.addTo(registry);
   }
 
+  public void add(QuotaMetrics quotas) {
+    quotas.addTo(registry);
+  }
+
   public ServerMetrics server() {
     return server;
   }

@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 /// All metrics of a member by name, and their Prometheus text (format 0.0.4). Metrics are added
 /// while the member is put together; printing is any thread's.
 final class Registry {
-  private static final String COUNTER = "counter";
-  private static final String GAUGE = "gauge";
+  static final String COUNTER = "counter";
+  static final String GAUGE = "gauge";
   private static final String HISTOGRAM = "histogram";
 
   /// @param samples appends the lines behind the head
@@ -101,14 +101,15 @@ final class Registry {
     return List.copyOf(families.values());
   }
 
-  private void add(
+  /// @param samples appends each of them with [#line]
+  void add(
       String name, String type, String help, Consumer<StringBuilder> samples, String... labels) {
     if (families.put(name, new Family(name, type, help, List.of(labels), samples)) != null) {
       throw new IllegalArgumentException(name + " is there already");
     }
   }
 
-  private static void line(StringBuilder out, String name, String labels, double value) {
+  static void line(StringBuilder out, String name, String labels, double value) {
     out.append(name);
     if (!labels.isEmpty()) {
       out.append('{').append(labels).append('}');

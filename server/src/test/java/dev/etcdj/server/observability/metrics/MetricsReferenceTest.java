@@ -42,6 +42,7 @@ class MetricsReferenceTest {
     Metrics.About about = new Metrics.About(1, "", "", () -> "", Map.of(), true);
     try (Metrics metrics = new Metrics(about, () -> 0)) {
       metrics.add(new BackupMetrics(() -> null, () -> false, () -> 0, () -> 0, () -> 0, () -> 0));
+      metrics.add(new QuotaMetrics(List::of, () -> 0, () -> true));
       String page = page(metrics.families());
       if (Boolean.getBoolean("rewrite")) {
         Files.writeString(PAGE, page);

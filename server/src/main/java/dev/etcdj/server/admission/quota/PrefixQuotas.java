@@ -1,0 +1,117 @@
+package dev.etcdj.server.admission.quota;
+
+import com.google.errorprone.annotations.ThreadSafe;
+import com.google.protobuf.MessageLite;
+import dev.etcdj.mvcc.StoreUsage;
+import dev.etcdj.server.config.flags.QuotaFile.Limit;
+import dev.etcdj.server.config.flags.QuotaFile.Resource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/// The quotas of one member.
+///
+/// A check counts what the store holds and what this member has admitted but not yet applied, so
+/// concurrent writers on one member do not overshoot. It cannot see the writes that are under way
+/// on other members.
+@ThreadSafe
+public final class PrefixQuotas {
+  private final Supplier<StoreUsage> store;
+  private final LongSupplier nanoClock;
+
+  /// Replaced under the lock, and read by the event loops without it.
+  private volatile QuotaTable table = new QuotaTable(List.of());
+
+  /// The outcome of [#reserve].
+  public sealed interface Decision {}
+
+  /// The write must not be proposed. Nothing was reserved.
+  public record Refusal(Limit limit) implements Decision {}
+
+  /// What an admitted write holds until [#release].
+  public final class Reservation implements Decision {
+    private Map<Quota, Demand.Charge> charges;
+
+    private Reservation(Map<Quota, Demand.Charge> charges) {
+      this.charges = charges;
+    }
+
+    /// Call it when the write was applied or its call has ended. A second call does nothing.
+    public void release() {
+      synchronized (PrefixQuotas.this) {
+        charges.forEach((quota, charge) -> quota.release(charge.amount()));
+        charges = Map.of();
+      }
+    }
+  }
+
+  /// @param used in the unit of the limit
+  /// @param exceededTotal writes that the limit has refused, or would have if it is only observed
+  public record Use(Limit limit, long used, long exceededTotal) {}
+
+  /// @param store gives the store's usage as it is now
+  /// @param nanoClock monotonic
+  public PrefixQuotas(Supplier<StoreUsage> store, LongSupplier nanoClock) {
+    this.store = store;
+    this.nanoClock = nanoClock;
+  }
+
+  /// Replaces the limits. One whose prefix, resource and mode stay keeps its state.
+  public synchronized void setLimits(List<Limit> limits) {
+    Map<Object, Quota> known = new HashMap<>();
+    table.all().forEach(quota -> known.put(quota.limit.identity(), quota));
+    List<Quota> quotas = new ArrayList<>();
+    for (Limit limit : limits) {
+      Quota quota = known.get(limit.identity());
+      if (quota != null) {
+        quota.limit = limit;
+      } else if (limit.resource() == Resource.WRITE_BYTES_PER_SECOND) {
+        quota = new RateQuota(limit, nanoClock.getAsLong());
+      } else {
+        quota = new StoredQuota(limit);
+      }
+      quotas.add(quota);
+    }
+    table = new QuotaTable(quotas);
+  }
+
+  /// What `request` asks of the quotas. It changes nothing.
+  public Demand demand(MessageLite request) {
+    return new Demand(table, store.get(), request);
+  }
+
+  /// Admits a write to all of its quotas, or to none.
+  public synchronized Decision reserve(Demand demand) {
+    // Read under the lock: a write that has released its reservation must be in this state.
+    StoreUsage stored = store.get();
+    long now = nanoClock.getAsLong();
+    List<Quota> observed = new ArrayList<>();
+    for (Map.Entry<Quota, Demand.Charge> each : demand.charges.entrySet()) {
+      Quota quota = each.getKey();
+      if (!quota.hasRoom(each.getValue(), stored, now)) {
+        if (quota.limit.enforced()) {
+          quota.exceededTotal++;
+          return new Refusal(quota.limit);
+        }
+        observed.add(quota);
+      }
+    }
+    observed.forEach(quota -> quota.exceededTotal++);
+    demand.charges.forEach(
+        (quota, charge) -> quota.admit(charge.amount(), !observed.contains(quota), now));
+    return new Reservation(demand.charges);
+  }
+
+  /// The use of each limit, in the order of the file.
+  public List<Use> uses() {
+    return table.all().stream().map(this::use).toList();
+  }
+
+  private synchronized Use use(Quota quota) {
+    return new Use(
+        quota.limit, quota.used(store.get(), nanoClock.getAsLong()), quota.exceededTotal);
+  }
+}

@@ -1,0 +1,136 @@
+package dev.etcdj.server.member;
+
+import dev.etcdj.server.admission.quota.PrefixQuotas;
+import dev.etcdj.server.config.ConfigException;
+import dev.etcdj.server.config.flags.QuotaFile;
+import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.observability.metrics.QuotaMetrics;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Keeps the [PrefixQuotas] equal to `--prefix-quota-file`, and logs the limits that writes exceed.
+/// It has a thread of its own, because a file or the log can block.
+final class QuotaFileWatcher implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(QuotaFileWatcher.class);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+  private static final int POLLS_PER_REPORT = 10;
+
+  private final Path path;
+  private final PrefixQuotas quotas;
+  private final Thread thread =
+      Thread.ofPlatform().daemon().name("quota-file").unstarted(this::run);
+  private final AtomicLong failures = new AtomicLong();
+
+  // Set before the thread starts; only that thread uses them afterwards.
+  private @Nullable QuotaFile inForce;
+  private @Nullable Object parsedVersion;
+  private Map<Object, Long> reported = Map.of();
+
+  /// Why the file cannot be used; null if it can. Written by the thread, read at a scrape.
+  private volatile @Nullable String error;
+
+  QuotaFileWatcher(Path path, PrefixQuotas quotas) {
+    this.path = path;
+    this.quotas = quotas;
+  }
+
+  /// @throws StartException if the file cannot be used
+  static QuotaFile read(Path path) throws StartException {
+    try {
+      return QuotaFile.read(path);
+    } catch (ConfigException e) {
+      throw new StartException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  QuotaMetrics metrics() {
+    return new QuotaMetrics(quotas::uses, failures::get, () -> error == null);
+  }
+
+  /// Puts the file in force, and follows it from then on.
+  ///
+  /// @throws StartException if the file cannot be used
+  void start() throws StartException {
+    apply(read(path));
+    thread.start();
+  }
+
+  private void run() {
+    try {
+      for (long poll = 1; ; poll++) {
+        Thread.sleep(POLL_INTERVAL);
+        reload();
+        if (poll % POLLS_PER_REPORT == 0) {
+          reportExceeded();
+        }
+      }
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void reload() {
+    Object version = QuotaFile.version(path);
+    if (error == null && version != null && version.equals(parsedVersion)) {
+      return;
+    }
+    parsedVersion = version;
+    try {
+      QuotaFile file = QuotaFile.read(path);
+      if (error != null || !file.equals(inForce)) {
+        apply(file);
+      }
+    } catch (ConfigException e) {
+      String cause = String.valueOf(e.getMessage());
+      // Closing interrupts a read.
+      if (!cause.equals(error) && !thread.isInterrupted()) {
+        failures.incrementAndGet();
+        error = cause;
+        LOG.atWarn()
+            .addKeyValue("error", cause)
+            .log("cannot reload the quota file; the earlier limits stay in force");
+      }
+    }
+  }
+
+  private void apply(QuotaFile file) {
+    quotas.setLimits(file.limits());
+    inForce = file;
+    error = null;
+    LOG.atInfo()
+        .addKeyValue("path", path)
+        .addKeyValue("limits", file.limits().size())
+        .log("applied the quota file");
+  }
+
+  private void reportExceeded() {
+    Map<Object, Long> totals = new HashMap<>();
+    for (PrefixQuotas.Use use : quotas.uses()) {
+      QuotaFile.Limit limit = use.limit();
+      totals.put(limit.identity(), use.exceededTotal());
+      long writes = use.exceededTotal() - reported.getOrDefault(limit.identity(), 0L);
+      if (writes > 0) {
+        LOG.atWarn()
+            .addKeyValue("prefix", limit.prefix().toStringUtf8())
+            .addKeyValue("resource", limit.resource().label())
+            .addKeyValue("mode", limit.mode())
+            .addKeyValue("limit", limit.amount())
+            .addKeyValue("used", use.used())
+            .addKeyValue("writes", writes)
+            .log("writes exceeded a prefix quota");
+      }
+    }
+    reported = totals;
+  }
+
+  @Override
+  public void close() {
+    thread.interrupt();
+  }
+}
