@@ -81,6 +81,7 @@ final class MemberParts {
   final ServiceContext context;
   final GrpcServices services;
   private final BackupOperations backupCalls;
+  final @Nullable QuotaFileWatcher quotaFile;
   final PeerServer peerServer;
   final ClientListener clients;
   final AgentThreads threads;
@@ -217,6 +218,9 @@ final class MemberParts {
     laterServices.set(services);
     this.backupCalls = pipeline.operations().backup();
     InspectOperations inspect = pipeline.operations().inspect();
+    this.quotaFile =
+        UsageWiring.connect(
+            config, machine.state(), inspect, pipeline.quotas(), metrics, slowWork, nanoClock);
     inspect.describe.connect(slowWork.reports(), _ -> MemberDescription.of(config, metrics));
 
     // The ports and the threads.

@@ -25,6 +25,7 @@ public final class Pipeline {
   private final Admission admission;
   private final Access access;
   private final WriteSizes writeSizes;
+  private final QuotaCheck quotas;
   private final OpenStreams streams = new OpenStreams();
 
   public Pipeline(
@@ -38,6 +39,7 @@ public final class Pipeline {
         new Preconditions(context.membership(), context.raft(), context.proposer());
     this.admission = context.admission();
     this.writeSizes = new WriteSizes(context);
+    this.quotas = new QuotaCheck(context.stores());
     this.access = new Access(authenticator, context.stores());
     var _ =
         new LeaderMonitor(
@@ -51,6 +53,10 @@ public final class Pipeline {
 
   public Admission admission() {
     return admission;
+  }
+
+  public QuotaCheck quotas() {
+    return quotas;
   }
 
   /// Stage 1.
@@ -119,6 +125,7 @@ public final class Pipeline {
     writeSizes.check(request);
     if ((!operation.mayCauseEvents() || admission.awaitWatchers(call.permit(), call))
         && call.reserveResponse()) {
+      call.holdUntilApplied(quotas.reserve(operation, request, who));
       operation.propose(context.proposer(), call, who);
     }
   }

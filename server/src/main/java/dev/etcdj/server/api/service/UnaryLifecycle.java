@@ -6,6 +6,7 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.ResponseMemory;
 import dev.etcdj.server.admission.Waiter;
+import dev.etcdj.server.admission.quota.PrefixQuotas;
 import dev.etcdj.server.consensus.propose.Proposal;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.server.statemachine.wire.WireMessage;
@@ -27,6 +28,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   private byte @Nullable [] requestBytes;
   private @Nullable Proposal proposal;
   private boolean applied;
+  private PrefixQuotas.@Nullable Reservation quota;
   private ResponseMemory.@Nullable Reservation reservation;
 
   /// What the response holds of [Admission#smallResponses].
@@ -87,8 +89,20 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     return record;
   }
 
+  void holdUntilApplied(PrefixQuotas.@Nullable Reservation reserved) {
+    quota = reserved;
+  }
+
+  private void releaseQuota() {
+    if (quota != null) {
+      quota.release();
+      quota = null;
+    }
+  }
+
   @Override
   void release() {
+    releaseQuota();
     record.closed();
     if (proposal != null) {
       proposal.cancel();
@@ -300,6 +314,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   public void run() {
     ApplyResult outcome = result;
     result = null;
+    releaseQuota();
     if (hasEnded()) {
       return;
     }
