@@ -153,6 +153,9 @@ public final class RunningMember implements AutoCloseable {
     AuthFileWatcher watcher =
         users == null ? null : new AuthFileWatcher(users, machine, config.auth().bcryptCost());
     authFile = watcher;
+    if (parts.quotaFile != null) {
+      parts.quotaFile.start();
+    }
     StoreChecks.begin(config, raft, machine, parts.transport.client());
     try {
       List<ListenPoint> points =
@@ -298,6 +301,9 @@ public final class RunningMember implements AutoCloseable {
     }
     if (authFile != null) {
       authFile.close();
+    }
+    if (parts.quotaFile != null) {
+      parts.quotaFile.close();
     }
     parts.services.setServing(false);
     if (!lifecycle.hasFailed()) {

@@ -66,6 +66,10 @@ public final class StartCheck {
     if (authFile != null) {
       attempt(refusals, () -> warnOfSpaces(AuthFileWatcher.read(authFile)));
     }
+    Path quotaFile = config.limits().prefixQuotaFile();
+    if (quotaFile != null) {
+      attempt(refusals, () -> QuotaFileWatcher.read(quotaFile));
+    }
     if (config.backup().enabled()) {
       attempt(refusals, () -> Backup.open(config.backup()).close());
     }

@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.proto.etcdjpb.InspectGrpc;
+import dev.etcdj.proto.etcdjpb.PrefixUsage;
+import dev.etcdj.proto.etcdjpb.UsageRequest;
 import dev.etcdj.proto.etcdserverpb.AuthGrpc;
 import dev.etcdj.proto.etcdserverpb.AuthenticateRequest;
 import dev.etcdj.proto.etcdserverpb.DefragmentRequest;
@@ -78,6 +81,7 @@ final class StoreFormatsTest {
           Channel root = hasUsers ? login(channel, "root") : channel;
           assertHistory(root, newest);
           assertLeases(root, newest);
+          assertUsage(root);
           if (hasUsers) {
             assertPermissions(channel);
           }
@@ -112,6 +116,16 @@ final class StoreFormatsTest {
         Integer.toUnsignedString(hash.getHash()) + " " + hash.getCompactRevision());
     assertRows(newest, range(root, revision));
     assertRows(expected("oldest.pb"), range(root, hash.getCompactRevision()));
+  }
+
+  private static void assertUsage(Channel root) {
+    List<KeyValue> live = range(root, 0);
+    PrefixUsage total =
+        InspectGrpc.newBlockingStub(root).usage(UsageRequest.getDefaultInstance()).getTotal();
+    assertEquals(live.size(), total.getKeys());
+    assertEquals(
+        live.stream().mapToInt(kv -> kv.getKey().size() + kv.getValue().size()).sum(),
+        total.getLiveBytes());
   }
 
   /// Row by row, so that a failure does not print megabytes.

@@ -113,6 +113,13 @@ final class MemberFlags {
               "Backend size in bytes above which the member raises NOSPACE and refuses"
                   + " writes; 0: 2 GiB, negative: no quota.",
               (all, v) -> all.limits(c -> c.quotaBackendBytes(v))),
+          Setting.of(
+              "prefix-quota-file",
+              TEXT,
+              "",
+              "YAML file of limits on the keys, bytes and write rate of key prefixes; the member"
+                  + " reloads it when it changes.",
+              (all, v) -> all.limits(c -> c.prefixQuotaFile(v.isEmpty() ? null : Path.of(v)))),
           Setting.idle(
               "backend-bbolt-freelist-type",
               TEXT,
