@@ -15,6 +15,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"dev.etcdj/bench/neighbour"
 )
 
 const (
@@ -51,6 +53,14 @@ func run(args []string) error {
 			return replayCommand(args[1:])
 		case "delivery":
 			return deliveryCommand(args[1:])
+		case "neighbours":
+			return neighboursCommand(args[1:])
+		case neighbour.Command:
+			return neighbour.Main(os.Stdin, os.Stdout)
+		case "overload":
+			return overloadCommand(args[1:])
+		case "fresh":
+			return freshCommand(args[1:])
 		case "large":
 			return largeCommand(args[1:])
 		case "swap":
@@ -68,13 +78,16 @@ func run(args []string) error {
 	return compare(o)
 }
 
-const usage = `usage: testing/bench/run replay [flags]     the load of a Kubernetes control plane
-       testing/bench/run delivery [flags]   a short replay that checks delivery, not speed
-       testing/bench/run large [flags]      the replay and maintenance on a store of many gigabytes
-       testing/bench/run swap [flags]       swaps the members of an etcd cluster for etcd-j, and back
-       testing/bench/run disaster [flags]   kills all members, and restores them from the continuous backup
-       testing/bench/run corpus [flags]     records the replay's values from a kube-apiserver
-       testing/bench/run [flags]            the cases below
+const usage = `usage: testing/bench/run replay [flags]       the load of a Kubernetes control plane
+       testing/bench/run delivery [flags]     a short replay that checks delivery, not speed
+       testing/bench/run neighbours [flags]   the replay beside clients that overload the member
+       testing/bench/run overload [flags]     the replay alone, at twice the capacity
+       testing/bench/run fresh [flags]        the replay on a cluster that has just started
+       testing/bench/run large [flags]        the replay and maintenance on a store of many gigabytes
+       testing/bench/run swap [flags]         swaps the members of an etcd cluster for etcd-j, and back
+       testing/bench/run disaster [flags]     kills all members, and restores them from the continuous backup
+       testing/bench/run corpus [flags]       records the replay's values from a kube-apiserver
+       testing/bench/run [flags]              the cases below
 
 Each command lists its flags with --help.
 `

@@ -23,12 +23,18 @@ type replayOptions struct {
 	nodes                    []int
 	pods, events, apiServers int
 	tls, fat                 bool
+	form, values             string
+	compactions              int
 	capacityRuns, nice       int
 	memberFlags              []string
 	config                   replay.Config // without size and endpoints
 }
 
-func parseReplay(command string, args []string) (*replayOptions, error) {
+// ownFlags adds the flags that only one command has.
+type ownFlags func(*flag.FlagSet)
+
+// parseReplay parses the defaults of a command and then its arguments. ownFlags may be nil.
+func parseReplay(command, defaults string, args []string, ownFlags ownFlags) (*replayOptions, error) {
 	o := &replayOptions{setup: setup{rounds: 1, warmup: 10 * time.Second, seconds: time.Minute, section: "replay"}}
 	flags := flag.NewFlagSet("testing/bench/run "+command, flag.ExitOnError)
 	finish := o.register(flags)
@@ -38,14 +44,21 @@ func parseReplay(command string, args []string) (*replayOptions, error) {
 	flags.IntVar(&o.apiServers, "api-servers", 0, "API servers, at least 2 (default: as the size says)")
 	flags.BoolVar(&o.tls, "tls", false, "mutual TLS for clients and between members")
 	flags.BoolVar(&o.fat, "fat", false, "pods and nodes of 50 KB instead of 10 KB")
+	flags.StringVar(&o.form, "form", "1.38", "how the API servers use the store: 1.38, or prev-kv for watches with prev_kv and GETs that read the store")
+	flags.StringVar(&o.values, "values", "plain", "what the API servers do to values: plain (a tenth is encrypted), compressed or encrypted")
 	flags.IntVar(&o.capacityRuns, "capacity", 0, "search for the largest size that is carried, from --nodes, in at most this many `runs` per side")
 	flags.IntVar(&o.nice, "nice", 0, "how far the members' CPU priority is below the generator's, from 0 to 19")
 	flags.BoolVar(&o.config.Restart, "restart", true, "one API server starts again during the run, and lists everything")
 	flags.Int64Var(&o.config.PageSize, "page-size", 10_000, "keys per page of a list")
-	compactions := flags.Int("compactions", 3, "compactions during the measured seconds, at equal intervals")
-	behind := flags.Float64("behind", 0, "one more watch of pods begins this many `seconds` in the past")
+	flags.IntVar(&o.compactions, "compactions", 3, "compactions during the measured seconds, at equal intervals")
+	behind := flags.Float64("behind", 0, "one more watch of pods, with prev_kv, begins this many `seconds` in the past")
 	drain := flags.Float64("drain", 30, "`seconds` after the load that a list may take, and then the watches")
 	memberFlags := flags.String("member-flags", "", "further flags for the members of each side; {cluster} becomes a new name for each cluster")
+	if ownFlags != nil {
+		ownFlags(flags)
+	}
+	flags.Parse(strings.Fields(defaults))
+	flags.Visit(func(f *flag.Flag) { f.DefValue = f.Value.String() })
 	flags.Parse(args)
 
 	var err error
@@ -58,31 +71,53 @@ func parseReplay(command string, args []string) (*replayOptions, error) {
 	c := &o.config
 	c.Warmup, c.Duration = o.warmup, o.seconds
 	c.Behind, c.Drain = time.Duration(*behind*float64(time.Second)), time.Duration(*drain*float64(time.Second))
-	if *compactions > 0 {
+	if o.compactions > 0 {
 		// Rounded up, so that no further compaction is due just before the end.
-		c.CompactEvery = o.seconds/time.Duration(*compactions) + 1
+		c.CompactEvery = o.seconds/time.Duration(o.compactions) + 1
 	}
 	switch {
-	case o.pods < 0 || o.events < -1 || o.capacityRuns < 0 || *compactions < 0 || c.Behind < 0 || c.Drain <= 0 || c.PageSize < 1:
+	case o.pods < 0 || o.events < -1 || o.capacityRuns < 0 || o.compactions < 0 || c.Behind < 0 || c.Drain <= 0 || c.PageSize < 1:
 		return nil, errors.New("--pods, --events, --capacity, --compactions and --behind must not be negative; --drain and --page-size must be positive")
+	case o.form != "1.38" && o.form != "prev-kv":
+		return nil, fmt.Errorf("--form: %q is neither 1.38 nor prev-kv", o.form)
+	case !slices.Contains([]string{"plain", "compressed", "encrypted"}, o.values):
+		return nil, fmt.Errorf("--values: %q is not plain, compressed or encrypted", o.values)
 	case o.nice < 0 || o.nice > 19:
 		return nil, errors.New("--nice must be from 0 to 19")
 	case o.apiServers < 0 || o.apiServers == 1:
 		return nil, errors.New("--api-servers must be at least 2: one keeps watching while another starts")
 	case c.Behind >= c.Warmup+c.Duration:
 		return nil, errors.New("--behind must be shorter than --warmup and --seconds together")
-	case *compactions > 0 && c.Behind > min(c.CompactEvery, c.Duration/2):
+	case o.compactions > 0 && c.Behind > min(c.CompactEvery, c.Duration/2):
 		return nil, errors.New("--behind is too long for the interval of the compactions: add --compactions 0, or raise --seconds")
 	}
 	// kubeadm sets the same interval.
 	o.memberFlags = append(strings.Fields(*memberFlags), "--watch-progress-notify-interval", "5s")
-	if c.Corpus, err = corpus.Load(); err == nil && o.fat {
-		c.Corpus = c.Corpus.Fat()
-	}
 	// The generator shares the cores with the servers, so it spends memory to collect less often.
 	debug.SetGCPercent(400)
 	debug.SetMemoryLimit(4 << 30)
-	return o, err
+	return o, o.chooseVariant()
+}
+
+func (o *replayOptions) chooseVariant() (err error) {
+	c := &o.config
+	if c.Corpus, err = corpus.Load(); err != nil {
+		return err
+	}
+	if o.fat {
+		c.Corpus = c.Corpus.Fat()
+	}
+	c.Form = replay.Kubernetes138
+	switch o.values {
+	case "compressed":
+		c.Corpus = c.Corpus.Compressed()
+	case "encrypted":
+		c.Corpus, c.Form = c.Corpus.Encrypted(), replay.Kubernetes138Encrypted
+	}
+	if o.form == "prev-kv" {
+		c.Form = replay.PrevKV
+	}
+	return nil
 }
 
 func (o *replayOptions) size(nodes int) replay.Size {
@@ -109,7 +144,7 @@ type played struct {
 }
 
 func replayCommand(args []string) error {
-	o, err := parseReplay("replay", args)
+	o, err := parseReplay("replay", "", args, nil)
 	if err != nil {
 		return err
 	}
@@ -141,9 +176,9 @@ func replayCommand(args []string) error {
 	return o.publish(tables.String(), heading, headlines)
 }
 
-// play runs the replay once, on a new cluster.
-func (o *replayOptions) play(side Side, members, nodes int) (p played, err error) {
-	config := o.config
+// startCluster starts the members, and returns the replay's configuration for them. Call stop at the end.
+func (o *replayOptions) startCluster(side Side, members, nodes int) (b *Bench, config replay.Config, stop func(), err error) {
+	config = o.config
 	config.Size = o.size(nodes)
 	side.Secure, side.Flags, side.Quota = o.tls, nil, 64<<30
 	cluster := time.Now().Format("20060102-150405.000") // a backup URL serves one cluster only
@@ -153,19 +188,17 @@ func (o *replayOptions) play(side Side, members, nodes int) (p played, err error
 	// The generator stands for API servers that have CPUs of their own. The kernel shares CPU time by
 	// thread, so at equal priority busy members would keep it from reading its watches.
 	side.Command = slices.Concat([]string{"nice", "-n", strconv.Itoa(o.nice)}, side.Command)
+	pki := o.dataDir() + "-pki"
 	if o.tls {
-		dir := o.dataDir() + "-pki"
-		defer os.RemoveAll(dir)
-		if side.PKI, err = NewPKI(dir); err != nil {
-			return p, err
+		if side.PKI, err = NewPKI(pki); err != nil {
+			return nil, config, nil, err
 		}
 		config.TLS = side.PKI.Client
 	}
-	b, err := o.newBench(side, members)
-	if err != nil {
-		return p, err
+	if b, err = o.newBench(side, members); err != nil {
+		os.RemoveAll(pki)
+		return nil, config, nil, err
 	}
-	defer b.Cluster.Stop()
 	for _, m := range b.Cluster.Members {
 		url := m.ClientURL
 		if o.tls {
@@ -173,6 +206,19 @@ func (o *replayOptions) play(side Side, members, nodes int) (p played, err error
 		}
 		config.Endpoints = append(config.Endpoints, url)
 	}
+	return b, config, func() {
+		b.Cluster.Stop()
+		os.RemoveAll(pki)
+	}, nil
+}
+
+// play runs the replay once, on a new cluster.
+func (o *replayOptions) play(side Side, members, nodes int) (p played, err error) {
+	b, config, stop, err := o.startCluster(side, members, nodes)
+	if err != nil {
+		return p, err
+	}
+	defer stop()
 	if o.profile != "" {
 		b.Profile = filepath.Join(o.profile, fmt.Sprintf("replay-%d-%d", nodes, members))
 	}
@@ -248,7 +294,7 @@ const deliveryFlags = "--only us --members 3 --tls --nodes 500 --pods 3000 --eve
 
 // deliveryCommand checks that every event arrives. It does not judge speed.
 func deliveryCommand(args []string) error {
-	o, err := parseReplay("delivery", append(strings.Fields(deliveryFlags), args...))
+	o, err := parseReplay("delivery", deliveryFlags, args, nil)
 	if err != nil {
 		return err
 	}
@@ -262,18 +308,5 @@ func deliveryCommand(args []string) error {
 		o.report(os.Stderr, o.members[0], o.nodes[0], map[string][]played{side.Name: {p}}, false)
 		checks = append(checks, p.DeliveryChecks()...)
 	}
-	failed := 0
-	for _, c := range checks {
-		if c.Problem == "" {
-			fmt.Println("ok", c.Name)
-		} else {
-			failed++
-			fmt.Printf("FAILED %s: %s\n", c.Name, describe(c))
-		}
-	}
-	fmt.Printf("%d passed, %d failed\n", len(checks)-failed, failed)
-	if failed > 0 {
-		return errReported
-	}
-	return nil
+	return conclude(checks)
 }

@@ -17,6 +17,7 @@ func (p played) cpuPerWrite() float64 {
 }
 func (p played) writeP99() float64    { return millisOrNever(p.WriteLatency, p.WriteLatency.P99) }
 func (p played) lagP99() float64      { return millisOrNever(p.Lag, p.Lag.P99) }
+func (p played) getP99() float64      { return millisOrNever(p.GetLatency, p.GetLatency.P99) }
 func (p played) listSeconds() float64 { return secondsOrNever(p.ListTime) }
 func (p played) lateSeconds() float64 { return secondsOrNever(p.LateCatchUp) }
 
@@ -98,8 +99,15 @@ func (o *replayOptions) title(members, nodes int) string {
 	if o.fat {
 		objects = "50 KB"
 	}
-	return fmt.Sprintf("%s nodes (%s writes/s), %s pods of %s, %s stored events, %d API servers; %s; %g s",
-		grouped(nodes), figure(size.WriteRate()), grouped(size.Pods), objects, grouped(size.Events), size.APIServers,
+	if o.values != "plain" {
+		objects += " (" + o.values + ")"
+	}
+	form := "as in Kubernetes 1.38"
+	if o.config.Form == replay.PrevKV {
+		form = "that watch with prev_kv"
+	}
+	return fmt.Sprintf("%s nodes (%s writes/s), %s pods of %s, %s stored events, %d API servers %s; %s; %g s",
+		grouped(nodes), figure(size.WriteRate()), grouped(size.Pods), objects, grouped(size.Events), size.APIServers, form,
 		o.cluster(members), o.seconds.Seconds())
 }
 
@@ -127,10 +135,18 @@ func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string]
 	cells("rounds carried", func(_ string, runs []played) string { return fmt.Sprintf("%d of %d", carriedRounds(runs), len(runs)) })
 	measured("writes/s acknowledged", func(p played) float64 { return float64(p.Writes.Succeeded) / max(p.elapsed, o.seconds).Seconds() })
 	counted("writes refused, timed out or not sent", func(p played) int { return p.Writes.Failed + p.NotSent })
+	measured("CPU per write, all members, µs", played.cpuPerWrite)
+	measured("anonymous memory per member, MiB", func(p played) float64 { return float64(p.servers.Anonymous) / mib / float64(members) })
 	measured("write p50, ms", func(p played) float64 { return millisOrNever(p.WriteLatency, p.WriteLatency.P50) })
 	measured("write p99, ms", played.writeP99)
 	measured("watch lag p50, ms", func(p played) float64 { return millisOrNever(p.Lag, p.Lag.P50) })
 	measured("watch lag p99, ms", played.lagP99)
+	if o.config.Form != replay.PrevKV {
+		measured("GET p50, ms", func(p played) float64 { return millisOrNever(p.GetLatency, p.GetLatency.P50) })
+		measured("GET p99, ms", played.getP99)
+		counted("GETs that failed", func(p played) int { return p.Gets.Failed })
+		counted("leader renewals that failed", func(p played) int { return p.Renewals.Failed })
+	}
 	measured("watch lag after the write was sent p99, ms", func(p played) float64 { return millisOrNever(p.Lag, p.LagAfterSending.P99) })
 	measured("watch lag after the write's response p99, ms", func(p played) float64 { return millisOrNever(p.Lag, p.LagAfterResponse.P99) })
 	counted("watch events delivered", func(p played) int { return p.DeliveredEvents })
@@ -147,7 +163,6 @@ func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string]
 		measured(fmt.Sprintf("a watch from %g s in the past catches up, s", o.config.Behind.Seconds()), played.lateSeconds)
 	}
 	counted("keys deleted by lease expiry", func(p played) int { return p.ExpiredEvents })
-	measured("CPU per write, all members, µs", played.cpuPerWrite)
 	measured("CPU per write, load generator, µs", func(p played) float64 {
 		return per(float64(p.generatorCPU.Microseconds()), float64(p.Writes.Succeeded))
 	})
@@ -178,6 +193,7 @@ func (o *replayOptions) headlines(members, nodes int, runs map[string][]played) 
 	add("Write latency, p99", "ms", played.writeP99)
 	add("Lag of watch events, p99", "ms", played.lagP99)
 	add("CPU per write, all members", "µs", played.cpuPerWrite)
+	add("Anonymous memory per member", "MiB", func(p played) float64 { return float64(p.servers.Anonymous) / mib / float64(members) })
 	if o.config.Restart {
 		add("An API server lists everything", "s", played.listSeconds)
 	}

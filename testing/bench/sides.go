@@ -32,7 +32,7 @@ type setup struct {
 // their defaults. Call the returned function after parsing.
 func (s *setup) register(flags *flag.FlagSet) (finish func() error) {
 	members := flags.String("members", "1", "cluster sizes, e.g. 1,3")
-	only := flags.String("only", "", "measure one side only: us or etcd")
+	only := flags.String("only", "", "which servers are measured: us, etcd or both (default both)")
 	ourCommand := flags.String("us", os.Getenv("ETCDJ_BENCH_US"), "command that starts etcd-j; a script must exec the JVM")
 	theirCommand := flags.String("etcd", os.Getenv("ETCDJ_BENCH_ETCD"), "command that starts real etcd")
 	baselineCommand := flags.String("baseline", "", "`command` that starts another build of etcd-j, which is measured as one more side")
@@ -56,8 +56,8 @@ func (s *setup) register(flags *flag.FlagSet) (finish func() error) {
 			return fmt.Errorf("unexpected argument %q", flags.Arg(0))
 		case s.rounds < 1 || s.seconds <= 0 || s.warmup < 0:
 			return errors.New("--rounds and --seconds must be positive, and --warmup must not be negative")
-		case !slices.Contains([]string{"", "us", "etcd"}, *only):
-			return fmt.Errorf("--only: %q is neither us nor etcd", *only)
+		case !slices.Contains([]string{"", "us", "etcd", "both"}, *only):
+			return fmt.Errorf("--only: %q is not us, etcd or both", *only)
 		}
 		if s.members, err = numbers("members", *members, 1, 9); err != nil {
 			return err

@@ -18,11 +18,12 @@ type Usage struct {
 	Switches  uint64        // voluntary context switches: how often a thread went to sleep
 	Syncs     uint64        // fdatasyncs, as the servers count them in their metrics
 	RSS       uint64        // bytes resident now: never a difference
+	Anonymous uint64        // the part of RSS that maps no file
 }
 
 // Minus is the usage since before.
 func (u Usage) Minus(before Usage) Usage {
-	return Usage{u.CPU - before.CPU, max(0, u.Compiling-before.Compiling), u.Switches - before.Switches, u.Syncs - before.Syncs, u.RSS}
+	return Usage{u.CPU - before.CPU, max(0, u.Compiling-before.Compiling), u.Switches - before.Switches, u.Syncs - before.Syncs, u.RSS, u.Anonymous}
 }
 
 // Usage adds up all members, without their syncs: a server spends CPU time on telling those.
@@ -33,7 +34,7 @@ func (c *Cluster) Usage() (Usage, error) {
 		if err != nil {
 			return sum, err
 		}
-		sum = Usage{sum.CPU + u.CPU, sum.Compiling + u.Compiling, sum.Switches + u.Switches, 0, sum.RSS + u.RSS}
+		sum = Usage{sum.CPU + u.CPU, sum.Compiling + u.Compiling, sum.Switches + u.Switches, 0, sum.RSS + u.RSS, sum.Anonymous + u.Anonymous}
 	}
 	return sum, nil
 }
@@ -81,6 +82,7 @@ func processUsage(pid int) (u Usage, err error) {
 		}
 	}
 	u.RSS = residentBytes(pid)
+	u.Anonymous = statusField(fmt.Sprintf("/proc/%d/status", pid), "RssAnon:") << 10
 	return u, nil
 }
 

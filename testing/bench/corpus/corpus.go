@@ -7,6 +7,7 @@ package corpus
 import (
 	"archive/tar"
 	"bytes"
+	"compress/flate"
 	"compress/gzip"
 	_ "embed"
 	"errors"
@@ -84,6 +85,38 @@ func joined(objects []*Object) (fat []*Object) {
 		fat = append(fat, object)
 	}
 	return fat
+}
+
+// Encrypted returns a corpus whose values are random bytes of the same length.
+func (c *Corpus) Encrypted() *Corpus {
+	return c.opaque(func(stored []byte) []byte { return stored })
+}
+
+// Compressed returns a corpus whose values are random bytes, as many as deflate makes of the original.
+// The store cannot tell them from deflated values, and the generator spends no CPU on compression.
+func (c *Corpus) Compressed() *Corpus {
+	deflater, _ := flate.NewWriter(nil, flate.BestSpeed) // it fails only for an unknown level
+	return c.opaque(func(stored []byte) []byte {
+		var deflated bytes.Buffer
+		deflater.Reset(&deflated)
+		deflater.Write(stored)
+		deflater.Close()
+		return deflated.Bytes()
+	})
+}
+
+func (c *Corpus) opaque(transform func([]byte) []byte) *Corpus {
+	all := func(objects []*Object) (result []*Object) {
+		for _, o := range objects {
+			object := &Object{name: o.name}
+			for _, version := range o.Versions {
+				object.Versions = append(object.Versions, &Template{stored: transform(version.stored), opaque: true})
+			}
+			result = append(result, object)
+		}
+		return result
+	}
+	return &Corpus{Pods: all(c.Pods), Nodes: all(c.Nodes), Leases: all(c.Leases), Events: all(c.Events)}
 }
 
 // Name is the name of the copy with this number. Different numbers below 14 million give different names.

@@ -14,6 +14,7 @@ import (
 type Template struct {
 	stored []byte
 	fields []field
+	opaque bool // a copy has only the length of the original
 }
 
 type fieldKind uint8
@@ -88,6 +89,9 @@ type Copy struct {
 
 // Append appends the copy to buffer.
 func (t *Template) Append(buffer []byte, c Copy) []byte {
+	if t.opaque {
+		return t.AppendEncrypted(buffer, c)
+	}
 	buffer = append(buffer, t.stored...)
 	value := buffer[len(buffer)-len(t.stored):]
 	var random rand.PCG

@@ -15,20 +15,20 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// These are kube-apiserver's values, except for the rate of consistent reads, which is assumed.
 const (
-	progressEvery       = 100 * time.Millisecond
-	consistentReadLimit = 3 * time.Second
-	consistentReadEvery = time.Second
-	listAttempts        = 5
+	listAttempts = 5
+	// connectParallel is how many connections or watches are being opened at a time.
+	connectParallel = 8
 )
 
-// apiServer has a client per busy kind, as kube-apiserver has, and one for all idle kinds.
+// apiServer has a client per kind. In the form PrevKV, the idle kinds share one.
 type apiServer struct {
 	name    string
 	clients [kindCount]*clientv3.Client
-	idle    *clientv3.Client
-	current [watchedKinds]atomic.Pointer[watch] // nil while the kind is being listed
+	idle    []*clientv3.Client
+	// These are nil while the kind is being listed.
+	current    [watchedKinds]atomic.Pointer[watch]
+	idleCaches [idleKinds]atomic.Pointer[cache]
 
 	leaseLock    sync.Mutex
 	lease        clientv3.LeaseID
@@ -36,15 +36,28 @@ type apiServer struct {
 	leaseGranted time.Time
 }
 
-func (r *run) newAPIServer(name string) (s *apiServer, err error) {
-	s = &apiServer{name: name}
-	for k := range s.clients {
-		if s.clients[k], err = r.connect(); err != nil {
-			return nil, err
+func (s *apiServer) idleClient(number int) *clientv3.Client { return s.idle[number%len(s.idle)] }
+
+func (r *run) connectAPIServers() error {
+	idleClients := idleKinds
+	if r.Form == PrevKV {
+		idleClients = 1
+	}
+	var connecting errgroup.Group
+	connecting.SetLimit(connectParallel)
+	for i := range r.Size.APIServers {
+		s := &apiServer{name: fmt.Sprint("API server ", i+1), idle: make([]*clientv3.Client, idleClients)}
+		r.servers = append(r.servers, s)
+		for _, clients := range [][]*clientv3.Client{s.clients[:], s.idle} {
+			for n := range clients {
+				connecting.Go(func() (err error) {
+					clients[n], err = r.connect()
+					return err
+				})
+			}
 		}
 	}
-	s.idle, err = r.connect()
-	return s, err
+	return connecting.Wait()
 }
 
 // connect makes a client that is closed at the end of the run.
@@ -56,6 +69,8 @@ func (r *run) connect() (*clientv3.Client, error) {
 	}
 	client, err := clientv3.New(config)
 	if err == nil {
+		r.mu.Lock()
+		defer r.mu.Unlock()
 		r.clients = append(r.clients, client)
 	}
 	return client, err
@@ -78,25 +93,26 @@ func (s *apiServer) eventLease(ctx context.Context) (clientv3.LeaseID, error) {
 // watch is a running watch. Its goroutine owns the history until `ended` is closed.
 type watch struct {
 	history
-	client *clientv3.Client
-	seen   atomic.Int64 // the revision of the last event or progress notification
-	ended  chan struct{}
+	*cache
 }
 
-func openWatch(ctx context.Context, client *clientv3.Client, prefix string, after int64) clientv3.WatchChan {
-	return client.Watch(clientv3.WithRequireLeader(ctx), prefix, clientv3.WithPrefix(), clientv3.WithRev(after+1),
-		clientv3.WithPrevKV(), clientv3.WithProgressNotify())
+func openWatch(ctx context.Context, client *clientv3.Client, prefix string, after int64, prevKV bool) clientv3.WatchChan {
+	options := []clientv3.OpOption{clientv3.WithPrefix(), clientv3.WithRev(after + 1), clientv3.WithProgressNotify()}
+	if prevKV {
+		options = append(options, clientv3.WithPrevKV())
+	}
+	return client.Watch(clientv3.WithRequireLeader(ctx), prefix, options...)
 }
 
 // watch records the events after h.after until the context is cancelled.
 func (r *run) watch(ctx context.Context, client *clientv3.Client, h history) *watch {
-	h.opened = r.now()
-	w := &watch{history: h, client: client, ended: make(chan struct{})}
-	w.seen.Store(h.after)
+	// The late watcher asks for prev_kv in every form, so that a run with it checks both kinds of events.
+	h.opened, h.withoutPrevKV = r.now(), r.Form != PrevKV && h.owner != lateWatcher
+	w := &watch{h, newCache(client, prefixes[h.kind], h.after)}
 	r.mu.Lock()
 	r.watches = append(r.watches, w)
 	r.mu.Unlock()
-	responses := openWatch(ctx, client, prefixes[h.kind], h.after)
+	responses := openWatch(ctx, client, prefixes[h.kind], h.after, !h.withoutPrevKV)
 	r.watching.Go(func() {
 		defer close(w.ended)
 		for {
@@ -111,7 +127,7 @@ func (r *run) watch(ctx context.Context, client *clientv3.Client, h history) *wa
 			sleep(ctx, progressEvery)
 			// A request renews the client's token, which a restarted member has forgotten.
 			_, _ = currentRevision(ctx, client)
-			responses = openWatch(ctx, client, prefixes[h.kind], w.reached())
+			responses = openWatch(ctx, client, prefixes[h.kind], w.reached(), !h.withoutPrevKV)
 		}
 	})
 	return w
@@ -123,7 +139,7 @@ func (r *run) follow(w *watch, responses clientv3.WatchChan) error {
 		if err := response.Err(); err != nil {
 			return err
 		}
-		w.seen.Store(w.receive(&response, r.now()))
+		w.advance(w.receive(&response, r.now()))
 	}
 	return errors.New("the watch was closed")
 }
@@ -143,13 +159,20 @@ func (h *history) receive(response *clientv3.WatchResponse, now time.Duration) i
 
 func idlePrefix(number int) string { return fmt.Sprintf("/registry/example.com/kind%03d/", number) }
 
-func (r *run) watchIdle(ctx context.Context, s *apiServer, prefix string, after int64) {
-	responses := openWatch(ctx, s.idle, prefix, after)
+func (r *run) watchIdle(ctx context.Context, s *apiServer, number int, after int64) {
+	prefix := idlePrefix(number)
+	c := newCache(s.idleClient(number), prefix, after)
+	responses := openWatch(ctx, c.client, prefix, after, r.Form == PrevKV)
+	s.idleCaches[number].Store(c)
 	r.watching.Go(func() {
+		defer close(c.ended)
 		err := errors.New("the watch was closed")
 		for response := range responses {
 			if len(response.Events) > 0 {
 				r.fault(foreignEvent, fmt.Sprintf("%s on %s got %s", s.name, prefix, response.Events[0].Kv.Key))
+			}
+			if response.IsProgressNotify() {
+				c.advance(response.Header.Revision)
 			}
 			if response.Err() != nil {
 				err = response.Err()
@@ -166,15 +189,21 @@ func (r *run) watchAll(ctx context.Context, s *apiServer, after int64, restarts 
 	for k := range watchedKinds {
 		s.current[k].Store(r.watch(ctx, s.clients[k], history{owner: s.name, kind: k, after: after, stopped: restarts}))
 	}
+	var opening errgroup.Group
+	opening.SetLimit(connectParallel)
 	for i := range idleKinds {
-		r.watchIdle(ctx, s, idlePrefix(i), after)
+		opening.Go(func() error {
+			r.watchIdle(ctx, s, i, after)
+			return nil
+		})
 	}
+	_ = opening.Wait()
 }
 
 // start lists every kind at one revision and watches it from there, as a starting API server does.
 func (r *run) start(ctx context.Context, s *apiServer) error {
 	began := r.now()
-	revision, err := currentRevision(ctx, s.idle)
+	revision, err := currentRevision(ctx, s.idle[0])
 	if err != nil {
 		return err
 	}
@@ -199,14 +228,14 @@ func (r *run) start(ctx context.Context, s *apiServer) error {
 	}
 	for i := range idleKinds {
 		starting.Go(func() error {
-			l, err := r.list(ctx, s.idle, idlePrefix(i), revision)
+			l, err := r.list(ctx, s.idleClient(i), idlePrefix(i), revision)
 			if err != nil {
 				return err
 			}
 			if l.found.keys > 0 {
 				r.fault(wrongList, idlePrefix(i)+" is not empty")
 			}
-			r.watchIdle(ctx, s, idlePrefix(i), revision)
+			r.watchIdle(ctx, s, i, revision)
 			return nil
 		})
 	}
@@ -255,41 +284,5 @@ func currentRevision(ctx context.Context, client *clientv3.Client) (int64, error
 		if !isTemporary(err) || !sleep(ctx, progressEvery) {
 			return 0, fmt.Errorf("cannot read the current revision: %w", err)
 		}
-	}
-}
-
-// await sends progress requests until the watch has reached the revision.
-func (w *watch) await(ctx context.Context, revision int64) error {
-	for w.seen.Load() < revision {
-		// The request goes to the stream of the context's metadata, which must be the watch's.
-		if err := w.client.RequestProgress(clientv3.WithRequireLeader(ctx)); err != nil {
-			return err
-		}
-		select {
-		case <-w.ended:
-			return errors.New("the watch has ended")
-		case <-ctx.Done():
-			return fmt.Errorf("the watch is %d revisions behind", revision-w.seen.Load())
-		case <-time.After(progressEvery):
-		}
-	}
-	return nil
-}
-
-// consistentReads waits for one kind's watch after the other, as a read from the API server's cache does.
-func (r *run) consistentReads(ctx context.Context, s *apiServer) {
-	for n, due := 0, r.Warmup; due < r.Warmup+r.Duration && r.sleepUntil(ctx, due); n++ {
-		if w := s.current[n%int(watchedKinds)].Load(); w != nil {
-			reading, cancel := context.WithTimeout(ctx, consistentReadLimit)
-			revision, err := currentRevision(reading, w.client)
-			if err == nil {
-				err = w.await(reading, revision)
-			}
-			cancel()
-			if s.current[w.kind].Load() == w { // else the API server was stopped meanwhile
-				r.note(&r.result.ConsistentReads, err)
-			}
-		}
-		due = max(due+consistentReadEvery, r.now())
 	}
 }

@@ -30,6 +30,12 @@ func (c change) after() version {
 	return version{c.revision, c.checksum}
 }
 
+// asSent is the part of a change that every event has and that its writer knows without a response.
+func (c change) asSent() change {
+	c.revision, c.prev = 0, version{}
+	return c
+}
+
 // timing says when a write was due, when etcd's client got it, and when it ended.
 type timing struct{ due, sent, answered time.Duration }
 
@@ -40,6 +46,7 @@ type write struct {
 
 type failedWrite struct {
 	timing
+	prev    version
 	refused bool
 }
 
@@ -47,7 +54,7 @@ type failedWrite struct {
 type ledger struct {
 	initial      digest
 	acknowledged []write
-	failed       map[change]failedWrite // by the change without its revision
+	failed       map[change]failedWrite // by the change without its revision and its previous version
 }
 
 func (l *ledger) record(c change, t timing, err error) {
@@ -56,7 +63,7 @@ func (l *ledger) record(c change, t timing, err error) {
 		if l.failed == nil {
 			l.failed = map[change]failedWrite{}
 		}
-		l.failed[c] = failedWrite{t, isRefusal(err)}
+		l.failed[c.asSent()] = failedWrite{t, c.prev, isRefusal(err)}
 	case c.revision > 0:
 		l.acknowledged = append(l.acknowledged, write{c, t})
 	}
@@ -102,15 +109,16 @@ type event struct {
 
 // history is everything that one watch has received.
 type history struct {
-	owner      string
-	kind       kind
-	after      int64 // the watch asked for the revisions after this one
-	backlogEnd int64 // for a watch that begins in the past, the store's revision when it was opened
-	opened     time.Duration
-	stopped    bool // the replay closes it before the end
-	events     []event
-	progress   int64
-	failure    error // why the server ended it
+	owner         string
+	kind          kind
+	after         int64 // the watch asked for the revisions after this one
+	backlogEnd    int64 // for a watch that begins in the past, the store's revision when it was opened
+	opened        time.Duration
+	stopped       bool // the replay closes it before the end
+	withoutPrevKV bool
+	events        []event
+	progress      int64
+	failure       error // why the server ended it
 }
 
 func (h *history) String() string { return h.owner + " on " + prefixes[h.kind] }
@@ -133,8 +141,7 @@ func (l *ledger) settle(histories []*history, faults *Faults) committed {
 	var applied committed
 	for _, h := range histories {
 		for _, e := range h.events {
-			sent := e.change
-			sent.revision = 0
+			sent := e.asSent()
 			failed, ok := l.failed[sent]
 			if !ok {
 				continue
@@ -143,6 +150,7 @@ func (l *ledger) settle(histories []*history, faults *Faults) committed {
 				continue
 			}
 			delete(l.failed, sent)
+			e.prev = failed.prev
 			applied = append(applied, write{e.change, failed.timing})
 			if failed.refused {
 				faults.add(appliedRefusal, fmt.Sprintf("revision %d of %s", e.revision, prefixes[h.kind]))
@@ -189,7 +197,11 @@ func (c committed) check(h *history, last int64, faults *Faults) (expected, deli
 			report(earlyProgress, e.revision)
 		}
 		received[i], highest = true, max(highest, e.revision)
-		if w := c[i]; e.key != w.key || e.deleted != w.deleted || e.checksum != w.checksum {
+		w := c[i]
+		if h.withoutPrevKV {
+			w.prev = version{}
+		}
+		if e.key != w.key || e.deleted != w.deleted || e.checksum != w.checksum {
 			report(wrongEvent, e.revision)
 		} else if e.prev != w.prev {
 			report(wrongPrevKV, e.revision)

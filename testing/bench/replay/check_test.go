@@ -23,15 +23,17 @@ func kv(key, value string, revision int64) *mvccpb.KeyValue {
 // script is a run of five writes to pods. The store has a=old at revision 10, and revision 13
 // belongs to another kind. Write n is due after n seconds, and is sent 9 ms later.
 type script struct {
-	errors    [5]error          // what the writers got
-	events    []*clientv3.Event // what the second of two watches got; nil is a progress notification for revision 14
-	lag       time.Duration
-	latency   time.Duration
-	failure   error
-	stopped   bool
-	listed    []*mvccpb.KeyValue // at revision 12
-	result    Result
-	unapplied bool // the last write has not been applied
+	errors     [5]error          // what the writers got
+	events     []*clientv3.Event // what the second of two watches got; nil is a progress notification for revision 14
+	lag        time.Duration
+	latency    time.Duration
+	getLatency time.Duration
+	failure    error
+	stopped    bool
+	listed     []*mvccpb.KeyValue // at revision 12
+	result     Result
+	noPrevKV   bool // the watches do not ask for it
+	unapplied  bool // the last write has not been applied
 }
 
 func correctEvents() []*clientv3.Event {
@@ -44,8 +46,15 @@ func correctEvents() []*clientv3.Event {
 	}
 }
 
+func withoutPrevKV(events []*clientv3.Event) []*clientv3.Event {
+	for _, e := range events {
+		e.PrevKv = nil
+	}
+	return events
+}
+
 func (s *script) evaluate() *Result {
-	r := &run{result: s.result, servers: []*apiServer{{}, {}}}
+	r := &run{result: s.result, servers: []*apiServer{{}, {}}, getLatencies: []time.Duration{s.getLatency}}
 	r.ledgers[pods].initial.add(hashKey([]byte("a")), versionOf(kv("a", "old", 10)))
 	for n, e := range slices.Backward(correctEvents()) { // responses arrive in any order
 		c := change{key: hashKey(e.Kv.Key), deleted: e.Type == mvccpb.DELETE, checksum: checksum(e.Kv.Value), prev: versionOf(e.PrevKv)}
@@ -58,11 +67,14 @@ func (s *script) evaluate() *Result {
 		r.latencies = append(r.latencies, s.latency)
 	}
 	first := correctEvents()
+	if s.noPrevKV {
+		first = withoutPrevKV(first)
+	}
 	if s.unapplied {
 		first, s.events = first[:4], s.events[:4]
 	}
 	for _, events := range [][]*clientv3.Event{first, s.events} {
-		w := &watch{history: history{kind: pods, after: 10}}
+		w := &watch{history: history{kind: pods, after: 10, withoutPrevKV: s.noPrevKV}}
 		for _, e := range events {
 			response := clientv3.WatchResponse{Header: &pb.ResponseHeader{Revision: 14}}
 			if e != nil {
@@ -142,6 +154,10 @@ func TestDeliveryFaults(t *testing.T) {
 		{"prev_kv of a create", func(s *script) { s.events[1].PrevKv = kv("b", "", 9) }, "events with a wrong prev_kv: 1"},
 		{"prev_kv's value", func(s *script) { s.events[2].PrevKv.Value = []byte("old") }, "events with a wrong prev_kv: 1"},
 		{"prev_kv's revision", func(s *script) { s.events[2].PrevKv.ModRevision = 10 }, "events with a wrong prev_kv: 1"},
+		{"prev_kv not asked for", func(s *script) { s.noPrevKV = true }, "events with a wrong prev_kv: 4"},
+		{"timeout, applied, no prev_kv", func(s *script) {
+			s.noPrevKV, s.events, s.errors[0] = true, withoutPrevKV(s.events), context.DeadlineExceeded
+		}, ""},
 		{"event of another kind", func(s *script) { s.events = slices.Insert(s.events, 2, &clientv3.Event{Kv: kv("n", "1", 13)}) },
 			"events that the watch did not ask for: 1"},
 		{"progress in time", func(s *script) { s.events = slices.Insert(s.events, 3, nil) }, ""},
@@ -176,6 +192,9 @@ func TestSpeedCountsForTheVerdictAndNotForDelivery(t *testing.T) {
 	for want, spoil := range map[string]func(*script){
 		"write p99 100 ms":               func(s *script) { s.latency = writeLimit },
 		"watch lag p99 500 ms":           func(s *script) { s.lag = lagLimit },
+		"GET p99 500 ms":                 func(s *script) { s.getLatency = getLimit },
+		"GETs that failed: 1":            func(s *script) { s.result.Gets.note(context.DeadlineExceeded) },
+		"leader renewals that failed: 1": func(s *script) { s.result.Renewals.note(context.DeadlineExceeded) },
 		"writes not sent in time: 3":     func(s *script) { s.result.NotSent = 3 },
 		"writes refused or timed out: 1": func(s *script) { s.errors[4], s.unapplied = rpctypes.ErrTooManyRequests, true },
 	} {

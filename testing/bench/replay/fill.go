@@ -37,11 +37,14 @@ func (r *run) fill(ctx context.Context) error {
 			}
 			batch := objects[:count]
 			objects = objects[count:]
-			filling.Go(func() error { return putAll(ctx, client, batch, version, size, lease) })
+			filling.Go(func() error { return r.putAll(ctx, client, batch, version, size, lease) })
 		}
 	}
 	for k, count := range [watchedKinds]int{r.Size.Pods, r.Size.Nodes, r.Size.Nodes} {
 		r.objects[k] = r.newObjects(kind(k), 0, count)
+	}
+	if r.Form != PrevKV {
+		r.objects[leases] = append(r.objects[leases], r.newLeaderLeases()...)
 	}
 	store(r.objects[pods], runningPod, clientv3.NoLease)
 	store(r.objects[nodes], 0, clientv3.NoLease)
@@ -78,7 +81,7 @@ func (r *run) newObjects(k kind, first, count int) []*object {
 }
 
 // putAll puts the objects in one transaction, and sends it again while the server refuses it.
-func putAll(ctx context.Context, client *clientv3.Client, objects []*object, version, size int, lease clientv3.LeaseID) error {
+func (r *run) putAll(ctx context.Context, client *clientv3.Client, objects []*object, version, size int, lease clientv3.LeaseID) error {
 	values := make([]byte, 0, size+8)
 	puts := make([]clientv3.Op, len(objects))
 	for i, o := range objects {
@@ -99,5 +102,6 @@ func putAll(ctx context.Context, client *clientv3.Client, objects []*object, ver
 		if !isTemporary(err) || attempt == fillAttempts || !sleep(ctx, 200*time.Millisecond) {
 			return err
 		}
+		r.fillRetries.Add(1)
 	}
 }

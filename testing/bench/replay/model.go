@@ -5,11 +5,27 @@
 // of its event count from that time. Writes and events are recorded while the load runs and compared
 // after it, so the comparison takes no CPU from the servers.
 //
-// Read in this order: model, run, objects, fill, writes, apiserver, check, result. steady plays the
-// same load while the caller stops and starts members.
+// Read in this order: model, run, objects, fill, writes, apiserver, cache, leaders, check, result.
+// controlplane plays the load several times on one cluster, and steady while the caller stops and
+// starts members.
 package replay
 
 import "math"
+
+// Form is the way in which the API servers use the store.
+type Form int
+
+const (
+	// PrevKV has watches with prev_kv, one connection for all idle kinds, and GETs that read the store.
+	PrevKV Form = iota
+	// Kubernetes138 has watches without prev_kv, a connection per kind, GETs from the watch cache, and
+	// the renewals of two leaders.
+	Kubernetes138
+	// Kubernetes138Encrypted differs in that GETs read the store, as they do for encrypted kinds.
+	Kubernetes138Encrypted
+)
+
+func (f Form) cachedGets() bool { return f == Kubernetes138 }
 
 // Size is a cluster in a busy hour. Rates are per second.
 type Size struct {

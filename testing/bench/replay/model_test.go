@@ -92,3 +92,36 @@ func TestSchedule(t *testing.T) {
 	near("deletes", deletes, 3_000, 1)
 	near("conflicts", conflicts, 455, 70)
 }
+
+// A second round goes on with new keys at its own rates, and half of its GETs are of idle kinds.
+func TestScheduleOfASecondRound(t *testing.T) {
+	c, err := corpus.Load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &run{Config: Config{Size: SizeOf(1_000).WithPods(500), Corpus: c, Form: Kubernetes138}, servers: make([]*apiServer, 3)}
+	for k, count := range []int{500, 1_000, 1_000} {
+		r.objects[k] = r.newObjects(kind(k), 0, count)
+	}
+	s, created := newSchedule(r), map[string]bool{}
+	for _, want := range []struct{ nodes, writes, gets int }{{1_000, 1_820, 182}, {2_000, 3_640, 364}} {
+		s.restart(r, SizeOf(want.nodes))
+		var writes, gets, idleGets int
+		for s.due(s.earliest()) < 6*time.Second-time.Microsecond {
+			switch q := s.next(); {
+			case q.verb == read && q.object == nil:
+				idleGets++
+			case q.verb == read:
+				gets++
+			case q.verb == create && created[q.object.key]:
+				t.Fatalf("%s is created twice", q.object.key)
+			default:
+				created[q.object.key] = true
+				writes++
+			}
+		}
+		if writes != want.writes || gets != want.gets/2 || idleGets != want.gets/2 {
+			t.Errorf("%d writes, %d GETs of busy kinds and %d of idle ones, want %+v", writes, gets, idleGets, want)
+		}
+	}
+}

@@ -10,6 +10,7 @@ import (
 const (
 	writeLimit = 100 * time.Millisecond
 	lagLimit   = 500 * time.Millisecond
+	getLimit   = lagLimit // a GET from the cache waits for a watch
 )
 
 // Fault is a way in which a server breaks a guarantee of its API, at any speed.
@@ -87,6 +88,11 @@ type Result struct {
 	NotSent              int // writes that were still waiting for a free request when the load ended
 	WriteLatency         Percentiles
 
+	// The form PrevKV has no renewals, and counts its GETs among the Reads.
+	Gets, Renewals Calls
+	GetLatency     Percentiles
+	RenewalGap     time.Duration // the longest time for which a leader did not renew
+
 	Reads, ConsistentReads, Compactions, Starts Calls
 	ExpiredEvents                               int
 
@@ -107,6 +113,9 @@ type Result struct {
 
 // EndedWatches is the number of watches that the server has ended.
 func (r *Result) EndedWatches() int { return r.Faults[endedWatch].count }
+
+// FailedWrites counts the writes that were refused, timed out or not sent, those of the warm-up too.
+func (r *Result) FailedWrites() int { return r.WarmupWrites.Failed + r.Writes.Failed + r.NotSent }
 
 func (r *run) evaluate(last int64) {
 	result := &r.result
@@ -143,7 +152,7 @@ func (r *run) evaluate(last int64) {
 	}
 	result.Lag, result.LagAfterResponse = percentiles(lags.sinceDue), percentiles(lags.sinceResponse)
 	result.LagAfterSending = percentiles(lags.sinceSent)
-	result.WriteLatency = percentiles(r.latencies)
+	result.WriteLatency, result.GetLatency = percentiles(r.latencies), percentiles(r.getLatencies)
 }
 
 // noteCatchUp returns the index of the first event whose lag counts: 0 when the watch never caught up.
@@ -204,7 +213,10 @@ func (r *Result) Verdict() []Check {
 	checks := append(r.DeliveryChecks(),
 		r.Writes.check("no write fails", "writes refused or timed out"),
 		check("every write is sent", r.NotSent > 0, fmt.Sprintf("writes not sent in time: %d", r.NotSent), ""),
+		r.Gets.check("no GET fails", "GETs that failed"),
+		r.Renewals.check("no leader renewal fails", "leader renewals that failed"),
 		below("write p99", r.WriteLatency.P99, writeLimit),
-		below("watch lag p99", r.Lag.P99, lagLimit))
+		below("watch lag p99", r.Lag.P99, lagLimit),
+		below("GET p99", r.GetLatency.P99, getLimit))
 	return slices.DeleteFunc(checks, func(c Check) bool { return c.Problem == "" })
 }

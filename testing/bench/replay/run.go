@@ -15,6 +15,7 @@ import (
 // Config describes one run.
 type Config struct {
 	Size      Size
+	Form      Form
 	Corpus    *corpus.Corpus
 	Endpoints []string
 	TLS       *tls.Config // nil for plain connections
@@ -41,19 +42,21 @@ const fillLimit = 15 * time.Minute
 
 type run struct {
 	Config
-	began     time.Time
-	loadBegan atomic.Int64 // nanoseconds after began; watches that are already open read it
-	clients   []*clientv3.Client
-	servers   []*apiServer
-	objects   [watchedKinds][]*object
-	watching  sync.WaitGroup
-	steady    bool // members stop and start: watches resume, and acknowledged writes are recorded
+	began       time.Time
+	loadBegan   atomic.Int64 // nanoseconds after began; watches that are already open read it
+	servers     []*apiServer
+	objects     [watchedKinds][]*object
+	watching    sync.WaitGroup
+	fillRetries atomic.Int64
+	steady      bool // members stop and start: watches resume, and acknowledged writes are recorded
 
 	mu            sync.Mutex // guards the fields below
+	clients       []*clientv3.Client
 	ledgers       [watchedKinds]ledger
 	watches       []*watch
 	lists         []listing
 	latencies     []time.Duration
+	getLatencies  []time.Duration
 	eventsCreated int
 	acks          []Ack
 	deletesSent   map[string]bool
@@ -74,7 +77,7 @@ func Run(ctx context.Context, config Config) (*Result, error) {
 		return nil, err
 	}
 
-	last := r.play(ctx, other, first)
+	last := r.play(ctx, newSchedule(r), other, first)
 	cancel()
 	r.watching.Wait()
 	r.evaluate(last)
@@ -83,12 +86,8 @@ func Run(ctx context.Context, config Config) (*Result, error) {
 
 // prepare connects and fills the store. It returns a client that belongs to no API server, and the store's revision.
 func (r *run) prepare(ctx context.Context) (*clientv3.Client, int64, error) {
-	for i := range r.Size.APIServers {
-		s, err := r.newAPIServer(fmt.Sprint("API server ", i+1))
-		if err != nil {
-			return nil, 0, err
-		}
-		r.servers = append(r.servers, s)
+	if err := r.connectAPIServers(); err != nil {
+		return nil, 0, err
 	}
 	other, err := r.connect()
 	if err != nil {
@@ -111,7 +110,7 @@ func (r *run) closeClients() {
 }
 
 // play runs the load, and returns the revision that every watch should have reached.
-func (r *run) play(ctx context.Context, other *clientv3.Client, first int64) int64 {
+func (r *run) play(ctx context.Context, requests *schedule, other *clientv3.Client, first int64) int64 {
 	untilRestart, stopFirst := context.WithCancel(ctx)
 	defer stopFirst()
 	r.watchAll(untilRestart, r.servers[0], first, r.Restart)
@@ -127,6 +126,11 @@ func (r *run) play(ctx context.Context, other *clientv3.Client, first int64) int
 	for _, s := range r.servers {
 		tasks.Go(func() { r.consistentReads(ctx, s) })
 	}
+	if r.Form != PrevKV {
+		for leader := range leaders {
+			tasks.Go(func() { r.renewals(ctx, leader) })
+		}
+	}
 	if r.CompactEvery > 0 {
 		tasks.Go(func() { r.compactions(ctx, other, first) })
 	}
@@ -138,7 +142,7 @@ func (r *run) play(ctx context.Context, other *clientv3.Client, first int64) int
 	}
 	stopMeasuring := make(chan func(), 1)
 	time.AfterFunc(r.Warmup, func() { stopMeasuring <- r.Measure() })
-	r.load(ctx, ctx)
+	r.load(ctx, ctx, requests)
 	(<-stopMeasuring)()
 	tasks.Wait()
 	return r.drain(ctx, other)
@@ -167,6 +171,9 @@ func (r *run) restart(ctx context.Context, s *apiServer, stop func()) {
 	r.sleepUntil(ctx, r.afterFirstCompaction())
 	for k := range s.current {
 		s.current[k].Store(nil)
+	}
+	for i := range s.idleCaches {
+		s.idleCaches[i].Store(nil)
 	}
 	stop()
 	r.note(&r.result.Starts, r.start(ctx, s))

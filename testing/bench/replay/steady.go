@@ -70,7 +70,7 @@ func StartSteady(config Config) (*Steady, error) {
 	if r.CompactEvery > 0 {
 		s.tasks.Go(func() { r.compactions(running, client, first) })
 	}
-	s.tasks.Go(func() { r.load(ctx, running) })
+	s.tasks.Go(func() { r.load(ctx, running, newSchedule(r)) })
 	return s, nil
 }
 

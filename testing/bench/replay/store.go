@@ -68,21 +68,14 @@ func (r *run) putPods(ctx context.Context, objects []*object) error {
 		}
 		batch := objects[:count]
 		objects = objects[count:]
-		putting.Go(func() error { return putAll(ctx, r.servers[0].clients[pods], batch, runningPod, size, 0) })
+		putting.Go(func() error { return r.putAll(ctx, r.servers[0].clients[pods], batch, runningPod, size, 0) })
 	}
 	return putting.Wait()
 }
 
 func newRun(config Config) (*run, error) {
 	r := &run{Config: config, began: time.Now()}
-	for i := range r.Size.APIServers {
-		s, err := r.newAPIServer(fmt.Sprint("API server ", i+1))
-		if err != nil {
-			return r, err
-		}
-		r.servers = append(r.servers, s)
-	}
-	return r, nil
+	return r, r.connectAPIServers()
 }
 
 // Pods is the number of live pods.
@@ -122,7 +115,7 @@ func (s *Store) Play(ctx context.Context, work func() error) (Played, error) {
 	if err != nil {
 		return Played{}, err
 	}
-	first, err := currentRevision(ctx, r.servers[0].idle)
+	first, err := currentRevision(ctx, r.servers[0].idle[0])
 	if err != nil {
 		return Played{}, err
 	}
@@ -141,7 +134,7 @@ func (s *Store) Play(ctx context.Context, work func() error) (Played, error) {
 	err = work()
 	stop()
 	loading.Wait()
-	last := r.drain(ctx, r.servers[0].idle)
+	last := r.drain(ctx, r.servers[0].idle[0])
 	cancel()
 	r.watching.Wait()
 	r.evaluate(last)

@@ -38,7 +38,8 @@ const (
 // request is one scheduled write or point read.
 type request struct {
 	verb     verb
-	object   *object
+	object   *object // nil for a GET of an idle kind
+	idleKind int
 	version  int // of the corpus object
 	sequence uint64
 	due      time.Duration
@@ -60,6 +61,7 @@ type schedule struct {
 	random *rand.Rand
 	rates  []float64 // per kind, and then point reads
 	counts []int
+	before []int // the counts at the time 0
 	total  uint64
 	// lives are the pods that are being replaced. Each gets one write about every second.
 	lives     []life
@@ -74,9 +76,9 @@ type life struct {
 
 func newSchedule(r *run) *schedule {
 	size := r.Size
-	s := &schedule{run: r, random: rand.New(rand.NewPCG(1, 2)), podNumber: uint64(size.Pods),
-		rates:  []float64{size.PodRate, size.NodeRate, size.LeaseRate, size.EventRate, size.WriteRate() / writesPerRead},
+	s := &schedule{random: rand.New(rand.NewPCG(1, 2)), podNumber: uint64(size.Pods),
 		counts: make([]int, kindCount+1), running: slices.Clone(r.objects[pods])}
+	s.restart(r, size)
 	s.random.Shuffle(len(s.running), func(i, j int) { s.running[i], s.running[j] = s.running[j], s.running[i] })
 	for i := range max(1, min(int(size.PodRate), size.Pods/2)) {
 		s.lives = append(s.lives, life{s.running[0], i % len(podLife)})
@@ -85,17 +87,28 @@ func newSchedule(r *run) *schedule {
 	return s
 }
 
-func (s *schedule) due(stream int) time.Duration {
-	return time.Duration(float64(s.counts[stream]) / s.rates[stream] * float64(time.Second))
+// restart makes the next request due at the time 0, and sets the rates from then on.
+func (s *schedule) restart(r *run, size Size) {
+	s.run, s.before = r, slices.Clone(s.counts)
+	s.rates = []float64{size.PodRate, size.NodeRate, size.LeaseRate, size.EventRate, size.WriteRate() / writesPerRead}
 }
 
-func (s *schedule) next() request {
-	stream := 0
+func (s *schedule) due(stream int) time.Duration {
+	return time.Duration(float64(s.counts[stream]-s.before[stream]) / s.rates[stream] * float64(time.Second))
+}
+
+// earliest returns the stream of the next request.
+func (s *schedule) earliest() (stream int) {
 	for other := range s.rates {
 		if s.due(other) < s.due(stream) {
 			stream = other
 		}
 	}
+	return stream
+}
+
+func (s *schedule) next() request {
+	stream := s.earliest()
 	r, count := s.run, s.counts[stream]
 	s.total++
 	q := request{due: s.due(stream), sequence: s.total, server: r.servers[s.random.IntN(len(r.servers))]}
@@ -108,13 +121,27 @@ func (s *schedule) next() request {
 	case events:
 		q.verb, q.object = create, newObject(r.Corpus, events, uint64(r.Size.Events+count))
 	default:
-		q.verb, q.object = read, s.lives[s.random.IntN(len(s.lives))].pod
+		s.chooseRead(count, &q)
 		return q
 	}
 	q.conflict = s.random.IntN(conflictEvery) == 0
 	q.after, q.done = q.object.idle, make(chan struct{})
 	q.object.idle = q.done
 	return q
+}
+
+// chooseRead reads a pod in the form PrevKV. Otherwise every second GET is of an idle kind, and the
+// busy kinds share the rest.
+func (s *schedule) chooseRead(count int, q *request) {
+	q.verb = read
+	switch k := kind(count/2) % watchedKinds; {
+	case s.run.Form != PrevKV && count%2 == 1:
+		q.idleKind = s.random.IntN(idleKinds)
+	case s.run.Form != PrevKV && k != pods:
+		q.object = s.run.objects[k][s.random.IntN(s.run.Size.Nodes)]
+	default:
+		q.object = s.lives[s.random.IntN(len(s.lives))].pod
+	}
 }
 
 func (s *schedule) advance(l *life, q *request) {
@@ -133,8 +160,7 @@ func (s *schedule) advance(l *life, q *request) {
 
 // load sends each request when it is due, and returns when all have ended. When `running` is
 // cancelled, it sends no further request.
-func (r *run) load(ctx, running context.Context) {
-	s := newSchedule(r)
+func (r *run) load(ctx, running context.Context, s *schedule) {
 	end := r.Warmup + r.Duration
 	sending, stop := context.WithTimeout(running, end+sendGrace-r.now())
 	defer stop()
@@ -144,7 +170,8 @@ func (r *run) load(ctx, running context.Context) {
 	queue := make(chan request)
 	var workers sync.WaitGroup
 	started := 0
-	for q := s.next(); q.due < end && running.Err() == nil; q = s.next() {
+	for s.due(s.earliest()) < end && running.Err() == nil {
+		q := s.next()
 		time.Sleep(q.due - r.now())
 		if sending.Err() != nil {
 			r.notSent(q)
@@ -172,6 +199,7 @@ func (r *run) load(ctx, running context.Context) {
 
 func (r *run) notSent(q request) {
 	if q.verb != read {
+		close(q.done)
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.result.NotSent++
@@ -184,8 +212,7 @@ func (r *run) work(ctx context.Context, q request, queue <-chan request) {
 	for more := true; more; q, more = <-queue {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		if q.verb == read {
-			_, err := q.server.clients[q.object.kind].Get(ctx, q.object.key)
-			r.note(&r.result.Reads, err)
+			r.get(ctx, q)
 		} else {
 			if q.after != nil {
 				<-q.after
@@ -200,8 +227,9 @@ func (r *run) work(ctx context.Context, q request, queue <-chan request) {
 	}
 }
 
-// write changes the object as kube-apiserver does, and records the outcome.
-func (r *run) write(ctx context.Context, q request, value []byte) {
+// change changes the object as kube-apiserver does, and records it for the check of the events. It
+// returns the time since the write was due.
+func (r *run) change(ctx context.Context, q request, value []byte) (time.Duration, error) {
 	o := q.object
 	c := change{key: o.keyHash(), deleted: q.verb == remove, checksum: checksum(value)}
 	if r.steady && c.deleted {
@@ -209,7 +237,7 @@ func (r *run) write(ctx context.Context, q request, value []byte) {
 	}
 	var err error
 	sent := r.now()
-	c.revision, err = commit(ctx, q, value)
+	c.revision, err = r.commit(ctx, q, value)
 	c.prev = o.stored
 	latency := r.now() - q.due
 	if c.revision > 0 {
@@ -226,6 +254,13 @@ func (r *run) write(ctx context.Context, q request, value []byte) {
 	} else if err == nil {
 		r.eventsCreated++
 	}
+	return latency, err
+}
+
+func (r *run) write(ctx context.Context, q request, value []byte) {
+	latency, err := r.change(ctx, q, value)
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	// By its end, not by when it was due: a server that is far behind would have no figures.
 	if q.due+latency < r.Warmup {
 		r.result.WarmupWrites.note(err)
@@ -243,7 +278,7 @@ type wrongOutcome string
 func (w wrongOutcome) Error() string { return string(w) }
 
 // commit returns the revision of the write, or 0 when it has changed nothing.
-func commit(ctx context.Context, q request, value []byte) (int64, error) {
+func (r *run) commit(ctx context.Context, q request, value []byte) (int64, error) {
 	o := q.object
 	client := q.server.clients[o.kind]
 	op := clientv3.OpDelete(o.key)
@@ -280,6 +315,10 @@ func commit(ctx context.Context, q request, value []byte) (int64, error) {
 			return response.Header.Revision, nil
 		case len(response.Responses) == 0:
 			return 0, wrongOutcome("a create found its key in use")
+		}
+		if c := r.cacheOf(q.server, o.kind); c != nil {
+			// An API server that waits in vain goes on with what the store has.
+			_ = c.awaitBriefly(ctx, response.Header.Revision)
 		}
 		o.stored = version{}
 		if found := response.Responses[0].GetResponseRange().GetKvs(); len(found) > 0 {

@@ -1,0 +1,162 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"dev.etcdj/bench/replay"
+)
+
+// rounds are the results of one setting. A condition holds only if it holds in each of them.
+type rounds []*replay.Result
+
+func (r rounds) sum(count func(*replay.Result) int) (sum int) {
+	for _, result := range r {
+		sum += count(result)
+	}
+	return sum
+}
+
+func (r rounds) failedWrites() int { return r.sum((*replay.Result).FailedWrites) }
+func (r rounds) endedWatches() int { return r.sum((*replay.Result).EndedWatches) }
+func (r rounds) failedGets() int   { return r.sum(func(r *replay.Result) int { return r.Gets.Failed }) }
+func (r rounds) failedRenewals() int {
+	return r.sum(func(r *replay.Result) int { return r.Renewals.Failed })
+}
+
+func (r rounds) all(figure func(played) float64) (all []float64) {
+	for _, result := range r {
+		all = append(all, figure(played{Result: result}))
+	}
+	return all
+}
+
+func (r rounds) median(figure func(played) float64) float64 { return median(r.all(figure)) }
+func (r rounds) worst(figure func(played) float64) float64  { return slices.Max(r.all(figure)) }
+
+// roundsHeading names the cells of rounds.cells.
+var roundsHeading = []string{"failed writes", "failed renewals", "longest gap, s", "ended watches", "failed GETs", "write p99, ms", "lag p99, ms", "GET p99, ms"}
+
+const roundsLegend = "Counts are sums over the rounds. A p99 is the median of the rounds, with the worst in parentheses.\n\n"
+
+func (r rounds) cells() []string {
+	renewals := r.failedRenewals() + r.sum(func(r *replay.Result) int { return r.Renewals.Succeeded })
+	cells := []string{grouped(r.failedWrites()), fmt.Sprintf("%d of %d", r.failedRenewals(), renewals),
+		short(r.worst(func(p played) float64 { return p.RenewalGap.Seconds() })), grouped(r.endedWatches()), grouped(r.failedGets())}
+	for _, p99 := range []func(played) float64{played.writeP99, played.lagP99, played.getP99} {
+		cell := figure(r.median(p99))
+		if len(r) > 1 {
+			cell += " (" + figure(r.worst(p99)) + ")"
+		}
+		cells = append(cells, cell)
+	}
+	return cells
+}
+
+func must(name string, holds bool, problem string, args ...any) replay.Check {
+	if holds {
+		return replay.Check{Name: name}
+	}
+	return replay.Check{Name: name, Problem: fmt.Sprintf(problem, args...)}
+}
+
+func (r rounds) noWriteFails() replay.Check {
+	c := must("no write fails", r.failedWrites() == 0, "%d were refused, timed out or not sent", r.failedWrites())
+	for _, result := range r {
+		if err := cmp.Or(result.WarmupWrites.FirstError, result.Writes.FirstError); err != nil {
+			c.Example = err.Error()
+		}
+	}
+	return c
+}
+
+func (r rounds) noRenewalFails() replay.Check {
+	const name = "no leader renewal fails"
+	for _, result := range r {
+		if err := result.Renewals.FirstError; err != nil {
+			return replay.Check{Name: name, Problem: fmt.Sprintf("%d failed", r.failedRenewals()), Example: err.Error()}
+		}
+	}
+	return must(name, !slices.ContainsFunc(r, func(r *replay.Result) bool { return r.Renewals.Succeeded == 0 }), "a round was too short for one")
+}
+
+// delivered has the guarantees that hold at any speed.
+func (r rounds) delivered() replay.Check {
+	const name = "no watch ends, and every event arrives"
+	for _, result := range r {
+		for _, c := range result.DeliveryChecks() {
+			if c.Problem != "" {
+				return replay.Check{Name: name, Problem: c.Problem, Example: c.Example}
+			}
+		}
+	}
+	return replay.Check{Name: name}
+}
+
+func (r rounds) below(name string, p99 func(played) float64, millis float64) replay.Check {
+	return must(fmt.Sprintf("%s is below %g ms", name, millis), r.worst(p99) < millis, "%s ms", figure(r.worst(p99)))
+}
+
+// carried says why the first of the rounds that was not carried was not.
+func (r rounds) carried(name string) replay.Check {
+	var runs []played
+	for _, result := range r {
+		runs = append(runs, played{Result: result})
+	}
+	return replay.Check{Name: name, Problem: reasonsOf(runs)}
+}
+
+func about(subject string, checks ...replay.Check) []replay.Check {
+	for i := range checks {
+		checks[i].Name = subject + ": " + checks[i].Name
+	}
+	return checks
+}
+
+func verdictOf(checks []replay.Check) string {
+	if slices.ContainsFunc(checks, func(c replay.Check) bool { return c.Problem != "" }) {
+		return "failed"
+	}
+	return "passed"
+}
+
+// judge runs a command's measurement on each side, prints the table and concludes. Only the last
+// side is judged, which is etcd-j if it is measured. The others are there for comparison.
+func (o *replayOptions) judge(title string, t *table, measure func(Side) ([]replay.Check, error)) error {
+	var checks []replay.Check
+	for _, side := range o.sides {
+		var err error
+		if checks, err = measure(side); err != nil {
+			fmt.Printf("%s did not finish: %v\n\n", side.Name, err)
+			checks = append(checks, replay.Check{Name: "all rounds run", Problem: err.Error()})
+		}
+	}
+	var text, markdown strings.Builder
+	t.print(&text, false)
+	t.print(&markdown, true)
+	fmt.Printf("%s:\n\n%s%s", title, &text, roundsLegend)
+	if err := o.publish(fmt.Sprintf("%s:\n\n%s%s", title, &markdown, roundsLegend), nil, nil); err != nil {
+		return err
+	}
+	return conclude(checks)
+}
+
+// conclude prints the checks and their count, and returns an error if one has failed.
+func conclude(checks []replay.Check) error {
+	failed := 0
+	for _, c := range checks {
+		if c.Problem == "" {
+			fmt.Println("ok", c.Name)
+		} else {
+			failed++
+			fmt.Printf("FAILED %s: %s\n", c.Name, describe(c))
+		}
+	}
+	fmt.Printf("%d passed, %d failed\n", len(checks)-failed, failed)
+	if failed > 0 {
+		return errReported
+	}
+	return nil
+}
