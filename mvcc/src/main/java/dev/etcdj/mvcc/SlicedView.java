@@ -1,6 +1,7 @@
 package dev.etcdj.mvcc;
 
 import dev.etcdj.mvcc.backend.Backend;
+import dev.etcdj.mvcc.backend.BackgroundPacer;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.PinnedValues;
 import dev.etcdj.mvcc.backend.ReadView;
@@ -135,10 +136,19 @@ public final class SlicedView implements ReadView {
   @Override
   public void scanHeads(byte[] from, byte @Nullable [] to, HeadVisitor visitor) {
     copySmallBuckets();
+    BackgroundPacer.Job job = backend.pacer().newJob();
     for (byte[] next = from; next != null; ) {
       try (ReadView view = backend.read()) {
         next = scanKeptHeads(view, next, limit(to), visitor);
       }
+      endSlice(job);
+    }
+  }
+
+  /// Yields to writes, unless a compaction waits: the store could reach its quota meanwhile.
+  private void endSlice(BackgroundPacer.Job job) {
+    if (!delaysCompaction()) {
+      job.pause();
     }
   }
 
@@ -170,6 +180,7 @@ public final class SlicedView implements ReadView {
   private void scanSlices(Scan scan, byte[] from, byte @Nullable [] to, LentVisitor visitor) {
     copySmallBuckets();
     RowBuffer rows = new RowBuffer();
+    BackgroundPacer.Job job = backend.pacer().newJob();
     for (byte[] next = from; next != null; ) {
       try (ReadView view = backend.read()) {
         // The store was still open after this transaction began, so nothing has replaced its rows.
@@ -194,6 +205,7 @@ public final class SlicedView implements ReadView {
       if (!rows.drainTo(visitor)) {
         return;
       }
+      endSlice(job);
     }
   }
 

@@ -197,14 +197,16 @@ class CompactionTest {
     }
     busy.compact(7_000);
     busy.sync();
-    busy.nanosPerLook = 1_000;
     assertTrue(busy.store.doWork());
     assertEquals(0, busy.store.nanosUntilDue(), "nobody writes");
 
     busy.put("other", "value");
+    busy.backend.pacer().yieldTo(() -> true);
+    busy.nanosPerLook = 1_000;
     assertTrue(busy.store.doWork());
-    assertEquals(4, Math.round(busy.store.nanosUntilDue() / 1e6), "four times a slice of 1 ms");
-    busy.nanos += 20_000_000;
+    busy.nanos += 3_500_000;
+    assertFalse(busy.store.doWork(), "the pause is four times a slice of 1 ms");
+    busy.nanos += 1_000_000;
     assertTrue(busy.store.doWork());
     busy.nanos += 20_000_000;
     assertFalse(busy.store.doWork(), "2,000 removals are not committed");
@@ -213,9 +215,8 @@ class CompactionTest {
     assertTrue(busy.store.doWork());
 
     busy.compact(8_000);
-    busy.nanos += 20_000_000;
     assertTrue(busy.store.doWork());
-    assertEquals(0, busy.store.nanosUntilDue(), "the next compaction waits");
+    assertTrue(busy.store.doWork(), "the next compaction waits");
   }
 
   /// KV-114: what follows an unfinished compaction leaves no hash.

@@ -78,6 +78,11 @@ public interface Backend extends AutoCloseable {
   ///   it cannot be written; the backend goes on as before, unless it also fails
   void defragment();
 
+  /// The pacer that all background work on this store shares. Any thread.
+  default BackgroundPacer pacer() {
+    return new BackgroundPacer(() -> 0);
+  }
+
   /// Whether [#defragment] is under way. Any thread.
   boolean isDefragmenting();
 

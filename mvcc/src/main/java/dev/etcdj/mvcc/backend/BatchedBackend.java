@@ -39,6 +39,7 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   private record Waiter(long position, CompletableFuture<Void> durable) {}
 
   private final BackendOptions options;
+  private final BackgroundPacer pacer;
 
   /// Held through a commit, so that [#close] cannot pull the engine from under it.
   /// Fair, so that commits get their turn between the slices of a defragmentation.
@@ -95,6 +96,7 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
 
   BatchedBackend(Engine engine, BackendOptions options) {
     this.options = options;
+    this.pacer = new BackgroundPacer(options.nanoClock());
     engine.whenDamaged(options.listener()::failed);
     this.state = new State(Memtable.EMPTY, null, engine, engine.durableState());
   }
@@ -417,6 +419,11 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   }
 
   @Override
+  public final BackgroundPacer pacer() {
+    return pacer;
+  }
+
+  @Override
   public final boolean isDefragmenting() {
     return defragmenting;
   }
@@ -480,10 +487,11 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   /// Lets go of `committing` between the slices.
   private void copy(Rewrite begun) {
     rewrite = begun;
+    BackgroundPacer.Job job = pacer.newJob();
     while (!begun.copySlice()) {
       committing.unlock();
       try {
-        BulkIo.endSlice();
+        job.pause();
       } finally {
         committing.lock();
       }

@@ -18,12 +18,6 @@ public final class BulkIo {
 
   private BulkIo() {}
 
-  /// Lets waiting threads run, and returns at once if there are none. Bulk work runs on virtual
-  /// threads, which are not preempted: a walk over the store would keep its carrier for seconds.
-  public static void endSlice() {
-    Thread.yield();
-  }
-
   /// Opens a file that is about to lose its name, so that its blocks stay until [#free].
   ///
   /// @return null when it is small, has another name that somebody may need, or cannot be opened
@@ -47,7 +41,6 @@ public final class BulkIo {
     try (held) {
       for (long size = held.size() - FREED_BYTES; unused && size > 0; size -= FREED_BYTES) {
         held.truncate(size).force(true);
-        endSlice();
       }
     } catch (IOException ignored) {
       // The rest goes at once.

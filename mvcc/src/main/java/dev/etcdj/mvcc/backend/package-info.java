@@ -4,7 +4,8 @@
 /// `BatchedBackend` (publish, freeze, commit), `Memtable` (what readers see before the disk has
 /// it), `MergedView` (memtables over the disk), `Engine`, then [dev.etcdj.mvcc.backend.LmdbBackend]
 /// with `LmdbEngine`, or [dev.etcdj.mvcc.backend.MemoryBackend]. For the bytes of
-/// a row: `StoreFormat`, `PackedRow`, `RowPacker`, `Blobs`.
+/// a row: `StoreFormat`, `PackedRow`, `RowPacker`, `Blobs`. Long walks over the store pause in the
+/// [dev.etcdj.mvcc.backend.BackgroundPacer].
 ///
 /// ```
 /// batch.publish() → active memtable ──(freeze)──→ frozen memtable ──(doWork)──→ disk

@@ -66,7 +66,6 @@ public final class BboltWriter implements AutoCloseable {
       }
       if (slice.limit() == BulkIo.SLICE_BYTES) {
         channel.force(false);
-        BulkIo.endSlice();
       }
     }
 

@@ -5,13 +5,11 @@ import dev.etcdj.proto.check.OwnedBy;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
-/// Throttles compaction while clients write, so that their latency stays as it is: compaction then
-/// runs for a fifth of the time, and its removals never fill a memtable, for which apply would
-/// wait. It runs at full speed on an idle store, and when the next compaction is already waiting.
+/// Keeps a compaction's removals from filling a memtable while clients write, because apply would
+/// wait for its commit.
 @OwnedBy("compaction")
 final class CompactionPace {
   private static final long IDLE_AFTER_NANOS = 1_000_000_000;
-  private static final int PAUSE_PER_SLICE = 4;
 
   /// A fifth of a memtable's operations. In a cold store each removal may read a page from disk.
   private static final int REMOVALS_PER_COMMIT = 2_000;
@@ -48,13 +46,12 @@ final class CompactionPace {
     return !committed.isDone();
   }
 
-  /// Counts a throttled slice and returns the pause after it.
-  long pauseNanosAfter(long sliceNanos, int removed) {
+  /// Counts the removals of a throttled slice.
+  void count(int removed) {
     removals += removed;
     if (removals >= REMOVALS_PER_COMMIT) {
       removals = 0;
       committed = backend.commit();
     }
-    return PAUSE_PER_SLICE * sliceNanos;
   }
 }

@@ -1,6 +1,7 @@
 package dev.etcdj.mvcc.compaction;
 
 import dev.etcdj.mvcc.backend.Backend;
+import dev.etcdj.mvcc.backend.BackgroundPacer;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.mvcc.bbolt.BboltPages;
 import dev.etcdj.mvcc.index.IndexView;
@@ -15,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Removes superseded rows behind the compacted revision, one compaction at a time, a slice of rows
 /// per step. While the backend commits, slices are spaced out, so that removals do not fill the one
-/// memtable that writers have left. [CompactionPace] and the configured pause slow it down further.
+/// memtable that writers have left. The [BackgroundPacer] and [CompactionPace] slow it down
+/// further, unless the next compaction is already waiting.
 ///
 /// At most one compaction waits behind the running one, and a later one replaces it: the later one
 /// removes all that the earlier would have, and only a compaction whose predecessor had finished
@@ -54,6 +56,9 @@ public final class Compactor {
 
   @OwnedBy("compaction")
   private @Nullable CompactionRun running;
+
+  @OwnedBy("compaction")
+  private final BackgroundPacer.Job paced;
 
   @OwnedBy("compaction")
   private long runBeganNanos;
@@ -128,6 +133,7 @@ public final class Compactor {
       Runnable wake,
       long finished) {
     this.backend = backend;
+    this.paced = backend.pacer().newJob();
     this.index = index;
     this.storeRevision = storeRevision;
     this.listener = listener;
@@ -261,10 +267,12 @@ public final class Compactor {
     if (began - dueNanos < 0) {
       return false;
     }
-    boolean throttled = run.pace().hasWriters(began) && waiting.get() == null;
+    boolean urgent = waiting.get() != null;
+    boolean throttled = run.pace().hasWriters(began) && !urgent;
     if (!backend.hasRoom()
         || (throttled && run.pace().awaitsCommit())
-        || (backend.isCommitting() && began - commitWaitEndNanos < 0)) {
+        || (backend.isCommitting() && began - commitWaitEndNanos < 0)
+        || (!urgent && !paced.tryBeginSlice())) {
       dueNanos = began + POLL_NANOS;
       return false;
     }
@@ -272,10 +280,15 @@ public final class Compactor {
         run.slice(index.get(), batchLimit, () -> nanoClock.getAsLong() - began < SLICE_NANOS);
     long now = nanoClock.getAsLong();
     listener.sliced(now - began, run.removed());
+    if (throttled) {
+      run.pace().count(run.removed());
+    }
+    if (!urgent) {
+      paced.endSlice();
+    }
     // The pause stands between two slices of one compaction (KV-104). The next compaction does not
     // wait for it: whether it leaves a hash depends on this one having finished.
-    long pause = throttled ? run.pace().pauseNanosAfter(now - began, run.removed()) : 0;
-    dueNanos = more ? now + Math.max(sleepNanos, pause) : now;
+    dueNanos = more ? now + sleepNanos : now;
     commitWaitEndNanos = now + MAX_COMMIT_WAIT_NANOS;
     if (!more) {
       finish(run);

@@ -12,7 +12,8 @@ import java.util.zip.CRC32C;
 public final class BackendHash {
   private BackendHash() {}
 
-  /// Unsigned 32 bits. Slow; the view is held for the whole walk.
+  /// Unsigned 32 bits. It holds one view for the whole walk, and the file grows meanwhile, so it
+  /// does not pause for writes.
   public static int of(Backend backend) {
     CRC32C crc = new CRC32C();
     try (ReadView view = backend.read()) {

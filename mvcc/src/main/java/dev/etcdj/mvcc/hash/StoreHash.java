@@ -2,6 +2,7 @@ package dev.etcdj.mvcc.hash;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.backend.Backend;
+import dev.etcdj.mvcc.backend.BackgroundPacer;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.index.IndexEntry;
@@ -24,8 +25,10 @@ import java.util.function.BooleanSupplier;
 /// If R shows no key at all, etcd counts every row that it still has. Those are the rows that the
 /// compaction at C keeps, so these are counted here, whether it has finished or not.
 public final class StoreHash {
-  /// Rows read per backend view: none is held for the length of the whole scan.
-  private static final int SLICE = 10_000;
+  /// The limits of a slice. Each has a view of its own, so none is held for the whole scan.
+  private static final int SLICE_ROWS = 10_000;
+
+  private static final int SLICE_BYTES = 1 << 20;
 
   private final Backend backend;
   private final IndexView index;
@@ -37,6 +40,7 @@ public final class StoreHash {
   private final Set<ByteString> deletedAtRevision = new HashSet<>();
   private byte[] from = RevisionKey.encode(0, 0, false);
   private int rows;
+  private long bytes;
 
   public StoreHash(Backend backend, IndexView index, long revision, long compacted) {
     this.backend = backend;
@@ -66,21 +70,31 @@ public final class StoreHash {
 
   /// Runs the scan.
   ///
+  /// @param paced whether the scan yields to writes
   /// @param stillValid asked after each view is opened: whether the compacted revision is
   ///   unchanged, so that the view holds all rows that count
   /// @return whether it ran to the end
-  public boolean run(BooleanSupplier stillValid) {
+  public boolean run(boolean paced, BooleanSupplier stillValid) {
+    BackgroundPacer.Job job = backend.pacer().newJob();
     byte[] to = RevisionKey.encode(Math.max(0, revision + 1), 0, false);
     do {
       rows = 0;
+      bytes = 0;
       try (ReadView view = backend.read()) {
         if (!stillValid.getAsBoolean()) {
           return false;
         }
         view.scanLent(Bucket.KEY, from, to, this::visit);
       }
-    } while (rows == SLICE);
+      if (paced && isSliceFull()) {
+        job.pause();
+      }
+    } while (isSliceFull());
     return true;
+  }
+
+  private boolean isSliceFull() {
+    return rows == SLICE_ROWS || bytes >= SLICE_BYTES;
   }
 
   public int value() {
@@ -91,7 +105,9 @@ public final class StoreHash {
     if (counts(key, value, length)) {
       hash.add(key, value, length);
     }
-    if (++rows == SLICE) {
+    rows++;
+    bytes += length;
+    if (isSliceFull()) {
       from = Arrays.copyOf(key, key.length + 1);
       return false;
     }

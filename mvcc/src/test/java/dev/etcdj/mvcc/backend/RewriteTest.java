@@ -89,6 +89,27 @@ class RewriteTest {
   }
 
   @Test
+  void itPausesForWritesAndCommitsGoOnInThePauses() {
+    try (Backend backend = open()) {
+      commit(backend, 300);
+      int[] pauses = {0};
+      backend
+          .pacer()
+          .yieldTo(
+              () -> {
+                pauses[0]++;
+                CompletableFuture.runAsync(() -> commit(backend, 1)).join();
+                return true;
+              });
+      backend.defragment();
+      assertTrue(pauses[0] >= 3, pauses[0] + " pauses");
+      try (ReadView view = backend.read()) {
+        assertRows(view);
+      }
+    }
+  }
+
+  @Test
   void theOldFileIsNotCutDownUnderAReader() {
     try (Backend backend = open()) {
       commit(backend, 4_000);

@@ -32,7 +32,7 @@ final class ColdChunkReads {
   private void startNext() {
     if (chunks < MAX_CHUNKS && !waiting.isEmpty()) {
       chunks++;
-      Thread.ofVirtual().name("range-stream").start(waiting.remove());
+      Thread.ofPlatform().daemon().name("range-stream").start(waiting.remove());
     }
   }
 }

@@ -53,7 +53,7 @@ final class MaintenanceOperations {
     }
   }
 
-  /// MAINT-12. Walks the whole store: on a virtual thread of its own. Beyond the limit a call is
+  /// MAINT-12. Walks the whole store on a thread of its own. Beyond the limit a call is
   /// refused with "too many requests".
   static final class HashKv extends UnaryOperation<HashKVRequest> {
 
@@ -80,7 +80,7 @@ final class MaintenanceOperations {
     @Override
     void read(UnaryCall<HashKVRequest> call) {
       context.admission().begin(MaintenanceTask.HASH_KV);
-      Thread.ofVirtual().name("hash-kv").start(() -> hash(call));
+      Thread.ofPlatform().daemon().name("hash-kv").start(() -> hash(call));
     }
 
     private void hash(UnaryCall<HashKVRequest> call) {
@@ -154,7 +154,7 @@ final class MaintenanceOperations {
     @Override
     void read(UnaryCall<HashRequest> call) {
       context.admission().begin(MaintenanceTask.HASH);
-      Thread.ofVirtual().name("hash").start(() -> hash(call));
+      Thread.ofPlatform().daemon().name("hash").start(() -> hash(call));
     }
 
     private void hash(UnaryCall<HashRequest> call) {
@@ -198,7 +198,6 @@ final class MaintenanceOperations {
       return Route.READ_SERIALIZABLE;
     }
 
-    /// The copying is one long call into LMDB, which would hold a virtual thread's carrier.
     @Override
     void read(UnaryCall<DefragmentRequest> call) {
       context.admission().begin(MaintenanceTask.DEFRAGMENT);

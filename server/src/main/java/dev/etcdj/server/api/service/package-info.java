@@ -14,7 +14,7 @@
 /// | apply-loop | notifies calls that wait for a proposal or an index | nothing |
 /// | timers | finds streams whose member has lost the leader | nothing |
 /// | big-reads | reads large ranges, a few at a time | the store |
-/// | hash-kv | hashes the store on virtual threads, a few at a time | the store |
+/// | hash-kv | hashes the store, a few at a time | the store |
 ///
 /// Invariants: a call completes once, and only its event loop touches its state. The caller's
 /// identity is a parameter and never thread-local. A call that waits for its client holds no read

@@ -123,7 +123,8 @@ public final class PeerHashes {
             return done(HttpReply.error(503, "too many requests"));
           }
           CompletableFuture<HttpReply> reply = new CompletableFuture<>();
-          Thread.ofVirtual()
+          Thread.ofPlatform()
+              .daemon()
               .name("hash-for-peer")
               .start(
                   () -> {
@@ -145,7 +146,9 @@ public final class PeerHashes {
 
   private static HttpReply answer(HttpCall call, KvStore store) {
     try {
-      return HttpReply.json(200, HashMessage.answer(store.hash(HashMessage.revision(call.body()))));
+      // The member that asks gives up after its request timeout.
+      HashResult hash = store.hashAtFullSpeed(HashMessage.revision(call.body()));
+      return HttpReply.json(200, HashMessage.answer(hash));
     } catch (JsonParseException e) {
       return HttpReply.error(400, "error unmarshalling request");
     } catch (EtcdException e) {

@@ -150,7 +150,7 @@ public final class StoreRoute {
                   evict();
                   return StoreSnapshot.writeForPeer(folder, taken, state.backend(), packed);
                 },
-                task -> Thread.ofVirtual().name("store-for-peer").start(task))
+                task -> Thread.ofPlatform().daemon().name("store-for-peer").start(task))
             .whenComplete(
                 (written, failure) -> {
                   if (written == null) {

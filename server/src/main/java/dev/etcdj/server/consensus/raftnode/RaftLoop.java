@@ -467,6 +467,13 @@ public final class RaftLoop implements Agent, RaftHandle {
     return taken;
   }
 
+  /// Whether a write is on its way through this member's log: not durable, committed or applied
+  /// yet. Without a leader none is, because none can finish. Any thread.
+  public boolean hasWritesInProgress(long appliedIndex) {
+    RaftView seen = view;
+    return seen.hasLeader() && (!idle || appliedIndex < seen.committed());
+  }
+
   /// A lone client's thread takes its proposal through raft itself. While others are on their way
   /// it only wakes the loop, so that those that come together are proposed together.
   private boolean offerFromClient(Input.FromClient input) {

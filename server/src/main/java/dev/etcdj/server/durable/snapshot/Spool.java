@@ -104,7 +104,6 @@ final class Spool {
       to.write(slice);
     }
     to.force(false);
-    BulkIo.endSlice();
     lock.lock();
     try {
       requireOpen();

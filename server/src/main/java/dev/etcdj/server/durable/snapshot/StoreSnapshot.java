@@ -10,7 +10,6 @@ import dev.etcdj.mvcc.schema.NamedRows;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.Snapshot;
 import java.io.BufferedOutputStream;
-import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -73,15 +72,7 @@ public final class StoreSnapshot implements SnapshotSource {
     // Each slice is synced, because gigabytes of unsynced pages would stall the syncs of the WAL.
     try (OutputStream out =
         new BufferedOutputStream(
-            new FilterOutputStream(
-                Files.newOutputStream(
-                    file, StandardOpenOption.CREATE_NEW, StandardOpenOption.DSYNC)) {
-              @Override
-              public void write(byte[] slice, int from, int length) throws IOException {
-                this.out.write(slice, from, length);
-                BulkIo.endSlice();
-              }
-            },
+            Files.newOutputStream(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.DSYNC),
             BulkIo.SLICE_BYTES)) {
       PackedFormat.write(view, out);
     } catch (IOException e) {
@@ -192,7 +183,7 @@ public final class StoreSnapshot implements SnapshotSource {
       delete(file);
     } finally {
       if (held != null) {
-        Thread.ofVirtual().name("snapshot-free").start(() -> BulkIo.free(held, true));
+        Thread.ofPlatform().daemon().name("snapshot-free").start(() -> BulkIo.free(held, true));
       }
     }
   }
