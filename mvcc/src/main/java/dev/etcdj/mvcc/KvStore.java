@@ -428,19 +428,29 @@ public final class KvStore implements AutoCloseable {
   ///
   /// @throws dev.etcdj.proto.status.EtcdException FUTURE_REV, COMPACTED
   public HashResult hash(long revision) {
+    return timedHash(revision, true);
+  }
+
+  /// As [#hash], but it does not yield to writes.
+  public HashResult hashAtFullSpeed(long revision) {
+    return timedHash(revision, false);
+  }
+
+  private HashResult timedHash(long revision, boolean paced) {
     long began = options.nanoClock().getAsLong();
-    HashResult result = hashAt(revision);
+    HashResult result = hashAt(revision, paced);
     options.metrics().hashed(options.nanoClock().getAsLong() - began);
     return result;
   }
 
-  private HashResult hashAt(long revision) {
+  private HashResult hashAt(long revision, boolean paced) {
     HashResult kept = revision > 0 ? hashes.at(revision) : null;
     if (kept != null) {
       return new HashResult(
           kept.hash(), kept.compactRevision(), kept.hashRevision(), state.revision());
     }
-    while (true) {
+    // A compaction restarts the scan. Only the first scan pauses, so that the hash finishes.
+    for (boolean pauses = paced; ; pauses = false) {
       StoreState now = state;
       long at = revision == 0 ? now.revision() : revision;
       if (at > now.revision()) {
@@ -450,7 +460,7 @@ public final class KvStore implements AutoCloseable {
         throw RpcError.COMPACTED.exception();
       }
       StoreHash hash = new StoreHash(backend, now.index(), at, now.compacted());
-      boolean whole = hash.run(() -> state.compacted() == now.compacted());
+      boolean whole = hash.run(pauses, () -> state.compacted() == now.compacted());
       refuseWhenClosed();
       if (whole) {
         return new HashResult(hash.value(), now.compacted(), at, now.revision());

@@ -27,6 +27,9 @@ import java.util.concurrent.TimeUnit;
 /// `snapshot save`: takes a backup. The file has its name only when it is whole and on the disk;
 /// until then it is called `….part`.
 public final class SnapshotSaveCommand implements CtlCommand {
+  /// The file is synced in steps. On a member's disk, gigabytes of dirty pages would stall its WAL.
+  private static final int SYNC_BYTES = 8 << 20;
+
   @Override
   public String name() {
     return "snapshot save";
@@ -115,6 +118,7 @@ public final class SnapshotSaveCommand implements CtlCommand {
     session.await(client.maintenance().status(session.endpoints().getFirst()));
     SnapshotDigest digest = new SnapshotDigest();
     String version = "";
+    long synced = 0;
     try (SnapshotReader reader = client.maintenance().snapshot();
         ProgressBar bar = new ProgressBar()) {
       CompletableFuture<Void> timeout = timeout(session);
@@ -133,6 +137,10 @@ public final class SnapshotSaveCommand implements CtlCommand {
           }
         }
         long saved = out.position();
+        if (saved - synced >= SYNC_BYTES) {
+          out.force(false);
+          synced = saved;
+        }
         bar.at(saved, saved + part.get().remainingBytes());
       }
     }

@@ -184,6 +184,10 @@ final class MemberParts {
     backendEvents.onSpaceChange(replica::spaceChanged);
     RaftLoop raft = replica.raft();
     StateMachine machine = replica.machine();
+    storage
+        .backend()
+        .pacer()
+        .yieldTo(() -> raft.hasWritesInProgress(machine.applier().appliedIndex()));
     SnapshotTaker taker = new SnapshotTaker(machine.applyLoop(), machine.state());
     laterTaker.set(taker);
     this.versionMonitor =

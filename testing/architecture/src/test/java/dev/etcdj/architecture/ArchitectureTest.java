@@ -291,6 +291,18 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .haveFullyQualifiedName("java.io.RandomAccessFile");
 
+  /// Virtual threads are not preempted, so a walk over the store would starve the others.
+  @ArchTest
+  static final ArchRule WALKS_OVER_THE_STORE_USE_PLATFORM_THREADS =
+      noClasses()
+          .that()
+          .resideInAnyPackage(
+              "dev.etcdj.server.api.service..",
+              "dev.etcdj.server.cluster.corruption..",
+              "dev.etcdj.server.durable..")
+          .should()
+          .callMethod(Thread.class, "ofVirtual");
+
   @ArchTest
   static final ArchRule CORE_MAKES_NO_THREADS =
       noClasses()

@@ -212,7 +212,8 @@ public final class BigReads {
       users.incrementAndGet();
       WireMessage observed =
           new Observed(response, reservation.sendingInPieces(response.serializedSize()));
-      Thread.ofVirtual()
+      Thread.ofPlatform()
+          .daemon()
           .name("paged-read")
           .start(
               () -> {
