@@ -33,8 +33,11 @@ import dev.etcdj.etcdctl.command.UserCommands;
 import dev.etcdj.etcdctl.command.VersionCommand;
 import dev.etcdj.etcdctl.command.WatchCommand;
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.doctor.DoctorCommand;
+import dev.etcdj.etcdctl.du.DuCommand;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
+import dev.etcdj.etcdctl.slow.SlowCommand;
 import dev.etcdj.etcdctl.text.GoText;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -47,9 +50,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Every command, and how a command line names one. Commands are made when they are called.
 final class CommandTree {
-  /// The command that etcdctl does not have. It is called by its whole name only, so that what
-  /// scripts write for etcdctl's commands stays as short.
-  static final String TOP = "top";
+  /// Commands that etcdctl does not have. They are called by their whole names only, so that the
+  /// abbreviations of etcdctl's commands stay unambiguous.
+  static final Set<String> OWN = Set.of("doctor", "du", "slow", "top", "ui");
 
   /// By name, in the order of help texts.
   private static final Map<String, Supplier<CtlCommand>> ALL = new LinkedHashMap<>();
@@ -69,9 +72,11 @@ final class CommandTree {
     ALL.put("completion", CompletionCommand::new);
     ALL.put("defrag", DefragCommand::new);
     ALL.put("del", DelCommand::new);
+    ALL.put("doctor", DoctorCommand::new);
     ALL.put("downgrade cancel", DowngradeCommands::cancel);
     ALL.put("downgrade enable", DowngradeCommands::enable);
     ALL.put("downgrade validate", DowngradeCommands::validate);
+    ALL.put("du", DuCommand::new);
     ALL.put("elect", ElectCommand::new);
     ALL.put("endpoint hashkv", EndpointHashKvCommand::new);
     ALL.put("endpoint health", EndpointHealthCommand::new);
@@ -97,8 +102,9 @@ final class CommandTree {
     ALL.put("role grant-permission", RoleCommands::grantPermission);
     ALL.put("role list", RoleCommands::list);
     ALL.put("role revoke-permission", RoleCommands::revokePermission);
+    ALL.put("slow", SlowCommand::new);
     ALL.put("snapshot save", SnapshotSaveCommand::new);
-    ALL.put(TOP, TopCommand::new);
+    ALL.put("top", TopCommand::new);
     ALL.put("txn", TxnCommand::new);
     ALL.put("user add", UserCommands::add);
     ALL.put("user delete", UserCommands::delete);
@@ -210,7 +216,7 @@ final class CommandTree {
       if (own.equals(parent + word)) {
         return own;
       }
-      if (own.startsWith(parent + word) && !own.equals(TOP)) {
+      if (own.startsWith(parent + word) && !OWN.contains(own)) {
         found.add(own);
       }
     }

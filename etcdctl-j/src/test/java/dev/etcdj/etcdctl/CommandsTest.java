@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: every command and flag of etcdctl is here, with its type and default, and no other
-/// command but `backup` and `top`.
+/// command but `backup` and those in `CommandTree.OWN`.
 /// Method: the same walk through the help texts of both programs. That of etcdctl 3.7.5 is
 /// recorded:
 /// `-Doracle.etcdctl=<program> -Dgolden.record=true` walks it anew.
@@ -43,8 +43,9 @@ class CommandsTest {
       <!-- Written by CommandsTest from the program's help. -->
 
       `bin/etcdctl-j` has the commands, flags, output formats and exit codes of etcdctl 3.7, and
-      adds `backup` and `top`. `etcdctl-j options` lists the global flags. You can also set them in
-      the environment, for example `ETCDCTL_ENDPOINTS` for `--endpoints`.
+      adds `backup`, `doctor`, `du`, `slow`, `top` and `ui`. `etcdctl-j options` lists the global
+      flags. You can also set them in the environment, for example `ETCDCTL_ENDPOINTS` for
+      `--endpoints`.
       [divergence.md](divergence.md#the-command-line) lists the differences.
       """;
 
@@ -58,7 +59,8 @@ class CommandsTest {
     }
     List<String> shared =
         walk(CommandsTest::here).stream()
-            .filter(line -> !List.of("backup", CommandTree.TOP).contains(line.split(" ")[0]))
+            .filter(line -> !line.startsWith("backup"))
+            .filter(line -> !CommandTree.OWN.contains(line.split(" ")[0]))
             .toList();
     assertEquals(Files.readString(RECORDED), String.join("\n", shared) + "\n");
   }
@@ -99,6 +101,8 @@ class CommandsTest {
   @Test
   void whatEtcdctlDoesNotHaveMakesNoShortNameAmbiguous() {
     assertEquals("txn", CommandTree.find(List.of("t")).words());
+    assertEquals("downgrade", CommandTree.find(List.of("do")).words());
+    assertEquals("snapshot", CommandTree.find(List.of("s")).words());
     assertEquals("top", CommandTree.find(List.of("top")).words());
   }
 

@@ -32,7 +32,8 @@ public record StatusResponse(
   /// @param present whether the member reported downgrade information
   public record Downgrade(boolean present, boolean enabled, String targetVersion) {}
 
-  static StatusResponse of(dev.etcdj.proto.etcdserverpb.StatusResponse wire) {
+  /// Converts the protobuf message.
+  public static StatusResponse of(dev.etcdj.proto.etcdserverpb.StatusResponse wire) {
     return new StatusResponse(
         ResponseHeader.of(wire.getHeader()),
         wire.getVersion(),

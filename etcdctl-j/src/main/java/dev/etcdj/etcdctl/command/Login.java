@@ -12,12 +12,13 @@ import org.jspecify.annotations.Nullable;
 /// The user that `--user` names, with the password after its colon, from `--password`, or asked
 /// for.
 final class Login {
-  private Login() {}
+  /// What the user typed at the prompt. It is kept for the next login.
+  private @Nullable String typed;
 
   /// The token that requests are to carry, or null for none.
   ///
   /// @throws Failure with exit 2 when the server does not take the password
-  static @Nullable String token(Client client, Arguments values, Console console) {
+  synchronized @Nullable String token(Client client, Arguments values, Console console) {
     String given = values.text("auth-jwt-token");
     if (!given.isEmpty()) {
       return given;
@@ -29,7 +30,7 @@ final class Login {
     String password = values.text("password");
     if (password.isEmpty()) {
       int colon = user.indexOf(':');
-      password = colon < 0 ? Password.ask("Password: ", console) : user.substring(colon + 1);
+      password = colon < 0 ? ask(console) : user.substring(colon + 1);
       user = colon < 0 ? user : user.substring(0, colon);
     }
     if (user.isEmpty()) {
@@ -48,5 +49,12 @@ final class Login {
       }
       throw new Failure(Failure.BAD_CONNECTION, ErrorText.of(e));
     }
+  }
+
+  private String ask(Console console) {
+    if (typed == null) {
+      typed = Password.ask("Password: ", console);
+    }
+    return typed;
   }
 }

@@ -2,6 +2,7 @@ package dev.etcdj.etcdctl.command;
 
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.inspect.MetricsClient;
 import java.io.IOException;
 import java.time.Duration;
 

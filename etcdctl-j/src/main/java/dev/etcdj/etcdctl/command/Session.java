@@ -9,6 +9,8 @@ import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
+import dev.etcdj.etcdctl.inspect.ClusterInspector;
+import dev.etcdj.etcdctl.inspect.EndpointDiagnosis;
 import dev.etcdj.etcdctl.output.Printer;
 import dev.etcdj.etcdctl.text.ErrorText;
 import dev.etcdj.etcdctl.text.LogLine;
@@ -40,6 +42,9 @@ public final class Session implements AutoCloseable {
   private @Nullable Client client;
   private @Nullable Printer printer;
   private @Nullable List<String> endpoints;
+
+  private final Login login = new Login();
+  private final List<ClusterInspector> inspectors = new ArrayList<>();
 
   /// The endpoints for which a client was opened.
   private final Set<String> contacted = new LinkedHashSet<>();
@@ -82,6 +87,17 @@ public final class Session implements AutoCloseable {
       throw new IllegalStateException("globals() sets the printer");
     }
     return printer;
+  }
+
+  /// The printer for a report.
+  ///
+  /// @throws Failure if its format has no reports, so that no member is asked in vain
+  public Printer reportPrinter() {
+    String format = printer().format();
+    if (!List.of("simple", "table", "json").contains(format)) {
+      throw new Failure(Failure.BAD_FEATURE, format + " not supported as output format");
+    }
+    return printer();
   }
 
   /// Endpoints as given, or those that the domain of `--discovery-srv` names.
@@ -138,13 +154,46 @@ public final class Session implements AutoCloseable {
     contacted.addAll(endpoints);
     try {
       if (token == null) {
-        token = Login.token(open, globals().arguments(), console);
+        token = login.token(open, globals().arguments(), console);
       }
       return open;
     } catch (Failure e) {
       open.close();
       throw e;
     }
+  }
+
+  /// Logs in again with the same password, for commands that outlive their token. If that fails,
+  /// the old token stays, and the request that uses it reports the problem. Any thread may call it
+  /// once the client is open.
+  public void logInAgain() {
+    try {
+      token = login.token(client(), globals().arguments(), console);
+    } catch (Failure e) {
+      // The next request fails for its token, and tries again.
+    }
+  }
+
+  /// Logs in, and returns an inspector whose calls have `--command-timeout`.
+  public ClusterInspector inspector(boolean wholeCluster) {
+    return inspector(wholeCluster, globals().duration("command-timeout"));
+  }
+
+  /// Logs in, and returns an inspector that is closed with the session.
+  ///
+  /// @param wholeCluster whether it asks all members, or only those at the endpoints
+  /// @param timeout of each call
+  public ClusterInspector inspector(boolean wholeCluster, Duration timeout) {
+    var _ = client();
+    return inspectorWithoutLogin(wholeCluster, timeout);
+  }
+
+  /// The same for a cluster that cannot process a login, because it has no leader.
+  public ClusterInspector inspectorWithoutLogin(boolean wholeCluster, Duration timeout) {
+    ClusterInspector inspector =
+        new ClusterInspector(config(endpoints()), wholeCluster, timeout, this::logInAgain);
+    inspectors.add(inspector);
+    return inspector;
   }
 
   private ClientConfig config(List<String> endpoints) {
@@ -232,7 +281,7 @@ public final class Session implements AutoCloseable {
   }
 
   /// What ends a command whose request failed.
-  static Failure failure(EtcdException refused) {
+  public static Failure failure(EtcdException refused) {
     return new Failure(Failure.ERROR, ErrorText.of(refused));
   }
 
@@ -285,7 +334,8 @@ public final class Session implements AutoCloseable {
     }
   }
 
-  private static boolean isUnanswered(String error) {
+  /// Whether the text of an error means that no response came.
+  public static boolean isUnanswered(String error) {
     return error.contains(RpcError.CONTEXT_DEADLINE_EXCEEDED.text())
         || error.contains("rpc error: code = Unavailable");
   }
@@ -332,6 +382,7 @@ public final class Session implements AutoCloseable {
 
   @Override
   public void close() {
+    inspectors.forEach(ClusterInspector::close);
     if (client != null) {
       client.close();
     }

@@ -1,21 +1,26 @@
 package dev.etcdj.etcdctl.command;
 
-import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.console.Screen;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.inspect.ClusterInspector;
+import dev.etcdj.etcdctl.inspect.Report;
 import dev.etcdj.etcdctl.output.ActivityText;
+import dev.etcdj.etcdctl.output.Printer;
 import dev.etcdj.etcdctl.text.GoDuration;
+import dev.etcdj.etcdctl.text.GoText;
 import dev.etcdj.etcdctl.top.ClusterActivity;
+import dev.etcdj.etcdctl.top.ClusterReader;
 import dev.etcdj.etcdctl.top.ClusterReading;
-import dev.etcdj.etcdctl.top.PrefixCounts;
+import dev.etcdj.etcdctl.top.Rankings;
+import dev.etcdj.proto.etcdjpb.TopRequest;
+import dev.etcdj.proto.status.EtcdException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// `top`: what the members of a cluster are doing, again and again. It takes the whole window of a
@@ -27,9 +32,6 @@ public final class TopCommand implements CtlCommand {
   /// Members have this long to answer, however short the interval is.
   private static final Duration MIN_PATIENCE = Duration.ofSeconds(1);
 
-  /// How soon a key or another size of the window has its effect.
-  private static final Duration KEY_WAIT = Duration.ofMillis(100);
-
   @Override
   public String name() {
     return "top";
@@ -37,13 +39,13 @@ public final class TopCommand implements CtlCommand {
 
   @Override
   public String synopsis() {
-    return "";
+    return "[options]";
   }
 
   @Override
   public String description() {
     return """
-        Shows what the members of the cluster are doing
+        Shows what the members of the cluster are doing, or who keeps them busy
 
         On a terminal, the view refreshes in place until you press q or Ctrl-C. Otherwise, and with
         --count, each view is printed below the previous one. -w json prints one line per view.
@@ -52,21 +54,27 @@ public final class TopCommand implements CtlCommand {
         LAG is the number of entries that the leader has applied and the member has not. The stages of
         a write (queue, fsync, quorum, apply) are not available for members that run etcd.
 
-        The hottest prefixes come from a watch on all keys, which receives every write. They are not
-        shown to a user who may not read all keys.""";
+        --by ranks the clients, users, prefixes or keys of the last minute, the watch streams by their
+        backlog, or the leases by their keys. Where it cannot refresh in place, it prints one view.
+
+        The members count requests themselves; with authentication, only root may read the counts.
+        etcd does not count them, so there the command watches all keys and receives every write.""";
   }
 
   @Override
   public List<Flag> flags() {
     return List.of(
+        Flag.text("by", "", "show a ranking by client, user, prefix, key, watcher or lease"),
+        Flag.WHOLE_CLUSTER,
         Flag.number("count", "exit after this many views (if 0, run until interrupted)"),
-        new Flag("interval", (char) 0, Flag.Kind.DURATION, "1s", "time between views"),
-        new Flag(
+        Flag.duration("interval", "1s", "time between views"),
+        Flag.number("limit", 20, "maximum number of lines in a ranking"),
+        Flag.number(
             "prefix-depth",
-            (char) 0,
-            Flag.Kind.INT,
-            "2",
-            "number of path segments in a key prefix (if 0, no keys are watched)"));
+            2,
+            "number of path segments in a key prefix, without --by (if 0, none are shown)"),
+        Flag.text(
+            "sort", "requests", "rank clients, users, prefixes and keys by requests or bytes"));
   }
 
   @Override
@@ -80,106 +88,125 @@ public final class TopCommand implements CtlCommand {
       throw new Failure(
           Failure.BAD_ARGS, "--count must not be negative, and --interval must be at least 100ms");
     }
-    Duration patience = interval.compareTo(MIN_PATIENCE) < 0 ? MIN_PATIENCE : interval;
-    Duration longest = session.globals().duration("command-timeout");
-    long depth = arguments.number("prefix-depth");
-    PrefixCounts prefixes = new PrefixCounts(depth);
-    if (depth > 0) {
-      PrefixWatch.start(session.client(), prefixes::add);
-    }
-    ClusterReader reader =
-        new ClusterReader(session, patience.compareTo(longest) < 0 ? patience : longest, prefixes);
-    // The first question may fail, and its error belongs on the screen that the user goes on with.
-    ClusterReading first = reader.read();
-    CompletableFuture<Void> interrupted = session.console().interruption().expect();
-    boolean plain = count > 0 || !session.printer().format().equals("simple");
-    try (Screen screen = plain ? null : Screen.open()) {
-      if (screen == null) {
-        print(first, reader, count, interval, interrupted, session);
+    try {
+      if (arguments.has("by")) {
+        showRanking(arguments, session, interval);
+      } else if (arguments.has("sort") || arguments.has("limit")) {
+        throw new Failure(Failure.BAD_ARGS, "--sort and --limit need --by");
       } else {
-        show(first, reader, screen, interval, interrupted);
+        showActivity(arguments, session, interval);
       }
+    } catch (EtcdException e) {
+      throw Session.failure(e);
     }
     return 0;
   }
 
-  private static void print(
-      ClusterReading first,
-      ClusterReader reader,
-      long count,
-      Duration interval,
-      CompletableFuture<Void> interrupted,
-      Session session) {
-    Console console = session.console();
-    ClusterReading before = first;
-    for (long views = 0; count == 0 || views < count; views++) {
-      if (!pause(interrupted, interval.minusNanos(System.nanoTime() - before.nanos()))) {
-        return;
-      }
-      CompletableFuture<ClusterReading> coming = start(reader);
-      session.await(CompletableFuture.anyOf(coming, interrupted));
-      if (!coming.isDone()) {
-        return;
-      }
-      ClusterReading now = coming.join();
-      session.printer().activity(ClusterActivity.between(before, now));
-      if (!console.delivers()) {
-        return;
-      }
-      before = now;
-    }
-  }
-
-  /// @return whether to go on afterwards
-  private static boolean pause(CompletableFuture<Void> interrupted, Duration length) {
-    try {
-      interrupted.get(Math.max(0, length.toNanos()), TimeUnit.NANOSECONDS);
-      return false;
-    } catch (TimeoutException e) {
-      return true;
-    } catch (InterruptedException | ExecutionException e) {
-      return false;
-    }
-  }
-
-  /// Asks the members on another thread, so that the user is heard while one does not answer.
-  private static CompletableFuture<ClusterReading> start(ClusterReader reader) {
-    return CompletableFuture.supplyAsync(reader::read, Thread::startVirtualThread);
-  }
-
-  private static void show(
-      ClusterReading first,
-      ClusterReader reader,
-      Screen screen,
-      Duration interval,
-      CompletableFuture<Void> interrupted) {
-    ClusterReading last = first;
-    ClusterActivity shown = ClusterActivity.between(null, first);
-    @Nullable CompletableFuture<ClusterReading> coming = null;
-    int columns = 0;
-    int rows = 0;
-    while (!interrupted.isDone()) {
-      boolean anew = screen.columns() != columns || screen.rows() != rows;
-      if (coming == null) {
-        if (System.nanoTime() - last.nanos() >= interval.toNanos()) {
-          coming = start(reader);
+  private static void showActivity(Arguments arguments, Session session, Duration interval) {
+    Duration patience = interval.compareTo(MIN_PATIENCE) < 0 ? MIN_PATIENCE : interval;
+    Duration longest = session.globals().duration("command-timeout");
+    ClusterInspector cluster =
+        session.inspector(
+            arguments.is("cluster"), patience.compareTo(longest) < 0 ? patience : longest);
+    try (ClusterReader reader = new ClusterReader(cluster, arguments.number("prefix-depth"))) {
+      Activities activities = new Activities(reader);
+      // The first reading may fail, and its error belongs on the screen that the user goes on with.
+      ClusterActivity first = activities.get();
+      RefreshLoop<ClusterActivity> loop = new RefreshLoop<>(session, interval, activities);
+      try (Screen screen = screen(arguments, session)) {
+        if (screen == null) {
+          loop.print(arguments.number("count"), session.printer()::activity);
+        } else {
+          loop.show(screen, first, ActivityText::lines);
         }
-      } else if (coming.isDone()) {
-        ClusterReading now = coming.join();
-        shown = ClusterActivity.between(last, now);
-        last = now;
-        coming = null;
-        anew = true;
       }
-      if (anew) {
-        columns = screen.columns();
-        rows = screen.rows();
-        screen.show(ActivityText.lines(shown, columns));
-      }
-      int key = screen.key(KEY_WAIT);
-      if (key == 'q' || key == 'Q' || key == Screen.CTRL_C || key == -1) {
+    }
+  }
+
+  /// Compares each reading with the previous one.
+  private static final class Activities implements Supplier<ClusterActivity> {
+    private final ClusterReader reader;
+    private @Nullable ClusterReading last;
+
+    Activities(ClusterReader reader) {
+      this.reader = reader;
+    }
+
+    @Override
+    public ClusterActivity get() {
+      ClusterReading before = last;
+      last = reader.read();
+      return ClusterActivity.between(before, last);
+    }
+  }
+
+  private static void showRanking(Arguments arguments, Session session, Duration interval) {
+    Rankings.By by = by(arguments.text("by"));
+    TopRequest.Order order = order(arguments.text("sort"));
+    int limit = arguments.atLeast("limit", 1);
+    Printer printer = session.reportPrinter();
+    Rankings rankings = new Rankings(session.inspector(arguments.is("cluster")));
+    Supplier<Report> read = () -> rankings.read(by, order, limit);
+    Report first = read.get();
+    try (Screen screen = screen(arguments, session)) {
+      if (screen != null) {
+        List<String> lines = lines(first);
+        new RefreshLoop<>(session, interval, () -> linesOrError(read))
+            .show(screen, lines, (view, _) -> view);
         return;
       }
     }
+    printer.report(first);
+    long count = arguments.has("count") ? arguments.number("count") : 1;
+    if (count != 1 && session.console().delivers()) {
+      new RefreshLoop<>(session, interval, read).print(Math.max(0, count - 1), printer::report);
+    }
+  }
+
+  /// The notes come first, because the window may cut off the last lines.
+  private static List<String> lines(Report report) {
+    List<String> lines = new ArrayList<>();
+    report.notes().forEach(note -> lines.add("Note: " + note));
+    lines.addAll(report.lines());
+    return lines;
+  }
+
+  /// A view on a terminal outlasts a restart of the members.
+  private static List<String> linesOrError(Supplier<Report> read) {
+    try {
+      return lines(read.get());
+    } catch (EtcdException e) {
+      return List.of("Error: " + Session.failure(e).text());
+    } catch (Failure failure) {
+      return List.of("Error: " + failure.text());
+    }
+  }
+
+  private static @Nullable Screen screen(Arguments arguments, Session session) {
+    var _ = session.console().interruption().expect();
+    boolean plain = arguments.number("count") > 0 || !session.printer().format().equals("simple");
+    return plain ? null : Screen.open();
+  }
+
+  private static Rankings.By by(String word) {
+    return Stream.of(Rankings.By.values())
+        .filter(by -> by.word().equals(word))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new Failure(
+                    Failure.BAD_ARGS,
+                    "--by must be client, user, prefix, key, watcher or lease, not "
+                        + GoText.quote(word)));
+  }
+
+  private static TopRequest.Order order(String word) {
+    return switch (word) {
+      case "requests" -> TopRequest.Order.REQUESTS;
+      case "bytes" -> TopRequest.Order.BYTES;
+      default ->
+          throw new Failure(
+              Failure.BAD_ARGS, "--sort must be requests or bytes, not " + GoText.quote(word));
+    };
   }
 }

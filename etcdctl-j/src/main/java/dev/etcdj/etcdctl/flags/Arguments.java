@@ -1,5 +1,6 @@
 package dev.etcdj.etcdctl.flags;
 
+import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.text.GoText;
 import java.util.Arrays;
 import java.util.List;
@@ -43,6 +44,17 @@ public record Arguments(
   /// The value of a number.
   public long number(String name) {
     return GoText.parseInt(text(name), 0);
+  }
+
+  /// The value of a number that has a minimum. A value beyond `int` is cut to its maximum.
+  ///
+  /// @throws Failure if the value is below the minimum
+  public int atLeast(String name, int minimum) {
+    long value = number(name);
+    if (value < minimum) {
+      throw new Failure(Failure.BAD_ARGS, "--" + name + " must be at least " + minimum);
+    }
+    return Math.clamp(value, minimum, Integer.MAX_VALUE);
   }
 
   /// Positional argument `index`.

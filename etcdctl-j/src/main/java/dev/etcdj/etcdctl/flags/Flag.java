@@ -9,6 +9,15 @@ import java.util.Locale;
 /// @param fallback value when it is not given, in the flag's own notation
 /// @param help one line
 public record Flag(String name, char letter, Kind kind, String fallback, String help) {
+  /// The flag of the commands that look at all members unless they are told otherwise.
+  public static final Flag WHOLE_CLUSTER =
+      new Flag(
+          "cluster",
+          (char) 0,
+          Kind.BOOL,
+          "true",
+          "ask all members of the cluster (if false, only those at --endpoints)");
+
   /// What a flag's value looks like.
   public enum Kind {
     BOOL,
@@ -32,6 +41,16 @@ public record Flag(String name, char letter, Kind kind, String fallback, String 
   /// A number, 0 unless given.
   public static Flag number(String name, String help) {
     return new Flag(name, (char) 0, Kind.INT, "0", help);
+  }
+
+  /// A number with a default.
+  public static Flag number(String name, int fallback, String help) {
+    return new Flag(name, (char) 0, Kind.INT, Integer.toString(fallback), help);
+  }
+
+  /// A duration.
+  public static Flag duration(String name, String fallback, String help) {
+    return new Flag(name, (char) 0, Kind.DURATION, fallback, help);
   }
 
   /// A text.

@@ -39,12 +39,12 @@ public record GlobalFlags(Arguments arguments) {
               "",
               "verify certificates of TLS-enabled secure servers using this CA bundle"),
           text("cert", "", "identify secure client using this TLS certificate file"),
-          duration(
+          Flag.duration(
               "command-timeout",
               "5s",
               "timeout for short running command (excluding dial timeout)"),
           bool("debug", "enable client-side debug logging"),
-          duration("dial-timeout", "2s", "dial timeout for client connections"),
+          Flag.duration("dial-timeout", "2s", "dial timeout for client connections"),
           text(
                   "discovery-srv",
                   "",
@@ -59,8 +59,8 @@ public record GlobalFlags(Arguments arguments) {
               "skip server certificate verification (CAUTION: this option should be enabled only"
                   + " for testing purposes)"),
           on("insecure-transport", "disable transport security for client connections"),
-          duration("keepalive-time", "2s", "keepalive time for client connections"),
-          duration("keepalive-timeout", "6s", "keepalive timeout for client connections"),
+          Flag.duration("keepalive-time", "2s", "keepalive time for client connections"),
+          Flag.duration("keepalive-timeout", "6s", "keepalive timeout for client connections"),
           text("key", "", "identify secure client using this TLS key file"),
           number(
               "max-recv-bytes",
@@ -84,10 +84,6 @@ public record GlobalFlags(Arguments arguments) {
                   "simple",
                   "set the output format (fields, json, protobuf, simple, table)")
               .withLetter('w'));
-
-  private static Flag duration(String name, String fallback, String help) {
-    return new Flag(name, (char) 0, Flag.Kind.DURATION, fallback, help);
-  }
 
   private static Flag on(String name, String help) {
     return new Flag(name, (char) 0, Flag.Kind.BOOL, "true", help);

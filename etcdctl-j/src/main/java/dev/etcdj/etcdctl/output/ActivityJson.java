@@ -3,7 +3,7 @@ package dev.etcdj.etcdctl.output;
 import dev.etcdj.client.maintenance.StatusResponse;
 import dev.etcdj.etcdctl.top.ClusterActivity;
 import dev.etcdj.etcdctl.top.ClusterActivity.MemberActivity;
-import dev.etcdj.etcdctl.top.PrefixCounts.PrefixCount;
+import dev.etcdj.etcdctl.top.ClusterReading.PrefixRate;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -22,9 +22,9 @@ final class ActivityJson {
     json.name("members").beginArray();
     activity.members().forEach(member -> member(json, member));
     json.endArray().name("prefixes").beginArray();
-    for (PrefixCount hot : activity.hottest()) {
+    for (PrefixRate hot : activity.hottest()) {
       json.begin().name("prefix").value(hot.prefix().toStringUtf8());
-      json.name("writes").value(hot.changes() / activity.seconds()).end();
+      json.name("writes").value(hot.writesPerSecond()).end();
     }
     return json.endArray().end();
   }

@@ -1,16 +1,13 @@
 package dev.etcdj.etcdctl.output;
 
 import dev.etcdj.client.maintenance.StatusResponse;
-import dev.etcdj.etcdctl.text.GoDuration;
 import dev.etcdj.etcdctl.text.GoText;
+import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.etcdctl.top.ClusterActivity;
 import dev.etcdj.etcdctl.top.ClusterActivity.Health;
 import dev.etcdj.etcdctl.top.ClusterActivity.Latency;
 import dev.etcdj.etcdctl.top.ClusterActivity.MemberActivity;
 import dev.etcdj.etcdctl.top.ClusterActivity.Stage;
-import java.math.BigDecimal;
-import java.math.MathContext;
-import java.time.Duration;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
@@ -103,8 +100,8 @@ public final class ActivityText {
         known(member.lag()),
         status == null ? UNKNOWN : Long.toUnsignedString(status.position().raftTerm()),
         status == null ? UNKNOWN : Long.toUnsignedString(status.position().appliedIndex()),
-        status == null ? UNKNOWN : Rows.bytes(status.size().db()),
-        status == null ? UNKNOWN : Rows.bytes(status.size().dbInUse()),
+        status == null ? UNKNOWN : Units.bytes(status.size().db()),
+        status == null ? UNKNOWN : Units.bytes(status.size().dbInUse()),
         known(member.watchers()),
         known(member.streams()),
         member.health() == Health.UNSTARTED ? UNKNOWN : member.reading().endpoint(),
@@ -151,13 +148,9 @@ public final class ActivityText {
   }
 
   private static String latency(@Nullable Latency latency) {
-    return latency == null ? UNKNOWN : time(latency.median()) + "/" + time(latency.p99());
-  }
-
-  /// Two digits are what a histogram is good for.
-  private static String time(double seconds) {
-    BigDecimal nanos = BigDecimal.valueOf(seconds * 1e9).round(new MathContext(2));
-    return GoDuration.format(Duration.ofNanos(nanos.longValue()));
+    return latency == null
+        ? UNKNOWN
+        : Units.seconds(latency.median()) + "/" + Units.seconds(latency.p99());
   }
 
   private static Rows requests(ClusterActivity activity) {
@@ -191,9 +184,7 @@ public final class ActivityText {
     return new Rows(
         List.of("PREFIX", "WRITES/S"),
         activity.hottest().stream()
-            .map(
-                hot ->
-                    List.of(GoText.quote(hot.prefix()), rate(hot.changes() / activity.seconds())))
+            .map(hot -> List.of(GoText.quote(hot.prefix()), rate(hot.writesPerSecond())))
             .toList());
   }
 

@@ -30,6 +30,7 @@ import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.client.watch.Event;
 import dev.etcdj.client.watch.WatchResponse;
 import dev.etcdj.etcdctl.console.Console;
+import dev.etcdj.etcdctl.inspect.Report;
 import dev.etcdj.etcdctl.output.EndpointAnswer.HashKv;
 import dev.etcdj.etcdctl.output.EndpointAnswer.Health;
 import dev.etcdj.etcdctl.output.EndpointAnswer.Status;
@@ -402,6 +403,11 @@ final class JsonPrinter extends Printer {
   @Override
   public void activity(ClusterActivity activity) {
     print(ActivityJson.of(activity));
+  }
+
+  @Override
+  public void report(Report report) {
+    console.line(report.json().toString());
   }
 
   private static void strings(GoJson json, String name, List<String> values) {

@@ -24,6 +24,7 @@ import dev.etcdj.client.watch.WatchResponse;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.inspect.Report;
 import dev.etcdj.etcdctl.output.EndpointAnswer.HashKv;
 import dev.etcdj.etcdctl.output.EndpointAnswer.Health;
 import dev.etcdj.etcdctl.output.EndpointAnswer.Status;
@@ -149,6 +150,11 @@ public abstract class Printer {
 
   /// One view of `top`.
   public void activity(ClusterActivity activity) {
+    throw unsupported();
+  }
+
+  /// The result of `du`, `top --by`, `slow` or `doctor`.
+  public void report(Report report) {
     throw unsupported();
   }
 

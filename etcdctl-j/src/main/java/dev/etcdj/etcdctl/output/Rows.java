@@ -7,8 +7,7 @@ import dev.etcdj.etcdctl.output.EndpointAnswer.HashKv;
 import dev.etcdj.etcdctl.output.EndpointAnswer.Health;
 import dev.etcdj.etcdctl.output.EndpointAnswer.Status;
 import dev.etcdj.etcdctl.text.GoDuration;
-import java.math.BigDecimal;
-import java.math.RoundingMode;
+import dev.etcdj.etcdctl.text.Units;
 import java.util.List;
 
 /// Answers as rows of cells: the table, and the simple form without its frame.
@@ -16,8 +15,6 @@ import java.util.List;
 /// @param titles one per column
 /// @param cells one list per row
 record Rows(List<String> titles, List<List<String>> cells) {
-  private static final String[] UNITS = {"B", "kB", "MB", "GB", "TB", "PB", "EB"};
-
   static Rows members(MemberListResponse response) {
     return new Rows(
         List.of("ID", "STATUS", "NAME", "PEER ADDRS", "CLIENT ADDRS", "IS LEARNER"),
@@ -64,10 +61,10 @@ record Rows(List<String> titles, List<List<String>> cells) {
         Long.toHexString(status.header().memberId()),
         status.version(),
         status.storageVersion(),
-        bytes(size.db()),
-        bytes(size.dbInUse()),
+        Units.bytes(size.db()),
+        Units.bytes(size.dbInUse()),
         size.db() == 0 ? "0%" : 100 - size.dbInUse() * 100 / size.db() + "%",
-        bytes(size.dbQuota()),
+        Units.bytes(size.dbQuota()),
         Boolean.toString(status.leader() == status.header().memberId()),
         Boolean.toString(status.isLearner()),
         Long.toUnsignedString(status.position().raftTerm()),
@@ -103,22 +100,5 @@ record Rows(List<String> titles, List<List<String>> cells) {
                         GoDuration.format(answer.took()),
                         answer.error()))
             .toList());
-  }
-
-  /// A size in decimal units: one decimal below ten, none from there on.
-  static String bytes(long size) {
-    if (size < 10) {
-      return size + " B";
-    }
-    int unit = 0;
-    BigDecimal value = BigDecimal.valueOf(size);
-    BigDecimal thousand = BigDecimal.valueOf(1000);
-    while (value.compareTo(thousand) >= 0) {
-      value = value.divide(thousand);
-      unit++;
-    }
-    BigDecimal tenths = value.setScale(1, RoundingMode.HALF_UP);
-    int decimals = tenths.compareTo(BigDecimal.TEN) < 0 ? 1 : 0;
-    return tenths.setScale(decimals, RoundingMode.HALF_EVEN).toPlainString() + " " + UNITS[unit];
   }
 }

@@ -29,6 +29,7 @@ import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.client.watch.Event;
 import dev.etcdj.client.watch.WatchResponse;
 import dev.etcdj.etcdctl.console.Console;
+import dev.etcdj.etcdctl.inspect.Report;
 import dev.etcdj.etcdctl.output.EndpointAnswer.HashKv;
 import dev.etcdj.etcdctl.output.EndpointAnswer.Health;
 import dev.etcdj.etcdctl.output.EndpointAnswer.Status;
@@ -304,6 +305,12 @@ final class SimplePrinter extends Printer {
   public void activity(ClusterActivity activity) {
     ActivityText.lines(activity, Integer.MAX_VALUE).forEach(console::line);
     console.line("");
+  }
+
+  @Override
+  public void report(Report report) {
+    report.lines().forEach(console::line);
+    report.notes().forEach(note -> console.errorLine("Note: " + note));
   }
 
   private void rows(Rows rows) {

@@ -2,9 +2,11 @@ package dev.etcdj.etcdctl.output;
 
 import dev.etcdj.client.cluster.MemberListResponse;
 import dev.etcdj.etcdctl.console.Console;
+import dev.etcdj.etcdctl.inspect.Report;
 import dev.etcdj.etcdctl.output.EndpointAnswer.HashKv;
 import dev.etcdj.etcdctl.output.EndpointAnswer.Health;
 import dev.etcdj.etcdctl.output.EndpointAnswer.Status;
+import dev.etcdj.etcdctl.text.Columns;
 import dev.etcdj.etcdctl.top.ClusterActivity;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,6 +52,13 @@ final class TablePrinter extends Printer {
   @Override
   public void activity(ClusterActivity activity) {
     ActivityText.tables(activity).forEach(this::print);
+  }
+
+  @Override
+  public void report(Report report) {
+    Columns table = report.table();
+    print(new Rows(table.titles(), table.rows()));
+    report.notes().forEach(note -> console.errorLine("Note: " + note));
   }
 
   private void print(Rows rows) {

@@ -64,7 +64,7 @@ public final class GoText {
     }
   }
 
-  private static boolean printable(int codePoint) {
+  static boolean printable(int codePoint) {
     if (codePoint < 0x80) {
       return codePoint >= 0x20 && codePoint < 0x7f;
     }

@@ -1,8 +1,10 @@
 package dev.etcdj.etcdctl.top;
 
 import dev.etcdj.client.maintenance.StatusResponse;
+import dev.etcdj.etcdctl.inspect.Buckets;
+import dev.etcdj.etcdctl.inspect.MetricsPage;
 import dev.etcdj.etcdctl.top.ClusterReading.MemberReading;
-import dev.etcdj.etcdctl.top.PrefixCounts.PrefixCount;
+import dev.etcdj.etcdctl.top.ClusterReading.PrefixRate;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -17,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// @param leader id, unsigned; 0: none is known
 /// @param term the highest that a member told
 /// @param revision the highest that a member told
-/// @param hottest the prefixes that changed most between the readings
+/// @param hottest the prefixes with the most writes
 /// @param members by name
 public record ClusterActivity(
     Instant time,
@@ -25,7 +27,7 @@ public record ClusterActivity(
     long leader,
     long term,
     long revision,
-    List<PrefixCount> hottest,
+    List<PrefixRate> hottest,
     List<MemberActivity> members) {
   private static final double NANOS = 1e9;
   private static final String STAGES = "etcdj_server_write_stage_duration_seconds";
@@ -127,7 +129,7 @@ public record ClusterActivity(
         leader,
         answers.stream().mapToLong(status -> status.position().raftTerm()).max().orElse(0),
         answers.stream().mapToLong(status -> status.header().revision()).max().orElse(0),
-        before == null ? List.of() : now.hottest(),
+        now.hottest(),
         now.members().stream()
             .map(
                 reading ->

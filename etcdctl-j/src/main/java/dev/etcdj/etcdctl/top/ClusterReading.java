@@ -1,8 +1,9 @@
 package dev.etcdj.etcdctl.top;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.client.cluster.ClusterMember;
 import dev.etcdj.client.maintenance.StatusResponse;
-import dev.etcdj.etcdctl.top.PrefixCounts.PrefixCount;
+import dev.etcdj.etcdctl.inspect.MetricsPage;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -10,9 +11,12 @@ import org.jspecify.annotations.Nullable;
 /// What all members said when they were asked at the same time.
 ///
 /// @param nanos of a clock that only goes forward
-/// @param hottest since the reading before
+/// @param hottest the prefixes with the most writes, the hottest first
 public record ClusterReading(
-    Instant time, long nanos, List<MemberReading> members, List<PrefixCount> hottest) {
+    Instant time, long nanos, List<MemberReading> members, List<PrefixRate> hottest) {
+
+  /// How often the keys that begin with `prefix` are written.
+  public record PrefixRate(ByteString prefix, double writesPerSecond) {}
 
   /// What one member said.
   ///

@@ -12,11 +12,11 @@ import java.util.Map;
 /// Thread: safe.
 public final class PrefixCounts {
   static final int MAX_PREFIXES = 1_000;
-  private static final int MAX_PREFIX_BYTES = 64;
-  private static final int HOTTEST = 10;
+  private static final int MAX_PREFIX_BYTES = 256;
 
   private final long depth;
   private final Map<ByteString, Long> changes = new HashMap<>();
+  private long total;
 
   /// How often keys that begin with `prefix` were put or deleted.
   public record PrefixCount(ByteString prefix, long changes) {}
@@ -28,7 +28,8 @@ public final class PrefixCounts {
 
   /// Counts a change of `key`.
   public synchronized void add(ByteString key) {
-    changes.merge(prefixOf(key), 1L, Long::sum);
+    total++;
+    changes.merge(prefixOf(key, depth), 1L, Long::sum);
     if (changes.size() > MAX_PREFIXES) {
       changes.replaceAll((_, count) -> count - 1);
       changes.values().removeIf(count -> count == 0);
@@ -36,7 +37,7 @@ public final class PrefixCounts {
   }
 
   /// Up to the last slash within the depth; a key without one stands for itself.
-  private ByteString prefixOf(ByteString key) {
+  static ByteString prefixOf(ByteString key, long depth) {
     int length = Math.min(key.size(), MAX_PREFIX_BYTES);
     int end = length;
     int parts = 0;
@@ -50,15 +51,21 @@ public final class PrefixCounts {
     return ByteString.copyFrom(key.substring(0, end).toByteArray());
   }
 
-  /// The ten with the most changes since the last call, the hottest first.
-  public synchronized List<PrefixCount> takeHottest() {
+  /// Returns the number of changes since the last [#takeHottest].
+  synchronized long total() {
+    return total;
+  }
+
+  /// Those with the most changes since the last call, the hottest first.
+  public synchronized List<PrefixCount> takeHottest(int limit) {
     List<PrefixCount> hottest =
         changes.entrySet().stream()
             .map(entry -> new PrefixCount(entry.getKey(), entry.getValue()))
             .sorted(Comparator.comparingLong(PrefixCount::changes).reversed())
-            .limit(HOTTEST)
+            .limit(limit)
             .toList();
     changes.clear();
+    total = 0;
     return hottest;
   }
 }

@@ -1,8 +1,8 @@
-/// What `top` shows, calculated from what members tell. Nothing here asks a member, reads a
-/// clock or prints.
+/// What `top` shows: the activity of the members, and the rankings of `--by`.
 ///
-/// Read in this order: `MetricsPage` (a member's `/metrics`), `ClusterReading` (all members at one
-/// time), `ClusterActivity` (what happened between two readings).
+/// Read in this order: `ClusterReader`, `ClusterReading` (all members at one time),
+/// `ClusterActivity` (what happened between two readings), `Rankings`. `PrefixWatch` counts the
+/// writes of members that do not count them.
 @NullMarked
 package dev.etcdj.etcdctl.top;
 

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.client.cluster.ClusterMember;
+import dev.etcdj.etcdctl.inspect.MetricsPage;
 import dev.etcdj.etcdctl.top.ClusterActivity;
 import dev.etcdj.etcdctl.top.ClusterReading;
 import dev.etcdj.etcdctl.top.ClusterReading.MemberReading;
-import dev.etcdj.etcdctl.top.MetricsPage;
-import dev.etcdj.etcdctl.top.PrefixCounts.PrefixCount;
+import dev.etcdj.etcdctl.top.ClusterReading.PrefixRate;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -25,7 +25,7 @@ class ActivityTextTest {
         Instant.EPOCH,
         nanos,
         List.of(new MemberReading(member, "a:1", null, MetricsPage.parse(page), "too slow")),
-        List.of(new PrefixCount(ByteString.copyFromUtf8("/app/"), 3)));
+        List.of(new PrefixRate(ByteString.copyFromUtf8("/app/"), 1.5)));
   }
 
   @Test

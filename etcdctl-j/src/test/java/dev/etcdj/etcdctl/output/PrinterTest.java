@@ -10,6 +10,7 @@ import dev.etcdj.client.maintenance.StatusResponse;
 import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.text.Units;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -98,11 +99,11 @@ class PrinterTest {
 
   @Test
   void sizesAreDecimal() {
-    assertEquals("0 B", Rows.bytes(0));
-    assertEquals("9 B", Rows.bytes(9));
-    assertEquals("999 B", Rows.bytes(999));
-    assertEquals("1.0 kB", Rows.bytes(1000));
-    assertEquals("20 kB", Rows.bytes(20480));
-    assertEquals("2.1 GB", Rows.bytes(2147483648L));
+    assertEquals("0 B", Units.bytes(0));
+    assertEquals("9 B", Units.bytes(9));
+    assertEquals("999 B", Units.bytes(999));
+    assertEquals("1.0 kB", Units.bytes(1000));
+    assertEquals("20 kB", Units.bytes(20480));
+    assertEquals("2.1 GB", Units.bytes(2147483648L));
   }
 }

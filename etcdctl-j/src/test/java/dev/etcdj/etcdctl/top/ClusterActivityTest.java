@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import dev.etcdj.client.cluster.ClusterMember;
 import dev.etcdj.client.maintenance.StatusResponse;
 import dev.etcdj.client.transport.ResponseHeader;
+import dev.etcdj.etcdctl.inspect.MetricsPage;
 import dev.etcdj.etcdctl.top.ClusterActivity.Health;
 import dev.etcdj.etcdctl.top.ClusterActivity.Latency;
 import dev.etcdj.etcdctl.top.ClusterActivity.MemberActivity;

@@ -22,8 +22,8 @@ class PrefixCountsTest {
             new PrefixCount(copyFromUtf8("/r/pods/"), 3),
             new PrefixCount(copyFromUtf8("job/"), 2),
             new PrefixCount(copyFromUtf8("flag"), 1)),
-        counts.takeHottest());
-    assertEquals(List.of(), counts.takeHottest());
+        counts.takeHottest(10));
+    assertEquals(List.of(), counts.takeHottest(10));
   }
 
   @Test
@@ -32,7 +32,7 @@ class PrefixCountsTest {
       boolean hot = i >= 10 * PrefixCounts.MAX_PREFIXES && i % 10 == 0;
       counts.add(copyFromUtf8((hot ? "hot/" : "cold") + i));
     }
-    PrefixCount first = counts.takeHottest().getFirst();
+    PrefixCount first = counts.takeHottest(10).getFirst();
     assertEquals(copyFromUtf8("hot/"), first.prefix());
     assertTrue(first.changes() >= 980 && first.changes() < 1_000, first::toString);
   }

@@ -1,4 +1,4 @@
-package dev.etcdj.etcdctl.command;
+package dev.etcdj.etcdctl.inspect;
 
 import dev.etcdj.client.transport.TlsOptions;
 import java.io.IOException;
@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
 
 /// Fetches what members serve beside the API, with the certificates of the API's connections.
 /// Thread: safe.
-final class MetricsClient {
+public final class MetricsClient {
   private final TlsOptions tls;
 
   /// Kept, because connections are used again only by the factory that has made them.
   private @Nullable SSLSocketFactory sockets;
 
   /// @param tls null: the system's CAs, where a URL asks for TLS
-  MetricsClient(@Nullable TlsOptions tls) {
+  public MetricsClient(@Nullable TlsOptions tls) {
     this.tls = tls == null ? TlsOptions.SYSTEM : tls;
   }
 
@@ -28,7 +28,7 @@ final class MetricsClient {
   ///
   /// @param timeout for the connection, and for each wait for bytes; zero: none
   /// @throws IOException when there is none
-  String text(String url, Duration timeout) throws IOException {
+  public String text(String url, Duration timeout) throws IOException {
     HttpURLConnection connection = (HttpURLConnection) URI.create(url).toURL().openConnection();
     connection.setConnectTimeout(Math.toIntExact(timeout.toMillis()));
     connection.setReadTimeout(Math.toIntExact(timeout.toMillis()));

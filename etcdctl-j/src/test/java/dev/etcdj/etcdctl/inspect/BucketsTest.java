@@ -1,4 +1,4 @@
-package dev.etcdj.etcdctl.top;
+package dev.etcdj.etcdctl.inspect;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;

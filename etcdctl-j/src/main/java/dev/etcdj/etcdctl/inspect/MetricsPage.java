@@ -1,4 +1,4 @@
-package dev.etcdj.etcdctl.top;
+package dev.etcdj.etcdctl.inspect;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -79,6 +79,16 @@ public record MetricsPage(Map<String, List<Series>> series) {
   public @Nullable Long whole(String name) {
     List<Series> found = series.getOrDefault(name, List.of());
     return found.isEmpty() ? null : Math.round(found.getFirst().value());
+  }
+
+  /// Whether the page has the metric.
+  public boolean has(String name) {
+    return series.containsKey(name);
+  }
+
+  /// Returns the sum of all values of a metric; 0 if it is not there.
+  public double sum(String name) {
+    return series.getOrDefault(name, List.of()).stream().mapToDouble(Series::value).sum();
   }
 
   /// The values of a metric, added up by one of its labels.

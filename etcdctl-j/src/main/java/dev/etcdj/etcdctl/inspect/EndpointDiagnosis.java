@@ -1,4 +1,4 @@
-package dev.etcdj.etcdctl.command;
+package dev.etcdj.etcdctl.inspect;
 
 import dev.etcdj.client.transport.Endpoint;
 import dev.etcdj.client.transport.TlsOptions;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Finds out why an endpoint did not respond, by connecting to it once more. The causes have Go's
 /// words where Go has some, because users search for those.
-final class EndpointDiagnosis {
+public final class EndpointDiagnosis {
   private static final int MAX_TIMEOUT_MILLIS = 5000;
 
   /// The client's preface of HTTP/2 with an empty SETTINGS frame (RFC 9113 §3.4).
@@ -35,7 +35,7 @@ final class EndpointDiagnosis {
   ///
   /// @param tls the options of the command line; null: it has none
   /// @param dialTimeout for each step, up to five seconds
-  static Optional<String> of(String text, @Nullable TlsOptions tls, Duration dialTimeout) {
+  public static Optional<String> of(String text, @Nullable TlsOptions tls, Duration dialTimeout) {
     int millis =
         dialTimeout.isPositive()
             ? Math.clamp(dialTimeout.toMillis(), 1, MAX_TIMEOUT_MILLIS)

@@ -1,0 +1,239 @@
+package dev.etcdj.etcdctl.doctor;
+
+import dev.etcdj.etcdctl.doctor.Finding.Check;
+import dev.etcdj.etcdctl.doctor.Finding.Severity;
+import dev.etcdj.etcdctl.doctor.MemberCheckup.Detail;
+import dev.etcdj.etcdctl.inspect.MetricsPage;
+import dev.etcdj.etcdctl.text.SafeText;
+import dev.etcdj.etcdctl.text.Units;
+import dev.etcdj.proto.etcdjpb.BackupResponse;
+import dev.etcdj.proto.etcdjpb.CertificateInfo;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/// Finds certificates that expire, a stale backup, and members with different settings or clocks.
+final class SetupRules {
+  private static final Duration CERTIFICATE_WARNING = Duration.ofDays(14);
+  private static final Duration CERTIFICATE_CRITICAL = Duration.ofHours(12);
+
+  /// As the alert `etcdjBackupOld`.
+  private static final long STALE_BACKUP_MILLIS = 60_000;
+
+  /// etcd warns of the same difference.
+  private static final long MAX_CLOCK_DIFFERENCE_MILLIS = 1_000;
+
+  private SetupRules() {}
+
+  static List<Finding> check(List<MemberCheckup> all, Instant now) {
+    List<MemberCheckup> members = all.stream().filter(MemberCheckup::hasStatus).toList();
+    List<Finding> findings = new ArrayList<>();
+    members.forEach(member -> certificates(member, now).ifPresent(findings::add));
+    backup(members).ifPresent(findings::add);
+    settings(members).ifPresent(findings::add);
+    clocks(members).ifPresent(findings::add);
+    return findings;
+  }
+
+  private record Expiry(String certificate, Instant time) {}
+
+  private static List<Expiry> expiries(MemberCheckup member, Instant now) {
+    List<Expiry> expiries = new ArrayList<>();
+    for (CertificateInfo info : member.get(Detail.DESCRIPTION).getCertificatesList()) {
+      String flag = info.getFlag().replaceFirst("^-*", "--");
+      expiries.add(
+          new Expiry(
+              info.getSubject() + " in " + flag, Instant.ofEpochMilli(info.getNotAfterMillis())));
+    }
+    if (expiries.isEmpty()) {
+      Map<String, List<MetricsPage.Series>> metrics = member.last().metrics().series();
+      for (var days : metrics.getOrDefault("etcdj_tls_certificate_expiry_days", List.of())) {
+        expiries.add(
+            new Expiry(
+                "The certificate %s of the %s port"
+                    .formatted(days.labels().get("certificate"), days.labels().get("endpoint")),
+                now.plusSeconds((long) (days.value() * Duration.ofDays(1).toSeconds()))));
+      }
+    }
+    return expiries;
+  }
+
+  private static Optional<Finding> certificates(MemberCheckup member, Instant now) {
+    List<Expiry> soon =
+        expiries(member, now).stream()
+            .filter(expiry -> expiry.time.isBefore(now.plus(CERTIFICATE_WARNING)))
+            .sorted(Comparator.comparing(Expiry::time))
+            .toList();
+    if (soon.isEmpty()) {
+      return Optional.empty();
+    }
+    Duration left = Duration.between(now, soon.getFirst().time);
+    String when =
+        left.toDays() >= 2 ? left.toDays() + " days" : Units.seconds((double) left.toSeconds());
+    return Optional.of(
+        new Finding(
+            Severity.criticalIf(left.compareTo(CERTIFICATE_CRITICAL) < 0),
+            Check.CERTIFICATE,
+            member.name(),
+            "A certificate of %s %s."
+                .formatted(member.name(), left.isPositive() ? "expires in " + when : "has expired"),
+            soon.stream()
+                .map(
+                    expiry ->
+                        "%s is valid until %s."
+                            .formatted(
+                                SafeText.of(expiry.certificate),
+                                expiry.time.truncatedTo(ChronoUnit.SECONDS)))
+                .toList(),
+            "openssl x509 -noout -subject -enddate -in FILE  # on %s; then replace that file"
+                .formatted(member.name())));
+  }
+
+  /// The backup is good if any member says so; the others may only not have heard of it.
+  private static Optional<Finding> backup(List<MemberCheckup> members) {
+    List<MemberCheckup> with = members.stream().filter(one -> one.has(Detail.BACKUP)).toList();
+    if (with.stream().anyMatch(member -> member.get(Detail.BACKUP).getState().equals("healthy"))) {
+      return Optional.empty();
+    }
+    return with.stream()
+        .filter(member -> !isStarting(member.get(Detail.BACKUP)))
+        .min(Comparator.comparingLong(member -> member.get(Detail.BACKUP).getAgeMillis()))
+        .map(SetupRules::backup);
+  }
+
+  private static boolean isStarting(BackupResponse backup) {
+    boolean noSnapshotYet = backup.getState().equals("unrestorable") && backup.getRevision() == 0;
+    return (backup.getState().equals("waiting") || noSnapshotYet)
+        && backup.getAgeMillis() < STALE_BACKUP_MILLIS;
+  }
+
+  private static Finding backup(MemberCheckup member) {
+    BackupResponse backup = member.get(Detail.BACKUP);
+    boolean hasState = backup.getRevision() != 0;
+    return new Finding(
+        Severity.criticalIf(!hasState || backup.getAgeMillis() >= STALE_BACKUP_MILLIS),
+        Check.BACKUP,
+        "",
+        hasState
+            ? "The backup is stale: a restore would lose the writes of the last %s."
+                .formatted(Units.seconds(backup.getAgeMillis() / 1e3))
+            : "The members know no state that can be restored from the backup.",
+        List.of(
+            SafeText.of(
+                "%s reports the state %s: %s."
+                    .formatted(member.name(), backup.getState(), backup.getReason())),
+            SafeText.of("Its remedy: " + backup.getRemedy() + ".")),
+        "etcdctl-j backup status --cluster");
+  }
+
+  /// A setting is compared among the members that report it, because versions differ in their
+  /// flags, and etcd reports only its version and its quota.
+  private static Optional<Finding> settings(List<MemberCheckup> members) {
+    Map<String, Map<String, List<String>>> holders = new TreeMap<>();
+    for (MemberCheckup member : members) {
+      settings(member)
+          .forEach(
+              (name, value) ->
+                  holders
+                      .computeIfAbsent(name, _ -> new LinkedHashMap<>())
+                      .computeIfAbsent(value, _ -> new ArrayList<>())
+                      .add(member.name()));
+    }
+    holders.values().removeIf(values -> values.size() == 1);
+    if (holders.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Finding(
+            Severity.WARNING,
+            Check.SETTINGS,
+            "",
+            "The members differ in " + SafeText.of(String.join(", ", holders.keySet())) + ".",
+            holders.entrySet().stream()
+                .map(setting -> SafeText.of(setting.getKey() + ": " + values(setting.getValue())))
+                .toList(),
+            "etcdctl-j doctor  # after you have aligned the members, one restart at a time"));
+  }
+
+  private static Map<String, String> settings(MemberCheckup member) {
+    Map<String, String> settings = new TreeMap<>();
+    member
+        .get(Detail.DESCRIPTION)
+        .getSettingsMap()
+        .forEach((flag, value) -> settings.put(flag.replaceFirst("^-*", "--"), value));
+    if (member.status().size().dbQuota() != 0) {
+      settings.put("--quota-backend-bytes", Long.toString(member.status().size().dbQuota()));
+    }
+    MetricsPage metrics = member.last().metrics();
+    if (!metrics.series().isEmpty()) {
+      settings.put(
+          "version",
+          metrics.has("etcdj_version")
+              ? "etcd-j " + String.join(" ", metrics.sums("etcdj_version", "version").keySet())
+              : "etcd " + member.status().version());
+    }
+    return settings;
+  }
+
+  private static String values(Map<String, List<String>> holders) {
+    return holders.entrySet().stream()
+        .map(
+            value ->
+                (value.getKey().isEmpty() ? "not set" : value.getKey())
+                    + " on "
+                    + String.join(", ", value.getValue()))
+        .collect(Collectors.joining("; "));
+  }
+
+  /// A member read its clock at an unknown time during the call, so its offset from this machine
+  /// lies in a range. Only a gap between two such ranges proves a difference.
+  private static Optional<Finding> clocks(List<MemberCheckup> members) {
+    List<MemberCheckup> known =
+        members.stream().filter(one -> one.has(Detail.DESCRIPTION)).toList();
+    if (known.isEmpty()) {
+      return Optional.empty();
+    }
+    MemberCheckup ahead = Collections.max(known, Comparator.comparingLong(SetupRules::minOffset));
+    MemberCheckup behind = Collections.min(known, Comparator.comparingLong(SetupRules::maxOffset));
+    long gapMillis = minOffset(ahead) - maxOffset(behind);
+    if (gapMillis <= MAX_CLOCK_DIFFERENCE_MILLIS) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Finding(
+            Severity.WARNING,
+            Check.CLOCKS,
+            "",
+            "The clock of %s is %s ahead of that of %s."
+                .formatted(ahead.name(), Units.seconds(gapMillis / 1e3), behind.name()),
+            known.stream().map(SetupRules::offset).toList(),
+            "timedatectl  # on the machines of " + ahead.name() + " and " + behind.name()));
+  }
+
+  private static long minOffset(MemberCheckup member) {
+    return member.get(Detail.DESCRIPTION).getTimeMillis() - member.last().endMillis();
+  }
+
+  private static long maxOffset(MemberCheckup member) {
+    return member.get(Detail.DESCRIPTION).getTimeMillis() - member.last().startMillis();
+  }
+
+  private static String offset(MemberCheckup member) {
+    if (minOffset(member) <= 0 && maxOffset(member) >= 0) {
+      return member.name() + " agrees with this machine.";
+    }
+    double seconds = (minOffset(member) + maxOffset(member)) / 2e3;
+    return "%s is %s %s this machine."
+        .formatted(
+            member.name(), Units.seconds(Math.abs(seconds)), seconds > 0 ? "ahead of" : "behind");
+  }
+}

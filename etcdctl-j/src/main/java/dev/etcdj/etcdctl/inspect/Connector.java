@@ -1,0 +1,78 @@
+package dev.etcdj.etcdctl.inspect;
+
+import dev.etcdj.client.ClientConfig;
+import dev.etcdj.client.transport.CallSettings;
+import dev.etcdj.client.transport.Calls;
+import dev.etcdj.client.transport.Endpoint;
+import dev.etcdj.client.transport.Transport;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/// Keeps one connection to each endpoint, so that a view that refreshes makes no handshakes.
+///
+/// It uses the client's transport directly, because the messages of `etcdjpb.Inspect` are not part
+/// of the client's stable API.
+///
+/// Thread: safe.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
+final class Connector implements AutoCloseable {
+  private final ClientConfig config;
+  private final Duration timeout;
+  private final Runnable login;
+  private final MetricsClient http;
+  private final Map<String, Transport> transports = new HashMap<>();
+
+  /// @param timeout of each call
+  /// @param login renews the token that `config` supplies
+  Connector(ClientConfig config, Duration timeout, Runnable login) {
+    this.config = config;
+    this.timeout = timeout;
+    this.login = login;
+    this.http = new MetricsClient(config.tls());
+  }
+
+  /// @throws IllegalArgumentException for a malformed endpoint
+  synchronized Calls calls(String endpoint) {
+    Transport.Options options =
+        new Transport.Options(
+            config.connectTimeout(),
+            config.pings(),
+            config.limits(),
+            config.tls(),
+            config.tokens(),
+            config.observers(),
+            false);
+    return transports
+        .computeIfAbsent(endpoint, _ -> Transport.open(List.of(endpoint), options))
+        .calls(new CallSettings(timeout, false));
+  }
+
+  Duration timeout() {
+    return timeout;
+  }
+
+  void logInAgain() {
+    login.run();
+  }
+
+  /// Fetches `/metrics` over HTTP.
+  String metrics(String text) throws IOException {
+    Endpoint endpoint = Endpoint.parse(text);
+    if (endpoint.socketFile().isPresent()) {
+      throw new IOException("they are not read from a Unix domain socket");
+    }
+    boolean secure =
+        endpoint.tls() == Endpoint.Tls.ON
+            || (endpoint.tls() == Endpoint.Tls.UNSAID && config.tls() != null);
+    return http.text(
+        (secure ? "https://" : "http://") + endpoint.authority() + "/metrics", timeout);
+  }
+
+  @Override
+  public synchronized void close() {
+    transports.values().forEach(Transport::close);
+  }
+}

@@ -1,0 +1,84 @@
+package dev.etcdj.etcdctl.top;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.etcdctl.inspect.ClusterInspector;
+import dev.etcdj.etcdctl.inspect.MemberInspector;
+import dev.etcdj.etcdctl.inspect.Reply;
+import dev.etcdj.etcdctl.top.ClusterReading.PrefixRate;
+import dev.etcdj.proto.etcdjpb.TopEntry;
+import dev.etcdj.proto.etcdjpb.TopRequest;
+import dev.etcdj.proto.etcdjpb.TopResponse;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// Finds the prefixes with the most writes. It adds up the members' own counts. If a member does
+/// not count, it watches all keys on that member instead, which shows the writes of all members.
+/// Thread: safe.
+final class HottestPrefixes implements AutoCloseable {
+  private static final int SHOWN = 10;
+
+  /// Members rank by reads and writes together, so many more are fetched than are shown.
+  private static final int FETCHED = 1_000;
+
+  private final long depth;
+  private @Nullable PrefixWatch watch;
+
+  /// @param depth the number of segments in a prefix; 0 finds none
+  HottestPrefixes(long depth) {
+    this.depth = depth;
+  }
+
+  synchronized List<PrefixRate> read(List<MemberInspector> members) {
+    if (depth <= 0) {
+      return List.of();
+    }
+    List<Reply<TopResponse>> replies =
+        ClusterInspector.ask(
+            members,
+            member -> member.top(TopRequest.Group.PREFIX, TopRequest.Order.REQUESTS, FETCHED));
+    List<MemberInspector> uncounted =
+        replies.stream().filter(Reply::isUnsupported).map(Reply::member).toList();
+    if (watch != null && !uncounted.contains(watch.member())) {
+      close();
+    }
+    if (uncounted.isEmpty()) {
+      return sum(replies.stream().filter(Reply::isOk).map(Reply::get).toList(), depth);
+    }
+    if (watch == null) {
+      watch = new PrefixWatch(uncounted.getFirst(), depth);
+    }
+    PrefixWatch.Writes writes = watch.take(SHOWN);
+    return writes.hottest().stream()
+        .map(count -> new PrefixRate(count.prefix(), count.changes() / writes.seconds()))
+        .toList();
+  }
+
+  static List<PrefixRate> sum(List<TopResponse> responses, long depth) {
+    Map<ByteString, Double> rates = new HashMap<>();
+    for (TopResponse response : responses) {
+      double seconds = Math.max(1, response.getWindowMillis() / 1e3);
+      for (TopEntry entry : response.getEntriesList()) {
+        if (entry.getWrites() > 0) {
+          ByteString prefix = PrefixCounts.prefixOf(entry.getName(), depth);
+          rates.merge(prefix, entry.getWrites() / seconds, Double::sum);
+        }
+      }
+    }
+    return rates.entrySet().stream()
+        .map(entry -> new PrefixRate(entry.getKey(), entry.getValue()))
+        .sorted(Comparator.comparingDouble(PrefixRate::writesPerSecond).reversed())
+        .limit(SHOWN)
+        .toList();
+  }
+
+  @Override
+  public synchronized void close() {
+    if (watch != null) {
+      watch.close();
+      watch = null;
+    }
+  }
+}
