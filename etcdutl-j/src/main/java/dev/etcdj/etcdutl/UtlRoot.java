@@ -24,6 +24,7 @@ import picocli.CommandLine.Option;
       UtlRecoverQuorum.class,
       UtlSetAside.class,
       UtlCheck.class,
+      UtlDu.class,
       UtlBackup.class
     })
 final class UtlRoot {

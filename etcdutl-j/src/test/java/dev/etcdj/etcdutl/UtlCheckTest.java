@@ -100,6 +100,16 @@ class UtlCheckTest {
   }
 
   @Test
+  void theQuotaFileIsValidated() throws IOException {
+    String flags = " --data-dir=DIR/data --prefix-quota-file=DIR/quotas.yaml";
+    String yaml = "quotas: [{prefix: /a/, mode: enforce, live-bytes: %s}]";
+    Files.writeString(folder.resolve("quotas.yaml"), yaml.formatted("1GiB"));
+    assertReport(0, flags);
+    Files.writeString(folder.resolve("quotas.yaml"), yaml.formatted("1GiG"));
+    assertReport(1, flags, "FAIL --prefix-quota-file", "\"1GiG\" for live-bytes of prefix \"/a/\"");
+  }
+
+  @Test
   void ignoredKeysAreNamed() throws IOException {
     String yaml = "data-dir: %s/data\nsnapshot-cuont: 1\npeer-transport-security: {ca: x}\n";
     Files.writeString(folder.resolve("etcd.yml"), yaml.formatted(folder));

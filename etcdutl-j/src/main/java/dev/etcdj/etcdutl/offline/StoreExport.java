@@ -1,5 +1,6 @@
 package dev.etcdj.etcdutl.offline;
 
+import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.LmdbOptions;
@@ -21,23 +22,41 @@ import java.nio.file.Path;
 final class StoreExport {
   private StoreExport() {}
 
+  /// Reads the copy of a store.
+  interface Reader<T> {
+    /// @param folder temporary; it holds the copy
+    T read(Backend copy, Path folder) throws IOException;
+  }
+
   /// The backup's file has no name any more, and goes when the reader is closed.
   ///
   /// @throws OfflineException when the store is in use, damaged or not whole, or room is short
   static BboltReader read(Path store) throws OfflineException {
     try {
-      Path folder = Files.createTempDirectory("etcdutl-j");
-      // The copy holds all values: it must not stay after Ctrl-C either.
-      Thread cleaner = new Thread(() -> deleteWhileWritten(folder), "export-end");
-      Runtime.getRuntime().addShutdownHook(cleaner);
-      try {
-        LmdbBackend.copyStore(store, folder);
-        return BboltReader.open(export(folder));
-      } finally {
-        deleteWhileWritten(folder);
-      }
+      return readCopy(store, StoreExport::export);
     } catch (IOException | StorageException e) {
       throw new OfflineException("cannot make a backup of " + store + ": " + e.getMessage(), e);
+    }
+  }
+
+  /// Runs `reader` on a temporary copy of `store`.
+  ///
+  /// @throws StorageException when the store is in use or damaged
+  static <T> T readCopy(Path store, Reader<T> reader) throws IOException {
+    Path folder = Files.createTempDirectory("etcdutl-j");
+    // The copy holds all values: it must not stay after Ctrl-C either.
+    Thread cleaner = new Thread(() -> deleteWhileWritten(folder), "export-end");
+    Runtime.getRuntime().addShutdownHook(cleaner);
+    try {
+      LmdbBackend.copyStore(store, folder);
+      BackendOptions options = BackendOptions.of(() -> 0, () -> {});
+      LmdbOptions lmdb = StoreMap.forFile(folder.resolve("db"));
+      try (LmdbBackend backend = LmdbBackend.open(folder, lmdb, options)) {
+        requireWhole(backend);
+        return reader.read(backend, folder);
+      }
+    } finally {
+      deleteWhileWritten(folder);
     }
   }
 
@@ -50,17 +69,19 @@ final class StoreExport {
     }
   }
 
-  private static Path export(Path folder) throws IOException {
-    Path backup = folder.resolve("backup");
-    BackendOptions options = BackendOptions.of(() -> 0, () -> {});
-    LmdbOptions lmdb = StoreMap.forFile(folder.resolve("db"));
-    try (LmdbBackend backend = LmdbBackend.open(folder, lmdb, options);
-        ReadView view = backend.read()) {
+  private static void requireWhole(Backend backend) throws IOException {
+    try (ReadView view = backend.read()) {
       if (Meta.consistentIndex(view) == 0) {
         throw new IOException("it is new, or its replacement by a snapshot was cut off");
       }
+    }
+  }
+
+  private static BboltReader export(Backend copy, Path folder) throws IOException {
+    Path backup = folder.resolve("backup");
+    try (ReadView view = copy.read()) {
       StoreSnapshot.copy(view, BboltWriter.create(backup));
     }
-    return backup;
+    return BboltReader.open(backup);
   }
 }
