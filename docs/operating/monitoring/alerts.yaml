@@ -121,3 +121,19 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "The backup URL of {{ $labels.instance }} belongs to another cluster."}
+      - alert: etcdjPrefixQuotaAlmostUsed
+        expr: |
+          max by (job, prefix, resource, mode) (
+            etcdj_quota_used{job=~".*etcd.*"} > 0.9 * etcdj_quota_limit{job=~".*etcd.*"})
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The prefix {{ $labels.prefix }} of {{ $labels.job }} uses over 90 % of its {{ $labels.resource }}."}
+      - alert: etcdjPrefixQuotaRefusesWrites
+        expr: sum by (job, prefix, resource) (increase(etcdj_quota_exceeded_total{job=~".*etcd.*", mode="enforce"}[5m])) > 0
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.job }} refuses writes to {{ $labels.prefix }} for its limit of {{ $labels.resource }}."}
+      - alert: etcdjQuotaFileInvalid
+        expr: etcdj_quota_file_valid{job=~".*etcd.*"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} cannot use its quota file, and would not start with it."}
