@@ -31,6 +31,10 @@ auth:
   # For example {app: [{prefix: /app/, access: readwrite}, {key: version, access: read}]}.
   roles: {}
 
+# Quotas by prefix, for example [{prefix: /app/, mode: enforce, live-bytes: 512Mi, keys: 100000, write-bytes-per-second: 1Mi}].
+# Adding the first entry or removing the last one restarts the pods. Other changes do not.
+quotas: []
+
 backup:
   # s3://bucket/prefix, gs://bucket/prefix, or file:///dir on a volume that all members share. Empty: no backup.
   url: ""

@@ -43,6 +43,9 @@ etcd-j
 {{- if .Values.auth.enabled }}
 --auth-file=/etc/etcd-j/auth/auth.yaml
 {{- end }}
+{{- if .Values.quotas }}
+--prefix-quota-file=/etc/etcd-j/quotas/quotas.yaml
+{{- end }}
 {{- if .Values.backup.url }}
 {{ include "etcd-j.backupFlags" .Values.backup }}
 --backup-retention={{ .Values.backup.retention }}

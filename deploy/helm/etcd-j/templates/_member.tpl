@@ -84,6 +84,9 @@ spec:
         - {name: auth, mountPath: /etc/etcd-j/auth, readOnly: true}
         - {name: passwords, mountPath: /etc/etcd-j/passwords, readOnly: true}
         {{- end }}
+        {{- if .Values.quotas }}
+        - {name: quotas, mountPath: /etc/etcd-j/quotas, readOnly: true}
+        {{- end }}
   volumes:
     {{- include "etcd-j.volumes" . | nindent 4 }}
     {{- if .Values.tls.enabled }}
@@ -92,5 +95,8 @@ spec:
     {{- if .Values.auth.enabled }}
     - {name: auth, configMap: {name: {{ include "etcd-j.name" . }}-auth}}
     - {name: passwords, secret: {secretName: {{ quote .Values.auth.existingSecret }}}}
+    {{- end }}
+    {{- if .Values.quotas }}
+    - {name: quotas, configMap: {name: {{ include "etcd-j.name" . }}-quotas}}
     {{- end }}
 {{- end }}
