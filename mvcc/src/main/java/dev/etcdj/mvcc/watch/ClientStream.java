@@ -3,10 +3,10 @@ package dev.etcdj.mvcc.watch;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.RpcError;
 import java.util.ArrayDeque;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -17,17 +17,16 @@ final class ClientStream implements WatchStream {
   /// Control answers and progress requests that may wait (WATCH-81).
   private static final int MAX_CONTROL = 16;
 
-  /// While a stream waits for memory, which other clients hold, it does not count as the server's
-  /// backlog for this long.
-  private static final long MEMORY_WAIT_NANOS = 60_000_000_000L;
-
   static final String EMPTY_RANGE = "mvcc: watcher range is empty";
   static final String DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
 
   private final SyncedGroup group;
   private final StreamInbox inbox;
   private final MarkedStream marked;
-  private final Map<Long, StoreWatcher> watchers = new HashMap<>();
+
+  /// Other threads read it, for [#forEachBehind].
+  private final Map<Long, StoreWatcher> watchers = new ConcurrentHashMap<>();
+
   private final Queue<WatchMessage> control = new ArrayDeque<>();
   private final Fragments fragments;
   private final SyncedSender syncedSender;
@@ -169,14 +168,10 @@ final class ClientStream implements WatchStream {
   public @Nullable WatchMessage poll() {
     assert owner.isCurrent() : owner;
     inbox.disarm();
-    clientReady();
     waitsForMemory = false;
     while (!closed) {
       long told = marked.marked();
       WatchMessage message = next();
-      if (syncedSender.isIdle() && !unsyncedSender.hasFollowing() && !inbox.hasMarks()) {
-        marked.backlog.stop();
-      }
       if (message != null) {
         if (message instanceof WatchMessage.Events events) {
           hub.sent(events.events().size());
@@ -185,7 +180,6 @@ final class ClientStream implements WatchStream {
       }
       inbox.arm();
       if (waitsForMemory) {
-        clientFull(MEMORY_WAIT_NANOS);
         return null;
       }
       if (unsyncedSender.yielded()) {
@@ -205,17 +199,25 @@ final class ClientStream implements WatchStream {
   }
 
   @Override
-  public void clientFull(long forNanos) {
-    clientReady();
-    marked.backlog.clientFull(hub.nanoClock.getAsLong(), forNanos);
+  public boolean hasUnsent() {
+    return marked.pending() > 0 || unsyncedSender.hasFollowing();
   }
 
   @Override
-  public void clientReady() {
-    assert owner.isCurrent() : owner;
-    if (marked.backlog.isClientFull()) {
-      marked.backlog.clientReady(hub.nanoClock.getAsLong());
+  public void forEachBehind(Visitor visitor) {
+    for (StoreWatcher watcher : watchers.values()) {
+      watcher.visitIfBehind(visitor);
     }
+  }
+
+  @Override
+  public int watcherCount() {
+    return watchers.size();
+  }
+
+  @Override
+  public void readHistoryAs(Object streams) {
+    inbox.historyGroup = streams;
   }
 
   @Override
@@ -302,9 +304,6 @@ final class ClientStream implements WatchStream {
   /// answer would speak for this watcher too (WATCH-74).
   void toUnsynced(StoreWatcher watcher) {
     watcher.following |= watcher.entry != null;
-    if (watcher.following) {
-      marked.backlog.start(hub.nanoClock.getAsLong());
-    }
     watcher.entry = null;
     progressAsked.clear();
     unsyncedSender.add(watcher);

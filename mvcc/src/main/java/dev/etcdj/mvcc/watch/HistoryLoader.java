@@ -4,7 +4,9 @@ import dev.etcdj.proto.check.OwnedBy;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +41,9 @@ final class HistoryLoader {
   /// Oldest first.
   private final Deque<HistoryRequest> waiting = new ArrayDeque<>();
 
+  /// The groups of streams that have had their turn in this round.
+  private final Set<Object> hadTurn = new HashSet<>();
+
   /// What to read ahead next.
   private @Nullable HistoryRequest ahead;
 
@@ -60,7 +65,7 @@ final class HistoryLoader {
     this.nanoClock = nanoClock;
   }
 
-  /// Grants the oldest request, and with it all others that the same chunk serves.
+  /// Grants the request whose turn it is, and with it all others that the same chunk serves.
   ///
   /// @return false if there was nothing to do, or no room to do it
   boolean doWork() {
@@ -152,13 +157,19 @@ final class HistoryLoader {
     return chunk;
   }
 
+  /// Moves the oldest request of a group that has not had its turn to the head of `waiting`.
   private @Nullable HistoryRequest oldest() {
-    HistoryRequest oldest = waiting.peek();
-    while (oldest != null && oldest.inbox().isClosed()) {
-      waiting.remove();
-      oldest = waiting.peek();
+    waiting.removeIf(request -> request.inbox().isClosed());
+    for (var requests = waiting.iterator(); requests.hasNext(); ) {
+      HistoryRequest request = requests.next();
+      if (hadTurn.add(request.inbox().historyGroup)) {
+        requests.remove();
+        waiting.addFirst(request);
+        return request;
+      }
     }
-    return oldest;
+    hadTurn.clear();
+    return waiting.isEmpty() ? null : oldest();
   }
 
   private @Nullable HistoryChunk load(long from) {

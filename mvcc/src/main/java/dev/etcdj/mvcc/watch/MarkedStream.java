@@ -21,7 +21,6 @@ final class MarkedStream {
   }
 
   final StreamInbox inbox;
-  final StreamBacklog backlog = new StreamBacklog();
   private long touchedAt;
 
   /// Events that concern the stream's watchers. Written by the group; read by the stream, and for

@@ -33,6 +33,9 @@ final class StoreWatcher {
 
   boolean cancelled;
 
+  /// Compaction has removed the history that it needs.
+  boolean compacted;
+
   /// Events were sent since the last progress notification was due (WATCH-72).
   boolean sentSinceTick;
 
@@ -55,6 +58,17 @@ final class StoreWatcher {
   boolean isSynced() {
     SyncedEntry held = entry;
     return held != null && !held.isEnded();
+  }
+
+  /// Any thread. The fields are read without synchronization, which the sending of each event would
+  /// pay for. A value that is out of date only makes the watcher seem to be where it just was.
+  void visitIfBehind(UnsentEvents.Visitor visitor) {
+    SyncedEntry marks = entry;
+    long from = marks == null ? next : Math.max(next, marks.first());
+    if (!compacted && (marks == null || marks.last() >= from || marks.isEnded())) {
+      WatchRange range = filter.range();
+      visitor.behind(range.key, range.rangeEnd(), from, marks != null || following);
+    }
   }
 
   /// Passes over revisions that do not concern this watcher.

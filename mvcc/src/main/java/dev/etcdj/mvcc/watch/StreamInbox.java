@@ -41,6 +41,9 @@ final class StreamInbox {
   /// Set by the stream, read by watch-sync.
   private volatile boolean closed;
 
+  /// See [WatchStream#readHistoryAs]. Set by the stream, read by watch-sync.
+  volatile Object historyGroup = "";
+
   StreamInbox(Runnable wake) {
     this.wake = wake;
   }
@@ -116,10 +119,6 @@ final class StreamInbox {
   /// @return false if somebody else has woken it already
   boolean tryDisarm() {
     return ARMED.compareAndSet(this, true, false);
-  }
-
-  boolean hasMarks() {
-    return pushed != null;
   }
 
   boolean hasGrant() {

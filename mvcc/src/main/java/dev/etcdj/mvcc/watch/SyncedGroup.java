@@ -6,7 +6,6 @@ import dev.etcdj.proto.check.Check;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The synced watchers of all streams. Takes each committed revision into the recent events and
@@ -56,14 +55,11 @@ final class SyncedGroup {
   @GuardedBy("this")
   private final List<MarkedStream> touched = new ArrayList<>();
 
-  private final LongSupplier nanoClock;
-
   /// See [WatchHub.Options#largeRevisionBytes].
   final long largeBytes;
 
-  SyncedGroup(RecentEvents recent, long largeBytes, LongSupplier nanoClock) {
+  SyncedGroup(RecentEvents recent, long largeBytes) {
     this.largeBytes = largeBytes;
-    this.nanoClock = nanoClock;
     this.recent = recent;
   }
 
@@ -110,11 +106,6 @@ final class SyncedGroup {
     if (touched.isEmpty()) {
       last = revision;
       return List.of();
-    }
-    // Before `last` moves, so that no stream sends the revision before its backlog has started.
-    long now = nanoClock.getAsLong();
-    for (MarkedStream stream : touched) {
-      stream.backlog.start(now);
     }
     last = revision;
     List<MarkedStream> toWake = List.copyOf(touched);

@@ -35,11 +35,6 @@ final class SyncedSender {
     ready.addStack(newest);
   }
 
-  /// Whether every mark that was taken over has been sent.
-  boolean isIdle() {
-    return ready.isEmpty() && parked.isEmpty();
-  }
-
   /// Whether a limit that has moved to `limit` lets something through.
   boolean hasMore(long limit) {
     return !ready.isEmpty() || (!parked.isEmpty() && limit > parkedAt);

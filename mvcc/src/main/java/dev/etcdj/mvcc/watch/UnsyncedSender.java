@@ -4,6 +4,7 @@ import dev.etcdj.proto.check.OwnedBy;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// The unsynced watchers of a stream. Sends them what they missed, one watcher after the other, a
@@ -38,8 +39,8 @@ final class UnsyncedSender {
 
   private boolean sentPart;
 
-  /// How many of `unsynced` are following watchers.
-  private int following;
+  /// How many of `unsynced` are following watchers. Other threads read it.
+  private final AtomicInteger following = new AtomicInteger();
 
   UnsyncedSender(ClientStream stream, WatchHub hub, StreamInbox inbox, MarkedStream marked) {
     this.stream = stream;
@@ -51,12 +52,12 @@ final class UnsyncedSender {
 
   void add(StoreWatcher watcher) {
     unsynced.add(watcher);
-    following += watcher.following ? 1 : 0;
+    following.addAndGet(watcher.following ? 1 : 0);
   }
 
-  /// Whether a watcher that has been synced waits here.
+  /// Whether a watcher that has been synced waits here. Any thread.
   boolean hasFollowing() {
-    return following > 0;
+    return following.get() > 0;
   }
 
   boolean hasWork() {
@@ -96,7 +97,7 @@ final class UnsyncedSender {
       if (watcher == null) {
         return null;
       }
-      following -= watcher.following ? 1 : 0;
+      following.addAndGet(watcher.following ? -1 : 0);
       if (watcher.cancelled) {
         endLarge();
         continue;
@@ -116,6 +117,7 @@ final class UnsyncedSender {
     }
     long compacted = hub.history.compactedRevision();
     if (watcher.next < compacted) {
+      watcher.compacted = true;
       return new WatchMessage.Compacted(watcher.id, compacted);
     }
     EventBatch batch =
@@ -158,6 +160,7 @@ final class UnsyncedSender {
     long compacted = hub.history.compactedRevision();
     if (reading.revision < compacted) {
       endLarge();
+      watcher.compacted = true;
       return new WatchMessage.Compacted(watcher.id, compacted);
     }
     if (!reading.hasPart()) {
@@ -242,7 +245,7 @@ final class UnsyncedSender {
 
   private void addFirst(StoreWatcher watcher) {
     unsynced.addFirst(watcher);
-    following += watcher.following ? 1 : 0;
+    following.addAndGet(watcher.following ? 1 : 0);
   }
 
   /// Lets watch-sync read the next chunk while this one is sent.

@@ -53,16 +53,6 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
     }
   }
 
-  /// [#backlogNanos] reuses its result for this long, and longer with thousands of streams.
-  private static final long SAMPLE_NANOS = 1_000_000;
-
-  private static final long SAMPLE_NANOS_PER_STREAM = 1_000;
-
-  private record BacklogSample(long nanos, long expiresAtNanos) {}
-
-  /// Written and read by every caller of [#backlogNanos].
-  private volatile BacklogSample backlog;
-
   final Options options;
   final LongSupplier nanoClock;
   final Runnable wakeSync;
@@ -90,14 +80,12 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
     this.group =
         new SyncedGroup(
             new RecentEvents(options.ringRevisions(), options.ringBytes()),
-            options.largeRevisionBytes(),
-            nanoClock);
+            options.largeRevisionBytes());
     this.cache = new HistoryCache(options.ringBytes());
     this.history = new HistorySource(new EventValues(group.recent, cache));
     this.requests = new HistoryRequests(wakeSync);
     this.loader = new HistoryLoader(group, history, requests, cache, options, nanoClock);
     this.timers = new ProgressTimers(wakeSync);
-    this.backlog = new BacklogSample(0, nanoClock.getAsLong());
   }
 
   /// Sets the store to read history from, before the first stream is opened.
@@ -160,24 +148,9 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
     return Math.min(loader.nanosUntilDue(), timers.nanosUntilDue(nanoClock.getAsLong()));
   }
 
-  /// How long events have been waiting for the server, on the stream where that is longest; 0 when
-  /// none waits. The server slows writers down while this is high. Cheap; any thread.
-  ///
-  /// Only watchers that have been synced count, so one that asked for old revisions does not until
-  /// it has caught up. Time in which a client has no room is subtracted: see [StreamBacklog].
-  public long backlogNanos() {
-    long now = nanoClock.getAsLong();
-    BacklogSample sample = backlog;
-    if (now - sample.expiresAtNanos < 0) {
-      return sample.nanos;
-    }
-    long longest = 0;
-    for (MarkedStream stream : openStreams) {
-      longest = Math.max(longest, stream.backlog.nanos(now));
-    }
-    long validNanos = Math.max(SAMPLE_NANOS, SAMPLE_NANOS_PER_STREAM * openStreams.size());
-    backlog = new BacklogSample(longest, now + validNanos);
-    return longest;
+  /// The latest revision that watchers can be sent. Any thread.
+  public long revision() {
+    return group.last();
   }
 
   /// The limits that this hub was created with.

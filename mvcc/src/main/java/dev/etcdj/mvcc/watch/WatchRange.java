@@ -31,6 +31,13 @@ final class WatchRange {
     return new WatchRange(key, false, open ? null : rangeEnd.toByteArray());
   }
 
+  /// The end as [#of] takes it.
+  ByteString rangeEnd() {
+    return single
+        ? ByteString.EMPTY
+        : UnsafeByteOperations.unsafeWrap(end == null ? new byte[1] : end);
+  }
+
   /// Whether no key can ever be inside (WATCH-16).
   boolean isEmpty() {
     return !single && end != null && Arrays.compareUnsigned(start, end) >= 0;

@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The watchers of one client stream. Bounded: a client that does not read costs the positions of
 /// its watchers only. The stream belongs to one thread, the call's event loop, which alone calls
-/// its methods.
-public interface WatchStream extends AutoCloseable {
+/// its methods, except where they say otherwise.
+public interface WatchStream extends UnsentEvents, AutoCloseable {
   /// How the reason of a failed create begins if the watchers have used up their memory.
   String TOO_MANY_WATCHERS = "etcdserver: the watcher exceeds the member's limit \"watchers\"";
 
@@ -26,15 +26,12 @@ public interface WatchStream extends AutoCloseable {
   /// not read stops calling; nothing is prepared for it until it calls again.
   @Nullable WatchMessage poll();
 
-  /// Reports that the client has no room for a message, so that the stream waits for the client
-  /// and not for the server (see [WatchHub#backlogNanos]). A caller that stops polling before
-  /// [#poll] has returned null must call this.
-  ///
-  /// @param forNanos how long the report holds, unless the client has room before
-  void clientFull(long forNanos);
+  /// Names the group of streams in whose turns history is read for this one. Groups are compared
+  /// with `equals`; by default all streams are in one.
+  void readHistoryAs(Object group);
 
-  /// Reports that the client has room again. [#poll] implies it.
-  void clientReady();
+  /// The number of its watchers. Any thread.
+  int watcherCount();
 
   /// Whether one of its watchers is unsynced, so that there is history to send beside new changes.
   boolean isBehind();

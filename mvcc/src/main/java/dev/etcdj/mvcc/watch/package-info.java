@@ -11,8 +11,8 @@
 /// costs positions only: its watchers leave the synced group after 128 marks and are not looked at
 /// again until it polls.
 ///
-/// `WatchHub.backlogNanos` tells the server when it is the reason that watchers are behind, so that
-/// it can slow writers down; `StreamBacklog` measures that for one stream.
+/// `UnsentEvents` tells the server which watchers are behind. The server decides whether they wait
+/// for it or for their client, and whether writers should slow down.
 ///
 /// | thread     | owns                         | receives             | hands over                |
 /// |------------|------------------------------|----------------------|---------------------------|

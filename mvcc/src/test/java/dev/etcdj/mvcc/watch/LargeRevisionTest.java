@@ -1,6 +1,7 @@
 package dev.etcdj.mvcc.watch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -99,8 +100,7 @@ class LargeRevisionTest {
   @Test
   void writesAreNotDelayedForTheFragments() {
     readFirstFragment();
-    rig.nowNanos += 5 * Rig.SECOND;
-    assertEquals(0, rig.hub.backlogNanos());
+    client.stream.forEachBehind((_, _, _, following) -> assertFalse(following));
   }
 
   @Test

@@ -4,9 +4,11 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.admission.memory.ByteCount;
 import dev.etcdj.server.admission.memory.SizeLimits;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /// Decides whether a call is served now, waits or is refused. Every transport reaches it through
@@ -14,8 +16,7 @@ import java.util.function.LongSupplier;
 ///
 /// 1. [#acquire], when the call opens: a slot among the open calls.
 /// 2. [#checkRequest], when the request is there: its memory.
-/// 3. [#checkProposal] and [#awaitWatchers], before a proposal: the load on raft, apply and
-///    watches.
+/// 3. [#window], before a proposal: the work that earlier writes have left.
 /// 4. [#responses], before a large response is built: its memory.
 ///
 /// A refusal is thrown as `too many requests`, and always before the proposal. The bounded queues
@@ -29,22 +30,9 @@ public final class Admission {
   /// The period of [#sweep].
   public static final long SWEEP_NANOS = 200_000_000L;
 
-  /// Writes are delayed while an event has waited longer than this for its member to send it.
-  public static final long MAX_WATCH_BACKLOG_NANOS = 100_000_000L;
-
-  /// Writes leave an eighth of each queue to the requests that free something or repair the
-  /// cluster.
-  private static final int RESERVED_PART = 8;
-
-  /// No write is accepted while apply alone needs longer than this for the pending ones. Unlike a
-  /// slow disk, which takes a batch at once, apply gains nothing from a longer queue.
-  private static final long MAX_APPLY_WORK_NANOS = 1_000_000_000L;
-
-  /// This many proposals may be pending, however long each takes to apply.
-  private static final int MIN_PENDING = 8;
-
-  /// Without an overload this many writes may be pending, however small the heap is.
-  private static final int MIN_WRITE_SLOTS = 1024;
+  /// A call waits until its deadline, but no longer than this. The requests of Kubernetes have a
+  /// shorter deadline.
+  public static final long MAX_WAIT_NANOS = 60_000_000_000L;
 
   /// @param openCalls calls on all connections together
   /// @param requestBytes see [RequestMemory]
@@ -52,7 +40,7 @@ public final class Admission {
   /// @param smallResponseBytes responses up to this size do not wait in line
   /// @param responseBytes larger responses, except those of large reads
   /// @param largeReadBytes responses of reads that run off the event loop
-  /// @param unappliedEntries committed entries that may wait for apply (KV-24)
+  /// @param windowBytes the bound of the [Window]
   /// @param streamBytes messages of streams that wait for their clients; see [#unreadMessages]
   public record Limits(
       int openCalls,
@@ -61,7 +49,7 @@ public final class Admission {
       int smallResponseBytes,
       long responseBytes,
       long largeReadBytes,
-      long unappliedEntries,
+      long windowBytes,
       long streamBytes,
       SizeLimits sizes) {
     /// Without limits on streams and on single requests.
@@ -72,7 +60,7 @@ public final class Admission {
         int smallResponseBytes,
         long responseBytes,
         long largeReadBytes,
-        long unappliedEntries) {
+        long windowBytes) {
       this(
           openCalls,
           requestBytes,
@@ -80,7 +68,7 @@ public final class Admission {
           smallResponseBytes,
           responseBytes,
           largeReadBytes,
-          unappliedEntries,
+          windowBytes,
           Long.MAX_VALUE,
           SizeLimits.NONE);
     }
@@ -97,13 +85,11 @@ public final class Admission {
 
   private final Limits limits;
   private final boolean revokesFirst;
-  private final long requestTimeoutNanos;
-  private final ProposalLoad load;
   private final OpenCalls openCalls;
   private final RequestMemory requests;
   private final ByteCount parsedRequests;
-  private final WriteLimit writeLimit;
-  private final WatchThrottle watchThrottle;
+  private final Window window;
+  private final WatchBacklog watchBacklog;
   private final ResponseMemory responses;
   private final ResponseMemory largeReads;
   private final ByteCount smallResponses;
@@ -112,31 +98,34 @@ public final class Admission {
   private final Semaphore[] tasks = new Semaphore[MaintenanceTask.values().length];
   private final AtomicLongArray refusals = new AtomicLongArray(RefusalReason.values().length);
 
-  /// @param revokesFirst whether leases may still be revoked at twice the apply backlog (KV-24)
-  /// @param requestTimeoutNanos how long a write may wait for the memory of its response
-  /// @param watchBacklogNanos how long the oldest event has waited for any member to send it to a
-  ///     watcher that reads
-  public Admission(
-      Limits limits,
-      boolean revokesFirst,
-      long requestTimeoutNanos,
-      ProposalLoad load,
-      LongSupplier watchBacklogNanos,
-      Clock clock) {
+  /// What admission needs of the rest of the member.
+  ///
+  /// @param applyNanosPerEntry the recent mean time to apply one entry
+  /// @param revision the latest one that watchers can be sent
+  /// @param peers sends this member's backlogs to the others
+  public record Load(
+      LongSupplier applyNanosPerEntry, LongSupplier revision, Consumer<List<Backlog>> peers) {}
+
+  /// @param revokesFirst whether the revocation of a lease never waits for the window (KV-24)
+  public Admission(Limits limits, boolean revokesFirst, Load load, Clock clock) {
     this.limits = limits;
     this.revokesFirst = revokesFirst;
-    this.requestTimeoutNanos = requestTimeoutNanos;
-    this.load = load;
     this.openCalls = new OpenCalls(limits.openCalls());
     this.requests = new RequestMemory(limits.requestBytes());
     this.parsedRequests = new ByteCount(limits.parsedRequestBytes());
-    // A flood of writes must not fill the shared slots, or it would take those of light clients
-    // too.
-    // Beside the pending writes, as many again may hold a slot while their responses are sent.
-    int slots = Math.max(MIN_WRITE_SLOTS, limits.openCalls() / 4);
-    this.writeLimit =
-        new WriteLimit(Math.min(load.capacity() - load.capacity() / RESERVED_PART, slots));
-    this.watchThrottle = new WatchThrottle(watchBacklogNanos, clock);
+    // What waits takes at most half of the slots and of the memory for requests. So a flood is
+    // refused by the window, which knows its flow, and not by those two, which refuse any call.
+    Window.Limits writes =
+        new Window.Limits(limits.windowBytes(), limits.requestBytes() / 2, maxWaiting());
+    this.window = new Window(writes, load.applyNanosPerEntry(), clock.nanos());
+    this.watchBacklog =
+        new WatchBacklog(
+            load.revision(),
+            clock,
+            backlogs -> {
+              window.report(0, backlogs);
+              load.peers().accept(backlogs);
+            });
     this.responses = new ResponseMemory(limits.responseBytes(), clock.nanos());
     this.largeReads = new ResponseMemory(limits.largeReadBytes(), clock.nanos());
     this.smallResponses = new ByteCount(limits.responseBytes() / 2);
@@ -151,72 +140,43 @@ public final class Admission {
   public Permit acquire(RequestClass requestClass, ConnectionCalls connection) {
     AtomicInteger slot = openCalls.tryAcquire(requestClass, connection);
     if (slot == null) {
-      connection.refused();
       throw RefusalReason.OPEN_CALLS.exception();
     }
-    return new Permit(requestClass, connection, slot, parsedRequests);
+    return new Permit(requestClass, connection, openCalls, slot, parsedRequests);
   }
 
   /// Admits a call that an admitted call makes, such as the transaction of a lock. It takes no
   /// slot.
   public Permit acquireNested(RequestClass requestClass, ConnectionCalls connection) {
-    return new Permit(requestClass, connection, null, parsedRequests);
+    return new Permit(requestClass, connection, openCalls, null, parsedRequests);
   }
 
-  /// Admits a request that has arrived whole.
+  /// Admits a request that has arrived whole, and that does not go through the window.
   ///
   /// @param wireBytes its size in the transport's buffers
-  /// @param heapBytes what it holds beyond that once it is parsed
   /// @throws EtcdException `too many requests`
-  public void checkRequest(Permit permit, int wireBytes, long heapBytes) {
+  public void checkRequest(int wireBytes) {
     if (requests.refuses(wireBytes)) {
       throw RefusalReason.REQUEST_MEMORY.exception();
     }
-    permit.reserveRequestHeap(heapBytes);
   }
 
-  /// Admits a proposal.
-  ///
-  /// @throws EtcdException `too many requests`
-  public void checkProposal(Permit permit, boolean revokesLease) {
-    boolean write = permit.requestClass == RequestClass.WRITE;
-    boolean lowPriority = write && !permit.connection.isLightClient();
-    long maxUnapplied = limits.unappliedEntries();
-    if (lowPriority) {
-      maxUnapplied -= maxUnapplied / RESERVED_PART;
-    } else if (revokesLease && revokesFirst) {
-      maxUnapplied *= 2;
-    }
-    if (load.unappliedEntries() > maxUnapplied) {
-      throw RefusalReason.APPLY_BACKLOG.exception();
-    }
-    if (!write) {
-      return;
-    }
-    int pending = load.pending();
-    if (pending > MIN_PENDING && pending * load.applyNanosPerEntry() > MAX_APPLY_WORK_NANOS) {
-      throw RefusalReason.APPLY_BACKLOG.exception();
-    }
-    if (lowPriority && pending >= writeLimit.maxPending()) {
-      throw RefusalReason.PROPOSAL_BACKLOG.exception();
-    }
-    if (lowPriority && load.raftQueueUsage() >= 1 - 1.0 / RESERVED_PART) {
-      throw RefusalReason.RAFT_QUEUE.exception();
-    }
+  /// Whether a proposal goes through the [#window]. Those that repair the cluster do not.
+  public boolean needsWindow(Permit permit, boolean revokesLease) {
+    return revokesLease ? !revokesFirst : permit.requestClass == RequestClass.WRITE;
   }
 
-  /// Delays a write, once, while the member is late with the events of earlier writes.
-  ///
-  /// @return true if the call may go on now; else `waiter` is called later
-  /// @throws EtcdException `too many requests`
-  public boolean awaitWatchers(Permit permit, Waiter waiter) {
-    if (permit.requestClass != RequestClass.WRITE
-        || permit.cancelDelay != null
-        || watchThrottle.pass(waiter, permit.connection.isLightClient())) {
-      return true;
-    }
-    permit.cancelDelay = () -> watchThrottle.cancel(waiter);
-    return false;
+  public Window window() {
+    return window;
+  }
+
+  public WatchBacklog watchBacklog() {
+    return watchBacklog;
+  }
+
+  /// The most calls that may wait for one thing.
+  public int maxWaiting() {
+    return Math.max(1, limits.openCalls() / 2);
   }
 
   /// Admits a maintenance task. The caller must call [#end] when the work is done.
@@ -272,11 +232,6 @@ public final class Admission {
     return limits.sizes();
   }
 
-  /// How long a write may wait in [#responses] before it is refused.
-  public long requestTimeoutNanos() {
-    return requestTimeoutNanos;
-  }
-
   /// Counts `error` if it is a refusal.
   ///
   /// @return the error to send, which is not counted again if an outer call ends with it
@@ -288,11 +243,10 @@ public final class Admission {
     return new EtcdException(refusal.code(), refusal.text());
   }
 
-  /// Adapts the limits and ends waits. Every [#SWEEP_NANOS], on the timers' thread.
+  /// Ends waits. Every [#SWEEP_NANOS], on the timers' thread.
   public void sweep() {
-    long applied = load.appliedProposals();
-    writeLimit.update(applied, load.oldestWaitNanos());
-    watchThrottle.sweep(applied);
+    watchBacklog.sweep();
+    window.sweep();
     responses.sweep();
     largeReads.sweep();
     streamMessages.sweep();
@@ -303,8 +257,8 @@ public final class Admission {
     return refusals.get(reason.ordinal()) + streamResets;
   }
 
-  /// The number of writes that were delayed for the sake of watchers.
+  /// The number of writes that had to wait for the window.
   public long delayedTotal() {
-    return watchThrottle.delayedTotal();
+    return window.delayedTotal();
   }
 }

@@ -27,6 +27,9 @@ public record Flow(String user, ByteString prefix) {
   /// A segment that ends beyond this length is not part of the prefix.
   public static final int MAX_PREFIX_BYTES = 256;
 
+  /// The flow of work that has neither a user nor a key.
+  public static final Flow NONE = new Flow("", ByteString.EMPTY);
+
   /// The flow of a request for `key`. It does not keep `key` in the heap.
   public static Flow of(String user, ByteString key) {
     return new Flow(user, copy(key, prefixLength(key, MAX_SEGMENTS)));
@@ -81,8 +84,15 @@ public record Flow(String user, ByteString prefix) {
     return length;
   }
 
-  private static ByteString copy(ByteString key, int length) {
-    return UnsafeByteOperations.unsafeWrap(key.substring(0, length).toByteArray());
+  /// At most the first `length` bytes of `key`, in an array of their own.
+  static ByteString copy(ByteString key, int length) {
+    return UnsafeByteOperations.unsafeWrap(
+        key.substring(0, Math.min(length, key.size())).toByteArray());
+  }
+
+  /// The flow of its first two segments, which for Kubernetes is one resource.
+  public Flow top() {
+    return new Flow(user, prefix.substring(0, prefixLength(prefix, 2)));
   }
 
   @Override

@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 /// Limits the calls that are open on all connections together. Each holds a few kilobytes of the
 /// heap for as long as its client keeps it open.
 ///
-/// A sixteenth of the slots is reserved for each [RequestClass], and half of that for light
-/// clients. New connections leave a quarter of it to known ones. All calls share the rest. Any
-/// thread.
+/// A sixteenth of the slots is reserved for each [RequestClass], and all calls share the rest. A
+/// call has no flow before its request has arrived, so a reserve is divided by connection: each
+/// takes at most a sixteenth of what is still free. Any thread.
 final class OpenCalls {
   private static final int RESERVED_PART = 16;
 
@@ -26,14 +26,25 @@ final class OpenCalls {
 
   /// Takes a slot.
   ///
-  /// @return the counter to decrement when the call ends; null when no slot is free
+  /// @return what [#release] needs; null when no slot is free
   @Nullable AtomicInteger tryAcquire(RequestClass requestClass, ConnectionCalls connection) {
     if (increment(shared, sharedSlots)) {
       return shared;
     }
     AtomicInteger own = reserved[requestClass.ordinal()];
-    int quarters = !connection.isLightClient() ? 2 : connection.isNew() ? 3 : 4;
-    return increment(own, Math.ceilDiv(reservedPerClass * quarters, 4)) ? own : null;
+    int held = connection.reservedSlots[requestClass.ordinal()];
+    if (!increment(own, reservedPerClass - held * RESERVED_PART)) {
+      return null;
+    }
+    connection.reservedSlots[requestClass.ordinal()]++;
+    return own;
+  }
+
+  void release(AtomicInteger slot, RequestClass requestClass, ConnectionCalls connection) {
+    slot.decrementAndGet();
+    if (!slot.equals(shared)) {
+      connection.reservedSlots[requestClass.ordinal()]--;
+    }
   }
 
   private static boolean increment(AtomicInteger count, int max) {

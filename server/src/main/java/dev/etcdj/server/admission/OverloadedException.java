@@ -9,6 +9,11 @@ final class OverloadedException extends EtcdException {
 
   final RefusalReason reason;
 
+  OverloadedException(RefusalReason reason, RpcError error) {
+    super(error.code(), error.text());
+    this.reason = reason;
+  }
+
   OverloadedException(RefusalReason reason, String text) {
     super(RpcError.REQUEST_TOO_MANY_REQUESTS.code(), text);
     this.reason = reason;

@@ -9,32 +9,32 @@ import org.jspecify.annotations.Nullable;
 @OwnedBy("event-loop")
 public final class Permit {
   final RequestClass requestClass;
-  final ConnectionCalls connection;
+  private final ConnectionCalls connection;
+  private final OpenCalls openCalls;
 
   /// The counter that holds the call's slot; null for a call that runs within another call.
   private @Nullable AtomicInteger slot;
 
-  private boolean counted;
-
   private final ByteCount parsedRequests;
   private long parsedBytes;
-
-  /// Set once the write has been delayed, which happens at most once.
-  @Nullable Runnable cancelDelay;
 
   Permit(
       RequestClass requestClass,
       ConnectionCalls connection,
+      OpenCalls openCalls,
       @Nullable AtomicInteger slot,
       ByteCount parsedRequests) {
     this.requestClass = requestClass;
     this.connection = connection;
+    this.openCalls = openCalls;
     this.slot = slot;
     this.parsedRequests = parsedRequests;
-    this.counted = slot != null;
-    if (counted) {
-      connection.begin();
-    }
+  }
+
+  /// What the request weighs in the [Window], whose limits are parts of the memory for requests.
+  /// The heap of a parsed request counts twice, because its share is about half as large.
+  public long weight(int wireBytes) {
+    return wireBytes + 2 * parsedBytes;
   }
 
   /// Reserves heap for the request, beyond what it has reserved so far.
@@ -55,11 +55,10 @@ public final class Permit {
   }
 
   /// The call has failed, so its slot is free already: an error needs no flow-control window, and
-  /// in a flood the errors that wait for a flush would fill all slots. The call still counts for
-  /// its connection.
+  /// in a flood the errors that wait for a flush would fill all slots.
   public void releaseSlot() {
     if (slot != null) {
-      slot.decrementAndGet();
+      openCalls.release(slot, requestClass, connection);
       slot = null;
     }
   }
@@ -67,16 +66,9 @@ public final class Permit {
   /// The call has ended. A second call does nothing.
   public void release() {
     releaseSlot();
-    if (counted) {
-      counted = false;
-      connection.end();
-    }
     if (parsedBytes > 0) {
       parsedRequests.giveBack(parsedBytes);
       parsedBytes = 0;
-    }
-    if (cancelDelay != null) {
-      cancelDelay.run();
     }
   }
 }

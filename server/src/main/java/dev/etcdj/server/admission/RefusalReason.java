@@ -10,17 +10,18 @@ public enum RefusalReason {
   OPEN_CALLS,
   /// The requests under way have used up their share of memory.
   REQUEST_MEMORY,
-  /// A write waited for its whole time limit for the memory that its response needs.
+  /// A call waited for the memory of its response: in a full queue, or for too long.
   RESPONSE_MEMORY,
   /// The request exceeds one of the [dev.etcdj.server.admission.memory.SizeLimits]. Its error names
   /// the limit, because a retry would not help.
   SIZE_LIMIT,
 
-  /// Too many committed entries wait for apply (KV-24).
+  /// Never counted: writes wait in the [Window] while apply is behind (KV-24). The label stays.
   APPLY_BACKLOG,
-  /// More proposals are pending than the cluster finishes soon.
+  /// A write waited for the [Window]: in the longest queue when the queues were full, or for too
+  /// long.
   PROPOSAL_BACKLOG,
-  /// The member has not yet sent the events of earlier writes to watchers that read.
+  /// As [#PROPOSAL_BACKLOG], for a write whose key a [Backlog] covers.
   WATCH_BACKLOG,
   /// The queue of proposals for the raft loop is full.
   RAFT_QUEUE,
@@ -38,7 +39,12 @@ public enum RefusalReason {
 
   /// The error for the client.
   public EtcdException exception() {
-    return new OverloadedException(this, RpcError.REQUEST_TOO_MANY_REQUESTS.text());
+    return new OverloadedException(this, RpcError.REQUEST_TOO_MANY_REQUESTS);
+  }
+
+  /// The error for a call that has waited for [Admission#MAX_WAIT_NANOS].
+  EtcdException timeout() {
+    return new OverloadedException(this, RpcError.TIMEOUT);
   }
 
   /// The error for [#SIZE_LIMIT].

@@ -8,11 +8,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A share of memory for large responses, from before they are built until their last byte is sent.
 ///
-/// A call that finds no room waits; connections take turns. A connection that holds more than an
+/// A call that finds no room waits; flows take turns. A connection that holds more than an
 /// eighth of the share gets no further turn, so a client that does not read delays only itself. If
 /// several such clients fill the share while others wait, they lose their connections.
 ///
@@ -39,13 +40,13 @@ public final class ResponseMemory {
   private final LongSupplier nanoClock;
 
   @GuardedBy("this")
-  private final Turns<Reservation> waiting = new Turns<>();
+  private final FairQueue<Reservation> waiting = new FairQueue<>();
 
   /// Reservations that have had their turn and wait for room, ahead of `waiting`.
   @GuardedBy("this")
   private final SequencedSet<Reservation> due = new LinkedHashSet<>();
 
-  /// Reservations that wait with a time limit.
+  /// Reservations that wait with a time limit, and when it ends.
   @GuardedBy("this")
   private final Map<Reservation, Long> waitDeadlines = new LinkedHashMap<>();
 
@@ -75,8 +76,10 @@ public final class ResponseMemory {
   /// An empty reservation for one call.
   ///
   /// @param disconnect closes the connection, from any thread
-  public Reservation newReservation(Object connection, Runnable disconnect, Waiter waiter) {
-    return new Reservation(connection, disconnect, waiter);
+  /// @param flow is asked only if the call has to wait
+  public Reservation newReservation(
+      Object connection, Supplier<Flow> flow, Runnable disconnect, Waiter waiter) {
+    return new Reservation(connection, flow, disconnect, waiter);
   }
 
   /// The memory of one call. The lock of the [ResponseMemory] guards its fields.
@@ -88,8 +91,15 @@ public final class ResponseMemory {
     private long wantedBytes;
     private boolean built;
 
-    private Reservation(Object connection, Runnable disconnect, Waiter waiter) {
+    private final Supplier<Flow> flow;
+
+    /// From its first wait until it is released.
+    private FairQueue<Reservation>.@Nullable Entry entry;
+
+    private Reservation(
+        Object connection, Supplier<Flow> flow, Runnable disconnect, Waiter waiter) {
       this.connection = connection;
+      this.flow = flow;
       this.disconnect = disconnect;
       this.waiter = waiter;
     }
@@ -110,7 +120,7 @@ public final class ResponseMemory {
 
     /// Reserves memory for a response that is yet to be built.
     ///
-    /// @param maxWaitNanos after which the waiter is refused; 0 for no limit
+    /// @param maxWaitNanos after which the call times out; 0 for no limit
     /// @return false if the call has to wait for its waiter to be called
     public boolean reserve(long wanted, long maxWaitNanos) {
       synchronized (ResponseMemory.this) {
@@ -120,7 +130,10 @@ public final class ResponseMemory {
           hold(this, wanted);
           return true;
         }
-        waiting.add(connection, this);
+        if (entry == null) {
+          entry = waiting.open(flow.get(), connection, this);
+        }
+        entry.enqueue(1);
         if (maxWaitNanos > 0) {
           waitDeadlines.put(this, nanoClock.getAsLong() + maxWaitNanos);
         }
@@ -197,9 +210,27 @@ public final class ResponseMemory {
         stopWaiting(this);
         readDeadlines.remove(this);
         hold(this, 0);
+        if (entry != null) {
+          entry.close();
+          entry = null;
+        }
       }
       grant();
     }
+  }
+
+  /// Refuses the newest call of the longest queue if more than `maxWaiting` wait for their turn. To
+  /// be called after [Reservation#reserve], on a share whose calls have changed nothing by then.
+  public void shed(int maxWaiting, RefusalReason reason) {
+    Reservation refused;
+    synchronized (this) {
+      if (waiting.queued() == 0 || waiting() <= maxWaiting) {
+        return;
+      }
+      refused = waiting.lastOfLongest().item();
+      stopWaiting(refused);
+    }
+    refused.waiter.failed(reason.exception());
   }
 
   private void grant() {
@@ -210,11 +241,12 @@ public final class ResponseMemory {
 
   private synchronized @Nullable Reservation nextGranted() {
     if (due.isEmpty()) {
-      Reservation next = waiting.size() == 0 ? null : waiting.poll(this::mayHaveTurn);
+      var next = waiting.peek(each -> mayHaveTurn(each.connection));
       if (next == null) {
         return null;
       }
-      due.add(next);
+      next.dequeue();
+      due.add(next.item());
     }
     Reservation first = due.getFirst();
     if (!fits(first)) {
@@ -227,7 +259,9 @@ public final class ResponseMemory {
 
   @GuardedBy("this")
   private void stopWaiting(Reservation reservation) {
-    waiting.remove(reservation.connection, reservation);
+    if (reservation.entry != null) {
+      reservation.entry.dequeue();
+    }
     due.remove(reservation);
     waitDeadlines.remove(reservation);
     if (reservation.built) {
@@ -257,12 +291,15 @@ public final class ResponseMemory {
     if (more != 0) {
       reservation.bytes = bytes;
       reservedBytes += more;
+      if (reservation.entry != null) {
+        reservation.entry.hold(bytes);
+      }
       bytesByConnection.merge(reservation.connection, more, Long::sum);
       bytesByConnection.remove(reservation.connection, 0L);
     }
   }
 
-  /// Refuses calls that have waited too long, and disconnects the client that has been late the
+  /// Ends calls that have waited too long, and disconnects the client that has been late the
   /// longest if another call needs its memory.
   public void sweep() {
     List<Reservation> expired;
@@ -273,7 +310,7 @@ public final class ResponseMemory {
       expired.forEach(this::stopWaiting);
       late = due.isEmpty() ? List.of() : overdue(readDeadlines, now);
     }
-    expired.forEach(each -> each.waiter.failed(RefusalReason.RESPONSE_MEMORY.exception()));
+    expired.forEach(each -> each.waiter.failed(RefusalReason.RESPONSE_MEMORY.timeout()));
     if (!late.isEmpty()) {
       late.getFirst().disconnect.run();
     }
@@ -289,7 +326,7 @@ public final class ResponseMemory {
 
   /// The number of calls that wait.
   public synchronized int waiting() {
-    return waiting.size() + due.size();
+    return (int) waiting.queued() + due.size();
   }
 
   /// The bytes that are reserved, or built and waiting.

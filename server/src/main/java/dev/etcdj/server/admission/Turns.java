@@ -6,7 +6,6 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// What waits, in an order in which owners take turns: one that has much waiting does not make the
@@ -53,17 +52,6 @@ final class Turns<T> {
       order.add(owner);
     }
     return next;
-  }
-
-  /// Takes the next item of an owner that is `eligible`; the others before it miss their turn.
-  public @Nullable T poll(Predicate<Object> eligible) {
-    for (int left = order.size(); left > 0; left--) {
-      if (eligible.test(order.element())) {
-        return poll();
-      }
-      order.add(order.remove());
-    }
-    return null;
   }
 
   /// Takes `item` out, if it still waits.

@@ -7,6 +7,6 @@ public interface Waiter {
   /// The call may go on.
   void granted();
 
-  /// The call has waited too long and is refused.
+  /// The call is refused, or has waited too long.
   void failed(EtcdException why);
 }

@@ -2,15 +2,18 @@
 ///
 /// Read in this order: [dev.etcdj.server.admission.Admission] (all decisions),
 /// [dev.etcdj.server.admission.Permit] (what one call holds),
-/// [dev.etcdj.server.admission.RefusalReason]; then the limiters: `OpenCalls`,
-/// [dev.etcdj.server.admission.RequestMemory], `WriteLimit`, `WatchThrottle` with
-/// `WriteRate`, and [dev.etcdj.server.admission.ResponseMemory].
+/// [dev.etcdj.server.admission.Flow] and [dev.etcdj.server.admission.FairQueue] (whose turn it is),
+/// [dev.etcdj.server.admission.Window] (the bound on writes),
+/// [dev.etcdj.server.admission.WatchBacklog] (which events are late); then the limits on memory:
+/// `OpenCalls`, [dev.etcdj.server.admission.RequestMemory] and
+/// [dev.etcdj.server.admission.ResponseMemory].
 ///
-/// | thread        | does                                                        | may block on |
-/// |---------------|-------------------------------------------------------------|--------------|
-/// | a call's loop | acquires and releases the call's permit                     | nothing      |
-/// | timers        | adapts the write limit, resumes delayed writes, ends waits  | nothing      |
-/// | big-reads     | resizes the reservation of a large read                     | the store    |
+/// | thread        | does                                                     | may block on |
+/// |---------------|----------------------------------------------------------|--------------|
+/// | a call's loop | acquires and releases its permit and its window's ticket | nothing      |
+/// | timers        | samples the watch streams, ends waits                    | nothing      |
+/// | a peer's loop | hands the backlogs of another member to the window       | nothing      |
+/// | big-reads     | resizes the reservation of a large read                  | the store    |
 ///
 /// Invariants: a refusal comes before the proposal, so it means that nothing happened; a limiter
 /// calls back only after it has released its lock.

@@ -1,7 +1,6 @@
 package dev.etcdj.server.api.gateway;
 
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.admission.ConnectionCalls;
 import dev.etcdj.server.api.eventloop.CallLoop;
 import dev.etcdj.server.api.service.Call;
 import dev.etcdj.server.api.service.CallOrigin;
@@ -118,13 +117,6 @@ final class GatewayOrigin implements CallOrigin {
   @Override
   public Object connection() {
     return exchange.client() instanceof InetSocketAddress address ? address : exchange;
-  }
-
-  /// An HTTP client opens a connection for each call, so one connection says nothing about its
-  /// load.
-  @Override
-  public ConnectionCalls connectionCalls() {
-    return ConnectionCalls.ofUnknownLoad();
   }
 
   @Override

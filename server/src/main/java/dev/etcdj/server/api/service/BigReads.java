@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 ///
 /// A read reserves a quarter of its [ResponseMemory] until it knows the size of its response. If
 /// that size does not fit, the read closes its transaction and runs again when there is room.
-/// Beyond `maxWaiting` a read is refused.
+/// Flows take turns, and beyond `maxWaiting` a read of the longest queue is refused.
 ///
 /// A response that would take most of the memory passes through the quarter instead: a virtual
 /// thread reads it in pages, as fast as the client takes them.
@@ -34,6 +34,11 @@ public final class BigReads {
     /// For a store that is always in memory.
     public Limits(int maxWaiting, long maxResponseBytes) {
       this(maxWaiting, maxResponseBytes, Long.MAX_VALUE);
+    }
+
+    /// These limits, with no more than `waiting` reads that wait.
+    public Limits atMost(int waiting) {
+      return new Limits(Math.min(maxWaiting, waiting), maxResponseBytes, cachedStoreBytes);
     }
   }
 
@@ -47,6 +52,7 @@ public final class BigReads {
   private final ResponseMemory memory;
   private final Executor executor;
   private final ColdChunkReads coldChunks = new ColdChunkReads();
+  private final BackgroundTurns turns = new BackgroundTurns();
 
   /// @param executor its threads may block in the store; at most four reads are given to it at once
   public BigReads(Limits limits, ResponseMemory memory, Executor executor) {
@@ -60,6 +66,11 @@ public final class BigReads {
     return store.sizeInUseBytes() > limits.cachedStoreBytes();
   }
 
+  /// For the streams that read on the event loops: ranges in chunks, and watchers that catch up.
+  BackgroundTurns turns() {
+    return turns;
+  }
+
   ColdChunkReads coldChunks() {
     return coldChunks;
   }
@@ -71,13 +82,12 @@ public final class BigReads {
   ///     written. It is used if the response is very large, or if `read` throws
   ///     [ReadTooLargeException]
   void submit(UnaryCall<?> call, Read read, Supplier<WireMessage> paged) {
-    if (memory.waiting() >= limits.maxWaiting()) {
-      throw RefusalReason.READ_QUEUE.exception();
-    }
     Job job = new Job(call, read, paged);
     call.onClose(job::callClosed);
     if (job.reservation.reserve(memory.limit() / 4, 0)) {
       job.granted();
+    } else {
+      memory.shed(limits.maxWaiting(), RefusalReason.READ_QUEUE);
     }
   }
 
@@ -131,7 +141,8 @@ public final class BigReads {
       this.paged = paged;
       this.call = call;
       this.read = read;
-      this.reservation = memory.newReservation(call.connection(), call::disconnect, this);
+      this.reservation =
+          memory.newReservation(call.connection(), call::flow, call::disconnect, this);
     }
 
     @Override

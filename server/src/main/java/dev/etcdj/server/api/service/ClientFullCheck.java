@@ -1,7 +1,7 @@
 package dev.etcdj.server.api.service;
 
-import dev.etcdj.mvcc.watch.WatchStream;
 import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.server.admission.WatchBacklog;
 
 /// Finds out whether a watch stream whose send queue is full waits for its client or for the
 /// server.
@@ -29,7 +29,7 @@ final class ClientFullCheck implements Runnable {
   private static final long MAX_PERIOD_NANOS = 1_000_000_000;
 
   private final StreamCall call;
-  private final WatchStream stream;
+  private final WatchBacklog.Stream stream;
 
   /// Counts the turns, so that the timer of an earlier turn has no effect.
   private long turn;
@@ -41,7 +41,7 @@ final class ClientFullCheck implements Runnable {
   private long readPauses;
   private long periodNanos;
 
-  ClientFullCheck(StreamCall call, WatchStream stream) {
+  ClientFullCheck(StreamCall call, WatchBacklog.Stream stream) {
     this.call = call;
     this.stream = stream;
     queued(0);

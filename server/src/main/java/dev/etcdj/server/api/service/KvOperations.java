@@ -1,5 +1,6 @@
 package dev.etcdj.server.api.service;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.PagedRange;
 import dev.etcdj.mvcc.RangeView;
@@ -16,6 +17,7 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RequestOp;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.auth.Permission;
@@ -68,6 +70,11 @@ final class KvOperations {
           RangeRequest.getDefaultInstance(),
           LearnerPolicy.SERIALIZABLE_ONLY);
       this.context = context;
+    }
+
+    @Override
+    ByteString key(RangeRequest request) {
+      return request.getKey();
     }
 
     @Override
@@ -191,6 +198,11 @@ final class KvOperations {
     }
 
     @Override
+    ByteString key(PutRequest request) {
+      return request.getKey();
+    }
+
+    @Override
     public Permission permission(PutRequest request) {
       return Permissions.of(Commands.put(request));
     }
@@ -223,6 +235,11 @@ final class KvOperations {
           DeleteRangeRequest.getDefaultInstance(),
           InternalRaftRequest.DELETE_RANGE_FIELD_NUMBER,
           context);
+    }
+
+    @Override
+    ByteString key(DeleteRangeRequest request) {
+      return request.getKey();
     }
 
     @Override
@@ -260,6 +277,11 @@ final class KvOperations {
           TxnRequest.getDefaultInstance(),
           InternalRaftRequest.TXN_FIELD_NUMBER,
           context);
+    }
+
+    @Override
+    ByteString key(TxnRequest request) {
+      return Flow.keyOf(request);
     }
 
     @Override

@@ -45,11 +45,6 @@ final class LeaseOperations {
     }
 
     @Override
-    boolean mayCauseEvents() {
-      return false;
-    }
-
-    @Override
     public Permission permission(LeaseGrantRequest request) {
       return Permission.ANY_USER;
     }

@@ -12,7 +12,7 @@ import dev.etcdj.server.statemachine.auth.AuthInfo;
 ///
 /// 1. preconditions: learner, version of the client, leader (KV-20)
 /// 2. quota, then validation (KV-21)
-/// 3. a write: overload, authentication, authorisation unless apply does it, proposal (KV-22); a
+/// 3. a write: authentication, authorisation unless apply does it, the window, proposal (KV-22); a
 ///    read: the read index if it is linearizable, authentication, authorisation, the read (KV-50,
 ///    AUTH-78)
 ///
@@ -83,8 +83,12 @@ public final class Pipeline {
       return;
     }
     operation.validate(request);
-    admission.checkRequest(call.permit(), wireBytes, operation.heapCost(request));
-    if (operation.route(request) != UnaryOperation.Route.READ_LINEARIZABLE) {
+    UnaryOperation.Route route = operation.route(request);
+    if (route != UnaryOperation.Route.PROPOSE || !call.needsWindow()) {
+      admission.checkRequest(wireBytes);
+    }
+    call.permit().reserveRequestHeap(operation.heapCost(request));
+    if (route != UnaryOperation.Route.READ_LINEARIZABLE) {
       resume(call);
     } else if (operation.learners() == LearnerPolicy.SERIALIZABLE_ONLY
         && preconditions.isLearner()) {
@@ -117,14 +121,12 @@ public final class Pipeline {
     if (context.proposer().isStopped()) {
       throw CallErrors.stopped();
     }
-    admission.checkProposal(call.permit(), operation.revokesLease());
     AuthInfo who = access.authenticate(call, call);
     if (who == null || !access.authorise(who, operation, request, call)) {
       return;
     }
     writeSizes.check(request);
-    if ((!operation.mayCauseEvents() || admission.awaitWatchers(call.permit(), call))
-        && call.reserveResponse()) {
+    if (call.enterWindow() && call.reserveResponse()) {
       call.holdUntilApplied(quotas.reserve(operation, request, who));
       operation.propose(context.proposer(), call, who);
     }

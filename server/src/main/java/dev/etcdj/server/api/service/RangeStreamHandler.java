@@ -7,6 +7,7 @@ import dev.etcdj.mvcc.txn.RangeResult;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.consensus.read.ReadCallback;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.wire.Commands;
@@ -29,6 +30,7 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
   private @Nullable RangeRequest request;
   private @Nullable RangeQuery query;
   private AuthInfo who = AuthInfo.NONE;
+  private Flow flow = Flow.NONE;
   private boolean queued;
 
   /// Whether another thread is reading a chunk.
@@ -93,6 +95,7 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
       return;
     }
     who = admitted;
+    flow = call.flow(received.getKey());
     call.open();
     query = Commands.query(received);
     from = received.getKey();
@@ -105,7 +108,7 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
   public void onReady() {
     if (!queued) {
       queued = true;
-      call.loop().enqueueBackground(this);
+      context.bigReads().turns().enqueue(call.loop(), flow, this);
     }
   }
 

@@ -1,10 +1,15 @@
 package dev.etcdj.server.api.service;
 
+import com.google.protobuf.ByteString;
+import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.statemachine.wire.WireMessage;
 import org.jspecify.annotations.Nullable;
 
 /// A call that sends many messages. What it receives goes to its [StreamHandler].
 public interface StreamCall extends Call {
+  /// The flow of the caller's requests for `key`.
+  Flow flow(ByteString key);
+
   /// Lets `count` more requests come in; none comes unasked.
   void request(int count);
 

@@ -2,6 +2,7 @@ package dev.etcdj.server.api.service;
 
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.consensus.propose.Proposal;
 import dev.etcdj.server.consensus.propose.ProposalCallback;
 import dev.etcdj.server.consensus.read.ReadCallback;
@@ -12,6 +13,11 @@ import dev.etcdj.server.statemachine.wire.WireMessage;
 public interface UnaryCall<Q extends MessageLite> extends Call, ProposalCallback, ReadCallback {
   /// The request.
   Q request();
+
+  /// Whose request it is.
+  default Flow flow() {
+    return Flow.NONE;
+  }
 
   /// The request as it came in.
   byte[] requestBytes();

@@ -1,11 +1,15 @@
 package dev.etcdj.server.api.service;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.etcdj.mvcc.txn.OpResult;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.admission.Admission;
+import dev.etcdj.server.admission.Flow;
+import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.ResponseMemory;
-import dev.etcdj.server.admission.Waiter;
+import dev.etcdj.server.admission.Window;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
 import dev.etcdj.server.consensus.propose.Proposal;
 import dev.etcdj.server.statemachine.state.ApplyResult;
@@ -20,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// error that leaves the outcome unknown, never with one that tells the client to try again.
 @OwnedBy("event-loop")
 public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
-    implements UnaryCall<Q>, Waiter, Runnable {
+    implements UnaryCall<Q>, Window.Write, Runnable {
   final UnaryOperation<Q> operation;
   private final UnaryTransport transport;
   private final RequestRecord record = new RequestRecord(this);
@@ -28,6 +32,10 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   private byte @Nullable [] requestBytes;
   private @Nullable Proposal proposal;
   private boolean applied;
+
+  /// From when the call asks for the window until its proposal has an outcome.
+  private Window.@Nullable Ticket ticket;
+
   private PrefixQuotas.@Nullable Reservation quota;
   private ResponseMemory.@Nullable Reservation reservation;
 
@@ -104,9 +112,12 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   void release() {
     releaseQuota();
     record.closed();
-    if (proposal != null) {
+    if (ticket == null && proposal != null) {
       proposal.cancel();
       proposal = null;
+    } else if (proposal == null || proposal.abandon()) {
+      // An entry that raft has stays in the window, or a client that cancels would have no bound.
+      leaveWindow(0);
     }
     waitingResponse = null;
     runCloseActions();
@@ -159,6 +170,55 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     }
   }
 
+  // ---- the window -------------------------------------------------------------------------------
+
+  boolean needsWindow() {
+    return pipeline.admission().needsWindow(permit(), operation.revokesLease());
+  }
+
+  /// @return false if the call has to wait; it then resumes in the pipeline
+  boolean enterWindow() {
+    if (ticket != null || !needsWindow()) {
+      return true;
+    }
+    int bytes = requestBytes != null ? requestBytes.length : request().getSerializedSize();
+    ticket = pipeline.admission().window().enter(permit().weight(bytes), this);
+    return !ticket.isDelayed();
+  }
+
+  private void leaveWindow(long revision) {
+    Window.Ticket held = ticket;
+    ticket = null;
+    if (held != null) {
+      held.leave(revision);
+    }
+  }
+
+  private static long revisionOf(OpResult result) {
+    return switch (result) {
+      case OpResult.Put put -> put.revision();
+      case OpResult.DeleteRange delete -> delete.revision();
+      case OpResult.Nested txn -> txn.revision();
+      case OpResult.Range _ -> 0;
+    };
+  }
+
+  @Override
+  public Flow flow() {
+    return Flow.of(user(), key());
+  }
+
+  @Override
+  public ByteString key() {
+    return operation.key(request());
+  }
+
+  /// Each kind of call without a key has a queue of its own.
+  @Override
+  public String queue() {
+    return key().isEmpty() ? operation.name() : "";
+  }
+
   // ---- the response -----------------------------------------------------------------------------
 
   /// Reserves memory for the response of a write before it is proposed, so that results do not pile
@@ -176,14 +236,32 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
       return true;
     }
     long expected = operation.responseCost(request(), true);
-    return !admission.isLargeResponse(expected)
-        || reservation().reserve(expected, admission.requestTimeoutNanos());
+    if (!admission.isLargeResponse(expected) || reserve(expected, Admission.MAX_WAIT_NANOS)) {
+      return true;
+    }
+    // A client that does not read its responses must not fill the window. Outside the window, only
+    // the memory for requests bounds what waits.
+    leaveWindow(0);
+    admission.checkRequest(requestBytes == null ? 0 : requestBytes.length);
+    return false;
+  }
+
+  private boolean reserve(long bytes, long maxWaitNanos) {
+    if (reservation().reserve(bytes, maxWaitNanos)) {
+      return true;
+    }
+    Admission admission = pipeline.admission();
+    admission.responses().shed(admission.maxWaiting(), RefusalReason.RESPONSE_MEMORY);
+    return false;
   }
 
   private ResponseMemory.Reservation reservation() {
     if (reservation == null) {
       reservation =
-          pipeline.admission().responses().newReservation(connection(), this::disconnect, this);
+          pipeline
+              .admission()
+              .responses()
+              .newReservation(connection(), this::flow, this::disconnect, this);
     }
     return reservation;
   }
@@ -203,7 +281,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
       send(response);
     } else if (!applied && operation.isRepeatable(request())) {
       // A read that has to wait drops its response, and reads again when there is room.
-      if (reservation == null ? reservation().reserve(bytes, 0) : reservation.resize(bytes)) {
+      if (reservation == null ? reserve(bytes, 0) : reservation.resize(bytes)) {
         send(response);
       }
     } else {
@@ -314,6 +392,9 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   public void run() {
     ApplyResult outcome = result;
     result = null;
+    if (outcome != null) {
+      leaveWindow(outcome instanceof ApplyResult.Executed done ? revisionOf(done.result()) : 0);
+    }
     releaseQuota();
     if (hasEnded()) {
       return;

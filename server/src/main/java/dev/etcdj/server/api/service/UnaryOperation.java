@@ -1,5 +1,6 @@
 package dev.etcdj.server.api.service;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.server.consensus.propose.Proposer;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
@@ -55,9 +56,9 @@ public abstract non-sealed class UnaryOperation<Q extends MessageLite> extends O
     return false;
   }
 
-  /// Whether a proposal can cause watch events. One that cannot does not wait for watchers.
-  boolean mayCauseEvents() {
-    return true;
+  /// The key that decides the request's flow; empty if it has none.
+  ByteString key(Q request) {
+    return ByteString.EMPTY;
   }
 
   /// Throws what is wrong with the request.

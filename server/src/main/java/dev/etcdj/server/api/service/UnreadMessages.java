@@ -1,5 +1,6 @@
 package dev.etcdj.server.api.service;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.admission.Admission;
@@ -64,7 +65,10 @@ final class UnreadMessages implements Waiter {
     }
     release();
     // Each stream takes its own turns: one that is stalled must not hold up its connection.
-    reservation = admission.streamMessages().newReservation(this, call::disconnect, this);
+    reservation =
+        admission
+            .streamMessages()
+            .newReservation(this, () -> call.flow(ByteString.EMPTY), call::disconnect, this);
     wantedBytes = bytes;
     waiting = true;
     if (reservation.reserve(bytes, 0)) {

@@ -6,6 +6,8 @@ import dev.etcdj.mvcc.watch.WatchStream;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.admission.Flow;
+import dev.etcdj.server.admission.WatchBacklog;
 import dev.etcdj.server.consensus.read.ReadCallback;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.wire.WatchReply;
@@ -21,14 +23,21 @@ final class WatchHandler
   /// What every stream may queue without the shared budget, beside one message.
   private static final int QUEUED_BYTES = 8 << 10;
 
+  /// While a stream waits for memory, which other clients hold, it slows no writer for this long.
+  private static final long MEMORY_WAIT_NANOS = 60_000_000_000L;
+
   private final WatchOperations.Watch operation;
   private final ServiceContext context;
   private final WatchSendBudget budget;
   private final StreamCall call;
   private final Access access;
   private final WatchStream stream;
+  private final WatchBacklog.Stream backlog;
   private final ProgressAfterReads.StreamProgress progress;
   private final ClientFullCheck fullCheck;
+
+  /// That of the newest watcher, which is the most likely one to catch up.
+  private Flow flow = Flow.NONE;
   // Several wake-ups before the loop gets to send are one.
   private final AtomicBoolean woken = new AtomicBoolean();
   private final Runnable backgroundTurn = this::backgroundTurn;
@@ -61,8 +70,9 @@ final class WatchHandler
     this.context = context;
     this.call = call;
     this.access = access;
-    this.stream = context.watches().openStream(this::wake, call::reserve);
-    this.fullCheck = new ClientFullCheck(call, stream);
+    this.stream = context.watches().openStream(this::wake, this::reserve);
+    this.backlog = context.admission().watchBacklog().open(stream);
+    this.fullCheck = new ClientFullCheck(call, backlog);
     this.progress = context.progress().open(call.connection(), call.loop(), stream, this::wake);
     call.limitQueuedBytes(QUEUED_BYTES);
     call.request(1);
@@ -71,8 +81,17 @@ final class WatchHandler
   /// The hub has something, or the client has room. Any thread.
   private void wake() {
     if (woken.compareAndSet(false, true)) {
+      context.admission().watchBacklog().wake();
       call.loop().enqueue(this);
     }
+  }
+
+  private boolean reserve(long bytes) {
+    boolean reserved = call.reserve(bytes);
+    if (!reserved) {
+      backlog.clientFull(MEMORY_WAIT_NANOS);
+    }
+    return reserved;
   }
 
   @Override
@@ -88,7 +107,7 @@ final class WatchHandler
   private void queueBackgroundTurn() {
     if (!backgroundQueued) {
       backgroundQueued = true;
-      call.loop().enqueueBackground(backgroundTurn);
+      context.bigReads().turns().enqueue(call.loop(), flow, backgroundTurn);
     }
   }
 
@@ -147,6 +166,8 @@ final class WatchHandler
           throw refusal;
         }
       }
+      flow = call.flow(create.getKey());
+      stream.readHistoryAs(flow.top());
       stream.create(spec(create));
     } catch (EtcdException e) {
       stream.refuse(AuthRefusals.reason(e));
@@ -207,7 +228,7 @@ final class WatchHandler
   /// it at once: waits for its turn instead.
   @Override
   public void onReady() {
-    stream.clientReady();
+    backlog.clientReady();
     releaseBudget();
     if (stream.isBehind()) {
       // Through wake(), the turn would miss the next slice and wait for one more poll.
@@ -278,6 +299,7 @@ final class WatchHandler
 
   @Override
   public @Nullable WireMessage poll() {
+    backlog.clientReady();
     WatchMessage message = progress.poll();
     if (message == null) {
       // A stream that is behind keeps its reservation while it waits for history.
@@ -313,6 +335,7 @@ final class WatchHandler
   @Override
   public void onEnd() {
     releaseBudget();
+    backlog.close();
     progress.close();
     stream.close();
   }

@@ -32,6 +32,9 @@ public final class Proposal implements LocalProposals.Taken, ProposalListener {
   /// what was written in this term.
   private long term;
 
+  // Written by the caller, read by the raft loop.
+  private volatile boolean abandoned;
+
   Proposal(Waiters waiters, @Nullable Command command, ProposalCallback callback, long startNanos) {
     this.waiters = waiters;
     this.command = command;
@@ -42,6 +45,15 @@ public final class Proposal implements LocalProposals.Taken, ProposalListener {
   /// Nobody wants the answer any more. The entry may still be applied (KV-28). Any thread.
   public void cancel() {
     waiters.remove(this);
+  }
+
+  /// As [#cancel], for a caller that still wants to know when an entry that raft has is done with.
+  ///
+  /// @return true if raft did not have it, and the callback will not be called
+  public boolean abandon() {
+    abandoned = true;
+    // An outdated term only ends the caller's wait early.
+    return term == 0 && waiters.remove(this);
   }
 
   void refuse(EtcdException why) {
@@ -61,7 +73,7 @@ public final class Proposal implements LocalProposals.Taken, ProposalListener {
     if (!waiters.holds(this)) {
       return false;
     }
-    if (onlyInTerm != 0 && present != onlyInTerm) {
+    if (abandoned || (onlyInTerm != 0 && present != onlyInTerm)) {
       dropped();
       return false;
     }

@@ -7,7 +7,6 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.Bytes;
-import dev.etcdj.server.admission.ProposalLoad;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.consensus.raftnode.RaftView;
@@ -27,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Admission decides whether a client's request gets here. The waiters and raft's queue are bounded
 /// as well: when one is full, the result is `too many requests` and nothing is proposed.
-public final class Proposer implements ProposalLoad {
+public final class Proposer {
   /// @param maxRequestBytes most bytes of an encoded entry (KV-118)
   /// @param timeoutNanos how long a proposal waits (KV-25)
   public record Limits(int maxRequestBytes, long timeoutNanos, long electionTimeoutNanos) {}
@@ -40,7 +39,6 @@ public final class Proposer implements ProposalLoad {
   private final Waiters waiters;
   private final LeaderHistory history;
   private final Connections connections;
-  private final LongSupplier appliedIndex;
   private final LongSupplier nanoClock;
 
   private final LongAdder failed = new LongAdder();
@@ -54,7 +52,6 @@ public final class Proposer implements ProposalLoad {
       Waiters waiters,
       LeaderHistory history,
       Connections connections,
-      LongSupplier appliedIndex,
       LongSupplier nanoClock) {
     this.limits = limits;
     this.raft = raft;
@@ -63,7 +60,6 @@ public final class Proposer implements ProposalLoad {
 
     this.history = history;
     this.connections = connections;
-    this.appliedIndex = appliedIndex;
     this.nanoClock = nanoClock;
   }
 
@@ -246,42 +242,14 @@ public final class Proposer implements ProposalLoad {
     waiters.forEach(proposal -> proposal.refuse(RpcError.STOPPED.exception()));
   }
 
-  @Override
+  /// The number of this member's proposals that wait for their entry.
   public int pending() {
     return waiters.count();
   }
 
-  @Override
-  public int capacity() {
-    return waiters.room();
-  }
-
-  @Override
-  public long oldestWaitNanos() {
-    long now = nanoClock.getAsLong();
-    long[] oldest = {0};
-    waiters.forEach(proposal -> oldest[0] = Math.max(oldest[0], now - proposal.startNanos));
-    return oldest[0];
-  }
-
-  @Override
-  public long appliedProposals() {
-    return waiters.finished();
-  }
-
-  @Override
-  public long unappliedEntries() {
-    return raft.view().committed() - appliedIndex.getAsLong();
-  }
-
-  @Override
+  /// The recent mean time to apply one entry.
   public long applyNanosPerEntry() {
     return waiters.applyNanosPerEntry();
-  }
-
-  @Override
-  public double raftQueueUsage() {
-    return raft.proposalQueueUsage();
   }
 
   /// Proposals that timed out or found raft's inbox full, for metrics.

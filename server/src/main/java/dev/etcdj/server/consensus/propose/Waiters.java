@@ -3,7 +3,6 @@ package dev.etcdj.server.consensus.propose;
 import dev.etcdj.server.statemachine.apply.LocalProposals;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +23,6 @@ public final class Waiters implements LocalProposals {
   private final AtomicIntegerArray taken;
 
   private final AtomicInteger count = new AtomicInteger();
-  private final AtomicLong finished = new AtomicLong();
   private final int mask;
   private final ApplyPace pace = new ApplyPace();
 
@@ -62,13 +60,7 @@ public final class Waiters implements LocalProposals {
     if (proposal == null || proposal.id != id || !remove(proposal)) {
       return null;
     }
-    finished.incrementAndGet();
     return proposal;
-  }
-
-  /// The number of proposals that [#take] has returned.
-  long finished() {
-    return finished.get();
   }
 
   @Override

@@ -16,7 +16,7 @@ final class ProposalQueue {
   private final ByteCount heavyBytes;
 
   /// @param count rounded up to a power of two
-  /// @param bytes of those that are not light; one is always taken
+  /// @param bytes above which no forwarded one is taken, unless it is light or alone
   ProposalQueue(int count, long bytes) {
     this.queue = new MpscAtomicArrayQueue<>(count);
     this.heavyBytes = new ByteCount(bytes);
@@ -25,7 +25,10 @@ final class ProposalQueue {
   /// @return false when there is no room for it
   boolean offer(Input.FromClient input) {
     long weight = weightOf(input);
-    if (weight > 0 && !heavyBytes.take(weight)) {
+    if (input instanceof Input.Proposal && weight > 0) {
+      // Admission bounds the member's own proposals, and knows whom to refuse.
+      heavyBytes.add(weight);
+    } else if (weight > 0 && !heavyBytes.take(weight)) {
       return false;
     }
     boolean taken = queue.offer(input);
@@ -42,10 +45,6 @@ final class ProposalQueue {
       heavyBytes.giveBack(weight);
     }
     return input;
-  }
-
-  int size() {
-    return queue.size();
   }
 
   /// 0 for a light one.

@@ -16,9 +16,6 @@ public interface RaftHandle {
   /// @param listener told what becomes of it (KV-27)
   boolean propose(Bytes data, ProposalListener listener);
 
-  /// The used part of the queue behind [#propose], from 0 to 1.
-  double proposalQueueUsage();
-
   /// Proposes a configuration change. As [#propose].
   boolean proposeConfChange(ConfChange change, ProposalListener listener);
 

@@ -1,116 +1,169 @@
 package dev.etcdj.server.member.replica;
 
-import dev.etcdj.proto.check.OwnedBy;
-import dev.etcdj.server.admission.Admission;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
+import dev.etcdj.server.admission.Backlog;
+import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 
-/// Shares the backlog of watch events between members. A member's watchers receive the events of
-/// all writes, so delaying only its own clients' writes would not let them catch up.
+/// Shares the [Backlog]s between members. A member's watchers receive the events of all writes, so
+/// slowing only its own clients would not let them catch up.
 ///
-/// A member whose backlog lasts through two sweeps reports it to the others at each sweep, and
-/// reports once more when it has ended. A report expires, so a member that fails delays nobody.
-/// Members of etcd respond with 404 and go on at full speed. Thread-safe.
-public final class ClusterWatchBacklog {
+/// A report is the cluster's id and the sender's (8 bytes each), and then for each backlog its
+/// revision (8), its watchers (4), the length of its prefix (2) and the prefix, all big-endian.
+/// A member that does not know the route goes on at full speed. Thread-safe.
+final class ClusterWatchBacklog {
   /// Where members receive reports.
-  public static final String PATH = "/members/watch-backlog";
+  static final String PATH = "/members/watch-positions";
 
-  /// A report counts for this long.
-  static final long REPORT_NANOS = 5 * Admission.SWEEP_NANOS;
+  /// Where members of earlier releases report: the two ids, and the age of the backlog in
+  /// nanoseconds. Nothing is sent there, because such a member would refuse writes.
+  static final String AGE_PATH = "/members/watch-backlog";
 
   /// A call that times out loses its connection, and an overloaded member has no CPU to spare for
-  /// TLS handshakes. So a report gets much time, and only one is in flight to each member.
-  private static final long CALL_TIMEOUT_NANOS = 10_000_000_000L;
+  /// TLS handshakes. So a report gets much time, and only one is in flight to each member. A member
+  /// that does not know the route gets no report for as long.
+  static final long CALL_TIMEOUT_NANOS = 10_000_000_000L;
 
-  private static final int LASTING_SWEEPS = 2;
-  private static final int REPORT_BYTES = 3 * Long.BYTES;
+  private static final int HEADER_BYTES = 2 * Long.BYTES;
+  private static final int BACKLOG_BYTES = Long.BYTES + Integer.BYTES + Short.BYTES;
 
-  private record Report(long backlogNanos, long receivedNanos) {}
-
-  private final LongSupplier localNanos;
   private final Membership membership;
   private final PeerCalls peers;
   private final LongSupplier nanoClock;
 
-  /// The last report of each member that has a backlog.
-  private final Map<Long, Report> reports = new ConcurrentHashMap<>();
+  @GuardedBy("this")
+  private List<Backlog> latest = List.of();
 
   /// The members that have not responded to their last report yet.
-  private final Set<Long> inFlight = ConcurrentHashMap.newKeySet();
+  @GuardedBy("this")
+  private final Set<Long> inFlight = new HashSet<>();
 
-  @OwnedBy("timers")
-  private int backloggedSweeps;
+  /// When each member that does not know the route said so.
+  @GuardedBy("this")
+  private final Map<Long, Long> notFoundNanos = new HashMap<>();
 
-  /// @param localNanos the backlog of this member's own watchers
-  ClusterWatchBacklog(
-      LongSupplier localNanos, Membership membership, PeerCalls peers, LongSupplier nanoClock) {
-    this.localNanos = localNanos;
+  ClusterWatchBacklog(Membership membership, PeerCalls peers, LongSupplier nanoClock) {
     this.membership = membership;
     this.peers = peers;
     this.nanoClock = nanoClock;
   }
 
-  /// The longest backlog in the cluster, as far as this member knows.
-  long nanos() {
-    long longest = localNanos.getAsLong();
-    if (!reports.isEmpty()) {
-      for (Report report : reports.values()) {
-        longest = Math.max(longest, report.backlogNanos());
-      }
+  /// Sends this member's backlogs to the other voters.
+  void report(List<Backlog> backlogs) {
+    synchronized (this) {
+      latest = backlogs;
+      notFoundNanos.values().removeIf(at -> nanoClock.getAsLong() - at > CALL_TIMEOUT_NANOS);
     }
-    return longest;
-  }
-
-  /// Expires reports and sends this member's. Every [Admission#SWEEP_NANOS], on the timers' thread.
-  void sweep() {
-    long now = nanoClock.getAsLong();
-    reports.values().removeIf(report -> now - report.receivedNanos() > REPORT_NANOS);
-    long backlog = localNanos.getAsLong();
-    boolean wasReported = backloggedSweeps == LASTING_SWEEPS;
-    boolean backlogged = backlog > Admission.MAX_WATCH_BACKLOG_NANOS;
-    backloggedSweeps = backlogged ? Math.min(backloggedSweeps + 1, LASTING_SWEEPS) : 0;
-    if (wasReported || backloggedSweeps == LASTING_SWEEPS) {
-      report(backlogged ? backlog : 0);
-    }
-  }
-
-  private void report(long backlogNanos) {
-    byte[] body =
-        ByteBuffer.allocate(REPORT_BYTES)
-            .putLong(membership.clusterId())
-            .putLong(membership.self())
-            .putLong(backlogNanos)
-            .array();
     for (Member member : membership.members()) {
-      long id = member.id();
-      if (id != membership.self() && !member.learner() && inFlight.add(id)) {
-        String url = member.peerUrls().getFirst();
-        peers.post(url, PATH, body, CALL_TIMEOUT_NANOS, (_, _) -> inFlight.remove(id));
+      if (member.id() != membership.self() && !member.learner()) {
+        send(member);
       }
     }
   }
 
-  /// Takes another member's report.
-  public void serve(byte[] request, PeerCalls.Answer response) {
-    ByteBuffer report = ByteBuffer.wrap(request);
-    boolean ours = request.length == REPORT_BYTES && report.getLong() == membership.clusterId();
-    long from = ours ? report.getLong() : 0;
-    if (!ours || membership.member(from) == null) {
-      response.done(400, new byte[0]);
-      return;
+  private void send(Member to) {
+    List<Backlog> backlogs;
+    synchronized (this) {
+      if (notFoundNanos.containsKey(to.id()) || !inFlight.add(to.id())) {
+        return;
+      }
+      backlogs = latest;
     }
-    long backlogNanos = report.getLong();
-    if (backlogNanos > 0) {
-      reports.put(from, new Report(backlogNanos, nanoClock.getAsLong()));
-    } else {
-      reports.remove(from);
+    peers.post(
+        to.peerUrls().getFirst(),
+        PATH,
+        encode(backlogs),
+        CALL_TIMEOUT_NANOS,
+        (status, _) -> sent(to, backlogs, status));
+  }
+
+  private void sent(Member to, List<Backlog> backlogs, int status) {
+    boolean outdated;
+    synchronized (this) {
+      inFlight.remove(to.id());
+      if (status == 404) {
+        notFoundNanos.put(to.id(), nanoClock.getAsLong());
+      }
+      outdated = !backlogs.equals(latest);
     }
-    response.done(200, new byte[0]);
+    if (outdated && status == 200) {
+      send(to);
+    }
+  }
+
+  private byte[] encode(List<Backlog> backlogs) {
+    int bytes = backlogs.stream().mapToInt(each -> BACKLOG_BYTES + each.prefix().size()).sum();
+    ByteBuffer body = ByteBuffer.allocate(HEADER_BYTES + bytes);
+    body.putLong(membership.clusterId()).putLong(membership.self());
+    for (Backlog backlog : backlogs) {
+      body.putLong(backlog.revision()).putInt(backlog.watchers());
+      body.putShort((short) backlog.prefix().size());
+      backlog.prefix().copyTo(body);
+    }
+    return body.array();
+  }
+
+  /// Takes the reports of the other members.
+  ///
+  /// @param received gets the id and the backlogs of a member
+  void serve(
+      BiConsumer<String, PeerServer.Answering> routes, BiConsumer<Long, List<Backlog>> received) {
+    routes.accept(PATH, (body, to) -> receive(body, ClusterWatchBacklog::decode, received, to));
+    routes.accept(
+        AGE_PATH, (body, to) -> receive(body, ClusterWatchBacklog::decodeAge, received, to));
+  }
+
+  /// A report on [#AGE_PATH] names no keys and no revision, so it covers all of them.
+  private static List<Backlog> decodeAge(ByteBuffer body) {
+    return body.getLong() > 0 ? List.of(new Backlog(ByteString.EMPTY, 0, 1)) : List.of();
+  }
+
+  private void receive(
+      byte[] request,
+      Function<ByteBuffer, List<Backlog>> decoder,
+      BiConsumer<Long, List<Backlog>> received,
+      PeerCalls.Answer response) {
+    ByteBuffer body = ByteBuffer.wrap(request);
+    int status = 400;
+    try {
+      boolean ours = body.getLong() == membership.clusterId();
+      long from = body.getLong();
+      List<Backlog> backlogs = decoder.apply(body);
+      if (ours && membership.member(from) != null && !body.hasRemaining()) {
+        received.accept(from, backlogs);
+        status = 200;
+      }
+    } catch (BufferUnderflowException malformed) {
+      // The status says so.
+    }
+    response.done(status, new byte[0]);
+  }
+
+  /// Leaves bytes in `body` if the report exceeds a limit.
+  private static List<Backlog> decode(ByteBuffer body) {
+    List<Backlog> backlogs = new ArrayList<>();
+    while (body.hasRemaining() && backlogs.size() < Backlog.MAX_PER_MEMBER) {
+      long revision = body.getLong();
+      int watchers = Math.max(1, body.getInt());
+      byte[] prefix = new byte[Math.min(body.getChar(), Flow.MAX_PREFIX_BYTES)];
+      body.get(prefix);
+      backlogs.add(new Backlog(ByteString.copyFrom(prefix), revision, watchers));
+    }
+    return backlogs;
   }
 }

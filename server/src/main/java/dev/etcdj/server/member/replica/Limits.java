@@ -1,6 +1,7 @@
 package dev.etcdj.server.member.replica;
 
 import dev.etcdj.server.admission.Admission;
+import dev.etcdj.server.admission.Window;
 import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.admission.memory.MemoryShare;
 
@@ -28,15 +29,27 @@ public record Limits(
   /// A response up to this size fits into the first flow-control window of its stream.
   private static final int SMALL_RESPONSE_BYTES = 64 << 10;
 
-  /// etcd's limit (KV-24).
-  private static final int UNAPPLIED_ENTRIES = 5_000;
+  /// The bound on outstanding writes. A larger one adds to the latency of a quiet flow beside a
+  /// flood, and a smaller one limits the throughput over slow disks and networks.
+  private static final long WINDOW_BYTES = 2 << 20;
+
+  /// The window can fill twice, and may then take a quarter of the calls and of their memory.
+  private static long windowBytes(MemoryBudget budget) {
+    long calls = (long) budget.openCalls() * Window.WRITE_COST;
+    return Math.min(WINDOW_BYTES, Math.min(calls, budget.bytes(MemoryShare.REQUESTS)) / 8);
+  }
 
   /// Those of a member that serves, within `budget`.
   public static Limits within(MemoryBudget budget) {
     long logBytes = budget.bytes(MemoryShare.RAFT_LOG);
+    // A leader's queue has room for the windows of all members.
+    int raftQueue = Math.min(budget.pendingProposals(), 1 << 14);
     return new Limits(
-        new Queues(4096, budget.bytes(MemoryShare.PROPOSALS), WAL_APPENDS, 64),
-        new Requests(budget.pendingProposals(), 1 << 16, budget.maxWriteResultBytes()),
+        new Queues(raftQueue, budget.bytes(MemoryShare.PROPOSALS), WAL_APPENDS, 64),
+        new Requests(
+            budget.pendingProposals(),
+            Math.max(1 << 16, budget.openCalls()),
+            budget.maxWriteResultBytes()),
         new Raft(
             new Log(100, logBytes, CHECKPOINT_BYTES),
             APPEND_BYTES,
@@ -55,7 +68,7 @@ public record Limits(
             SMALL_RESPONSE_BYTES,
             budget.bytes(MemoryShare.RESPONSES),
             budget.bytes(MemoryShare.LARGE_READS),
-            UNAPPLIED_ENTRIES,
+            windowBytes(budget),
             budget.bytes(MemoryShare.STREAM_MESSAGES),
             budget.sizeLimits()));
   }

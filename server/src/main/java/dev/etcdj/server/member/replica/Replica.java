@@ -182,15 +182,13 @@ public final class Replica implements AutoCloseable {
             new StateMachine.Drive(clock, wakeups.apply(), wakeups.timers()),
             listener);
     watches.attach(machine.state().kv());
-    this.watchBacklog =
-        new ClusterWatchBacklog(watches::backlogNanos, membership(), seams.calls(), clock);
+    this.watchBacklog = new ClusterWatchBacklog(membership(), seams.calls(), clock);
     this.admission =
         new Admission(
             limits.admission(),
             config.features().has(Feature.PRIORITY_REQUEST),
-            config.timing().requestTimeoutNanos(),
-            machine.proposer(),
-            watchBacklog::nanos,
+            new Admission.Load(
+                machine.proposer()::applyNanosPerEntry, watches::revision, watchBacklog::report),
             new Admission.Clock(clock, machine.timers()::after));
     this.diskWatch =
         new DiskWatch(
@@ -399,7 +397,6 @@ public final class Replica implements AutoCloseable {
     directory.open();
     machine.start();
     machine.timers().every(Admission.SWEEP_NANOS, admission::sweep);
-    machine.timers().every(Admission.SWEEP_NANOS, watchBacklog::sweep);
     expirer.start(machine.timers());
     effects.start(machine.timers());
     rollbacks.start(machine.timers(), listener::failed);
@@ -452,7 +449,7 @@ public final class Replica implements AutoCloseable {
     routes.accept(RollbackCheck.PATH, rollbacks::serve);
     routes.accept(DiskHandOver.PATH, diskHandOver::serve);
     routes.accept(LeaderPriority.PATH, leaderPriority::serve);
-    routes.accept(ClusterWatchBacklog.PATH, watchBacklog::serve);
+    watchBacklog.serve(routes, admission.window()::report);
   }
 
   /// Combines this replica's parts with `outside` into the context of the client services.
@@ -473,7 +470,10 @@ public final class Replica implements AutoCloseable {
         machine.timers(),
         new ResponseHeaders(
             membership.clusterId(), membership.self(), machine.applier()::headerTerm),
-        new BigReads(outside.bigReadLimits(), admission.largeReads(), outside.bigReadThreads()),
+        new BigReads(
+            outside.bigReadLimits().atMost(admission.maxWaiting()),
+            admission.largeReads(),
+            outside.bigReadThreads()),
         admission,
         outside.snapshots(),
         outside.watchTimes());

@@ -181,7 +181,6 @@ public final class StateMachine implements RaftEvents {
             waiters,
             leaderHistory,
             others.connections(),
-            applier::appliedIndex,
             clock);
     this.appliedWaits = new AppliedWaits(applier::appliedIndex);
     applyLoop.onApplied(appliedWaits::applied);

@@ -1,12 +1,13 @@
 package dev.etcdj.server.api.service;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.ResponseMemory;
 import dev.etcdj.server.admission.Waiter;
 import dev.etcdj.server.statemachine.wire.WireMessage;
@@ -68,6 +69,27 @@ class BigReadsTest {
   }
 
   @Test
+  void flowsOnOneConnectionTakeTurnsAndTheLongestQueueIsRefused() {
+    List<RecordingCall<RangeRequest>> calls = new ArrayList<>();
+    for (int i = 0; i < 12; i++) {
+      String key = i < 11 ? "/lister/" + i + "/" : "/quiet/";
+      var call = new RecordingCall<>(1, RangeRequest.getDefaultInstance(), sent);
+      call.flow = Flow.of("", ByteString.copyFromUtf8(key));
+      reads.submit(
+          call,
+          send -> {
+            order.add(key);
+            send.accept(new Sized(1));
+          },
+          () -> new Sized(0));
+      calls.add(call);
+    }
+    assertEquals(List.of("etcdserver: too many requests"), calls.get(10).errors);
+    runAll();
+    assertEquals(List.of("/lister/0/", "/quiet/"), order.subList(0, 2));
+  }
+
+  @Test
   void anAnswerThatDoesNotFitIsReadAgainBeforeAllOthers() {
     var first = submit("a", 1, 60);
     var second = submit("b", 2, 60);
@@ -122,7 +144,7 @@ class BigReadsTest {
   void aResponseInPiecesKeepsItsMemoryOnlyWhileItMoves() {
     var streamed = new RecordingCall<>(1, RangeRequest.getDefaultInstance(), sent);
     ResponseMemory.Reservation held =
-        memory.newReservation(1, streamed::disconnect, new IdleWaiter());
+        memory.newReservation(1, () -> Flow.NONE, streamed::disconnect, new IdleWaiter());
     streamed.onClose(held::release);
     assertEquals(true, held.reserve(25, 0));
     Runnable progress = held.sendingInPieces(1L << 30);
@@ -203,8 +225,7 @@ class BigReadsTest {
     for (int i = 0; i < 11; i++) {
       var _ = submit("r", 1, 1);
     }
-    EtcdException refused = assertThrows(EtcdException.class, () -> submit("late", 1, 1));
-    assertEquals("etcdserver: too many requests", refused.text());
+    assertEquals(List.of("etcdserver: too many requests"), submit("late", 1, 1).errors);
     runAll();
     assertEquals(11, order.size());
   }

@@ -2,6 +2,7 @@ package dev.etcdj.server.api.service;
 
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.consensus.propose.Proposal;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.server.statemachine.wire.WireMessage;
@@ -38,6 +39,7 @@ final class RecordingCall<Q extends MessageLite> implements UnaryCall<Q> {
   final List<Object> woken = new ArrayList<>();
 
   Caller caller = Caller.ANONYMOUS;
+  Flow flow = Flow.NONE;
   boolean requiresLeader;
   byte @Nullable [] apiVersion;
   private boolean ended;
@@ -60,6 +62,11 @@ final class RecordingCall<Q extends MessageLite> implements UnaryCall<Q> {
   @Override
   public Q request() {
     return request;
+  }
+
+  @Override
+  public Flow flow() {
+    return flow;
   }
 
   @Override

@@ -33,14 +33,13 @@ import java.util.concurrent.CompletableFuture;
 /// What operations stand on, over the apply floor's fixture: no ports, no threads, and a raft that
 /// says what the test tells it to.
 final class ServiceFixture {
+  static final int WINDOW_BYTES = 1 << 20;
+
   final ScriptedRaft raft = new ScriptedRaft();
   final Machine machine;
   final ServiceContext context;
   final Credentials credentials;
   final Admission admission;
-
-  /// What admission takes for the backlog of the watchers.
-  long watchBacklogNanos;
 
   ServiceFixture() {
     WatchHub watches =
@@ -62,11 +61,9 @@ final class ServiceFixture {
         new LeadershipCheck(raft, machine.reads, machine.nanos::get, Machine.SECOND / 10);
     admission =
         new Admission(
-            new Admission.Limits(1_000, 1 << 20, 100_000, 1_000, 800_000, 64 << 20, 5_000),
+            new Admission.Limits(1_000, 1 << 20, 100_000, 1_000, 800_000, 64 << 20, WINDOW_BYTES),
             false,
-            7 * Machine.SECOND,
-            machine.proposer,
-            () -> watchBacklogNanos,
+            new Admission.Load(() -> 0, watches::revision, _ -> {}),
             new Admission.Clock(machine.nanos::get, machine.timers::after));
     machine.timers.every(Admission.SWEEP_NANOS, admission::sweep);
     context =

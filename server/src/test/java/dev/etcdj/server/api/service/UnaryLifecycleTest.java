@@ -18,6 +18,8 @@ import dev.etcdj.proto.etcdserverpb.RequestOp;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.v3lockpb.LockRequest;
+import dev.etcdj.server.admission.Admission;
+import dev.etcdj.server.admission.Backlog;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.ResponseMemory;
 import dev.etcdj.server.statemachine.apply.Machine;
@@ -117,12 +119,12 @@ class UnaryLifecycleTest {
   }
 
   @Test
-  void aWriteThatWaitsTooLongIsRefusedAndNotApplied() {
+  void aWriteThatWaitsTooLongTimesOutAndIsNotApplied() {
     var _ = fillTheMemory();
     TestClient.Exchange third = putAndGet("c", 1, "large");
-    member.machine.advance(8 * Machine.SECOND);
+    member.machine.advance(Admission.MAX_WAIT_NANOS + Machine.SECOND);
     member.machine.run();
-    assertEquals(TOO_MANY, third.error);
+    assertEquals(RpcError.TIMEOUT.text(), third.error);
     assertFalse(exists("c"));
     assertEquals(1, member.admission.refusedTotal(RefusalReason.RESPONSE_MEMORY));
   }
@@ -167,29 +169,54 @@ class UnaryLifecycleTest {
     assertNotNull(putAndGet("c", 1, "large").response);
   }
 
-  @Test
-  void aWriteIsDelayedWhileWatchersAreBehind() {
-    member.watchBacklogNanos = Machine.SECOND;
-    TestClient.Exchange write = putAndGet("a", 1, "a");
-    assertFalse(exists("a"));
-    assertNotNull(new TestClient(pipeline).call(range, get("a")).response);
-
-    member.watchBacklogNanos = 0;
-    member.machine.advance(Machine.SECOND / 100);
-    member.machine.run();
-    assertTrue(exists("a"));
-    assertNotNull(write.response);
+  /// Fills the window with two writes under `/a/` whose events are not sent.
+  private void fallBehind() {
+    member.admission.window().report(2, List.of(new Backlog(key("/a/"), 1, 10_000)));
+    assertNotNull(putAndGet("/a/1", 200, "x").response);
+    assertNotNull(putAndGet("/a/2", 200, "x").response);
   }
 
   @Test
-  void aLeaseIsGrantedWhileWatchersAreBehind() {
-    member.watchBacklogNanos = Machine.SECOND;
+  void aBacklogDelaysOnlyTheWritesOfItsPrefix() {
+    fallBehind();
+    TestClient.Exchange write = putAndGet("/a/3", 1, "x");
+    assertFalse(exists("/a/3"));
+    assertNotNull(new TestClient(pipeline).call(range, get("/a/1")).response);
+    assertNotNull(putAndGet("/b/1", 1, "x").response);
     LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(1).setTTL(60).build();
     TestClient.Exchange grant =
         new TestClient(pipeline).call(new LeaseOperations.Grant(member.context), request);
     member.machine.run();
     assertNotNull(grant.response);
-    assertEquals(0, member.admission.delayedTotal());
+    assertEquals(1, member.admission.delayedTotal());
+
+    member.admission.window().report(2, List.of());
+    member.machine.run();
+    assertNotNull(write.response);
+    assertEquals(0, member.admission.window().outstanding());
+  }
+
+  @Test
+  void aWriteThatIsCancelledWhileItWaitsIsNeverProposed() {
+    fallBehind();
+    putAndGet("/a/3", 1, "x").close();
+    member.admission.window().report(2, List.of());
+    member.machine.run();
+    assertFalse(exists("/a/3"));
+    assertEquals(0, member.admission.window().outstanding());
+  }
+
+  @Test
+  void aWriteThatWaitsForTheMemoryOfItsResponseIsNotInTheWindow() {
+    var _ = fillTheMemory();
+    assertNull(putAndGet("c", 1, "large").response);
+    assertEquals(0, member.admission.window().outstanding());
+  }
+
+  @Test
+  void aFloodThatHasUsedUpTheMemoryForRequestsRefusesNoOtherWrite() {
+    member.admission.requests().begin(2 << 20);
+    assertNotNull(putAndGet("/b/1", 10_000, "x").response);
   }
 
   /// A lock without a lease writes twice: it grants a lease and then puts its key.

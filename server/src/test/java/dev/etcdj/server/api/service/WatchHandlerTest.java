@@ -1,6 +1,7 @@
 package dev.etcdj.server.api.service;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -13,6 +14,9 @@ import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.admission.Admission;
+import dev.etcdj.server.admission.Backlog;
+import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.statemachine.wire.WireMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -32,6 +36,17 @@ final class WatchHandlerTest {
   private final ServiceFixture fixture = new ServiceFixture();
   private final Pipeline pipeline = fixture.pipeline();
   private long nowNanos;
+
+  /// What admission has last reported.
+  private List<Backlog> backlogs = List.of();
+
+  private final Admission admission =
+      new Admission(
+          new Admission.Limits(1_000, 1 << 20, 1 << 20, 1_000, 1 << 20, 1 << 20, 1 << 20),
+          false,
+          new Admission.Load(() -> 0, () -> this.hub.revision(), late -> backlogs = late),
+          new Admission.Clock(() -> nowNanos, (_, sample) -> this.samples.add(sample)));
+  private final Queue<Runnable> samples = new ArrayDeque<>();
   private final WatchHub hub =
       new WatchHub(
           new WatchHub.Options(1 << 20, 1_000, 2 << 20, 600 * SECOND, 1_000),
@@ -169,7 +184,7 @@ final class WatchHandlerTest {
         base.timers(),
         base.headers(),
         base.bigReads(),
-        base.admission(),
+        admission,
         base.snapshots(),
         base.watchTimes());
   }
@@ -185,6 +200,7 @@ final class WatchHandlerTest {
       write(VALUE_BYTES);
     }
     runTasks();
+    assertFalse(isLate());
   }
 
   private void write(int valueBytes) {
@@ -239,14 +255,26 @@ final class WatchHandlerTest {
   }
 
   @Test
+  void streamsThatCatchUpTakeTurnsByFlow() {
+    List<String> order = new ArrayList<>();
+    Client loop = new Client();
+    BackgroundTurns turns = new BackgroundTurns();
+    for (String key : List.of("/a/1/k", "/a/2/k", "/a/3/k", "/b/k")) {
+      turns.enqueue(loop, Flow.of("", ByteString.copyFromUtf8(key)), () -> order.add(key));
+    }
+    runTasks();
+    assertEquals(List.of("/a/1/k", "/b/k", "/a/2/k", "/a/3/k"), order);
+  }
+
+  @Test
   void aFullQueueCountsAsBacklogUntilTheLoopHasPolledItsSockets() {
     var _ = new Client();
     writeBacklog();
     nowNanos += SECOND;
-    assertEquals(SECOND, hub.backlogNanos());
+    assertTrue(isLate());
 
     pollAndWait();
-    assertEquals(0, hub.backlogNanos());
+    assertFalse(isLate());
   }
 
   @Test
@@ -255,12 +283,13 @@ final class WatchHandlerTest {
     write(2 * ClientFullCheck.BYTES_PER_POLL);
     write(VALUE_BYTES);
     runTasks();
+    assertFalse(isLate());
 
     pollAndWait();
     pollAndWait();
-    assertEquals(2 * SECOND, hub.backlogNanos());
+    assertTrue(isLate());
     pollAndWait();
-    assertEquals(0, hub.backlogNanos());
+    assertFalse(isLate());
   }
 
   @Test
@@ -270,11 +299,11 @@ final class WatchHandlerTest {
     for (int polls = 1; polls <= 10; polls++) {
       client.readPauses++;
       pollAndWait();
-      assertEquals(polls * SECOND, hub.backlogNanos());
+      assertTrue(isLate());
     }
 
     pollAndWait();
-    assertEquals(0, hub.backlogNanos());
+    assertFalse(isLate());
   }
 
   @Test
@@ -284,9 +313,10 @@ final class WatchHandlerTest {
     for (int polls = 0; polls <= ClientFullCheck.MAX_POLLS_BEHIND; polls++) {
       client.readPauses++;
       pollAndWait();
+      assertEquals(polls < ClientFullCheck.MAX_POLLS_BEHIND, isLate());
     }
 
-    assertEquals(0, hub.backlogNanos());
+    assertFalse(isLate());
     assertTrue(afterPoll.isEmpty());
   }
 
@@ -296,7 +326,7 @@ final class WatchHandlerTest {
     writeBacklog();
 
     pollAndWait();
-    assertEquals(SECOND - 2 * ClientFullCheck.FIRST_PERIOD_NANOS, hub.backlogNanos());
+    assertTrue(isLate());
   }
 
   @Test
@@ -307,13 +337,23 @@ final class WatchHandlerTest {
     for (Timer timer = timers.poll(); timer != null; timer = timers.poll()) {
       nowNanos = timer.dueNanos();
       assertTrue(nowNanos < 2 * SECOND);
-      assertEquals(0, hub.backlogNanos());
+      assertFalse(isLate());
       timer.task().run();
       poll();
     }
 
     nowNanos += 600 * SECOND;
-    assertEquals(0, hub.backlogNanos());
+    assertFalse(isLate());
+  }
+
+  /// Takes a sample, and says whether a write of the current revision would stay in the window.
+  private boolean isLate() {
+    if (samples.isEmpty()) {
+      admission.watchBacklog().sweep();
+    } else {
+      samples.remove().run();
+    }
+    return backlogs.stream().anyMatch(backlog -> backlog.revision() <= hub.revision());
   }
 
   private void poll() {

@@ -1,6 +1,7 @@
 package dev.etcdj.server.consensus.propose;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -118,31 +119,24 @@ class ProposerTest {
   }
 
   @Test
-  void countsOnlyItsProposalsThatWereApplied() {
-    long before = machine.proposer.appliedProposals();
+  void countsThePendingProposals() {
+    machine.raft.hold = true;
     var _ = put();
-    assertEquals(before, machine.proposer.appliedProposals());
-    machine.run();
-    assertEquals(before + 1, machine.proposer.appliedProposals());
-    machine.raft.accept = false;
-    var _ = put();
-    machine.run();
-    assertEquals(before + 1, machine.proposer.appliedProposals());
+    Proposal second = put();
+    assertEquals(2, machine.proposer.pending());
+    second.cancel();
+    assertEquals(1, machine.proposer.pending());
   }
 
   @Test
-  void reportsItsLoad() {
+  void anAbandonedProposalIsPendingOnlyIfRaftHasIt() {
     machine.raft.hold = true;
-    var _ = put();
-    machine.advance(Machine.SECOND);
-    Proposal second = put();
-    machine.advance(Machine.SECOND / 2);
-    machine.raft.committed(machine.applier.appliedIndex() + 7);
-    assertEquals(2, machine.proposer.pending());
-    assertEquals(3 * Machine.SECOND / 2, machine.proposer.oldestWaitNanos());
-    assertEquals(7, machine.proposer.unappliedEntries());
-    second.cancel();
+    Proposal taken = put();
+    assertTrue(taken.mayProposeIn(1));
+    assertFalse(taken.abandon());
     assertEquals(1, machine.proposer.pending());
+    assertFalse(taken.mayProposeIn(2), "it is not proposed again");
+    assertEquals(0, machine.proposer.pending());
   }
 
   @Test

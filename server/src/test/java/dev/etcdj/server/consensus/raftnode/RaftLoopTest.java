@@ -267,10 +267,9 @@ class RaftLoopTest {
   }
 
   @Test
-  void reportsHowFullItsProposalQueueIs() {
+  void itsProposalQueueIsBounded() {
     LoopHarness leaderless = new LoopHarness(1L, 2L);
     for (int i = 0; i < 64; i++) {
-      assertEquals(i / 64.0, leaderless.loop.proposalQueueUsage());
       assertTrue(leaderless.loop.propose(DATA, () -> {}));
     }
     assertFalse(leaderless.loop.propose(DATA, () -> {}));

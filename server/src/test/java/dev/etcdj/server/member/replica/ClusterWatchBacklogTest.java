@@ -2,26 +2,39 @@ package dev.etcdj.server.member.replica;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.etcdj.server.admission.Admission;
+import com.google.protobuf.ByteString;
+import dev.etcdj.server.admission.Backlog;
 import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
-import java.util.ArrayList;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
-/// Guarantee: a lasting backlog of one member's watchers reaches the others, and ends there when it
-/// ends or when its member falls silent.
+/// Guarantee: the latest backlogs of one member reach the others, and members of earlier releases
+/// and of etcd are neither troubled nor ignored.
 class ClusterWatchBacklogTest {
-  private static final long BACKLOG = 300_000_000L;
+  private static final List<Backlog> BACKLOGS =
+      List.of(
+          new Backlog(ByteString.copyFromUtf8("/a/"), 9, 3), new Backlog(ByteString.EMPTY, 4, 1));
 
-  private final List<Integer> statuses = new ArrayList<>();
+  private record Call(String path, byte[] body, PeerCalls.Answer answer) {}
+
+  private final Queue<Call> calls = new ArrayDeque<>();
+  private final Map<String, PeerServer.Answering> routes = new HashMap<>();
+  private final Map<Long, List<Backlog>> received = new HashMap<>();
   private long nanos;
-  private long firstBacklog;
-  private final ClusterWatchBacklog second =
-      new ClusterWatchBacklog(() -> 0, new Members(7, 2), this::neverPosts, () -> nanos);
-  private final ClusterWatchBacklog first = sender(7, 1);
+  private final ClusterWatchBacklog first = member(7, 1);
+
+  ClusterWatchBacklogTest() {
+    member(7, 2).serve(routes::put, received::put);
+  }
 
   private record Members(long clusterId, long self) implements Membership {
     @Override
@@ -54,79 +67,67 @@ class ClusterWatchBacklogTest {
     }
   }
 
-  private void neverPosts(
-      String url, String path, byte[] body, long timeout, PeerCalls.Answer answer) {
-    throw new AssertionError("a member without a backlog reports to " + url);
+  private ClusterWatchBacklog member(long clusterId, long id) {
+    PeerCalls peers = (_, path, body, _, answer) -> calls.add(new Call(path, body, answer));
+    return new ClusterWatchBacklog(new Members(clusterId, id), peers, () -> nanos);
   }
 
-  private ClusterWatchBacklog sender(long clusterId, long id) {
-    PeerCalls toSecond =
-        (_, _, body, _, answer) ->
-            second.serve(
-                body,
-                (code, response) -> {
-                  statuses.add(code);
-                  answer.done(code, response);
-                });
-    return new ClusterWatchBacklog(
-        () -> firstBacklog, new Members(clusterId, id), toSecond, () -> nanos);
+  private int post(String path, byte[] body) {
+    int[] status = {0};
+    routes.get(path).serve(body, (code, _) -> status[0] = code);
+    return status[0];
   }
 
-  private void sweep(ClusterWatchBacklog... members) {
-    nanos += Admission.SWEEP_NANOS;
-    List.of(members).forEach(ClusterWatchBacklog::sweep);
+  private int deliver() {
+    Call call = calls.remove();
+    int status = post(call.path(), call.body());
+    call.answer().done(status, new byte[0]);
+    return status;
   }
 
   @Test
-  void aLastingBacklogIsReportedUntilItEnds() {
-    firstBacklog = BACKLOG;
-    sweep(first, second);
-    assertEquals(List.of(BACKLOG, 0L), List.of(first.nanos(), second.nanos()));
-    for (int i = 0; i < 5; i++) {
-      sweep(first, second);
-      assertEquals(BACKLOG, second.nanos());
-    }
-    firstBacklog = 0;
-    sweep(first, second);
-    assertEquals(0, second.nanos());
-    sweep(first, second);
-    assertEquals(6, statuses.size());
-  }
-
-  @Test
-  void theReportOfASilentMemberExpires() {
-    firstBacklog = BACKLOG;
-    sweep(first);
-    sweep(first);
-    nanos += ClusterWatchBacklog.REPORT_NANOS - Admission.SWEEP_NANOS;
-    sweep(second);
-    assertEquals(BACKLOG, second.nanos());
-    sweep(second);
-    assertEquals(0, second.nanos());
-  }
-
-  @Test
-  void aSlowMemberGetsOneReportAtATime() {
-    List<PeerCalls.Answer> calls = new ArrayList<>();
-    PeerCalls slow = (_, _, _, _, answer) -> calls.add(answer);
-    var sender = new ClusterWatchBacklog(() -> BACKLOG, new Members(7, 1), slow, () -> nanos);
-    for (int i = 0; i < 10; i++) {
-      sweep(sender);
-    }
+  void oneReportIsInFlightAndTheLatestFollowsIt() {
+    first.report(BACKLOGS);
+    first.report(BACKLOGS.subList(0, 1));
+    first.report(List.of());
     assertEquals(1, calls.size());
-    calls.getFirst().done(0, new byte[0]);
-    sweep(sender);
-    assertEquals(2, calls.size());
+    assertEquals(200, deliver());
+    assertEquals(Map.of(1L, BACKLOGS), received);
+    assertEquals(200, deliver());
+    assertEquals(Map.of(1L, List.of()), received);
+    assertEquals(0, calls.size());
   }
 
   @Test
-  void reportsOfStrangersAreRefused() {
-    firstBacklog = BACKLOG;
-    for (ClusterWatchBacklog stranger : List.of(sender(8, 1), sender(7, 3))) {
-      sweep(stranger);
-      sweep(stranger);
-    }
-    assertEquals(Set.of(400), Set.copyOf(statuses));
-    assertEquals(0, second.nanos());
+  void aMemberWithoutTheRouteIsLeftAloneForAWhile() {
+    first.report(BACKLOGS);
+    calls.remove().answer().done(404, new byte[0]);
+    first.report(BACKLOGS);
+    assertEquals(0, calls.size());
+    nanos += ClusterWatchBacklog.CALL_TIMEOUT_NANOS + 1;
+    first.report(BACKLOGS);
+    assertEquals(1, calls.size());
+  }
+
+  @Test
+  void theReportOfAnEarlierReleaseCoversAllKeys() {
+    ByteBuffer report = ByteBuffer.allocate(24).putLong(7).putLong(1).putLong(300_000_000);
+    assertEquals(200, post("/members/watch-backlog", report.array()));
+    assertEquals(Map.of(1L, List.of(new Backlog(ByteString.EMPTY, 0, 1))), received);
+    assertEquals(200, post("/members/watch-backlog", report.putLong(16, 0).array()));
+    assertEquals(Map.of(1L, List.of()), received);
+  }
+
+  @Test
+  void reportsOfStrangersAndMalformedOnesAreRefused() {
+    member(8, 1).report(BACKLOGS);
+    assertEquals(400, deliver());
+    first.report(BACKLOGS);
+    byte[] body = calls.remove().body();
+    assertEquals(400, post(ClusterWatchBacklog.PATH, Arrays.copyOf(body, body.length - 1)));
+    assertEquals(400, post(ClusterWatchBacklog.PATH, new byte[0]));
+    member(7, 3).report(BACKLOGS);
+    assertEquals(400, deliver());
+    assertEquals(Map.of(), received);
   }
 }

@@ -100,11 +100,6 @@ public final class ScriptedRaft implements RaftHandle {
   }
 
   @Override
-  public double proposalQueueUsage() {
-    return accept ? 0 : 1;
-  }
-
-  @Override
   public boolean proposeConfChange(ConfChange change, ProposalListener listener) {
     if (!hold) {
       commit(change.type(), new RaftpbConfChangeCodec().encode(change));

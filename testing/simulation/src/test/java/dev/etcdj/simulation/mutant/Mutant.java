@@ -21,6 +21,8 @@ public record Mutant(String kind, Catcher catcher, String check, List<Edit> edit
     /// Whole members with auto-join and a backup, in disasters.
     DISASTER("dev.etcdj.simulation.disaster.DisasterSimulationTest"),
 
+    /// Admission in a closed loop with models of writers and watchers.
+    OVERLOAD("dev.etcdj.simulation.overload.OverloadSimulationTest"),
     /// Clusters of raft alone. They also enter joint configurations, which no member proposes.
     RAFT("dev.etcdj.raft.cluster.ClusterPropertyTest");
 
@@ -69,6 +71,10 @@ public record Mutant(String kind, Catcher catcher, String check, List<Edit> edit
 
   static Mutant ofRule(String rule, String kind, String... fileOriginalReplacement) {
     return new Mutant(kind, Catcher.DISASTER, rule, of(kind, fileOriginalReplacement).edits());
+  }
+
+  static Mutant ofOverload(String check, String kind, String... fileOriginalReplacement) {
+    return new Mutant(kind, Catcher.OVERLOAD, check, of(kind, fileOriginalReplacement).edits());
   }
 
   @Override

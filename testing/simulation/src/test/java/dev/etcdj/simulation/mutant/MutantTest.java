@@ -36,6 +36,7 @@ class MutantTest {
               ClusterMutants.ALL,
               ClusterMutants.OF_ETCDS_HISTORY,
               ReactionMutants.ALL,
+              OverloadMutants.ALL,
               DisasterMutants.ALL)
           .flatMap(List::stream)
           .filter(mutant -> WANTED.equals("all") || mutant.kind().contains(WANTED))

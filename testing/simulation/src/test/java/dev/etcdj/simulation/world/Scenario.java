@@ -167,6 +167,6 @@ public record Scenario(
             tight ? 0 : 64 << 10,
             tight ? 8 : 1 << 20,
             1 << 20,
-            tight ? 20 : 5_000));
+            tight ? 2_000 : 1 << 20));
   }
 }

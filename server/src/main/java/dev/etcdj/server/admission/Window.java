@@ -1,0 +1,371 @@
+package dev.etcdj.server.admission;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.SequencedSet;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Bounds the work that this member's writes have caused and that is not done yet.
+///
+/// A write is outstanding from its proposal until it is applied. If a [Backlog] covers its key, it
+/// stays outstanding until its events are sent. So writers go at the pace of the slowest stage, as
+/// a TCP sender does with its window, and nothing has to estimate a rate.
+///
+/// A write is admitted while the outstanding cost is below the bound. Above it, a write is still
+/// admitted if its flow stays within its share of the bound. All others wait in a [FairQueue].
+/// When the memory for waiting is used up, the newest write of the longest queue is refused.
+///
+/// Invariants: nothing waits while the outstanding cost is below the bound; the outstanding cost of
+/// writes that are not applied is at most twice the bound.
+///
+/// Thread-safe. Waiters are called after the lock is released.
+public final class Window {
+  /// What a write costs beside its bytes.
+  public static final int WRITE_COST = 1 << 10;
+
+  /// What an event costs beside its bytes, for each watcher.
+  private static final int EVENT_COST = 256;
+
+  /// Sending a byte to a watcher takes this many times less work than writing it.
+  private static final int EVENT_DISCOUNT = 8;
+
+  /// Writes that are slow to apply cost more, so that a full window takes apply at most this long.
+  private static final long APPLY_NANOS = 250_000_000L;
+
+  /// A write waits for its events to be sent for at most this long, and a report counts as long.
+  /// So a member that fails or stalls cannot stop the writes.
+  public static final long BACKLOG_NANOS = 1_000_000_000L;
+
+  /// @param bytes the bound on the outstanding cost
+  /// @param waitingBytes the requests that may wait
+  /// @param waitingWrites and their number
+  public record Limits(long bytes, long waitingBytes, int waitingWrites) {}
+
+  /// A write that wants to be proposed. The window asks for its flow only when it is half full.
+  public interface Write extends Waiter {
+    Flow flow();
+
+    /// The key that decides its flow; empty if it has none.
+    ByteString key();
+
+    /// Names its queue within its flow.
+    String queue();
+  }
+
+  private record Report(List<Backlog> backlogs, long receivedNanos) {}
+
+  private final Limits limits;
+  private final LongSupplier applyNanosPerEntry;
+  private final LongSupplier nanoClock;
+
+  private final AtomicLong outstanding = new AtomicLong();
+
+  /// Whether a write waits or a backlog is known. Written under the lock; read by every write,
+  /// which otherwise needs no lock.
+  private volatile boolean contended;
+
+  @GuardedBy("this")
+  private final FairQueue<Ticket> flows = new FairQueue<>();
+
+  /// Oldest first.
+  @GuardedBy("this")
+  private final SequencedSet<Ticket> waiting = new LinkedHashSet<>();
+
+  /// The last report of each member that has a backlog.
+  @GuardedBy("this")
+  private final Map<Long, Report> reports = new HashMap<>();
+
+  /// All reports together, by prefix.
+  @GuardedBy("this")
+  private final Map<ByteString, Backlog> backlogs = new LinkedHashMap<>();
+
+  /// Applied writes whose events are not sent, by the prefix of the backlog, oldest first.
+  @GuardedBy("this")
+  private final Map<ByteString, Queue<Ticket>> unsent = new LinkedHashMap<>();
+
+  @GuardedBy("this")
+  private long delayedTotal;
+
+  /// @param applyNanosPerEntry the recent mean time to apply one entry
+  public Window(Limits limits, LongSupplier applyNanosPerEntry, LongSupplier nanoClock) {
+    this.limits = limits;
+    this.applyNanosPerEntry = applyNanosPerEntry;
+    this.nanoClock = nanoClock;
+  }
+
+  /// The place of one write in the window or in its queue. Its holder ends it once, with [#leave].
+  /// The window's lock guards the fields of a ticket that is `inFlow`.
+  public final class Ticket {
+    private final long bytes;
+    private final boolean inFlow;
+    private long cost;
+    private FairQueue<Ticket>.@Nullable Entry entry;
+    private ByteString key = ByteString.EMPTY;
+
+    /// Set while it waits.
+    private @Nullable Waiter waiter;
+
+    private boolean delayed;
+    private long revision;
+
+    /// When it began to wait: for the window, or for its events to be sent.
+    private long sinceNanos;
+
+    private Ticket(long bytes, boolean inFlow) {
+      this.bytes = bytes;
+      this.inFlow = inFlow;
+    }
+
+    /// Whether the write was not admitted at once. Then its waiter is called, or was called.
+    public boolean isDelayed() {
+      return delayed;
+    }
+
+    /// The write was applied, has failed, or stops waiting.
+    ///
+    /// @param at the revision of its events; 0 if it has none
+    public void leave(long at) {
+      if (!inFlow) {
+        outstanding.addAndGet(-cost);
+        if (!contended) {
+          return;
+        }
+      }
+      List<Runnable> calls = new ArrayList<>();
+      synchronized (Window.this) {
+        if (inFlow) {
+          revision = at;
+          sinceNanos = nanoClock.getAsLong();
+          holdOrEnd(this);
+        }
+        admitWaiting(calls);
+      }
+      calls.forEach(Runnable::run);
+    }
+  }
+
+  /// Admits a write now or later, or refuses it later.
+  ///
+  /// @param bytes the size of its request
+  public Ticket enter(long bytes, Write write) {
+    if (!contended && outstanding.get() < limits.bytes() / 2) {
+      Ticket ticket = new Ticket(bytes, false);
+      ticket.cost = cost(bytes, 0);
+      outstanding.addAndGet(ticket.cost);
+      return ticket;
+    }
+    Ticket ticket = new Ticket(bytes, true);
+    // A copy, because the key may keep the whole request in the heap after its call has ended.
+    ticket.key = Flow.copy(write.key(), Flow.MAX_PREFIX_BYTES);
+    Flow flow = write.flow();
+    List<Runnable> calls = new ArrayList<>();
+    synchronized (this) {
+      FairQueue<Ticket>.Entry entry = flows.open(flow, write.queue(), ticket);
+      ticket.entry = entry;
+      long cost = cost(bytes, watchersOf(ticket));
+      // First the flag: a write that ends without the lock either sees it, or is seen to be gone.
+      contended = true;
+      if (mayPass(entry, cost)) {
+        charge(ticket, cost);
+        contended = !waiting.isEmpty() || !backlogs.isEmpty();
+        return ticket;
+      }
+      ticket.waiter = write;
+      ticket.delayed = true;
+      ticket.sinceNanos = nanoClock.getAsLong();
+      entry.enqueue(Math.max(bytes, Math.ceilDiv(limits.waitingBytes(), limits.waitingWrites())));
+      waiting.add(ticket);
+      delayedTotal++;
+      while (flows.queued() > limits.waitingBytes() && waiting.size() > 1) {
+        fail(flows.lastOfLongest().item(), false, calls);
+      }
+    }
+    calls.forEach(Runnable::run);
+    return ticket;
+  }
+
+  @GuardedBy("this")
+  private boolean mayPass(FairQueue<Ticket>.Entry entry, long cost) {
+    long total = outstanding.get();
+    if (total < limits.bytes() && waiting.isEmpty()) {
+      return true;
+    }
+    // Shares shrink as flows arrive, so those that were granted earlier can exceed the bound.
+    return total + cost <= 2 * limits.bytes()
+        && !entry.hasQueue()
+        && entry.isWithinShare(cost, limits.bytes());
+  }
+
+  /// No write costs more than half the bound, so that it leaves the others their share.
+  private long cost(long bytes, long watchers) {
+    long apply = applyNanosPerEntry.getAsLong() * limits.bytes() / APPLY_NANOS;
+    long cost = bytes + Math.max(WRITE_COST, apply) + eventCost(bytes, watchers);
+    return Math.min(cost, limits.bytes() / 2);
+  }
+
+  private static long eventCost(long bytes, long watchers) {
+    return watchers * (bytes + EVENT_COST) / EVENT_DISCOUNT;
+  }
+
+  @GuardedBy("this")
+  private long watchersOf(Ticket ticket) {
+    long watchers = 0;
+    for (Backlog backlog : backlogs.values()) {
+      watchers += covers(backlog, ticket) ? backlog.watchers() : 0;
+    }
+    return watchers;
+  }
+
+  private static boolean covers(Backlog backlog, Ticket ticket) {
+    return !ticket.key.isEmpty() && ticket.key.startsWith(backlog.prefix());
+  }
+
+  @GuardedBy("this")
+  private void charge(Ticket ticket, long cost) {
+    outstanding.addAndGet(cost - ticket.cost);
+    ticket.cost = cost;
+    if (ticket.entry != null) {
+      ticket.entry.hold(cost);
+    }
+  }
+
+  /// Keeps an applied write outstanding at the cost of its events, if those are not sent yet.
+  @GuardedBy("this")
+  private void holdOrEnd(Ticket ticket) {
+    for (Backlog backlog : backlogs.values()) {
+      if (ticket.revision > 0 && ticket.revision >= backlog.revision() && covers(backlog, ticket)) {
+        // The lower limit bounds the number of tickets in the heap.
+        long cost = Math.max(EVENT_COST, eventCost(ticket.bytes, watchersOf(ticket)));
+        charge(ticket, Math.min(cost, limits.bytes() / 2));
+        unsent.computeIfAbsent(backlog.prefix(), _ -> new ArrayDeque<>()).add(ticket);
+        return;
+      }
+    }
+    end(ticket);
+  }
+
+  @GuardedBy("this")
+  private void end(Ticket ticket) {
+    charge(ticket, 0);
+    if (ticket.waiter != null) {
+      ticket.waiter = null;
+      waiting.remove(ticket);
+    }
+    if (ticket.entry != null) {
+      ticket.entry.close();
+      ticket.entry = null;
+    }
+  }
+
+  @GuardedBy("this")
+  private void fail(Ticket ticket, boolean timedOut, List<Runnable> calls) {
+    Waiter waiter = ticket.waiter;
+    RefusalReason reason =
+        watchersOf(ticket) > 0 ? RefusalReason.WATCH_BACKLOG : RefusalReason.PROPOSAL_BACKLOG;
+    end(ticket);
+    if (waiter != null) {
+      calls.add(() -> waiter.failed(timedOut ? reason.timeout() : reason.exception()));
+    }
+  }
+
+  @GuardedBy("this")
+  private void admitWaiting(List<Runnable> calls) {
+    while (outstanding.get() < limits.bytes()) {
+      FairQueue<Ticket>.Entry next = flows.peek();
+      Waiter waiter = next == null ? null : next.item().waiter;
+      if (next == null || waiter == null) {
+        break;
+      }
+      Ticket ticket = next.item();
+      next.dequeue();
+      waiting.remove(ticket);
+      ticket.waiter = null;
+      charge(ticket, cost(ticket.bytes, watchersOf(ticket)));
+      calls.add(waiter::granted);
+    }
+    contended = !waiting.isEmpty() || !backlogs.isEmpty();
+  }
+
+  /// Takes the backlogs of a member in place of those that it reported before.
+  ///
+  /// @param member its id; 0 for this member
+  public void report(long member, List<Backlog> reported) {
+    List<Runnable> calls = new ArrayList<>();
+    synchronized (this) {
+      if (reported.isEmpty()) {
+        reports.remove(member);
+      } else {
+        reports.put(member, new Report(reported, nanoClock.getAsLong()));
+      }
+      endSent();
+      admitWaiting(calls);
+    }
+    calls.forEach(Runnable::run);
+  }
+
+  /// Ends the writes whose events were sent, according to the reports that still count.
+  @GuardedBy("this")
+  private void endSent() {
+    long now = nanoClock.getAsLong();
+    reports.values().removeIf(report -> now - report.receivedNanos() > BACKLOG_NANOS);
+    backlogs.clear();
+    for (Report report : reports.values()) {
+      for (Backlog backlog : report.backlogs()) {
+        backlogs.merge(backlog.prefix(), backlog, Backlog::merge);
+      }
+    }
+    List<Ticket> passed = new ArrayList<>();
+    for (Map.Entry<ByteString, Queue<Ticket>> each : unsent.entrySet()) {
+      Backlog backlog = backlogs.get(each.getKey());
+      Queue<Ticket> tickets = each.getValue();
+      for (Ticket first = tickets.peek(); first != null; first = tickets.peek()) {
+        if (now - first.sinceNanos > BACKLOG_NANOS) {
+          end(tickets.remove());
+        } else if (backlog == null || first.revision < backlog.revision()) {
+          passed.add(tickets.remove());
+        } else {
+          break;
+        }
+      }
+    }
+    unsent.values().removeIf(Queue::isEmpty);
+    // Another backlog may cover the key too.
+    for (Ticket ticket : passed) {
+      holdOrEnd(ticket);
+    }
+  }
+
+  /// Ends what has waited too long. Every [Admission#SWEEP_NANOS].
+  public void sweep() {
+    List<Runnable> calls = new ArrayList<>();
+    synchronized (this) {
+      long now = nanoClock.getAsLong();
+      while (!waiting.isEmpty() && now - waiting.getFirst().sinceNanos > Admission.MAX_WAIT_NANOS) {
+        fail(waiting.getFirst(), true, calls);
+      }
+      endSent();
+      admitWaiting(calls);
+    }
+    calls.forEach(Runnable::run);
+  }
+
+  /// The cost of all writes that are outstanding.
+  public long outstanding() {
+    return outstanding.get();
+  }
+
+  /// The number of writes that had to wait.
+  public synchronized long delayedTotal() {
+    return delayedTotal;
+  }
+}

@@ -1,0 +1,125 @@
+package dev.etcdj.simulation.overload;
+
+import static dev.etcdj.simulation.overload.ModelMember.MILLI;
+import static dev.etcdj.simulation.overload.ModelMember.SECOND;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.admission.Flow;
+import dev.etcdj.server.admission.Window;
+import dev.etcdj.simulation.world.Timeline;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.random.RandomGenerator;
+
+/// The clients that write under one prefix, each write through a random member.
+final class Writers {
+  private static final long RETRY_NANOS = 10 * MILLI;
+
+  final String prefix;
+  final int bytes;
+  private final Timeline time;
+  private final RandomGenerator random;
+  private final List<ModelMember> cluster;
+  private final int namespaces;
+
+  /// When each write was applied.
+  final List<Long> appliedNanos = new ArrayList<>();
+
+  long maxLatencyNanos;
+  int refused;
+
+  Writers(
+      Timeline time,
+      RandomGenerator random,
+      List<ModelMember> cluster,
+      String prefix,
+      int namespaces,
+      int bytes) {
+    this.time = time;
+    this.random = random;
+    this.cluster = cluster;
+    this.prefix = prefix;
+    this.namespaces = namespaces;
+    this.bytes = bytes;
+  }
+
+  /// Open loop: writes come at random times, whatever became of the earlier ones.
+  Writers atRate(double perSecond) {
+    time.after(
+        (long) (random.nextExponential() * SECOND / perSecond),
+        () -> {
+          new Write(false).start();
+          atRate(perSecond);
+        });
+    return this;
+  }
+
+  /// Closed loop: each client writes again as soon as it has its response.
+  Writers flood(int clients) {
+    for (int i = 0; i < clients; i++) {
+      time.after(random.nextLong(RETRY_NANOS), () -> new Write(true).start());
+    }
+    return this;
+  }
+
+  private final class Write implements Window.Write {
+    private final ModelMember member = cluster.get(random.nextInt(cluster.size()));
+    private final ByteString key =
+        ByteString.copyFromUtf8(prefix + "ns" + random.nextInt(namespaces) + "/name");
+    private final long startNanos = time.now();
+    private final boolean repeats;
+    private Window.Ticket ticket;
+
+    Write(boolean repeats) {
+      this.repeats = repeats;
+    }
+
+    void start() {
+      ticket = member.admission.window().enter(bytes, this);
+      if (!ticket.isDelayed()) {
+        granted();
+      }
+    }
+
+    @Override
+    public void granted() {
+      member.propose(
+          key,
+          bytes,
+          revision -> {
+            ticket.leave(revision);
+            appliedNanos.add(time.now());
+            maxLatencyNanos = Math.max(maxLatencyNanos, time.now() - startNanos);
+            repeatAfter(MILLI / 5);
+          });
+    }
+
+    @Override
+    public void failed(EtcdException why) {
+      refused++;
+      repeatAfter(10 * RETRY_NANOS);
+    }
+
+    private void repeatAfter(long nanos) {
+      if (repeats) {
+        time.after(nanos, () -> new Write(true).start());
+      }
+    }
+
+    @Override
+    public Flow flow() {
+      return Flow.of("", key);
+    }
+
+    @Override
+    public ByteString key() {
+      return key;
+    }
+
+    @Override
+    public String queue() {
+      return "";
+    }
+  }
+}
