@@ -1,8 +1,10 @@
 package dev.etcdj.server.api.service;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.memory.ByteCount;
 import dev.etcdj.server.statemachine.wire.WireMessage;
 import org.jspecify.annotations.Nullable;
@@ -115,6 +117,11 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
   }
 
   // ---- for the handler --------------------------------------------------------------------------
+
+  @Override
+  public Flow flow(ByteString key) {
+    return Flow.of(user(), key);
+  }
 
   @Override
   public void request(int count) {

@@ -59,8 +59,6 @@ public final class RaftLoop implements Agent, RaftHandle {
 
   private final AgentGuard guard = new AgentGuard("raft-loop");
 
-  private final int proposalCapacity;
-
   @OwnedBy("raft-loop")
   private final List<Bytes> batch = new ArrayList<>();
 
@@ -120,7 +118,6 @@ public final class RaftLoop implements Agent, RaftHandle {
     this.doubt = new LeaderDoubt(ticks);
     this.inbox = new MpscAtomicArrayQueue<>(capacity.count());
     this.proposals = new ProposalQueue(capacity.count(), capacity.proposalBytes());
-    this.proposalCapacity = capacity.count();
     var status = node.status();
     this.view =
         new RaftView(
@@ -480,11 +477,6 @@ public final class RaftLoop implements Agent, RaftHandle {
     boolean taken = proposals.offer(input);
     (idle ? invoke : wake).run();
     return taken;
-  }
-
-  @Override
-  public double proposalQueueUsage() {
-    return (double) proposals.size() / proposalCapacity;
   }
 
   @Override
