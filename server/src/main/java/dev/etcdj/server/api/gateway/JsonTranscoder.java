@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// text equals that of [JsonEncoder].
 ///
 /// The member has written the message itself, so its fields are known, in the order of their
-/// numbers, and not packed. One thread at a time.
+/// numbers, and not packed. The keys of its maps are strings. One thread at a time.
 final class JsonTranscoder {
   private enum Expected {
     TAG,
@@ -42,6 +42,11 @@ final class JsonTranscoder {
     Level(Descriptor type, long end) {
       this.type = type;
       this.end = end;
+    }
+
+    /// An entry of a map is no object, but a name and a value in the map's object.
+    boolean isMapEntry() {
+      return type.getOptions().getMapEntry();
     }
   }
 
@@ -72,8 +77,8 @@ final class JsonTranscoder {
         readVarintByte(wire.readByte());
       }
       while (expected == Expected.TAG && !levels.isEmpty() && levels.element().end == position) {
-        FieldDescriptor last = levels.pop().last;
-        print(last != null && last.isRepeated() ? "]}" : "}");
+        Level closed = levels.pop();
+        print(closed.isMapEntry() ? "" : closing(closed.last) + "}");
       }
     }
     byte[] text = json.toByteArray();
@@ -147,7 +152,7 @@ final class JsonTranscoder {
 
   private void open(Descriptor type, long end) {
     levels.push(new Level(type, end));
-    print("{");
+    print(levels.element().isMapEntry() ? "" : "{");
   }
 
   private void readContent(ByteBuf wire) {
@@ -174,15 +179,25 @@ final class JsonTranscoder {
   /// Prints what stands before a value: its field's name, or the comma in a list.
   private void printName() {
     Level level = levels.element();
+    if (level.isMapEntry()) {
+      print(field().getName().equals("key") ? "" : ":");
+      return;
+    }
     if (field().equals(level.last)) {
       print(",");
       return;
     }
     if (level.last != null) {
-      print(level.last.isRepeated() ? "]," : ",");
+      print(closing(level.last) + ",");
     }
-    print("\"" + field().getName() + (field().isRepeated() ? "\":[" : "\":"));
+    print("\"" + field().getName() + "\":");
+    print(field().isMapField() ? "{" : field().isRepeated() ? "[" : "");
     level.last = field;
+  }
+
+  /// What ends the values of a field.
+  private static String closing(@Nullable FieldDescriptor field) {
+    return field == null || !field.isRepeated() ? "" : field.isMapField() ? "}" : "]";
   }
 
   private void print(String text) {

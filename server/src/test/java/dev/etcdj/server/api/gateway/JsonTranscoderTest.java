@@ -9,6 +9,7 @@ import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.ServiceDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
+import dev.etcdj.proto.etcdjpb.DescribeResponse;
 import dev.etcdj.proto.etcdserverpb.TxnResponse;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -32,6 +33,13 @@ class JsonTranscoderTest {
         }
       }
     }
+  }
+
+  @Test
+  void aMapIsAnObject() {
+    DescribeResponse.Builder member = DescribeResponse.newBuilder().putSettings("a", "");
+    check(member.build());
+    check(member.setName("n").putSettings("", "\"").setMetrics("m").build());
   }
 
   private void check(Message message) {
