@@ -1,12 +1,16 @@
 package dev.etcdj.server.statemachine.state;
 
+import com.google.common.collect.Comparators;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.etcdj.mvcc.KvStore;
 import java.nio.ByteBuffer;
-import java.util.HashMap;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// Records which key is attached to which lease. Not thread-safe.
 ///
@@ -22,8 +26,13 @@ final class AttachedKeys {
   /// Each entry is the lease ID and the key.
   private final PackedSet byLease = new PackedSet();
 
-  /// For each lease that has keys, the heap that apply needs to delete them.
-  private final Map<Long, Long> bytesByLease = new HashMap<>();
+  /// @param deletionBytes the heap that apply needs to delete the keys
+  private record Sums(long keys, long deletionBytes) {
+    static final Sums NONE = new Sums(0, 0);
+  }
+
+  /// For each lease that has keys. [#withMostKeys] reads it while it changes.
+  private final Map<Long, Sums> sumsByLease = new ConcurrentHashMap<>();
 
   private long bytes;
 
@@ -34,14 +43,43 @@ final class AttachedKeys {
 
   /// The heap that apply needs to delete the keys of `lease`.
   long deletionBytesOf(long lease) {
-    return bytesByLease.getOrDefault(lease, 0L);
+    return sumsByLease.getOrDefault(lease, Sums.NONE).deletionBytes;
+  }
+
+  long countOf(long lease) {
+    return sumsByLease.getOrDefault(lease, Sums.NONE).keys;
+  }
+
+  /// Returns the `limit` leases with the most keys, the largest first. Unlike the other methods,
+  /// any thread may call it at any time.
+  List<Long> withMostKeys(int limit) {
+    Comparator<Map.Entry<Long, Sums>> fewerKeys =
+        Comparator.comparingLong(lease -> lease.getValue().keys);
+    return sumsByLease.entrySet().stream().collect(Comparators.greatest(limit, fewerKeys)).stream()
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /// Returns the bytes with which all keys of `lease` begin. The lease must have a key.
+  ByteString commonPrefixOf(long lease) {
+    // Entries are in unsigned order, in which -1 is the last ID.
+    byte[] next = lease == -1 ? null : leaseEntry(lease + 1, ByteString.EMPTY);
+    byte[] first = Objects.requireNonNull(byLease.ceiling(leaseEntry(lease, ByteString.EMPTY)));
+    int mismatch = Arrays.mismatch(first, Objects.requireNonNull(byLease.lower(next)));
+    int end = mismatch < 0 ? first.length : mismatch;
+    return UnsafeByteOperations.unsafeWrap(first, Long.BYTES, end - Long.BYTES);
   }
 
   /// @param sign 1 for a key that comes, -1 for one that goes
   private void count(long lease, ByteString key, int sign) {
     bytes += sign * LeaseStore.heapBytesOfKey(key.size());
-    bytesByLease.merge(lease, sign * KvStore.deletionHeapBytes(1, key.size()), Long::sum);
-    bytesByLease.remove(lease, 0L);
+    Sums before = sumsByLease.getOrDefault(lease, Sums.NONE);
+    if (before.keys + sign == 0) {
+      sumsByLease.remove(lease);
+    } else {
+      long deletionBytes = before.deletionBytes + sign * KvStore.deletionHeapBytes(1, key.size());
+      sumsByLease.put(lease, new Sums(before.keys + sign, deletionBytes));
+    }
   }
 
   /// Attaches `key` to `lease` and to no other; 0 detaches it.
@@ -81,7 +119,7 @@ final class AttachedKeys {
       byKey.remove(keyEntry(key, lease));
       bytes -= LeaseStore.heapBytesOfKey(key.size());
     }
-    bytesByLease.remove(lease);
+    sumsByLease.remove(lease);
     return keys;
   }
 

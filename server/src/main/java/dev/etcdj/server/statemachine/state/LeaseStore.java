@@ -209,6 +209,30 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     return attached.keysOf(id);
   }
 
+  /// A lease that has keys.
+  ///
+  /// @param commonPrefix the bytes with which all its keys begin
+  public record Holding(long ttlSeconds, long keys, ByteString commonPrefix) {}
+
+  /// The IDs of the `limit` leases with the most keys, the largest first. It visits all leases, and
+  /// does not hold the lock meanwhile. Any thread.
+  public List<Long> withMostKeys(int limit) {
+    AttachedKeys current;
+    synchronized (this) {
+      current = attached;
+    }
+    return current.withMostKeys(limit);
+  }
+
+  /// Null if there is no such lease, or it has no keys. Any thread.
+  public synchronized @Nullable Holding holding(long id) {
+    LeaseRecord lease = leases.get(id);
+    long keys = attached.countOf(id);
+    return lease == null || keys == 0
+        ? null
+        : new Holding(lease.ttlSeconds(), keys, attached.commonPrefixOf(id));
+  }
+
   /// All leases in no order. Any thread.
   public synchronized List<LeaseRecord> all() {
     return List.copyOf(leases.values());

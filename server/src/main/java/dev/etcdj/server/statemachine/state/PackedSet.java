@@ -74,6 +74,32 @@ final class PackedSet {
     return collect(prefix, true);
   }
 
+  /// Returns the least entry that is not below `bound`, or null if there is none.
+  byte @Nullable [] ceiling(byte[] bound) {
+    Block block = searchBlock(bound);
+    int found = block.search(bound);
+    int index = found < 0 ? ~found : found;
+    if (index < block.size) {
+      return block.copy(index, 0);
+    }
+    return block.next == null ? null : block.next.copy(0, 0);
+  }
+
+  /// Returns the greatest entry that is below `bound`, or null if there is none.
+  ///
+  /// @param bound null for the greatest of all
+  byte @Nullable [] lower(byte @Nullable [] bound) {
+    var below = bound == null ? blocks : blocks.headMap(bound, false);
+    for (Block block : below.descendingMap().values()) {
+      int found = bound == null ? block.size : block.search(bound);
+      int index = found < 0 ? ~found : found;
+      if (index > 0) {
+        return block.copy(index - 1, 0);
+      }
+    }
+    return null;
+  }
+
   private List<byte[]> collect(byte[] prefix, boolean removes) {
     List<byte[]> suffixes = new ArrayList<>();
     Block block = blockOf(prefix);

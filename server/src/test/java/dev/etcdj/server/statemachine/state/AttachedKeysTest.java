@@ -60,8 +60,38 @@ class AttachedKeysTest {
       assertEquals(model.getOrDefault(key, 0L), attached.leaseOf(key), "seed " + SEED);
     }
     for (long lease : LEASES) {
-      assertEquals(modelKeysOf(lease), attached.keysOf(lease), "seed " + SEED);
+      List<ByteString> expected = modelKeysOf(lease);
+      assertEquals(expected, attached.keysOf(lease), "seed " + SEED);
+      assertEquals(expected.size(), attached.countOf(lease), "seed " + SEED);
+      if (!expected.isEmpty()) {
+        assertEquals(commonPrefix(expected), attached.commonPrefixOf(lease), "seed " + SEED);
+      }
     }
+  }
+
+  private static ByteString commonPrefix(List<ByteString> keys) {
+    ByteString prefix = keys.getFirst();
+    for (ByteString key : keys) {
+      while (!key.startsWith(prefix)) {
+        prefix = prefix.substring(0, prefix.size() - 1);
+      }
+    }
+    return prefix;
+  }
+
+  @Test
+  void leasesHaveTheirOwnPrefixesAcrossBlocks() {
+    for (long lease : LEASES) {
+      for (int i = 1_000; i < 2_000; i++) {
+        attached.attach(ByteString.copyFromUtf8(lease + "/" + i), lease);
+      }
+    }
+    attached.attach(ByteString.copyFromUtf8("256/1"), 256);
+
+    for (long lease : LEASES) {
+      assertEquals(lease + "/1", attached.commonPrefixOf(lease).toStringUtf8());
+    }
+    assertEquals(List.of(256L), attached.withMostKeys(1));
   }
 
   private List<ByteString> modelKeysOf(long lease) {

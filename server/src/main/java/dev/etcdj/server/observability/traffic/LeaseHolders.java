@@ -1,0 +1,33 @@
+package dev.etcdj.server.observability.traffic;
+
+import dev.etcdj.proto.etcdjpb.LeaseHolder;
+import dev.etcdj.proto.etcdjpb.LeaseHoldersRequest;
+import dev.etcdj.proto.etcdjpb.LeaseHoldersResponse;
+import dev.etcdj.server.observability.requests.RequestedRange;
+import dev.etcdj.server.statemachine.state.LeaseStore;
+
+/// Builds the response of `Inspect.LeaseHolders`.
+public final class LeaseHolders {
+  private static final int MAX_LIMIT = 1000;
+
+  private LeaseHolders() {}
+
+  public static LeaseHoldersResponse of(LeaseStore leases, LeaseHoldersRequest request) {
+    int limit =
+        request.getLimit() == 0 ? Traffic.DEFAULT_LIMIT : Math.min(request.getLimit(), MAX_LIMIT);
+    LeaseHoldersResponse.Builder response =
+        LeaseHoldersResponse.newBuilder().setTotalLeases(leases.count());
+    for (long id : leases.withMostKeys(limit)) {
+      LeaseStore.Holding holding = leases.holding(id);
+      if (holding != null) {
+        response.addLeases(
+            LeaseHolder.newBuilder()
+                .setId(id)
+                .setGrantedTtl(holding.ttlSeconds())
+                .setKeys(holding.keys())
+                .setPrefix(RequestedRange.shortCopy(holding.commonPrefix())));
+      }
+    }
+    return response.build();
+  }
+}
