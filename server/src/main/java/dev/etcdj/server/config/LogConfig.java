@@ -3,6 +3,7 @@ package dev.etcdj.server.config;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -14,13 +15,26 @@ import org.jspecify.annotations.Nullable;
 /// @param format of a line
 /// @param outputs `stderr`, `stdout`, [#JOURNAL] and files, at least one
 /// @param rotation when the one file among the outputs is put aside; null: never
+/// @param audit null if the member keeps no audit log; it holds for an embedded member too
 public record LogConfig(
-    String level, Format format, List<String> outputs, @Nullable Rotation rotation) {
+    String level,
+    Format format,
+    List<String> outputs,
+    @Nullable Rotation rotation,
+    @Nullable Audit audit) {
   /// The output that stands for systemd's journal.
   public static final String JOURNAL = "systemd/journal";
 
   private static final Set<String> LEVELS =
       Set.of("debug", "info", "warn", "error", "dpanic", "panic", "fatal");
+
+  /// Settings without an audit log.
+  public LogConfig(String level, Format format, List<String> outputs, @Nullable Rotation rotation) {
+    this(level, format, outputs, rotation, null);
+  }
+
+  /// The file with a line for each change, and for each refused login or permission.
+  public record Audit(Path file, Rotation rotation) {}
 
   /// How a line is written.
   public enum Format {
@@ -40,12 +54,16 @@ public record LogConfig(
 
   /// Defaults: `info` and above, as JSON, to standard error.
   public static final class Builder {
+    private static final int AUDIT_BACKUPS = 10;
+
     private String logger = "zap";
     private String level = "info";
     private String format = "json";
     private List<String> outputs = List.of("default");
     private boolean rotate;
     private String rotation = "{}";
+    private @Nullable Path auditFile;
+    private String auditRotation = "{}";
 
     Builder() {}
 
@@ -80,6 +98,18 @@ public record LogConfig(
       return this;
     }
 
+    /// Null, the default, turns the audit log off.
+    public Builder auditFile(@Nullable Path value) {
+      auditFile = value;
+      return this;
+    }
+
+    /// As [#rotation], but 10 old files are kept unless it sets `maxbackups`.
+    public Builder auditRotation(String value) {
+      auditRotation = value;
+      return this;
+    }
+
     LogConfig build() throws ConfigException {
       ConfigException.require(
           !logger.equals("capnslog"), () -> "--logger=capnslog is removed in v3.5");
@@ -98,7 +128,22 @@ public record LogConfig(
           lowest,
           format(),
           outputs.stream().map(to -> to.equals("default") ? "stderr" : to).distinct().toList(),
-          rotated);
+          rotated,
+          auditFile == null ? null : audit(auditFile));
+    }
+
+    private Audit audit(Path file) throws ConfigException {
+      Path absolute = file.toAbsolutePath().normalize();
+      ConfigException.require(
+          outputs.stream()
+              .filter(LogConfig::isFile)
+              .noneMatch(output -> Path.of(output).toAbsolutePath().normalize().equals(absolute)),
+          () -> "--audit-log-path must not be one of --log-outputs");
+      Rotation rotated = parse(auditRotation, AUDIT_BACKUPS, "audit log");
+      ConfigException.require(
+          rotated.maxMegabytes() > 0 && rotated.maxDays() >= 0 && rotated.maxBackups() >= 0,
+          () -> "--audit-log-rotation-config-json must not have negative numbers");
+      return new Audit(file, rotated);
     }
 
     private Format format() throws ConfigException {
@@ -118,6 +163,10 @@ public record LogConfig(
           files == 1,
           () ->
               "--log-outputs requires a single file path when --log-rotate-config-json is defined");
+      return parse(rotation, 0, "log");
+    }
+
+    private static Rotation parse(String rotation, int backups, String log) throws ConfigException {
       try {
         // Go's JSON decoder ignores the case of keys, and values that are null.
         JsonObject json = new JsonObject();
@@ -129,7 +178,7 @@ public record LogConfig(
         return new Rotation(
             number(json, "maxsize", 100),
             number(json, "maxage", 0),
-            number(json, "maxbackups", 0),
+            json.has("maxbackups") ? number(json, "maxbackups", 0) : backups,
             json.has("localtime") && json.get("localtime").getAsBoolean(),
             json.has("compress") && json.get("compress").getAsBoolean());
       } catch (JsonParseException
@@ -138,7 +187,7 @@ public record LogConfig(
           | NumberFormatException e) {
         throw new ConfigException(
             ConfigException.Kind.CHECK,
-            "improperly formatted log rotation config: " + e.getMessage());
+            "improperly formatted " + log + " rotation config: " + e.getMessage());
       }
     }
 

@@ -61,6 +61,11 @@ public abstract sealed class CallLifecycle implements Call permits UnaryLifecycl
     return operation.name();
   }
 
+  /// Whether it is a call of `etcdjpb.Inspect`.
+  public final boolean isInspection() {
+    return operation instanceof InspectOperations.Report;
+  }
+
   final void authenticated(String name) {
     user = name;
   }

@@ -77,14 +77,18 @@ public final class RequestRecord {
   }
 
   /// The request's entry was applied. The apply loop calls it before it hands over the result.
-  public void entryApplied(EntryTimes times, long nanos) {
+  public void entryApplied(ApplyResult outcome, EntryTimes times, long nanos) {
+    result = outcome;
     entry = times;
     executedNanos = nanos;
   }
 
-  /// Records what the proposal came to.
+  /// Records what the proposal came to. A write over the quota is refused although it was executed
+  /// (KV-122), and the record keeps the execution.
   void decided(ApplyResult outcome) {
-    result = outcome;
+    if (result == null) {
+      result = outcome;
+    }
   }
 
   /// The response is built, and a thread other than the loop begins to write it.

@@ -10,6 +10,7 @@ import static dev.etcdj.server.config.flags.ValueType.TEXT;
 import static dev.etcdj.server.config.flags.ValueType.URLS;
 import static dev.etcdj.server.config.flags.ValueType.oneOf;
 
+import java.nio.file.Path;
 import java.util.List;
 
 /// What a member tells about itself, and its upkeep.
@@ -107,6 +108,19 @@ final class OperationFlags {
               "Log rotation: maxsize of a file in MiB, maxage in days and maxbackups of"
                   + " rotated files (0: no limit), localtime in their names, compress with gzip.",
               (all, v) -> all.logs(c -> c.rotation(v))),
+          Setting.of(
+              "audit-log-path",
+              TEXT,
+              "",
+              "File that gets a JSON line for each change and each refused login or permission;"
+                  + " empty: no audit log.",
+              (all, v) -> all.logs(c -> c.auditFile(v.isEmpty() ? null : Path.of(v)))),
+          Setting.of(
+              "audit-log-rotation-config-json",
+              TEXT,
+              "{\"maxsize\": 100, \"maxbackups\": 10}",
+              "Rotation of the audit log, with the keys of --log-rotation-config-json.",
+              (all, v) -> all.logs(c -> c.auditRotation(v))),
           Setting.of(
                   "warning-unary-request-duration",
                   DURATION,

@@ -20,6 +20,8 @@ final class Prerequisites {
     return switch (name) {
       case "log-rotation-config-json" ->
           unless(config.logs().rotation() != null, "--enable-log-rotation");
+      case "audit-log-rotation-config-json" ->
+          unless(config.logs().audit() != null, "--audit-log-path");
       case "auto-compaction-mode" ->
           unless(
               !(config.compaction().auto() instanceof CompactionConfig.Auto.Off),
