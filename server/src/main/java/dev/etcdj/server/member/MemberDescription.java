@@ -1,11 +1,15 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.proto.etcdjpb.CertificateInfo;
 import dev.etcdj.proto.etcdjpb.DescribeResponse;
 import dev.etcdj.server.config.CompactionConfig.Auto;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.config.TlsConfig;
 import dev.etcdj.server.observability.metrics.Metrics;
+import dev.etcdj.server.transport.tls.Tls;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
@@ -15,13 +19,40 @@ import java.util.stream.Collectors;
 final class MemberDescription {
   private MemberDescription() {}
 
-  static DescribeResponse of(ServerConfig config, Metrics metrics) {
+  static DescribeResponse of(ServerConfig config, Certificates certificates, Metrics metrics) {
     return DescribeResponse.newBuilder()
         .setName(config.identity().name())
         .putAllSettings(sharedSettings(config))
+        .addAllCertificates(certificates("", config.clients().tls(), certificates.clients()))
+        .addAllCertificates(certificates("peer-", config.peers().tls(), certificates.peers()))
         .setMetrics(metrics.print())
         .setTimeMillis(System.currentTimeMillis())
         .build();
+  }
+
+  /// Of each file in use, the certificate that expires first.
+  private static List<CertificateInfo> certificates(String flagPrefix, TlsConfig files, Tls tls) {
+    Map<String, CertificateInfo> byFlag = new TreeMap<>();
+    tls.firstToExpire()
+        .forEach(
+            (use, certificate) ->
+                byFlag.put(
+                    flag(use, files),
+                    CertificateInfo.newBuilder()
+                        .setFlag(flagPrefix + flag(use, files))
+                        .setSubject(certificate.getSubjectX500Principal().getName())
+                        .setNotAfterMillis(certificate.getNotAfter().toInstant().toEpochMilli())
+                        .build()));
+    return List.copyOf(byFlag.values());
+  }
+
+  private static String flag(String use, TlsConfig files) {
+    if (use.equals("ca")) {
+      return "trusted-ca-file";
+    } else if (use.equals("client") && files.clientCertificate() != null) {
+      return "client-cert-file";
+    }
+    return files.certificate() == null ? "auto-tls" : "cert-file";
   }
 
   /// The settings that should be equal on all members, by flag. Paths, addresses and secrets are

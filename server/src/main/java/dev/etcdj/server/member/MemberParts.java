@@ -75,6 +75,7 @@ final class MemberParts {
   final Metrics metrics;
   // Null if tracing is off, so that its classes are not loaded.
   final @Nullable RequestTracing tracing;
+  final RequestObservers observers;
   final HttpPeerTransport transport;
   final Replica replica;
   final VersionMonitor versionMonitor;
@@ -138,6 +139,7 @@ final class MemberParts {
     this.tracing =
         config.tracing().enabled() ? new RequestTracing(config.tracing(), nanoClock) : null;
     MemberMetrics memberMetrics = new MemberMetrics(metrics, InstantSource.system());
+    this.observers = new RequestObservers(config, memory, slowWork, nanoClock);
     backendEvents.onCommit(memberMetrics::committed);
 
     // The peer transport and the replica.
@@ -157,9 +159,12 @@ final class MemberParts {
             lifecycle,
             () -> laterVersions.get().termBegan(),
             onRemoved,
-            metrics,
             memberMetrics,
-            config.timing(),
+            new StageClock(
+                metrics.server(),
+                nanoClock,
+                config.timing().slowApplyNanos(),
+                observers::ownEntryApplied),
             tracing,
             nanoClock);
     try {
@@ -225,7 +230,8 @@ final class MemberParts {
     this.quotaFile =
         UsageWiring.connect(
             config, machine.state(), inspect, pipeline.quotas(), metrics, slowWork, nanoClock);
-    inspect.describe.connect(slowWork.reports(), _ -> MemberDescription.of(config, metrics));
+    inspect.describe.connect(
+        slowWork.reports(), _ -> MemberDescription.of(config, certificates, metrics));
 
     // The ports and the threads.
     DescriptorShares shares = DescriptorShares.ofProcess();
@@ -258,6 +264,7 @@ final class MemberParts {
             peerLoops);
     clients.whenLost(lifecycle::fail);
     peerLoops.whenLost(lifecycle::fail);
+    observers.start(pipeline.operations(), machine, metrics.server());
     this.threads = new AgentThreads(lifecycle::fail);
   }
 

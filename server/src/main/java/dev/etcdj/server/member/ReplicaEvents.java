@@ -2,9 +2,7 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
-import dev.etcdj.server.config.TimingConfig;
 import dev.etcdj.server.member.replica.ReplicaListener;
-import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.observability.tracing.RequestTracing;
 import dev.etcdj.server.statemachine.apply.ApplyListener;
 import dev.etcdj.server.statemachine.state.LeaseListener;
@@ -18,9 +16,8 @@ record ReplicaEvents(
     MemberLifecycle lifecycle,
     Runnable onTermBegan,
     Runnable onRemoved,
-    Metrics metrics,
     MemberMetrics memberMetrics,
-    TimingConfig timing,
+    StageClock stages,
     @Nullable RequestTracing tracing,
     LongSupplier nanoClock)
     implements ReplicaListener {
@@ -46,9 +43,6 @@ record ReplicaEvents(
 
   @Override
   public ApplyListener applied() {
-    StageClock stages =
-        new StageClock(
-            metrics.server(), nanoClock, timing.slowApplyNanos(), timing.slowRequestNanos());
     return tracing == null ? stages : tracing.stages(stages);
   }
 

@@ -19,12 +19,14 @@ final class SlowWork implements AutoCloseable {
   private static final int MAX_WAITING_PASSWORDS = 256;
   private static final int MAX_WAITING_READS = 16;
   private static final int MAX_WAITING_REPORTS = 64;
+  private static final int MAX_WAITING_LINES = 128;
 
   private final ThreadPoolExecutor bigReads = pool("big-reads-", READERS, MAX_WAITING_READS);
   private final ThreadPoolExecutor passwords =
       pool("passwords-", PASSWORD_THREADS, MAX_WAITING_PASSWORDS);
   private final ThreadPoolExecutor reports = pool("reports-", 1, MAX_WAITING_REPORTS);
   private final ThreadPoolExecutor scans = pool("report-scans-", 1, MAX_WAITING_REPORTS);
+  private final ThreadPoolExecutor slowLog = pool("slow-log-", 1, MAX_WAITING_LINES);
 
   private static ThreadPoolExecutor pool(String name, int threads, int waiting) {
     ThreadPoolExecutor pool =
@@ -60,10 +62,16 @@ final class SlowWork implements AutoCloseable {
     return scans;
   }
 
+  /// Writes the lines of the slow log.
+  Executor slowLog() {
+    return slowLog;
+  }
+
   /// Lets the reads that were begun come to their end, and gives up on passwords.
   @Override
   public void close() {
     bigReads.shutdown();
+    slowLog.shutdown();
     passwords.shutdownNow();
     reports.shutdownNow();
     scans.shutdownNow();

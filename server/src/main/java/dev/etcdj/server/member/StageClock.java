@@ -1,16 +1,18 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.server.api.service.UnaryLifecycle;
 import dev.etcdj.server.observability.metrics.Histogram;
 import dev.etcdj.server.observability.metrics.ServerMetrics;
+import dev.etcdj.server.observability.slowlog.SlowLines;
+import dev.etcdj.server.statemachine.apply.AppliedEntry;
 import dev.etcdj.server.statemachine.apply.ApplyListener;
 import dev.etcdj.server.statemachine.apply.EntryTimes;
 import dev.etcdj.server.statemachine.apply.LocalProposals;
 import dev.etcdj.server.statemachine.wire.RequestNames;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Tells how long writes took, stage by stage, so that an operator sees whether the disk, the other
 /// members or this member's own work is what he waits for.
@@ -24,16 +26,13 @@ import org.slf4j.LoggerFactory;
 ///
 /// On a member that does not lead, `queue` holds the way to the leader and back.
 final class StageClock implements ApplyListener {
-  private static final Logger LOG = LoggerFactory.getLogger(StageClock.class);
-  private static final long MILLISECOND = 1_000_000L;
-
   /// Histograms of one request's kind, by outcome.
   private record Kind(Histogram[] apply, Histogram[] whole) {}
 
   private final ServerMetrics metrics;
   private final LongSupplier nanoClock;
   private final long slowApplyNanos;
-  private final long slowRequestNanos;
+  private final Consumer<AppliedEntry> ownEntries;
   private final Histogram queue;
   private final Histogram fsync;
   private final Histogram quorum;
@@ -41,13 +40,16 @@ final class StageClock implements ApplyListener {
   private final Map<Integer, Kind> kinds = new ConcurrentHashMap<>();
 
   /// @param slowApplyNanos above which an entry is reported (LIM-13)
-  /// @param slowRequestNanos above which a request is reported
+  /// @param ownEntries receives the entries that this member proposed without a client
   StageClock(
-      ServerMetrics metrics, LongSupplier nanoClock, long slowApplyNanos, long slowRequestNanos) {
+      ServerMetrics metrics,
+      LongSupplier nanoClock,
+      long slowApplyNanos,
+      Consumer<AppliedEntry> ownEntries) {
     this.metrics = metrics;
     this.nanoClock = nanoClock;
     this.slowApplyNanos = slowApplyNanos;
-    this.slowRequestNanos = slowRequestNanos;
+    this.ownEntries = ownEntries;
     this.queue = metrics.stageDuration.with("queue");
     this.fsync = metrics.stageDuration.with("fsync");
     this.quorum = metrics.stageDuration.with("quorum");
@@ -60,23 +62,24 @@ final class StageClock implements ApplyListener {
   }
 
   @Override
-  public void applied(int request, boolean success, long nanos) {
-    kind(request).apply[success ? 1 : 0].observe(nanos);
+  public void applied(AppliedEntry entry, long nanos) {
+    kind(entry.request()).apply[entry.success() ? 1 : 0].observe(nanos);
     if (nanos > slowApplyNanos) {
       metrics.slowApply.increment();
-      LOG.atWarn()
-          .addKeyValue("took", nanos / MILLISECOND + "ms")
-          .addKeyValue("expected-duration", slowApplyNanos / MILLISECOND + "ms")
-          .addKeyValue("request", RequestNames.of(request))
-          .log("apply request took too long");
+      SlowLines.apply(entry, nanos, slowApplyNanos);
     }
   }
 
   @Override
   public void answered(
-      int request, boolean success, LocalProposals.Taken proposal, EntryTimes times, long applied) {
+      AppliedEntry entry, LocalProposals.Taken proposal, EntryTimes times, long applied) {
+    if (proposal.caller() instanceof UnaryLifecycle<?> call) {
+      call.record().entryApplied(entry.result(), times, applied);
+    } else {
+      ownEntries.accept(entry);
+    }
     long proposed = proposal.proposedNanos();
-    kind(request).whole[success ? 1 : 0].observe(applied - proposed);
+    kind(entry.request()).whole[entry.success() ? 1 : 0].observe(applied - proposed);
     if (times.appended() == 0) {
       return;
     }
@@ -89,25 +92,6 @@ final class StageClock implements ApplyListener {
     fsync.observe(synced);
     quorum.observe(agreed);
     apply.observe(executed);
-    if (applied - proposed > slowRequestNanos) {
-      LOG.atWarn()
-          .addKeyValue("request", RequestNames.of(request))
-          .addKeyValue("time spent", (applied - proposed) / MILLISECOND + "ms")
-          .addKeyValue("slowest stage", slowest(queued, synced, agreed, executed))
-          .addKeyValue("queue", queued / MILLISECOND + "ms")
-          .addKeyValue("fsync", synced / MILLISECOND + "ms")
-          .addKeyValue("quorum", agreed / MILLISECOND + "ms")
-          .addKeyValue("apply", executed / MILLISECOND + "ms")
-          .log("request stats");
-    }
-  }
-
-  private static String slowest(long queued, long synced, long agreed, long executed) {
-    long most = Math.max(Math.max(queued, synced), Math.max(agreed, executed));
-    if (most == synced) {
-      return "fsync";
-    }
-    return most == agreed ? "quorum" : most == executed ? "apply" : "queue";
   }
 
   private Kind kind(int request) {

@@ -7,8 +7,13 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.server.observability.metrics.Metrics;
+import dev.etcdj.server.observability.slowlog.SlowLines;
+import dev.etcdj.server.statemachine.apply.AppliedEntry;
 import dev.etcdj.server.statemachine.apply.EntryTimes;
 import dev.etcdj.server.statemachine.apply.LocalProposals;
 import dev.etcdj.server.statemachine.state.ApplyResult;
@@ -19,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/// Guarantees that a slow write is reported with the stage it waited for, and a slow apply counted
+/// Guarantees that the stages of a write are measured, and that a slow apply is counted and logged
 /// (LIM-13).
 class StageClockTest {
   private static final int PUT = InternalRaftRequest.PUT_FIELD_NUMBER;
@@ -27,9 +32,8 @@ class StageClockTest {
 
   private final Metrics metrics =
       new Metrics(new Metrics.About(1, "3.7.1", "1", () -> "3.7", Map.of(), false), () -> 0);
-  private final StageClock clock =
-      new StageClock(metrics.server(), () -> 0, 100 * MILLIS, 300 * MILLIS);
-  private final Logger logger = (Logger) LoggerFactory.getLogger(StageClock.class);
+  private final StageClock clock = new StageClock(metrics.server(), () -> 0, 100 * MILLIS, _ -> {});
+  private final Logger logger = (Logger) LoggerFactory.getLogger(SlowLines.class);
   private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
 
   StageClockTest() {
@@ -49,38 +53,38 @@ class StageClockTest {
     return new EntryTimes(appended * MILLIS, durable * MILLIS, committed * MILLIS);
   }
 
-  @Test
-  void aSlowWriteNamesTheStageItWaitedFor() {
-    clock.answered(PUT, true, proposedAt(MILLIS), at(2, 3, 4), 5 * MILLIS);
-    assertEquals(0, lines.list.size());
-    clock.answered(PUT, true, proposedAt(MILLIS), at(2, 402, 410), 412 * MILLIS);
-    clock.answered(PUT, true, proposedAt(MILLIS), at(2, 12, 410), 412 * MILLIS);
-    clock.answered(PUT, true, proposedAt(MILLIS), at(2, 12, 20), 412 * MILLIS);
-    clock.answered(PUT, true, proposedAt(MILLIS), at(400, 401, 402), 412 * MILLIS);
-    assertEquals(
-        "[fsync, quorum, apply, queue]",
-        lines.list.stream()
-            .map(
-                line ->
-                    line.getKeyValuePairs().stream()
-                        .filter(pair -> pair.key.equals("slowest stage"))
-                        .findFirst()
-                        .orElseThrow()
-                        .value)
-            .toList()
-            .toString());
-    assertTrue(
-        metrics
-            .print()
-            .contains("etcdj_server_write_stage_duration_seconds_count{stage=\"fsync\"} 5"));
+  private static AppliedEntry put() {
+    PutRequest put =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("/a"))
+            .setValue(ByteString.copyFromUtf8("secret"))
+            .build();
+    byte[] data = InternalRaftRequest.newBuilder().setPut(put).build().toByteArray();
+    return new AppliedEntry(PUT, Bytes.wrap(data), ApplyResult.DONE, true);
   }
 
   @Test
-  void aSlowApplyIsCounted() {
-    clock.applied(PUT, true, 100 * MILLIS);
-    clock.applied(PUT, true, 101 * MILLIS);
+  void eachStageOfAWriteIsMeasured() {
+    clock.answered(put(), proposedAt(MILLIS), at(2, 402, 410), 412 * MILLIS);
+    String page = metrics.print();
+    Map.of("queue", "0.001", "fsync", "0.4", "quorum", "0.008", "apply", "0.002")
+        .forEach(
+            (stage, seconds) ->
+                assertTrue(
+                    page.contains(
+                        "write_stage_duration_seconds_sum{stage=\"%s\"} %s\n"
+                            .formatted(stage, seconds)),
+                    stage));
+  }
+
+  @Test
+  void aSlowApplyIsCountedAndLoggedWithItsKey() {
+    clock.applied(put(), 100 * MILLIS);
+    clock.applied(put(), 101 * MILLIS);
     assertEquals(1, metrics.server().slowApply.value());
     assertEquals(1, lines.list.size());
+    assertEquals(
+        "Put key:\"/a\" value_size:6", lines.list.getFirst().getKeyValuePairs().get(3).value);
   }
 
   private static LocalProposals.Taken proposedAt(long nanos) {

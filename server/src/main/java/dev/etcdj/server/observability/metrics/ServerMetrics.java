@@ -32,6 +32,12 @@ public final class ServerMetrics {
   public final Vec<Gauge> memoryShareBytes;
   /// Applies slower than warning-apply-duration.
   public final Counter slowApply;
+  /// Requests that the slow log has counted.
+  public final Counter slowRequests;
+  /// Lines that were written to the audit log.
+  public final Counter auditLines;
+  /// Lines of the audit log that were lost.
+  public final Counter auditDroppedLines;
   /// Linearizable reads whose read index was late.
   public final Counter slowReadIndexes;
   /// Failed read-index rounds.
@@ -158,6 +164,17 @@ public final class ServerMetrics {
             "etcdj_server_memory_share_bytes",
             "The size of each share of the memory budget.",
             "share");
+    slowRequests =
+        registry.counter(
+            "etcdj_server_slow_requests_total",
+            "The total number of slow requests, also those that were not logged.");
+    auditLines =
+        registry.counter(
+            "etcdj_audit_lines_total", "The total number of lines written to the audit log.");
+    auditDroppedLines =
+        registry.counter(
+            "etcdj_audit_dropped_lines_total",
+            "The total number of lines that were lost because the audit log was blocked or failed.");
     slowApply =
         registry.counter(
             "etcd_server_slow_apply_total",

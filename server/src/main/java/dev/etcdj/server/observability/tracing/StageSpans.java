@@ -2,6 +2,7 @@ package dev.etcdj.server.observability.tracing;
 
 import dev.etcdj.server.api.grpc.ContextCall;
 import dev.etcdj.server.api.service.UnaryLifecycle;
+import dev.etcdj.server.statemachine.apply.AppliedEntry;
 import dev.etcdj.server.statemachine.apply.ApplyListener;
 import dev.etcdj.server.statemachine.apply.EntryTimes;
 import dev.etcdj.server.statemachine.apply.LocalProposals;
@@ -19,14 +20,14 @@ record StageSpans(Tracer tracer, SpanClock clock, ApplyListener next) implements
   }
 
   @Override
-  public void applied(int request, boolean success, long nanos) {
-    next.applied(request, success, nanos);
+  public void applied(AppliedEntry entry, long nanos) {
+    next.applied(entry, nanos);
   }
 
   @Override
   public void answered(
-      int request, boolean success, LocalProposals.Taken proposal, EntryTimes times, long applied) {
-    next.answered(request, success, proposal, times, applied);
+      AppliedEntry entry, LocalProposals.Taken proposal, EntryTimes times, long applied) {
+    next.answered(entry, proposal, times, applied);
     if (times.appended() == 0
         || !(proposal.caller() instanceof UnaryLifecycle<?> unary
             && unary.transport() instanceof ContextCall call)) {

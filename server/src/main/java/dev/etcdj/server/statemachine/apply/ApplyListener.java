@@ -1,8 +1,6 @@
 package dev.etcdj.server.statemachine.apply;
 
 /// Is told how long entries took. On the apply loop; must be cheap and must not block.
-///
-/// Requests are named by the number of their field in `InternalRaftRequest`.
 public interface ApplyListener {
   /// Measures nothing.
   ApplyListener NONE =
@@ -13,27 +11,22 @@ public interface ApplyListener {
         }
 
         @Override
-        public void applied(int request, boolean success, long nanos) {}
+        public void applied(AppliedEntry entry, long nanos) {}
 
         @Override
         public void answered(
-            int request,
-            boolean success,
-            LocalProposals.Taken proposal,
-            EntryTimes times,
-            long applied) {}
+            AppliedEntry entry, LocalProposals.Taken proposal, EntryTimes times, long applied) {}
       };
 
   /// The monotonic clock by which entries are measured. What apply does never depends on it.
   long nanos();
 
   /// An entry was executed.
-  void applied(int request, boolean success, long nanos);
+  void applied(AppliedEntry entry, long nanos);
 
-  /// It was a request of this member.
+  /// It was a request of this member, which is answered next.
   ///
   /// @param times of the entries that were committed together with it
   /// @param applied when its effects were there
-  void answered(
-      int request, boolean success, LocalProposals.Taken proposal, EntryTimes times, long applied);
+  void answered(AppliedEntry entry, LocalProposals.Taken proposal, EntryTimes times, long applied);
 }

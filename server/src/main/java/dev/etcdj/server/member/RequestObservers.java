@@ -1,0 +1,106 @@
+package dev.etcdj.server.member;
+
+import dev.etcdj.server.admission.memory.MemoryBudget;
+import dev.etcdj.server.admission.memory.MemoryShare;
+import dev.etcdj.server.api.service.CallLifecycle;
+import dev.etcdj.server.api.service.CallObserver;
+import dev.etcdj.server.api.service.InspectOperations;
+import dev.etcdj.server.api.service.Operations;
+import dev.etcdj.server.api.service.RequestRecord;
+import dev.etcdj.server.config.LogConfig;
+import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.observability.audit.AuditLog;
+import dev.etcdj.server.observability.metrics.ServerMetrics;
+import dev.etcdj.server.observability.slowlog.SlowLog;
+import dev.etcdj.server.observability.traffic.LeaseHolders;
+import dev.etcdj.server.observability.traffic.Traffic;
+import dev.etcdj.server.statemachine.apply.AppliedEntry;
+import java.time.InstantSource;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Connects the top lists, the slow log and the audit log to a member's requests.
+final class RequestObservers implements CallObserver, AutoCloseable {
+  private final LongSupplier nanoClock;
+  private final SlowWork slowWork;
+  private final Traffic traffic;
+  private final SlowLog slowLog;
+  private final @Nullable AuditLog audit;
+
+  RequestObservers(
+      ServerConfig config, MemoryBudget memory, SlowWork slowWork, LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.slowWork = slowWork;
+    LogConfig.Audit settings = config.logs().audit();
+    long share = memory.bytes(MemoryShare.ACCOUNTING);
+    long auditBytes = settings == null ? 0 : share / 2;
+    long quarter = (share - auditBytes) / 4;
+    this.traffic = new Traffic(3 * quarter, nanos());
+    this.slowLog =
+        new SlowLog(
+            new SlowLog.Thresholds(
+                config.timing().slowRequestNanos(), config.timing().slowApplyNanos()),
+            quarter,
+            slowWork.slowLog(),
+            InstantSource.system(),
+            nanos());
+    this.audit =
+        settings == null
+            ? null
+            : new AuditLog(settings, config.identity().name(), auditBytes, InstantSource.system());
+  }
+
+  /// Call it before any port listens.
+  void start(Operations operations, StateMachine machine, ServerMetrics metrics) {
+    InspectOperations inspect = operations.inspect();
+    inspect.top.connect(slowWork.reports(), request -> traffic.top(request, nanos()));
+    inspect.slowRequests.connect(slowWork.reports(), slowLog::latest);
+    inspect.leaseHolders.connect(
+        slowWork.reportScans(), request -> LeaseHolders.of(machine.state().leases(), request));
+    var _ = machine.timers().every(SlowLog.REPORT_NANOS, slowLog::reportOmitted);
+    metrics.slowRequests.bind(slowLog::total);
+    if (audit != null) {
+      metrics.auditLines.bind(audit::written);
+      metrics.auditDroppedLines.bind(audit::dropped);
+      audit.start();
+    }
+    operations.observe(this);
+  }
+
+  @Override
+  public long nanos() {
+    return nanoClock.getAsLong();
+  }
+
+  @Override
+  public void ended(RequestRecord request) {
+    // An operator who looks at the lists should not find the tool at their top.
+    if (!request.call().isInspection()) {
+      traffic.ended(request);
+      slowLog.ended(request);
+    }
+    if (audit != null) {
+      audit.ended(request);
+    }
+  }
+
+  @Override
+  public void eventsSent(CallLifecycle stream, long bytes) {
+    traffic.eventsSent(stream, bytes, nanos());
+  }
+
+  /// See [AuditLog#ownEntryApplied].
+  void ownEntryApplied(AppliedEntry entry) {
+    if (audit != null) {
+      audit.ownEntryApplied(entry);
+    }
+  }
+
+  @Override
+  public void close() {
+    if (audit != null) {
+      audit.close();
+    }
+  }
+}
