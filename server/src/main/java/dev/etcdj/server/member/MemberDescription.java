@@ -2,6 +2,7 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.proto.etcdjpb.CertificateInfo;
 import dev.etcdj.proto.etcdjpb.DescribeResponse;
+import dev.etcdj.server.api.service.StatusReporter;
 import dev.etcdj.server.config.CompactionConfig.Auto;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -19,13 +21,15 @@ import java.util.stream.Collectors;
 final class MemberDescription {
   private MemberDescription() {}
 
-  static DescribeResponse of(ServerConfig config, Certificates certificates, Metrics metrics) {
+  static DescribeResponse of(
+      ServerConfig config, Certificates certificates, StatusReporter status, Metrics metrics) {
     return DescribeResponse.newBuilder()
         .setName(config.identity().name())
         .putAllSettings(sharedSettings(config))
         .addAllCertificates(certificates("", config.clients().tls(), certificates.clients()))
         .addAllCertificates(certificates("peer-", config.peers().tls(), certificates.peers()))
         .setMetrics(metrics.print())
+        .setShortage(Objects.requireNonNullElse(status.shortage(), ""))
         .setTimeMillis(System.currentTimeMillis())
         .build();
   }

@@ -231,7 +231,7 @@ final class MemberParts {
         UsageWiring.connect(
             config, machine.state(), inspect, pipeline.quotas(), metrics, slowWork, nanoClock);
     inspect.describe.connect(
-        slowWork.reports(), _ -> MemberDescription.of(config, certificates, metrics));
+        slowWork.reports(), _ -> MemberDescription.of(config, certificates, status, metrics));
 
     // The ports and the threads.
     DescriptorShares shares = DescriptorShares.ofProcess();

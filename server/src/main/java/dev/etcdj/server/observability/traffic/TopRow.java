@@ -35,7 +35,7 @@ record TopRow(
         bytes() >= other.bytes() ? example : other.example);
   }
 
-  TopEntry toEntry(ByteString name, boolean sampled) {
+  TopEntry.Builder toEntry(ByteString name, boolean sampled) {
     return TopEntry.newBuilder()
         .setName(name)
         .setReads(reads)
@@ -45,7 +45,6 @@ record TopRow(
         .setRecentRequests(recentRequests)
         .setRecentBytes(recentBytes)
         .setEstimated(estimated || sampled)
-        .setExample(example)
-        .build();
+        .setExample(example);
   }
 }

@@ -223,7 +223,8 @@ public final class Traffic {
             .setTotal(all.toEntry(ByteString.EMPTY, sampled));
     int limit = request.getLimit() == 0 ? DEFAULT_LIMIT : request.getLimit();
     for (var row : list.highest(list.withSpreadParents(own, below, parentOf), limit)) {
-      response.addEntries(row.getValue().toEntry(row.getKey(), sampled));
+      boolean sum = !row.getValue().equals(own.get(row.getKey()));
+      response.addEntries(row.getValue().toEntry(row.getKey(), sampled).setSum(sum));
     }
     return response.build();
   }

@@ -6,8 +6,7 @@
 ///
 /// | thread | does | may block on |
 /// |---|---|---|
-/// | the event loops | sample requests, each by itself, and count the samples | the lock of
-// [Traffic], a leaf |
+/// | the event loops | sample requests and count the samples | the lock of [Traffic], a leaf |
 /// | reports | copies two tables, then ranks the copies | the same lock |
 ///
 /// Invariant: no table grows beyond its capacity, and no row keeps a part of a request's bytes in

@@ -131,6 +131,8 @@ class TrafficTest {
         names(Group.PREFIX, Order.REQUESTS).subList(0, 2));
     assertEquals(
         List.of("10.0.0.2", "10.0.0.1:1"), names(Group.CLIENT, Order.REQUESTS).subList(0, 2));
+    List<TopEntry> clients = top(Group.CLIENT, Order.REQUESTS).getEntriesList();
+    assertTrue(clients.get(0).getSum() && !clients.get(1).getSum());
   }
 
   @Test
