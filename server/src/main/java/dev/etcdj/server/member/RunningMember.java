@@ -323,6 +323,7 @@ public final class RunningMember implements AutoCloseable {
     parts.transport.close();
     parts.threads.close();
     parts.replica.close();
+    parts.observers.close();
     parts.slowWork.close();
     parts.peerLoops.close();
     parts.certificates.close();

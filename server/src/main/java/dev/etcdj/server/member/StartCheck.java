@@ -6,11 +6,13 @@ import dev.etcdj.proto.x509.Pem;
 import dev.etcdj.server.api.login.TokenOptions;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.config.ListenConfig;
+import dev.etcdj.server.config.LogConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;
 import dev.etcdj.server.config.Urls;
 import dev.etcdj.server.config.flags.AuthFile;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.observability.logging.RotatingFile;
 import dev.etcdj.server.observability.tracing.RequestTracing;
 import java.io.IOException;
 import java.net.URI;
@@ -70,6 +72,10 @@ public final class StartCheck {
     if (quotaFile != null) {
       attempt(refusals, () -> QuotaFileWatcher.read(quotaFile));
     }
+    LogConfig.Audit audit = config.logs().audit();
+    if (audit != null) {
+      attempt(refusals, () -> requireWritable(audit));
+    }
     if (config.backup().enabled()) {
       attempt(refusals, () -> Backup.open(config.backup()).close());
     }
@@ -77,6 +83,14 @@ public final class StartCheck {
       attempt(refusals, () -> new RequestTracing(config.tracing(), () -> 0).close());
     }
     return tokens.get();
+  }
+
+  private static void requireWritable(LogConfig.Audit audit) throws StartException {
+    try {
+      RotatingFile.requireWritable(audit.file());
+    } catch (IOException e) {
+      throw new StartException("--audit-log-path: " + e.getMessage(), e);
+    }
   }
 
   /// An editor does not show such a space, but it is part of the password.

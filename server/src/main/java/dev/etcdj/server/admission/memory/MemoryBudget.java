@@ -9,7 +9,7 @@ public final class MemoryBudget {
   static final int CALL_BYTES = 3 << 10;
 
   /// The shares leave this much of the heap to the collector and to the member's fixed parts.
-  static final int SPARE_HEAP_PERCENT = 5;
+  static final int SPARE_HEAP_PERCENT = 4;
 
   /// Direct memory outside the shares: the WAL's buffer, connections to peers, and the unused parts
   /// of the 4 MiB chunks in which Netty allocates (bench case `squeeze`).

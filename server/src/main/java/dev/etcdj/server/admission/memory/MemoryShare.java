@@ -31,6 +31,9 @@ public enum MemoryShare {
   /// The values that the store compressed last, kept uncompressed.
   RECENT_VALUES(1, 1, 0, 0, 32L << 20),
 
+  /// The top lists, the latest slow requests, and the lines that wait for the audit log.
+  ACCOUNTING(1, 1, 0, 0, 16L << 20),
+
   /// The entries that a continuous backup has yet to upload, and the copies that it makes of them.
   BACKUP(4, 1, 0, 0, 256L << 20),
   /// Encoded events for watchers: once for recent events, once for history. Streams with a

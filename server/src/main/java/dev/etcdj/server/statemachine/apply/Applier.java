@@ -184,17 +184,18 @@ public final class Applier {
     ApplyResult result = executor.execute(command, header.who(), entry.index(), entry.term());
     published(entry.index(), entry.term());
     boolean success = fits && !(result instanceof ApplyResult.Refused);
+    long applied = listener.nanos();
+    AppliedEntry executed = new AppliedEntry(header.request(), entry.data(), result, success);
+    if (proposal != null) {
+      listener.answered(executed, proposal, times, applied);
+    }
     if (!fits && !(result instanceof ApplyResult.Refused)) {
       overQuota(cost, proposal);
     } else if (proposal != null) {
       proposal.done(result);
     }
-    long applied = listener.nanos();
-    listener.applied(header.request(), success, applied - began);
+    listener.applied(executed, applied - began);
     proposals.applied(applied - began);
-    if (proposal != null) {
-      listener.answered(header.request(), success, proposal, times, applied);
-    }
     if (success && cost > 0) {
       space.requireIndexMemory();
     }

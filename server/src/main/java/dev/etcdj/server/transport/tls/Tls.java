@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -182,18 +183,19 @@ public final class Tls {
     if (now.isBefore(nextExpiryWarning)) {
       return;
     }
-    for (var end : current.ends().entrySet()) {
+    for (var first : current.firstToExpire().entrySet()) {
+      Instant end = first.getValue().getNotAfter().toInstant();
       Path file =
-          switch (end.getKey()) {
+          switch (first.getKey()) {
             case "server" -> config.certificate();
             case "client" -> config.clientCertificate();
             default -> config.trustedCa();
           };
-      if (file != null && now.isAfter(end.getValue())) {
+      if (file != null && now.isAfter(end)) {
         nextExpiryWarning = now.plus(BETWEEN_EXPIRY_WARNINGS);
         LOG.atWarn()
             .addKeyValue("path", file.toString())
-            .addKeyValue("not-after", end.getValue().toString())
+            .addKeyValue("not-after", end.toString())
             .log("a certificate for {} connections has expired", kind.text());
       }
     }
@@ -298,15 +300,20 @@ public final class Tls {
     Thread.ofPlatform().name("tls-lookup").daemon().start(lookup);
   }
 
-  /// Days until the certificates end, by what they are for; empty before they are loaded.
-  public synchronized Map<String, Long> daysLeft() {
+  /// The certificate that expires first, by what it is for; empty before they are loaded.
+  public synchronized Map<String, X509Certificate> firstToExpire() {
     TlsContexts ready = contexts;
-    if (ready == null) {
-      return Map.of();
-    }
+    return ready == null ? Map.of() : ready.firstToExpire();
+  }
+
+  /// Days until the certificates end, by what they are for; empty before they are loaded.
+  public Map<String, Long> daysLeft() {
     Instant now = clock.instant();
     Map<String, Long> days = new TreeMap<>();
-    ready.ends().forEach((use, end) -> days.put(use, Duration.between(now, end).toDays()));
+    firstToExpire()
+        .forEach(
+            (use, first) ->
+                days.put(use, Duration.between(now, first.getNotAfter().toInstant()).toDays()));
     return days;
   }
 

@@ -25,7 +25,6 @@ import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.RSAPublicKey;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -71,17 +70,17 @@ final class TlsContexts {
   private final @Nullable SslContext acceptingGrpc;
 
   private final SslContext dialling;
-  private final Map<String, Instant> ends;
+  private final Map<String, X509Certificate> firstToExpire;
 
   private TlsContexts(
       @Nullable SslContext accepting,
       @Nullable SslContext acceptingGrpc,
       SslContext dialling,
-      Map<String, Instant> ends) {
+      Map<String, X509Certificate> firstToExpire) {
     this.accepting = accepting;
     this.acceptingGrpc = acceptingGrpc;
     this.dialling = dialling;
-    this.ends = ends;
+    this.firstToExpire = firstToExpire;
   }
 
   /// @param selfSigned the certificates of dialled members are not verified
@@ -101,7 +100,10 @@ final class TlsContexts {
         grpc = accepting(config, shown, rules, "h2", "http/1.1");
       }
       return new TlsContexts(
-          accepting, grpc, dialling(config, files.client(), rules, selfSigned), ends(files));
+          accepting,
+          grpc,
+          dialling(config, files.client(), rules, selfSigned),
+          firstToExpire(files));
     } catch (IOException | RuntimeException e) {
       ReferenceCountUtil.release(accepting);
       ReferenceCountUtil.release(grpc);
@@ -226,31 +228,29 @@ final class TlsContexts {
     return versions;
   }
 
-  private static Map<String, Instant> ends(TlsFiles files) {
-    Map<String, Instant> ends = new TreeMap<>();
+  private static Map<String, X509Certificate> firstToExpire(TlsFiles files) {
+    Map<String, X509Certificate> first = new TreeMap<>();
     if (files.server() != null) {
-      ends.put("server", end(files.server().chain()));
+      first.put("server", firstToExpire(files.server().chain()));
     }
     if (files.client() != null) {
-      ends.put("client", end(files.client().chain()));
+      first.put("client", firstToExpire(files.client().chain()));
     }
     if (!files.authorities().isEmpty()) {
-      ends.put("ca", end(files.authorities()));
+      first.put("ca", firstToExpire(files.authorities()));
     }
-    return ends;
+    return first;
   }
 
-  /// When the first of them ends.
-  private static Instant end(List<ParsedCertificate> certificates) {
+  private static X509Certificate firstToExpire(List<ParsedCertificate> certificates) {
     return certificates.stream()
-        .map(certificate -> certificate.getNotAfter().toInstant())
-        .min(Comparator.naturalOrder())
+        .min(Comparator.comparing(ParsedCertificate::getNotAfter))
         .orElseThrow();
   }
 
-  /// When the certificates end, by what they are for.
-  Map<String, Instant> ends() {
-    return ends;
+  /// Of each chain or set of CAs the certificate that expires first, by what it is for.
+  Map<String, X509Certificate> firstToExpire() {
+    return firstToExpire;
   }
 
   SslHandler accepting(ByteBufAllocator alloc, boolean grpc) {
