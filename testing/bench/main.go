@@ -61,6 +61,8 @@ func run(args []string) error {
 			return overloadCommand(args[1:])
 		case "fresh":
 			return freshCommand(args[1:])
+		case "culprits":
+			return culpritsCommand(args[1:])
 		case "large":
 			return largeCommand(args[1:])
 		case "swap":
@@ -83,6 +85,8 @@ const usage = `usage: testing/bench/run replay [flags]       the load of a Kuber
        testing/bench/run neighbours [flags]   the replay beside clients that overload the member
        testing/bench/run overload [flags]     the replay alone, at twice the capacity
        testing/bench/run fresh [flags]        the replay on a cluster that has just started
+       testing/bench/run culprits [short] [flags]
+                                              plants five culprits under the replay, which etcdctl-j must name
        testing/bench/run large [flags]        the replay and maintenance on a store of many gigabytes
        testing/bench/run swap [flags]         swaps the members of an etcd cluster for etcd-j, and back
        testing/bench/run disaster [flags]     kills all members, and restores them from the continuous backup

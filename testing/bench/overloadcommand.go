@@ -24,7 +24,7 @@ func overloadCommand(args []string) error {
 			return nil, err
 		}
 		checks := overloadChecks(nodes, all)
-		acknowledged := all.median(func(p played) float64 { return float64(p.Writes.Succeeded) / o.seconds.Seconds() })
+		acknowledged := all.median(func(p played) float64 { return float64(p.Writes.Succeeded) / max(p.Measured, o.seconds).Seconds() })
 		t.add(slices.Concat([]string{grouped(nodes), side.Name, figure(replay.SizeOf(nodes).WriteRate()), figure(acknowledged)},
 			all.cells(), []string{verdictOf(checks)})...)
 		return checks, err

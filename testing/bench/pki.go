@@ -59,7 +59,7 @@ func issue(template, ca *x509.Certificate, caKey *ecdsa.PrivateKey) (*x509.Certi
 	if ca == nil {
 		ca, caKey = template, key
 	}
-	template.NotBefore, template.NotAfter = time.Now().Add(-time.Hour), time.Now().AddDate(0, 0, 7)
+	template.NotBefore, template.NotAfter = time.Now().Add(-time.Hour), time.Now().AddDate(1, 0, 0)
 	der, err := x509.CreateCertificate(rand.Reader, template, ca, &key.PublicKey, caKey)
 	if err != nil {
 		return nil, nil, err

@@ -139,7 +139,6 @@ type played struct {
 	*replay.Result
 	servers      Usage
 	generatorCPU time.Duration
-	elapsed      time.Duration
 	diskBytes    int64 // of all members, at the end
 }
 
@@ -227,11 +226,10 @@ func (o *replayOptions) play(side Side, members, nodes int) (p played, err error
 		profile, err1 := b.startProfile()
 		servers, err2 := b.Cluster.Usage()
 		generator, err3 := processUsage(os.Getpid())
-		began := time.Now()
 		return func() {
 			serversAfter, err4 := b.Cluster.Usage()
 			generatorAfter, err5 := processUsage(os.Getpid())
-			p.servers, p.generatorCPU, p.elapsed = serversAfter.Minus(servers), generatorAfter.CPU-generator.CPU, time.Since(began)
+			p.servers, p.generatorCPU = serversAfter.Minus(servers), generatorAfter.CPU-generator.CPU
 			measuring = errors.Join(err1, err2, err3, err4, err5, profile.stop())
 		}
 	}

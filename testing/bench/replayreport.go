@@ -133,7 +133,7 @@ func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string]
 	}
 	cells("", func(side string, _ []played) string { return side })
 	cells("rounds carried", func(_ string, runs []played) string { return fmt.Sprintf("%d of %d", carriedRounds(runs), len(runs)) })
-	measured("writes/s acknowledged", func(p played) float64 { return float64(p.Writes.Succeeded) / max(p.elapsed, o.seconds).Seconds() })
+	measured("writes/s acknowledged", func(p played) float64 { return float64(p.Writes.Succeeded) / max(p.Measured, o.seconds).Seconds() })
 	counted("writes refused, timed out or not sent", func(p played) int { return p.Writes.Failed + p.NotSent })
 	measured("CPU per write, all members, µs", played.cpuPerWrite)
 	measured("anonymous memory per member, MiB", func(p played) float64 { return float64(p.servers.Anonymous) / mib / float64(members) })

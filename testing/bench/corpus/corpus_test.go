@@ -85,6 +85,18 @@ func TestCopiesAreKubernetesObjectsWithTheirOwnIdentity(t *testing.T) {
 	}
 }
 
+func TestVariantsHaveTheLengthOfWhatTheAPIServerStores(t *testing.T) {
+	c := load(t)
+	plain := c.Pods[0].Versions[4].Append(nil, Copy{})
+	encrypted, compressed := c.Encrypted().Pods[0].Versions[4].Append(nil, Copy{}), c.Compressed().Pods[0].Versions[4].Append(nil, Copy{})
+	if len(encrypted) != len(plain) || len(compressed) > len(plain)/2 || len(compressed) < len(plain)/10 {
+		t.Errorf("%d bytes are %d when encrypted and %d when compressed", len(plain), len(encrypted), len(compressed))
+	}
+	if name := []byte("team-0000"); !bytes.Contains(plain, name) || bytes.Contains(encrypted, name) || bytes.Contains(compressed, name) {
+		t.Error("only the plain value should show its namespace")
+	}
+}
+
 func TestOnlyPlainValuesCompress(t *testing.T) {
 	template := load(t).Pods[0].Versions[4]
 	share := func(value []byte) float64 {

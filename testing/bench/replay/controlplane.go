@@ -21,6 +21,8 @@ type Round struct {
 	Rates                          Size
 	Warmup, Duration, CompactEvery time.Duration
 	Measure                        func() (stop func())
+	// Stop, if it is not nil, ends the load before its Duration when it is closed.
+	Stop <-chan struct{}
 }
 
 // Open connects to an empty cluster and fills it.
@@ -54,7 +56,7 @@ func (p *ControlPlane) FillRetries() int { return int(p.filled.fillRetries.Load(
 
 // Play opens the watches, plays the load and checks what arrived.
 func (p *ControlPlane) Play(ctx context.Context, round Round) (*Result, error) {
-	r := &run{Config: p.filled.Config, began: time.Now(), servers: p.filled.servers, objects: p.filled.objects}
+	r := &run{Config: p.filled.Config, began: time.Now(), servers: p.filled.servers, objects: p.filled.objects, stop: round.Stop}
 	r.Warmup, r.Duration, r.CompactEvery, r.Measure = round.Warmup, round.Duration, round.CompactEvery, round.Measure
 	ctx, cancel := context.WithTimeout(ctx, r.Warmup+r.Duration+r.Drain+5*requestTimeout)
 	defer cancel()

@@ -43,7 +43,8 @@ func (r *run) renewals(ctx context.Context, leader int) {
 			renewed = r.now()
 		}
 	}
-	r.noteRenewalGap(max(end, r.now()) - renewed)
+	r.sleepUntil(ctx, end)
+	r.noteRenewalGap(r.now() - renewed)
 }
 
 func (r *run) noteRenewalGap(gap time.Duration) {

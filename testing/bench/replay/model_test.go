@@ -94,6 +94,7 @@ func TestSchedule(t *testing.T) {
 }
 
 // A second round goes on with new keys at its own rates, and half of its GETs are of idle kinds.
+// Some GETs follow one of their kind within the pause between two progress requests.
 func TestScheduleOfASecondRound(t *testing.T) {
 	c, err := corpus.Load()
 	if err != nil {
@@ -106,13 +107,18 @@ func TestScheduleOfASecondRound(t *testing.T) {
 	s, created := newSchedule(r), map[string]bool{}
 	for _, want := range []struct{ nodes, writes, gets int }{{1_000, 1_820, 182}, {2_000, 3_640, 364}} {
 		s.restart(r, SizeOf(want.nodes))
-		var writes, gets, idleGets int
+		var writes, gets, idleGets, closeGets int
+		var lastGet [kindCount]time.Duration
 		for s.due(s.earliest()) < 6*time.Second-time.Microsecond {
 			switch q := s.next(); {
 			case q.verb == read && q.object == nil:
 				idleGets++
 			case q.verb == read:
 				gets++
+				if q.due-lastGet[q.object.kind] < progressEvery/2 {
+					closeGets++
+				}
+				lastGet[q.object.kind] = q.due
 			case q.verb == create && created[q.object.key]:
 				t.Fatalf("%s is created twice", q.object.key)
 			default:
@@ -120,8 +126,8 @@ func TestScheduleOfASecondRound(t *testing.T) {
 				writes++
 			}
 		}
-		if writes != want.writes || gets != want.gets/2 || idleGets != want.gets/2 {
-			t.Errorf("%d writes, %d GETs of busy kinds and %d of idle ones, want %+v", writes, gets, idleGets, want)
+		if writes != want.writes || gets+idleGets != want.gets || min(gets, idleGets) < want.gets*2/5 || closeGets == 0 {
+			t.Errorf("%d writes, %d GETs of busy kinds (%d close to the last) and %d of idle ones, want %+v", writes, gets, closeGets, idleGets, want)
 		}
 	}
 }

@@ -48,7 +48,8 @@ type run struct {
 	objects     [watchedKinds][]*object
 	watching    sync.WaitGroup
 	fillRetries atomic.Int64
-	steady      bool // members stop and start: watches resume, and acknowledged writes are recorded
+	stop        <-chan struct{} // ends the load early; may be nil
+	steady      bool            // members stop and start: watches resume, and acknowledged writes are recorded
 
 	mu            sync.Mutex // guards the fields below
 	clients       []*clientv3.Client
@@ -143,6 +144,7 @@ func (r *run) play(ctx context.Context, requests *schedule, other *clientv3.Clie
 	stopMeasuring := make(chan func(), 1)
 	time.AfterFunc(r.Warmup, func() { stopMeasuring <- r.Measure() })
 	r.load(ctx, ctx, requests)
+	r.result.Measured = r.now() - r.Warmup
 	(<-stopMeasuring)()
 	tasks.Wait()
 	return r.drain(ctx, other)
@@ -231,7 +233,24 @@ func (r *run) drain(ctx context.Context, client *clientv3.Client) int64 {
 // now is the time since the load began.
 func (r *run) now() time.Duration { return time.Since(r.began) - time.Duration(r.loadBegan.Load()) }
 
-func (r *run) sleepUntil(ctx context.Context, due time.Duration) bool { return sleep(ctx, due-r.now()) }
+// sleepUntil returns false when the context has ended or the load is stopped.
+func (r *run) sleepUntil(ctx context.Context, due time.Duration) bool {
+	select {
+	case <-time.After(due - r.now()):
+	case <-ctx.Done():
+	case <-r.stop:
+	}
+	return ctx.Err() == nil && !r.stopped()
+}
+
+func (r *run) stopped() bool {
+	select {
+	case <-r.stop:
+		return true
+	default:
+		return false
+	}
+}
 
 // sleep returns false when the context has ended.
 func sleep(ctx context.Context, d time.Duration) bool {

@@ -121,7 +121,7 @@ func (s *schedule) next() request {
 	case events:
 		q.verb, q.object = create, newObject(r.Corpus, events, uint64(r.Size.Events+count))
 	default:
-		s.chooseRead(count, &q)
+		s.chooseRead(&q)
 		return q
 	}
 	q.conflict = s.random.IntN(conflictEvery) == 0
@@ -130,17 +130,22 @@ func (s *schedule) next() request {
 	return q
 }
 
-// chooseRead reads a pod in the form PrevKV. Otherwise every second GET is of an idle kind, and the
-// busy kinds share the rest.
-func (s *schedule) chooseRead(count int, q *request) {
+// chooseRead reads a pod in the form PrevKV. Otherwise half of the GETs are of idle kinds. The kind
+// is random: in a fixed order, no GET would follow another of its kind closely enough to wait for
+// the next progress request.
+func (s *schedule) chooseRead(q *request) {
 	q.verb = read
-	switch k := kind(count/2) % watchedKinds; {
-	case s.run.Form != PrevKV && count%2 == 1:
-		q.idleKind = s.random.IntN(idleKinds)
-	case s.run.Form != PrevKV && k != pods:
+	k := pods
+	if s.run.Form != PrevKV {
+		k = kind(s.random.IntN(2 * int(watchedKinds)))
+	}
+	switch k {
+	case pods:
+		q.object = s.lives[s.random.IntN(len(s.lives))].pod
+	case nodes, leases:
 		q.object = s.run.objects[k][s.random.IntN(s.run.Size.Nodes)]
 	default:
-		q.object = s.lives[s.random.IntN(len(s.lives))].pod
+		q.idleKind = s.random.IntN(idleKinds)
 	}
 }
 
@@ -170,7 +175,7 @@ func (r *run) load(ctx, running context.Context, s *schedule) {
 	queue := make(chan request)
 	var workers sync.WaitGroup
 	started := 0
-	for s.due(s.earliest()) < end && running.Err() == nil {
+	for s.due(s.earliest()) < end && running.Err() == nil && !r.stopped() {
 		q := s.next()
 		time.Sleep(q.due - r.now())
 		if sending.Err() != nil {

@@ -1,0 +1,136 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"time"
+
+	"dev.etcdj/bench/culprit"
+	"dev.etcdj/bench/replay"
+)
+
+const (
+	// askEvery is the pause before each run of a command.
+	askEvery = time.Second
+	// commandLimit ends a command that hangs.
+	commandLimit = 30 * time.Second
+	// shortCulprits suits CI.
+	shortCulprits = "--members 1 --tls=false --nodes 200 --pods 1000 --events 500 --warmup 0 --seconds 2"
+)
+
+// inquiry asks etcdctl-j about a cluster under the replay.
+type inquiry struct {
+	*stage
+	ctl    string
+	within time.Duration
+}
+
+// culpritsCommand plants one culprit after the other under the replay, and checks that etcdctl-j names it in time.
+func culpritsCommand(args []string) error {
+	defaults := "--members 3 --nodes 1000 --pods 10000 --events 5000 --warmup 30 --seconds 5"
+	if len(args) > 0 && args[0] == "short" {
+		defaults, args = shortCulprits, args[1:]
+	}
+	var q inquiry
+	o, err := parseStaged("culprits", defaults, args, func(flags *flag.FlagSet) {
+		flags.StringVar(&q.ctl, "ctl", os.Getenv("ETCDJ_BENCH_CTL"), "`path` of etcdctl-j")
+		flags.DurationVar(&q.within, "within", 10*time.Second, "`time` from the planting of a culprit to the end of the command that names it")
+	})
+	if err != nil {
+		return err
+	}
+	if len(o.sides) > 1 || o.sides[0].Name != us || o.rounds > 1 || o.page != "" {
+		return errors.New("culprits runs once, on etcd-j alone, and writes no page")
+	}
+	// The launcher builds what is missing at its first run.
+	if output, err := exec.Command(q.ctl, "version").CombinedOutput(); err != nil {
+		return fmt.Errorf("cannot run etcdctl-j: %w: %s", err, output)
+	}
+	if q.stage, err = o.openStage(o.sides[0], o.nodes[0]); err != nil {
+		return err
+	}
+	defer q.close()
+	if err := q.warm(o.nodes[0]); err != nil {
+		return err
+	}
+	var checks []replay.Check
+	stop := make(chan struct{})
+	result, err := q.playRound("the replay", replay.Round{Rates: replay.SizeOf(o.nodes[0]), Warmup: o.seconds, Stop: stop,
+		Duration: time.Duration(len(culprit.All)+1) * (q.within + commandLimit), CompactEvery: 10 * time.Second,
+		Measure: func() func() {
+			checks = q.inquire()
+			close(stop)
+			return func() {}
+		}})
+	if err != nil {
+		return err
+	}
+	return conclude(append(checks, about("the replay", rounds{result}.delivered())...))
+}
+
+func (q inquiry) inquire() []replay.Check {
+	answer, err := q.ask("doctor")
+	if err == nil {
+		err = answer.NothingFound()
+	}
+	checks := []replay.Check{must("`doctor` finds nothing on the healthy cluster", err == nil, "%v", err)}
+	// The command asks the first member, so it must find a culprit at the last one by itself.
+	last := len(q.endpoints) - 1
+	member := q.bench.Cluster.Members[last]
+	_, address, _ := strings.Cut(q.endpoints[last], "://")
+	scene := culprit.Scene{Member: member.Name, PID: member.PID(), Address: address, Corpus: q.config.Corpus, PodRate: replay.SizeOf(q.nodes[0]).PodRate}
+	if pki := q.bench.Cluster.Side.PKI; pki != nil {
+		scene.TLS = pki.Client
+	}
+	for _, c := range culprit.All {
+		err := q.find(c, scene)
+		checks = append(checks, must(fmt.Sprintf("`%s` names %s within %v", c.Command, c.Name, q.within), err == nil, "%v", err))
+	}
+	return checks
+}
+
+// find plants the culprit, and runs its command until that names it or the time is up.
+func (q inquiry) find(c culprit.Culprit, scene culprit.Scene) error {
+	planted := time.Now()
+	stop, err := c.Plant(scene)
+	if err != nil {
+		return fmt.Errorf("cannot plant it: %w", err)
+	}
+	for {
+		time.Sleep(askEvery)
+		answer, err := q.ask(c.Command)
+		if err == nil {
+			err = c.Named(scene, answer)
+		}
+		took := time.Since(planted)
+		switch {
+		case err == nil && took > q.within:
+			err = fmt.Errorf("it is named only after %.1f s", took.Seconds())
+		case err == nil:
+			q.say("%s is named after %.1f s", c.Name, took.Seconds())
+		case took+askEvery < q.within:
+			continue
+		}
+		return errors.Join(err, stop())
+	}
+}
+
+// ask runs etcdctl-j. `doctor` has an exit status other than 0 for its findings, so only the output counts.
+func (q inquiry) ask(command string) (answer culprit.Answer, err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), commandLimit)
+	defer cancel()
+	ctl := exec.CommandContext(ctx, q.ctl, append(strings.Fields(command), "-w", "json", "--endpoints", q.bench.Cluster.Members[0].ClientURL)...)
+	var messages strings.Builder
+	ctl.Stderr = &messages
+	output, failure := ctl.Output()
+	if err := json.Unmarshal(output, &answer); err != nil {
+		return answer, fmt.Errorf("it prints no JSON (%v): %s%s", failure, output, &messages)
+	}
+	return answer, nil
+}
