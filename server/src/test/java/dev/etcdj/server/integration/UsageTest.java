@@ -35,7 +35,10 @@ class UsageTest {
   private static final Consumer<ServerConfig.Builder> SHORT_LOG =
       all ->
           all.storage(
-              storage -> storage.snapshotCount(10).snapshotCatchupEntries(2).unsafeNoFsync(true));
+                  storage ->
+                      storage.snapshotCount(10).snapshotCatchupEntries(2).unsafeNoFsync(true))
+              // The compaction then ends when the apply loop is idle.
+              .compaction(compaction -> compaction.batchLimit(4));
 
   private final Random random = new Random(1);
 
