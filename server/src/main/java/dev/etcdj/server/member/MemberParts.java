@@ -264,7 +264,7 @@ final class MemberParts {
             peerLoops);
     clients.whenLost(lifecycle::fail);
     peerLoops.whenLost(lifecycle::fail);
-    observers.start(pipeline.operations(), machine, metrics.server());
+    observers.start(pipeline.operations(), machine, context.watches(), metrics.server());
     this.threads = new AgentThreads(lifecycle::fail);
   }
 

@@ -1,5 +1,6 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.admission.memory.MemoryShare;
 import dev.etcdj.server.api.service.CallLifecycle;
@@ -15,6 +16,7 @@ import dev.etcdj.server.observability.metrics.ServerMetrics;
 import dev.etcdj.server.observability.slowlog.SlowLog;
 import dev.etcdj.server.observability.traffic.LeaseHolders;
 import dev.etcdj.server.observability.traffic.Traffic;
+import dev.etcdj.server.observability.traffic.WatchStreams;
 import dev.etcdj.server.statemachine.apply.AppliedEntry;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
@@ -52,10 +54,15 @@ final class RequestObservers implements CallObserver, AutoCloseable {
   }
 
   /// Call it before any port listens.
-  void start(Operations operations, StateMachine machine, ServerMetrics metrics) {
+  void start(Operations operations, StateMachine machine, WatchHub watches, ServerMetrics metrics) {
     InspectOperations inspect = operations.inspect();
     inspect.top.connect(slowWork.reports(), request -> traffic.top(request, nanos()));
     inspect.slowRequests.connect(slowWork.reports(), slowLog::latest);
+    inspect.watchStreams.connect(
+        slowWork.reports(),
+        request ->
+            new WatchStreams(watches.revision(), nanos())
+                .report(operations.watchStreams(), request));
     inspect.leaseHolders.connect(
         slowWork.reportScans(), request -> LeaseHolders.of(machine.state().leases(), request));
     var _ = machine.timers().every(SlowLog.REPORT_NANOS, slowLog::reportOmitted);

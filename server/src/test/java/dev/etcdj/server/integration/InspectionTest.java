@@ -18,6 +18,9 @@ import dev.etcdj.proto.etcdjpb.SlowRequest;
 import dev.etcdj.proto.etcdjpb.SlowRequestsRequest;
 import dev.etcdj.proto.etcdjpb.TopEntry;
 import dev.etcdj.proto.etcdjpb.TopRequest;
+import dev.etcdj.proto.etcdjpb.WatchStreamInfo;
+import dev.etcdj.proto.etcdjpb.WatchStreamsRequest;
+import dev.etcdj.proto.etcdjpb.WatchedRange;
 import dev.etcdj.proto.etcdserverpb.AuthGrpc;
 import dev.etcdj.proto.etcdserverpb.AuthUserAddRequest;
 import dev.etcdj.proto.etcdserverpb.AuthenticateRequest;
@@ -57,6 +60,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -112,8 +116,8 @@ class InspectionTest {
     channel =
         NettyChannelBuilder.forAddress(server.clientAddresses().getFirst()).usePlaintext().build();
     rootToken = token("root", SECRET);
-    root = with(rootToken);
-    alice = with(token("alice", SECRET));
+    root = with(channel, rootToken);
+    alice = with(channel, token("alice", SECRET));
   }
 
   @AfterAll
@@ -128,11 +132,11 @@ class InspectionTest {
         .getToken();
   }
 
-  private static Channel with(String token) {
+  private static Channel with(Channel connection, String token) {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
     return ClientInterceptors.intercept(
-        channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+        connection, MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
   private static PutRequest.Builder put(String key) {
@@ -233,12 +237,52 @@ class InspectionTest {
 
   private static TopEntry top(TopRequest.Group group, String name) {
     return InspectGrpc.newBlockingStub(root)
-        .top(TopRequest.newBuilder().setGroup(group).build())
+        .top(TopRequest.newBuilder().setGroup(group).setLimit(100).build())
         .getEntriesList()
         .stream()
         .filter(entry -> entry.getName().toStringUtf8().equals(name))
         .findFirst()
         .orElseThrow();
+  }
+
+  @Test
+  void aWatcherThatDoesNotReadLeadsTheStreams() throws Exception {
+    ManagedChannel narrow =
+        NettyChannelBuilder.forAddress(server.clientAddresses().getFirst())
+            .usePlaintext()
+            .flowControlWindow(16 << 10)
+            .build();
+    var healthy = watch(root, "/quiet");
+    try {
+      var _ = watch(with(narrow, token("alice", SECRET)), "/alice/unread");
+      var inspect = InspectGrpc.newBlockingStub(root);
+      Supplier<List<WatchStreamInfo>> streams =
+          () -> inspect.watchStreams(WatchStreamsRequest.getDefaultInstance()).getStreamsList();
+      PutRequest put =
+          put("/alice/unread").setValue(ByteString.copyFrom(new byte[100_000])).build();
+      await(
+          () -> {
+            var _ = KVGrpc.newBlockingStub(alice).put(put);
+            WatchStreamInfo first = streams.get().getFirst();
+            return first.getStalledMillis() > 0 && first.getBacklogRevisions() > 1;
+          });
+
+      WatchStreamInfo stalled = streams.get().getFirst();
+      assertEquals("alice", stalled.getUser());
+      assertEquals(1, stalled.getWatchers());
+      assertEquals(
+          List.of(range("/alice/unread", stalled.getBacklogRevisions())), stalled.getRangesList());
+      assertTrue(
+          streams.get().stream()
+              .anyMatch(stream -> stream.getRangesList().equals(List.of(range("/quiet", 0)))));
+    } finally {
+      healthy.cancel("done", null);
+      narrow.shutdownNow();
+    }
+  }
+
+  private static WatchedRange range(String key, long backlog) {
+    return WatchedRange.newBuilder().setKey(copyFromUtf8(key)).setBacklogRevisions(backlog).build();
   }
 
   @Test

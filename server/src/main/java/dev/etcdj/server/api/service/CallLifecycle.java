@@ -70,6 +70,11 @@ public abstract sealed class CallLifecycle implements Call permits UnaryLifecycl
     user = name;
   }
 
+  /// Empty until the caller is authenticated. Another thread may see an older value.
+  final String authenticatedUser() {
+    return user;
+  }
+
   /// The authenticated user, or else the common name in the client's certificate. It is empty if
   /// there is neither.
   public final String user() {

@@ -3,6 +3,8 @@ package dev.etcdj.server.api.service;
 import dev.etcdj.proto.etcdserverpb.MemberPromoteRequest;
 import dev.etcdj.server.api.login.Credentials;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +16,7 @@ public final class Operations {
   private final ClusterOperations.MemberPromote memberPromote;
   private final BackupOperations backup;
   private final InspectOperations inspect;
+  private final WatchOperations.Watch watch;
 
   /// Set before any port listens, and read by the event loops.
   private volatile CallObserver observer = CallObserver.NONE;
@@ -21,6 +24,7 @@ public final class Operations {
   private Operations(ServiceContext context) {
     this.backup = new BackupOperations(context);
     this.inspect = new InspectOperations(context);
+    this.watch = new WatchOperations.Watch(context);
     this.memberPromote = new ClusterOperations.MemberPromote(context);
   }
 
@@ -30,16 +34,15 @@ public final class Operations {
     KvOperations.Txn txn = new KvOperations.Txn(context);
     KvOperations.DeleteRange delete = new KvOperations.DeleteRange(context);
     LeaseOperations.Grant grant = new LeaseOperations.Grant(context);
-    WatchOperations.Watch watch = new WatchOperations.Watch(context);
-    InProcessClient.Api api = new InProcessClient.Api(pipeline, txn, delete, grant, watch);
     Operations all = new Operations(context);
+    InProcessClient.Api api = new InProcessClient.Api(pipeline, txn, delete, grant, all.watch);
     return all.row(new KvOperations.Range(context))
         .row(new KvOperations.RangeStream(context))
         .row(new KvOperations.Put(context))
         .row(delete)
         .row(txn)
         .row(new KvOperations.Compact(context))
-        .row(watch)
+        .row(all.watch)
         .row(grant)
         .row(new LeaseOperations.Revoke(context))
         .row(new LeaseOperations.KeepAlive(context))
@@ -98,6 +101,11 @@ public final class Operations {
   /// What a member connects its reports to.
   public InspectOperations inspect() {
     return inspect;
+  }
+
+  /// A live view of the open watch streams. Any thread.
+  public Collection<OpenWatch> watchStreams() {
+    return Collections.unmodifiableSet(watch.open);
   }
 
   /// Reports every request that begins from here on to `requests`.

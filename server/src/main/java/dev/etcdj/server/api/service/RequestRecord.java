@@ -117,9 +117,13 @@ public final class RequestRecord {
     result = null;
   }
 
-  /// The transport is done with the call.
+  /// The transport is done with the call, and no outcome is awaited.
   void closed() {
-    end(responseBytes > 0 ? null : CLIENT_GONE);
+    if (result instanceof ApplyResult.Refused refused) {
+      end(refused.error());
+    } else {
+      end(responseBytes > 0 ? null : CLIENT_GONE);
+    }
   }
 
   // ---- for the observer -------------------------------------------------------------------------

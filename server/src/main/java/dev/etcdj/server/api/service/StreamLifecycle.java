@@ -116,6 +116,11 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
     unread.release();
   }
 
+  /// The size of all messages so far. Any thread.
+  long sentBytes() {
+    return records.sentBytes();
+  }
+
   // ---- for the handler --------------------------------------------------------------------------
 
   @Override

@@ -1,9 +1,13 @@
 package dev.etcdj.server.api.service;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.mvcc.watch.WatchStream;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
+import dev.etcdj.server.admission.WatchBacklog;
 import dev.etcdj.server.statemachine.auth.Permission;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// `etcdserverpb.Watch`.
 final class WatchOperations {
@@ -14,6 +18,7 @@ final class WatchOperations {
 
     private final ServiceContext context;
     private final WatchSendBudget sendBudget;
+    final Set<OpenWatch> open = ConcurrentHashMap.newKeySet();
 
     Watch(ServiceContext context) {
       super(
@@ -39,6 +44,15 @@ final class WatchOperations {
       }
       WatchCreateRequest create = request.getCreateRequest();
       return new Permission.Read(key(create), create.getRangeEnd());
+    }
+
+    /// Lists a stream for reports until it is closed.
+    void opened(StreamCall call, WatchStream stream, WatchBacklog.Stream backlog) {
+      if (call instanceof StreamLifecycle<?> lifecycle) {
+        OpenWatch watch = new OpenWatch(lifecycle, stream, backlog);
+        call.onClose(() -> open.remove(watch));
+        open.add(watch);
+      }
     }
 
     @Override

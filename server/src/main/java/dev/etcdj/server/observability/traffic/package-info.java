@@ -1,5 +1,5 @@
-/// Tells who keeps a member busy: the top clients, users, prefixes and keys of the last minute, and
-/// the leases that hold the most keys.
+/// Tells who keeps a member busy: the top clients, users, prefixes and keys of the last minute, the
+/// watch streams with their backlog, and the leases that hold the most keys.
 ///
 /// Read in this order: [Traffic], `RequestSampler`, `TopTable`, `WindowCounts`, `TopRow`,
 /// `TopList`.

@@ -170,7 +170,8 @@ class RequestRecordTest implements CallObserver {
     try (AuditLog audit = new AuditLog(new LogConfig.Audit(file, rotation), "m", 1 << 20, WALL)) {
       audit.start();
       onEnd = audit::ended;
-      new TestClient(pipeline).call(put, PUT).close();
+      TestClient.Exchange gone = new TestClient(pipeline).call(put, PUT);
+      gone.close();
       member.machine.run();
       received(Route.PROPOSE).closed();
       for (RpcError error : List.of(RpcError.TIMEOUT, RpcError.PROPOSAL_DROPPED)) {
@@ -185,6 +186,6 @@ class RequestRecordTest implements CallObserver {
       JsonObject json = JsonParser.parseString(line).getAsJsonObject();
       results.add(json.get("result").getAsString() + " " + json.get("revision"));
     }
-    assertEquals(List.of("unknown null", "unknown null", "failed null"), results);
+    assertEquals(List.of("ok 2", "unknown null", "failed null"), results);
   }
 }
