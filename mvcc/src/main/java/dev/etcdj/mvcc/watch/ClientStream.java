@@ -1,5 +1,6 @@
 package dev.etcdj.mvcc.watch;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.RpcError;
 import java.util.ArrayDeque;
@@ -7,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -213,6 +215,14 @@ final class ClientStream implements WatchStream {
   @Override
   public int watcherCount() {
     return watchers.size();
+  }
+
+  @Override
+  public void forSomeRanges(int count, BiConsumer<ByteString, ByteString> visitor) {
+    watchers.values().stream()
+        .limit(count)
+        .map(watcher -> watcher.filter.range())
+        .forEach(range -> visitor.accept(range.key, range.rangeEnd()));
   }
 
   @Override

@@ -1,5 +1,7 @@
 package dev.etcdj.mvcc.watch;
 
+import com.google.protobuf.ByteString;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// The watchers of one client stream. Bounded: a client that does not read costs the positions of
@@ -32,6 +34,9 @@ public interface WatchStream extends UnsentEvents, AutoCloseable {
 
   /// The number of its watchers. Any thread.
   int watcherCount();
+
+  /// Gives `visitor` the key and the range end of up to `count` watchers. Any thread.
+  void forSomeRanges(int count, BiConsumer<ByteString, ByteString> visitor);
 
   /// Whether one of its watchers is unsynced, so that there is history to send beside new changes.
   boolean isBehind();

@@ -111,13 +111,16 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   @Override
   void release() {
     releaseQuota();
-    record.closed();
     if (ticket == null && proposal != null) {
       proposal.cancel();
       proposal = null;
     } else if (proposal == null || proposal.abandon()) {
       // An entry that raft has stays in the window, or a client that cancels would have no bound.
       leaveWindow(0);
+    }
+    // While the entry is under way, the record waits for its outcome.
+    if (ticket == null) {
+      record.closed();
     }
     waitingResponse = null;
     runCloseActions();
@@ -397,6 +400,9 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     }
     releaseQuota();
     if (hasEnded()) {
+      if (outcome != null) {
+        record.closed();
+      }
       return;
     }
     try {

@@ -74,6 +74,7 @@ final class WatchHandler
     this.backlog = context.admission().watchBacklog().open(stream);
     this.fullCheck = new ClientFullCheck(call, backlog);
     this.progress = context.progress().open(call.connection(), call.loop(), stream, this::wake);
+    operation.opened(call, stream, backlog);
     call.limitQueuedBytes(QUEUED_BYTES);
     call.request(1);
   }
