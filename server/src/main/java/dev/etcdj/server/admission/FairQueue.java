@@ -27,7 +27,8 @@ public final class FairQueue<T> {
   private final Node root = new Node(null, "");
   private long turns;
 
-  /// A user, a segment or a queue. Its sums include everything below it.
+  /// A user, a segment, a kind of call, or the queue of a connection. Its sums include everything
+  /// below it.
   private final class Node {
     final @Nullable Node parent;
     final Object name;
@@ -153,21 +154,22 @@ public final class FairQueue<T> {
 
   /// Makes an entry that neither waits nor holds anything.
   ///
-  /// @param queue tells the queues of one flow apart, which share as siblings. It must not be a
-  ///     `ByteString`, because those name the segments
-  Entry open(Flow flow, Object queue, T item) {
+  /// @param kind calls of different kinds share as siblings of the flow's segments
+  /// @param connection divides what one flow and kind gets, so that clients with the same keys take
+  ///     turns. More connections do not get a flow more
+  Entry open(Flow flow, String kind, Object connection, T item) {
     Node node = enter(root, flow.user());
     ByteString rest = flow.prefix();
     for (int end = Flow.prefixLength(rest, 1); end > 0; end = Flow.prefixLength(rest, 1)) {
       node = enter(node, rest.substring(0, end));
       rest = rest.substring(end);
     }
-    return new Entry(enter(node, queue), item);
+    return new Entry(enter(enter(node, kind), connection), item);
   }
 
   /// Makes an entry at the end of the queue of `flow`.
   public Entry add(Flow flow, T item) {
-    Entry entry = open(flow, "", item);
+    Entry entry = open(flow, "", "", item);
     entry.enqueue(1);
     return entry;
   }

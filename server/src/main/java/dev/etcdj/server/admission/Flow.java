@@ -90,7 +90,7 @@ public record Flow(String user, ByteString prefix) {
         key.substring(0, Math.min(length, key.size())).toByteArray());
   }
 
-  /// The flow of its first two segments, which for Kubernetes is one resource.
+  /// The flow of its first two segments, which for Kubernetes is one resource or API group.
   public Flow top() {
     return new Flow(user, prefix.substring(0, prefixLength(prefix, 2)));
   }

@@ -131,7 +131,7 @@ public final class ResponseMemory {
           return true;
         }
         if (entry == null) {
-          entry = waiting.open(flow.get(), connection, this);
+          entry = waiting.open(flow.get(), "", connection, this);
         }
         entry.enqueue(1);
         if (maxWaitNanos > 0) {

@@ -2,6 +2,7 @@ package dev.etcdj.server.admission;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
+import dev.etcdj.proto.status.EtcdException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.SequencedSet;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -58,8 +60,14 @@ public final class Window {
     /// The key that decides its flow; empty if it has none.
     ByteString key();
 
-    /// Names its queue within its flow.
-    String queue();
+    /// What it counts against the memory for waiting.
+    long waitingBytes();
+
+    /// Calls of different kinds share their flow equally.
+    String kind();
+
+    /// Connections take turns within a flow.
+    Object connection();
   }
 
   private record Report(List<Backlog> backlogs, long receivedNanos) {}
@@ -168,9 +176,11 @@ public final class Window {
     // A copy, because the key may keep the whole request in the heap after its call has ended.
     ticket.key = Flow.copy(write.key(), Flow.MAX_PREFIX_BYTES);
     Flow flow = write.flow();
+    String kind = write.kind();
+    Object connection = write.connection();
     List<Runnable> calls = new ArrayList<>();
     synchronized (this) {
-      FairQueue<Ticket>.Entry entry = flows.open(flow, write.queue(), ticket);
+      FairQueue<Ticket>.Entry entry = flows.open(flow, kind, connection, ticket);
       ticket.entry = entry;
       long cost = cost(bytes, watchersOf(ticket));
       // First the flag: a write that ends without the lock either sees it, or is seen to be gone.
@@ -183,11 +193,12 @@ public final class Window {
       ticket.waiter = write;
       ticket.delayed = true;
       ticket.sinceNanos = nanoClock.getAsLong();
-      entry.enqueue(Math.max(bytes, Math.ceilDiv(limits.waitingBytes(), limits.waitingWrites())));
+      long least = Math.max(1, limits.waitingBytes() / limits.waitingWrites());
+      entry.enqueue(Math.max(write.waitingBytes(), least));
       waiting.add(ticket);
       delayedTotal++;
       while (flows.queued() > limits.waitingBytes() && waiting.size() > 1) {
-        fail(flows.lastOfLongest().item(), false, calls);
+        fail(flows.lastOfLongest().item(), RefusalReason::exception, calls);
       }
     }
     calls.forEach(Runnable::run);
@@ -268,13 +279,14 @@ public final class Window {
   }
 
   @GuardedBy("this")
-  private void fail(Ticket ticket, boolean timedOut, List<Runnable> calls) {
+  private void fail(
+      Ticket ticket, Function<RefusalReason, EtcdException> error, List<Runnable> calls) {
     Waiter waiter = ticket.waiter;
     RefusalReason reason =
         watchersOf(ticket) > 0 ? RefusalReason.WATCH_BACKLOG : RefusalReason.PROPOSAL_BACKLOG;
     end(ticket);
     if (waiter != null) {
-      calls.add(() -> waiter.failed(timedOut ? reason.timeout() : reason.exception()));
+      calls.add(() -> waiter.failed(error.apply(reason)));
     }
   }
 
@@ -349,14 +361,30 @@ public final class Window {
   public void sweep() {
     List<Runnable> calls = new ArrayList<>();
     synchronized (this) {
-      long now = nanoClock.getAsLong();
-      while (!waiting.isEmpty() && now - waiting.getFirst().sinceNanos > Admission.MAX_WAIT_NANOS) {
-        fail(waiting.getFirst(), true, calls);
-      }
+      failOlderThan(Admission.MAX_WAIT_NANOS, RefusalReason::timeout, calls);
       endSent();
       admitWaiting(calls);
     }
     calls.forEach(Runnable::run);
+  }
+
+  /// A proposal has timed out, so the cluster probably commits nothing. The writes that have waited
+  /// half as long end with the same error, and not one window after the other. Any thread.
+  public void proposalTimedOut(long proposedNanos, EtcdException error) {
+    List<Runnable> calls = new ArrayList<>();
+    synchronized (this) {
+      failOlderThan((nanoClock.getAsLong() - proposedNanos) / 2, _ -> error, calls);
+    }
+    calls.forEach(Runnable::run);
+  }
+
+  @GuardedBy("this")
+  private void failOlderThan(
+      long nanos, Function<RefusalReason, EtcdException> error, List<Runnable> calls) {
+    long now = nanoClock.getAsLong();
+    while (!waiting.isEmpty() && now - waiting.getFirst().sinceNanos > nanos) {
+      fail(waiting.getFirst(), error, calls);
+    }
   }
 
   /// The cost of all writes that are outstanding.

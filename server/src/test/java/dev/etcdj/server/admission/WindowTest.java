@@ -15,19 +15,22 @@ import org.junit.jupiter.api.Test;
 /// loop.
 final class WindowTest {
   private final List<String> outcomes = new ArrayList<>();
+  private String connection = "first";
   private long nanos;
   private long applyNanos;
   private final Window window =
       new Window(new Window.Limits(8 * Window.WRITE_COST, 6_000, 6), () -> applyNanos, () -> nanos);
 
-  private record Write(String user, ByteString key, List<String> outcomes) implements Window.Write {
+  private record Write(
+      String user, Object connection, ByteString key, long waitingBytes, List<String> outcomes)
+      implements Window.Write {
     @Override
     public Flow flow() {
       return Flow.of(user, key);
     }
 
     @Override
-    public String queue() {
+    public String kind() {
       return "";
     }
 
@@ -44,7 +47,7 @@ final class WindowTest {
   }
 
   private Window.Ticket write(String user, String key, int bytes) {
-    return window.enter(bytes, new Write(user, copyFromUtf8(key), outcomes));
+    return window.enter(bytes, new Write(user, connection, copyFromUtf8(key), bytes, outcomes));
   }
 
   private Window.Ticket write(String key) {
@@ -72,6 +75,15 @@ final class WindowTest {
     assertEquals(8, fill("/r/flood/ns/k").size());
     assertEquals(4, fill("/r/quiet/k").size());
     assertFalse(write("other", "/r/flood/ns/k", 0).isDelayed(), "another user");
+  }
+
+  @Test
+  void connectionsDivideTheirFlowAndDoNotEnlargeIt() {
+    contend();
+    assertEquals(8, fill("hot").size());
+    connection = "second";
+    assertEquals(4, fill("other").size());
+    assertEquals(4, fill("/quiet/k").size());
   }
 
   @Test

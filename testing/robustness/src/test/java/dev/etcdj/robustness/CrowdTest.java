@@ -161,7 +161,7 @@ class CrowdTest {
     channel.shutdownNow();
   }
 
-  /// Ten times as many writes as the member can do, from many connections: what is too much is
+  /// Ten times as many writes as the member can do, from many connections: what cannot wait is
   /// refused at once, requests of other kinds go on, and when it ends there is nothing left to wait
   /// for. Somebody compacts beside them, as clusters do: else the changes of so many keys would use
   /// up the memory for them.

@@ -52,6 +52,12 @@ final class CallErrors {
         || text.equals(RpcError.PROPOSAL_DROPPED.text());
   }
 
+  /// Whether `error` is one of the ends of a proposal that was not applied in time (KV-25).
+  static boolean isTimeout(EtcdException error) {
+    return error.text().startsWith(RpcError.TIMEOUT.text())
+        || error.text().equals(RpcError.CONTEXT_DEADLINE_EXCEEDED.text());
+  }
+
   /// The request may have been applied, and its response cannot be delivered. etcd's clients know
   /// the timeout as the error that leaves the outcome unknown.
   static EtcdException outcomeUnknown() {

@@ -14,6 +14,7 @@ import dev.etcdj.server.admission.quota.PrefixQuotas;
 import dev.etcdj.server.consensus.propose.Proposal;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.server.statemachine.wire.WireMessage;
+import dev.etcdj.server.transport.call.RequestBudget;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -184,9 +185,19 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     if (ticket != null || !needsWindow()) {
       return true;
     }
-    int bytes = requestBytes != null ? requestBytes.length : request().getSerializedSize();
-    ticket = pipeline.admission().window().enter(permit().weight(bytes), this);
+    ticket = pipeline.admission().window().enter(permit().weight(requestSize()), this);
     return !ticket.isDelayed();
+  }
+
+  private int requestSize() {
+    return requestBytes != null ? requestBytes.length : request().getSerializedSize();
+  }
+
+  /// The port reads the rest of a longer request only when there is memory for it. So a flood of
+  /// those waits unread, and need not be refused.
+  @Override
+  public long waitingBytes() {
+    return permit().weight(Math.min(requestSize(), RequestBudget.WINDOW_BYTES));
   }
 
   private void leaveWindow(long revision) {
@@ -216,9 +227,9 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     return operation.key(request());
   }
 
-  /// Each kind of call without a key has a queue of its own.
+  /// Each kind of call without a key has a share of its own.
   @Override
-  public String queue() {
+  public String kind() {
     return key().isEmpty() ? operation.name() : "";
   }
 
@@ -395,6 +406,11 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   public void run() {
     ApplyResult outcome = result;
     result = null;
+    if (outcome instanceof ApplyResult.Refused(EtcdException why)
+        && proposal != null
+        && CallErrors.isTimeout(why)) {
+      pipeline.admission().window().proposalTimedOut(proposal.proposedNanos(), why);
+    }
     if (outcome != null) {
       leaveWindow(outcome instanceof ApplyResult.Executed done ? revisionOf(done.result()) : 0);
     }

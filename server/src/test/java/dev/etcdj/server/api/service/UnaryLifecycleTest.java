@@ -197,6 +197,30 @@ class UnaryLifecycleTest {
   }
 
   @Test
+  void withoutAQuorumWaitingWritesEndWithTheProposalsBeforeThem() {
+    member.raft.hold = true;
+    List<TestClient.Exchange> writes = new ArrayList<>();
+    do {
+      writes.add(putAndGet("k", VALUE_BYTES, "x"));
+    } while (member.admission.delayedTotal() < 2);
+    member.machine.advance(8 * Machine.SECOND);
+    member.machine.run();
+    assertFalse(writes.getFirst().error.isEmpty());
+    writes.forEach(write -> assertEquals(writes.getFirst().error, write.error));
+    assertEquals(0, member.admission.window().outstanding());
+  }
+
+  /// Half a mebibyte of requests may wait.
+  @Test
+  void onlyTheFirstWindowOfALongRequestCountsAsWaiting() {
+    fallBehind();
+    for (int i = 0; i < 9; i++) {
+      assertEquals(i < 8 ? "" : TOO_MANY, putAndGet("/a/" + i, VALUE_BYTES, "x").error);
+    }
+    assertEquals(1, member.admission.refusedTotal(RefusalReason.WATCH_BACKLOG));
+  }
+
+  @Test
   void aWriteThatIsCancelledWhileItWaitsIsNeverProposed() {
     fallBehind();
     putAndGet("/a/3", 1, "x").close();

@@ -34,7 +34,7 @@ class OverloadSimulationTest {
     RUNAWAY_OPERATOR,
     /// Two floods whose values and numbers of clients differ tenfold.
     TWO_FLOODS,
-    /// A thousand watchers on the last member get every write.
+    /// A thousand watchers on the last member get every write, which come through the others.
     FAN_OUT,
     /// The only watcher of a flood has a slow client.
     SLOW_READER,
@@ -114,7 +114,8 @@ class OverloadSimulationTest {
         }
         case FAN_OUT -> {
           reading.add(new Watchers(time, cluster.getLast(), "/other/", 1_000, 0));
-          loud.add(writers("/other/", 1, 200).flood(16));
+          List<ModelMember> others = cluster.subList(0, Math.max(1, members - 1));
+          loud.add(new Writers(time, random.split(), others, "/other/", 1, 200).flood(16));
         }
         case SLOW_READER -> {
           new Watchers(time, cluster.getLast(), "/other/", 1, 100);
@@ -170,10 +171,10 @@ class OverloadSimulationTest {
       String check = null;
       if (refused > 0 || latency >= 500) {
         check = "fair";
-      } else if (percent < 90) {
-        check = "capacity";
       } else if (Arrays.stream(writes).anyMatch(some -> Math.abs(some - mean) >= mean / 4)) {
         check = "steady";
+      } else if (percent < 90) {
+        check = "capacity";
       } else if (lag >= 500) {
         check = "lag";
       } else if (neighbour == Neighbour.TWO_FLOODS && Math.abs(ratio - 1) > 0.2) {

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.Window;
+import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.simulation.world.Timeline;
 import java.util.ArrayList;
 import java.util.List;
@@ -118,7 +119,17 @@ final class Writers {
     }
 
     @Override
-    public String queue() {
+    public long waitingBytes() {
+      return Math.min(bytes, RequestBudget.WINDOW_BYTES);
+    }
+
+    @Override
+    public Object connection() {
+      return "";
+    }
+
+    @Override
+    public String kind() {
       return "";
     }
   }
