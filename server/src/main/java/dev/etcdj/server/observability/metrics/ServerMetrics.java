@@ -158,7 +158,7 @@ public final class ServerMetrics {
     writesDelayed =
         registry.counter(
             "etcdj_server_writes_delayed_total",
-            "The total number of writes delayed so that watchers could keep up.");
+            "The total number of writes that had to wait for the window.");
     memoryShareBytes =
         registry.gauges(
             "etcdj_server_memory_share_bytes",
