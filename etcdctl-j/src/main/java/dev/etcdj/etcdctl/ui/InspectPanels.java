@@ -1,0 +1,125 @@
+package dev.etcdj.etcdctl.ui;
+
+import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
+import dev.etcdj.etcdctl.doctor.Doctor;
+import dev.etcdj.etcdctl.du.UsageReport;
+import dev.etcdj.etcdctl.inspect.ClusterInspector;
+import dev.etcdj.etcdctl.inspect.MemberInspector;
+import dev.etcdj.etcdctl.inspect.Reply;
+import dev.etcdj.etcdctl.slow.SlowReport;
+import dev.etcdj.etcdctl.text.SafeText;
+import dev.etcdj.etcdctl.top.LeaseRanking;
+import dev.etcdj.etcdctl.top.Rankings;
+import dev.etcdj.proto.etcdjpb.LeaseHoldersResponse;
+import dev.etcdj.proto.etcdjpb.QuotaUsage;
+import dev.etcdj.proto.etcdjpb.TopRequest;
+import dev.etcdj.proto.status.EtcdException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/// Reads the reports of `du`, `top`, `slow` and `doctor` in the form of `-w json`.
+///
+/// The commands replace a missing report by scanning or watching all keys. The page repeats its
+/// reads, so it uses none of those fallbacks, except for [#scan] on the user's request.
+/// Thread: safe.
+final class InspectPanels {
+  private static final int TOP_ENTRIES = 10;
+  private static final int SLOW_REQUESTS = 50;
+  private static final int QUOTAS = 50;
+  private static final int PREFIXES = 300;
+
+  /// The treemap shows two levels, and skips a first level that has only one prefix.
+  private static final int PREFIX_DEPTH = 3;
+
+  private static final long SCAN_BYTES = 32_000_000;
+
+  record QuotaRow(String prefix, String resource, long limit, long used, boolean enforced) {}
+
+  private final ClusterInspector cluster;
+
+  InspectPanels(ClusterInspector cluster) {
+    this.cluster = cluster;
+  }
+
+  /// Returns the sizes under `prefix`, or the size of a scan if no member reports them.
+  Object usage(ByteString prefix) {
+    Reply<?> reporter = reporter();
+    if (reporter.isUnsupported() || reporter.isDenied()) {
+      return Map.of("scan_bytes", SCAN_BYTES, "denied", reporter.isDenied());
+    }
+    return UsageReport.read(reporter.member(), prefix, PREFIX_DEPTH, PREFIXES, 0).json();
+  }
+
+  /// Returns the sizes under `prefix` by reading its keys from `member`.
+  JsonObject scan(MemberInspector member, ByteString prefix) {
+    return UsageReport.read(member, prefix, PREFIX_DEPTH, PREFIXES, SCAN_BYTES).json();
+  }
+
+  JsonObject top(Rankings.By by, TopRequest.Order order) {
+    MemberInspector reporter = requireReporter();
+    if (by == Rankings.By.LEASE) {
+      LeaseHoldersResponse leases = reporter.leaseHolders(TOP_ENTRIES);
+      return new LeaseRanking(leases.getLeasesList(), leases.getTotalLeases(), List.of()).json();
+    }
+    return new Rankings(cluster).read(by, order, TOP_ENTRIES).json();
+  }
+
+  JsonObject slowRequests() {
+    requireReporter();
+    return SlowReport.read(cluster, SLOW_REQUESTS, Duration.ZERO).json();
+  }
+
+  /// Returns the fullest quotas first. Each member limits its own write rate, so each limit is
+  /// shown with its highest use.
+  List<QuotaRow> quotas() {
+    requireReporter();
+    Map<QuotaUsage, QuotaUsage> highest = new LinkedHashMap<>();
+    for (var reply : cluster.askAll(MemberInspector::quotas)) {
+      for (QuotaUsage quota : reply.isOk() ? reply.get().getQuotasList() : List.<QuotaUsage>of()) {
+        highest.merge(
+            quota.toBuilder().clearUsed().build(),
+            quota,
+            (one, other) -> one.getUsed() >= other.getUsed() ? one : other);
+      }
+    }
+    return highest.values().stream()
+        .sorted(
+            Comparator.comparingDouble(
+                quota -> -(double) quota.getUsed() / Math.max(1, quota.getLimit())))
+        .limit(QUOTAS)
+        .map(
+            quota ->
+                new QuotaRow(
+                    SafeText.of(quota.getPrefix()),
+                    quota.getResource(),
+                    quota.getLimit(),
+                    quota.getUsed(),
+                    quota.getEnforced()))
+        .toList();
+  }
+
+  JsonObject findings() {
+    return Doctor.examine(cluster, Doctor.WINDOW).json();
+  }
+
+  /// @throws EtcdException if no member serves `Inspect` to this user
+  private MemberInspector requireReporter() {
+    Reply<?> reporter = reporter();
+    var _ = reporter.get();
+    return reporter.member();
+  }
+
+  /// Makes the cheapest call of `Inspect`. Returns a member's success, or else the error that says
+  /// most about the cluster.
+  private Reply<?> reporter() {
+    return cluster.askAll(member -> member.slowRequests(1)).stream()
+        .min(
+            Comparator.comparingInt(
+                reply -> reply.isOk() ? 0 : reply.isDenied() ? 1 : reply.isUnsupported() ? 2 : 3))
+        .orElseThrow();
+  }
+}

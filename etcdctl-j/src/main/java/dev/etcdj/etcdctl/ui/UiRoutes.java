@@ -1,0 +1,97 @@
+package dev.etcdj.etcdctl.ui;
+
+import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.inspect.ClusterInspector;
+import dev.etcdj.etcdctl.text.ErrorText;
+import dev.etcdj.etcdctl.text.SafeText;
+import dev.etcdj.etcdctl.top.Rankings;
+import dev.etcdj.proto.etcdjpb.TopRequest;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+
+/// All that the page can read. The routes are private to the page, and may change with it.
+/// Thread: safe.
+final class UiRoutes {
+  /// The ages are a little below the page's intervals, so that a single tab always gets new data.
+  private static final Duration CLUSTER_AGE = Duration.ofMillis(1_800);
+
+  private static final Duration REPORT_AGE = Duration.ofMillis(4_500);
+
+  /// The user can repeat an examination, and the page does so when a member's health changes.
+  private static final Duration FINDINGS_AGE = Duration.ofSeconds(1);
+
+  private static final List<TopRequest.Order> ORDERS =
+      List.of(TopRequest.Order.REQUESTS, TopRequest.Order.BYTES);
+
+  private final ResponseCache cache = new ResponseCache(System::nanoTime);
+  private final ClusterPanel members;
+  private final InspectPanels reports;
+
+  UiRoutes(ClusterInspector cluster) {
+    members = new ClusterPanel(cluster);
+    reports = new InspectPanels(cluster);
+  }
+
+  /// Reads from the members, and blocks until they respond or the calls time out.
+  UiResponse serve(UiQuery query) {
+    return switch (query.path()) {
+      case "/api/cluster" -> shared(query, CLUSTER_AGE, members::read);
+      case "/api/findings" -> shared(query, FINDINGS_AGE, reports::findings);
+      case "/api/slow" -> shared(query, REPORT_AGE, reports::slowRequests);
+      case "/api/quotas" -> shared(query, REPORT_AGE, reports::quotas);
+      case "/api/usage" -> shared(query, REPORT_AGE, () -> reports.usage(query.key("prefix")));
+      case "/api/scan" ->
+          shared(query, REPORT_AGE, () -> reports.scan(members.keySource(), query.key("prefix")));
+      case "/api/top" ->
+          shared(
+              query,
+              REPORT_AGE,
+              () ->
+                  reports.top(
+                      query.choice("by", List.of(Rankings.By.values())),
+                      query.choice("order", ORDERS)));
+      case "/api/keys" ->
+          respond(() -> keys().list(query.key("prefix"), query.key("start"), query.revision()));
+      case "/api/versions" -> respond(() -> keys().versions(query.key("key"), query.revision()));
+      case "/api/value" -> respond(() -> keys().value(query.key("key"), query.revision()));
+      default -> UiResponse.error(HttpResponseStatus.NOT_FOUND, "there is no such route");
+    };
+  }
+
+  private KeyBrowser keys() {
+    return new KeyBrowser(members.keySource());
+  }
+
+  private UiResponse shared(UiQuery query, Duration maxAge, Supplier<Object> read) {
+    return cache.get(query, maxAge, () -> respond(read));
+  }
+
+  private static UiResponse respond(Supplier<Object> read) {
+    try {
+      return UiResponse.json(read.get());
+    } catch (IllegalArgumentException e) {
+      return UiResponse.error(HttpResponseStatus.BAD_REQUEST, String.valueOf(e.getMessage()));
+    } catch (EtcdException e) {
+      return UiResponse.error(status(e), SafeText.of(ErrorText.of(e)));
+    } catch (Failure e) {
+      return UiResponse.error(HttpResponseStatus.BAD_GATEWAY, e.text());
+    }
+  }
+
+  private static HttpResponseStatus status(EtcdException error) {
+    if (error.text().endsWith(RpcError.PERMISSION_DENIED.text())
+        || error.text().endsWith(RpcError.USER_EMPTY.text())) {
+      return HttpResponseStatus.FORBIDDEN;
+    }
+    return switch (error.code()) {
+      case PERMISSION_DENIED -> HttpResponseStatus.FORBIDDEN;
+      case UNIMPLEMENTED -> HttpResponseStatus.NOT_IMPLEMENTED;
+      case INVALID_ARGUMENT, OUT_OF_RANGE -> HttpResponseStatus.BAD_REQUEST;
+      default -> HttpResponseStatus.BAD_GATEWAY;
+    };
+  }
+}
