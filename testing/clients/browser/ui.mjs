@@ -1,0 +1,337 @@
+// The checks of ../ui, which has started the members:  node ui.mjs ROOT PORT
+import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createRequire } from 'node:module';
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Gateway, MARKUP, base64, fill, fillWithOddities, load } from './data.mjs';
+
+/** @typedef {import('playwright-core').Page} Page */
+
+// Only require() searches NODE_PATH.
+const { chromium } = createRequire(import.meta.url)('playwright-core');
+const root = process.argv[2];
+const ports = [0, 10, 20, 30].map(offset => Number(process.argv[3]) + offset);
+const first = new Gateway(ports[0]);
+const etcd = new Gateway(ports[3]);
+const pictures = process.env.UI_PICTURES;
+let passed = 0;
+let failed = 0;
+
+/**
+ * @param {string} name
+ * @param {() => Promise<unknown>} body
+ */
+async function check(name, body) {
+  try {
+    await body();
+    passed++;
+    console.log(`ok ${name}`);
+  } catch (error) {
+    failed++;
+    console.log(`FAILED ${name}: ${error.message}`);
+  }
+}
+
+/**
+ * Starts the command, and returns it with the address that it prints.
+ * @param {number} port
+ * @param {...string} flags
+ */
+async function startUi(port, ...flags) {
+  const child = spawn(`${root}/bin/etcdctl-j`, ['ui', `--endpoints=127.0.0.1:${port}`, ...flags], { stdio: ['ignore', 'pipe', 'pipe'] });
+  process.on('exit', () => child.kill());
+  for await (const url of createInterface({ input: child.stdout })) return { child, url };
+  throw new Error(`etcdctl-j ui printed no address: ${await child.stderr.toArray()}`);
+}
+
+const starting = startUi(ports[0]);
+const startingOnEtcd = startUi(ports[3]);
+const browser = await chromium.launch({
+  executablePath: process.env.CHROMIUM,
+  args: ['--disable-background-networking', '--disable-component-update', '--disable-sync', '--disable-quic', '--disable-gpu',
+    '--no-proxy-server', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1'],
+});
+const context = await browser.newContext({ viewport: { width: 1360, height: 960 }, colorScheme: 'light' });
+context.setDefaultTimeout(20_000);
+
+/** Exceptions and violations of the Content-Security-Policy. @type {string[]} */
+const problems = [];
+/** @type {import('playwright-core').Request[]} */
+const requests = [];
+context.on('weberror', error => problems.push(String(error.error().stack)));
+context.on('console', message => message.type() === 'error' && !message.text().startsWith('Failed to load resource') && problems.push(message.text()));
+context.on('request', request => requests.push(request));
+
+/** @type {Page} */
+const page = await context.newPage();
+
+/**
+ * Waits until an element shows `text`.
+ * @param {string} selector
+ * @param {string | RegExp} text
+ */
+async function sees(selector, text) {
+  try {
+    await page.locator(selector).filter({ hasText: text }).first().waitFor();
+  } catch {
+    throw new Error(`${selector} does not show ${text}, but: ${(await page.locator(selector).allInnerTexts()).join(' | ').slice(0, 500)}`);
+  }
+}
+
+/** @param {string} name */
+async function picture(name) {
+  if (!pictures) return;
+  await page.mouse.move(0, 0);
+  await sleep(300);
+  await page.screenshot({ path: `${pictures}/${name}.png`, fullPage: name !== 'overview-light' });
+}
+
+/**
+ * @param {string} prefix
+ * @param {string} revision
+ */
+async function browse(prefix, revision = '') {
+  if (!await page.getByLabel('Prefix or key').isVisible()) await page.locator('#to-keys').click();
+  await page.getByLabel('Prefix or key').fill(prefix);
+  await page.getByLabel('At revision').fill(revision);
+  await page.keyboard.press('Enter');
+}
+
+/** @param {string} name */
+const choose = name => page.getByRole('radio', { name, exact: true }).check();
+
+/** @param {boolean} hidden Headless Chromium hides no tab, so the test says that it did. */
+const setHidden = hidden => page.evaluate(value => {
+  Object.defineProperty(document, 'hidden', { value, configurable: true });
+  document.dispatchEvent(new Event('visibilitychange'));
+}, hidden);
+
+const ui = await starting;
+
+await check('without the token the page shows no data', async () => {
+  await page.goto(new URL(ui.url).origin);
+  await sees('#banner', 'no valid token');
+  assert.equal(await page.locator('main').isVisible(), false);
+  await page.goto('about:blank');
+});
+
+await fill(first);
+const loading = new AbortController();
+const loaded = load(ports.slice(0, 3), loading.signal);
+const watch = { create_request: { key: base64('/registry/pods/'), range_end: base64('/registry/pods0') } };
+const watching = await fetch(`http://127.0.0.1:${ports[0]}/v3/watch`, { method: 'POST', body: JSON.stringify(watch) });
+
+await check('the members and the leader are shown, and the token leaves the address', async () => {
+  await page.goto(ui.url);
+  await sees('#state', /^Leader m\d, 3 of 3 members healthy$/);
+  assert.equal(await page.locator('#members tbody tr').filter({ hasText: 'follower' }).count(), 2);
+  assert.doesNotMatch(page.url(), /token/);
+});
+
+await check('the treemap has the largest prefix first, and opens by keyboard and by mouse', async () => {
+  await sees('#store tbody tr:first-child', /^\/registry\/events\/570/);
+  await page.getByRole('button', { name: '/registry/events/', exact: true }).press('Enter');
+  await sees('#store tbody tr:first-child', /^\/registry\/events\/batch\/450/);
+  assert.ok(await page.evaluate(() => document.querySelector('#store').contains(document.activeElement)), 'the focus is lost');
+  await page.locator('#store').getByRole('button', { name: 'All keys' }).press('Enter');
+  await sees('#store tbody tr', '/registry/pods/');
+  await page.getByRole('img', { name: /^Treemap of \/registry\// }).click({ position: { x: 60, y: 80 } });
+  await sees('#store-path [aria-current]', 'batch/');
+  await page.locator('#store').getByRole('button', { name: 'All keys' }).click();
+});
+
+await check('the top lists name the hot key, the watcher and the lease', async () => {
+  await choose('Watchers');
+  await sees('#top [aria-label="Watch streams"] tr', '/registry/pods/*');
+  await choose('Leases');
+  await sees('#top tbody tr', /\/registry\/events\/.*570/);
+  await choose('Keys');
+  await sees('#top tbody tr', '/registry/leases/kube-system/controller');
+  await choose('Prefixes');
+  await sees('#top tbody tr', '/registry/leases/');
+});
+
+await check('quotas and slow requests are listed', async () => {
+  await sees('#quotas tbody tr', /\/registry\/events\/.*570 of 650/);
+  await sees('#slow tbody tr', /(Put|Range|Txn)\/registry\/.*127\.0\.0\.1:\d+/);
+});
+
+await check('the charts have figures for the members', async () => {
+  await sees('#requests .legend', /m1 [1-9].*m2 [1-9].*m3 [1-9]/);
+  await sees('#fsync .legend', /m1 [\d.]+ m?s/);
+  await sees('#lag', /revisions.*m1 \d/s);
+});
+
+if (pictures) await sleep(60_000);
+await picture('overview-light');
+
+await check('the theme follows the system, and the choice overrides it', async () => {
+  const background = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
+  const light = await background();
+  await page.emulateMedia({ colorScheme: 'dark' });
+  assert.notEqual(await background(), light);
+  await picture('overview-dark');
+  await page.getByLabel('Theme').selectOption('Light');
+  assert.equal(await background(), light);
+  await page.getByLabel('Theme').selectOption('System theme');
+  await page.emulateMedia({ colorScheme: 'light' });
+});
+
+await check('a narrow window needs no sideways scrolling', async () => {
+  await page.setViewportSize({ width: 400, height: 800 });
+  await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth);
+  await picture('overview-narrow');
+  await page.setViewportSize({ width: 1360, height: 960 });
+});
+
+loading.abort();
+await loaded;
+await watching.body.cancel();
+await fillWithOddities(first);
+
+await check('the key browser lists folders, and a large folder by pages', async () => {
+  await browse('/registry/');
+  await sees('#listing ul', /^configmaps\/deployments\/events\/leases\/minions\/pods\/secrets\/$/);
+  await browse('/registry/events/batch/');
+  await sees('#listing ul', /^job-0000.*job-0199$/);
+  await page.getByRole('link', { name: 'Next page' }).press('Enter');
+  await sees('#listing ul', /^job-0200.*job-0399$/);
+  await page.getByRole('link', { name: 'Next page' }).press('Enter');
+  await sees('#listing', /job-0400.*job-044950 keys from here on\.\s*$/);
+});
+
+await check('one listing skips at most eight large folders', async () => {
+  await browse('/wide/');
+  await sees('#listing ul', /^0000\/.*0007\/$/);
+  await page.getByRole('link', { name: 'Next page' }).click();
+  await sees('#listing ul', /^0008\/$/);
+});
+
+await check('the history goes back to the compaction, with differences', async () => {
+  await browse('/registry/deployments/shop/');
+  await page.getByRole('link', { name: 'web', exact: true }).press('Enter');
+  await sees('#value pre', /"uid": 9007199254740993.*"replicas": 24/s);
+  await choose('Differences');
+  await sees('#value del', '"replicas": 23');
+  await sees('#value ins', '"replicas": 24');
+  await page.getByRole('button', { name: 'Load older versions' }).click();
+  await sees('#history', 'A compaction has removed');
+  await page.getByRole('button', { name: 'Compare with version 2', exact: true }).click();
+  await sees('#value del', /"replicas": 2\s*$/);
+  await picture('keys');
+  await choose('Text');
+});
+
+await check('a deleted key is found at an older revision', async () => {
+  const revision = await first.put('/gone', 'last words');
+  await first.call('kv/deleterange', { key: base64('/gone') });
+  await browse('/gone');
+  await sees('#listing', 'No keys are here');
+  await browse('/gone', revision);
+  await sees('#value pre', 'last words');
+  await browse('/gone', '1');
+  await sees('#listing .problem', 'has been compacted');
+});
+
+await check('binary and large keys and values get a safe view', async () => {
+  await browse('/odd/');
+  await sees('#listing ul', /too long to open\)z$/);
+  await page.getByRole('link', { name: String.raw`bytes\xff\n\\` }).click();
+  await sees('#value pre', String.raw`\x02v1\xff`);
+  await choose('Hex');
+  await sees('#value pre', '6b 38 73 00 0a 02 76 31 ff');
+  await picture('keys-binary');
+  await choose('Text');
+  await page.getByRole('link', { name: 'large' }).click();
+  await sees('#value .content', /^Only the first 65,536 of 200,000 bytes are shown\.é{32768}$/);
+});
+
+await page.locator('#to-overview').click();
+
+await check('a hidden tab sends no requests', async () => {
+  await setHidden(true);
+  const before = requests.length;
+  await sleep(2500);
+  assert.equal(requests.length, before);
+  await Promise.all([page.waitForRequest(/api\/cluster/), setHidden(false)]);
+});
+
+await check('a lost member is marked, and the doctor names it', async () => {
+  const lost = await page.locator('#members tbody tr').filter({ hasText: /^m[23]follower/ }).first().locator('th').innerText();
+  execFileSync(`${root}/bin/cluster`, ['kill', lost.slice(1)]);
+  await sees('#state', '2 of 3 members healthy');
+  await sees('#members tbody tr', new RegExp(`^${lost}.*unreachable`));
+  await sees('#findings li', lost);
+  await picture('incident');
+});
+
+await check('markup in keys and values stays text', async () => {
+  await browse(`/odd/${MARKUP}/${MARKUP}`);
+  await sees('#value pre', MARKUP);
+  await page.locator('#to-overview').click();
+  await page.locator('#store').getByRole('button', { name: 'All keys' }).click();
+  await page.getByRole('button', { name: '/odd/', exact: true }).click();
+  await page.getByRole('button', { name: `/odd/${MARKUP}/`, exact: true }).click();
+  await sees('#store-path', MARKUP);
+  await page.locator('#treemap').hover();
+  await sees('#tile', MARKUP);
+  await picture('markup');
+  assert.deepEqual(await page.evaluate(() => [document.querySelectorAll('main img').length, window.injected]), [0, undefined]);
+});
+
+await check('a user sees only the keys of its role, and is told what it may not see', async () => {
+  for (const name of ['root', 'shop']) {
+    await first.call('auth/user/add', { name, password: 'secret' });
+    await first.call('auth/role/add', { name });
+    await first.call('auth/user/grant', { user: name, role: name });
+  }
+  await first.call('auth/role/grant', { name: 'shop', perm: { key: base64('/registry/pods/shop/'), range_end: base64('/registry/pods/shop0') } });
+  await first.call('auth/enable', {});
+  const limited = await startUi(ports[0], '--user=shop:secret');
+  await page.goto(limited.url);
+  for (const panel of ['#store', '#top', '#slow']) await sees(panel, 'No permission');
+  await sees('#members tbody tr', 'm1');
+  assert.doesNotMatch(await page.locator('body').innerText(), /\/registry/);
+  await picture('no-permission');
+  await browse('/registry/');
+  await sees('#listing', 'No permission');
+  await browse('/registry/pods/shop/');
+  await sees('#listing', '90 keys in all');
+  limited.child.kill();
+});
+
+const onEtcd = await startingOnEtcd;
+
+await check('against etcd the page says what is missing, and scans only on request', async () => {
+  await etcd.putAll(['/a/1', '/a/2', '/b/1'], 10);
+  await page.goto(onEtcd.url);
+  await sees('#state', '1 of 1 member healthy');
+  await sees('#top', 'Not available');
+  await sees('#slow', 'Not available');
+  await picture('etcd');
+  await page.getByRole('button', { name: 'Scan', exact: true }).click();
+  await sees('#store tbody tr:first-child', /^\/a\/2/);
+});
+
+await check('the command ends on SIGTERM, and the page marks its data as old', async () => {
+  onEtcd.child.kill();
+  assert.equal((await once(onEtcd.child, 'exit'))[0], 0);
+  await sees('#banner', 'does not respond');
+  await sees('#members.stale', /Not updated since.*default/s);
+  await picture('disconnected');
+});
+
+await check('the page had no error, used only its own server, and put the token into no URL', async () => {
+  assert.deepEqual(problems, []);
+  for (const request of requests) {
+    assert.match(request.url(), /^http:\/\/127\.0\.0\.1:\d+\/(?!.*[?&]token)/);
+    assert.equal(request.headers().referer || undefined, undefined);
+  }
+  assert.deepEqual(await context.cookies(), []);
+});
+
+await browser.close();
+console.log(`${passed} passed, ${failed} failed`);
+process.exit(failed === 0 ? 0 : 1);
