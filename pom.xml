@@ -63,6 +63,8 @@
     <micrometer.version>1.17.2</micrometer.version>
     <awssdk.version>2.59.7</awssdk.version>
     <picocli.version>4.7.7</picocli.version>
+    <echarts.version>5.3.1</echarts.version>
+    <jsdiff.version>5.1.0</jsdiff.version>
     <jline.version>4.6.0</jline.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.6</logback.version>

@@ -14,9 +14,9 @@ add_completions() {
 }
 
 # add_licences TREE: the licences of the libraries that are linked into lib/native. Most jars lack them, so they
-# come from Debian's packages of the same libraries.
+# come from Debian's packages of the same libraries. Those of the page's libraries come from our jar.
 add_licences() {
-  local files pair
+  local files pair library
   files=$(debian_files licences "$(uname -m)" 30 libapr1t64,libffi8,liblmdb0,libzstd1) || return 1
   mkdir "$1/licenses"
   for pair in apr:libapr1t64 libffi:libffi8 lmdb:liblmdb0 zstd:libzstd1; do
@@ -24,6 +24,9 @@ add_licences() {
   done
   unzip -p "$1"/lib/netty-tcnative-boringssl-static-*-linux-x86_64.jar META-INF/license/LICENSE.boringssl.txt >"$1/licenses/boringssl.txt"
   unzip -p "$1"/lib/netty-tcnative-boringssl-static-*-linux-x86_64.jar META-INF/NOTICE.txt >"$1/licenses/netty-tcnative.txt"
+  for library in echarts zrender diff; do
+    unzip -p "$1"/lib/etcdctl-j-*.jar "*/ui/lib/$library/[LN]*" >"$1/licenses/$library.txt"
+  done
 }
 
 # write_trust_store FILE: Mozilla's CAs. The build's JDK may also trust the CAs of the machine that builds.

@@ -39,6 +39,7 @@ import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
 import dev.etcdj.etcdctl.slow.SlowCommand;
 import dev.etcdj.etcdctl.text.GoText;
+import dev.etcdj.etcdctl.ui.UiCommand;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -106,6 +107,7 @@ final class CommandTree {
     ALL.put("snapshot save", SnapshotSaveCommand::new);
     ALL.put("top", TopCommand::new);
     ALL.put("txn", TxnCommand::new);
+    ALL.put("ui", UiCommand::new);
     ALL.put("user add", UserCommands::add);
     ALL.put("user delete", UserCommands::delete);
     ALL.put("user get", UserCommands::get);
