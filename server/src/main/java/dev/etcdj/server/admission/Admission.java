@@ -113,7 +113,7 @@ public final class Admission {
     this.openCalls = new OpenCalls(limits.openCalls());
     this.requests = new RequestMemory(limits.requestBytes());
     this.parsedRequests = new ByteCount(limits.parsedRequestBytes());
-    // What waits takes at most half of the slots and of the memory for requests. So a flood is
+    // What waits takes a third of the slots and half of the memory for requests. So a flood is
     // refused by the window, which knows its flow, and not by those two, which refuse any call.
     Window.Limits writes =
         new Window.Limits(limits.windowBytes(), limits.requestBytes() / 2, maxWaiting());
@@ -176,7 +176,7 @@ public final class Admission {
 
   /// The most calls that may wait for one thing.
   public int maxWaiting() {
-    return Math.max(1, limits.openCalls() / 2);
+    return Math.max(1, limits.openCalls() / 3);
   }
 
   /// Admits a maintenance task. The caller must call [#end] when the work is done.

@@ -103,15 +103,16 @@ public final class FairQueue<T> {
       change(amount, queued, false);
     }
 
-    /// Whether another entry waits in its queue.
+    /// Whether another entry of its flow and kind waits.
     boolean hasQueue() {
-      return queue.queued > queued;
+      return queue.parent != null && queue.parent.queued > queued;
     }
 
     /// Whether its flow, or one that contains it, stays within its share if it gets `amount` more.
     /// The root's share is `total`, and each node divides its share equally among its children.
     boolean isWithinShare(long amount, long total) {
-      for (Node node = queue; node.parent != null; node = node.parent) {
+      // A connection has no share of its own.
+      for (Node node = queue.parent; node != null && node.parent != null; node = node.parent) {
         if (node.held + amount <= shareOf(node, total)) {
           return true;
         }

@@ -3,6 +3,7 @@ package dev.etcdj.server.admission;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.status.EtcdException;
@@ -80,10 +81,13 @@ final class WindowTest {
   @Test
   void connectionsDivideTheirFlowAndDoNotEnlargeIt() {
     contend();
-    assertEquals(8, fill("hot").size());
+    List<Window.Ticket> held = fill("hot");
+    write("hot");
+    write("hot");
     connection = "second";
-    assertEquals(4, fill("other").size());
-    assertEquals(4, fill("/quiet/k").size());
+    assertTrue(write("other").isDelayed());
+    held.getFirst().leave(0);
+    assertEquals(List.of("other"), outcomes);
   }
 
   @Test
