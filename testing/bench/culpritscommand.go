@@ -20,8 +20,8 @@ const (
 	askEvery = time.Second
 	// commandLimit ends a command that hangs.
 	commandLimit = 30 * time.Second
-	// shortCulprits suits CI.
-	shortCulprits = "--members 1 --tls=false --nodes 200 --pods 1000 --events 500 --warmup 0 --seconds 2"
+	// shortCulprits suits CI, where a busy machine may take seconds to start etcdctl-j.
+	shortCulprits = "--members 1 --tls=false --nodes 200 --pods 1000 --events 500 --warmup 0 --seconds 2 --within 30s"
 )
 
 // inquiry asks etcdctl-j about a cluster under the replay.

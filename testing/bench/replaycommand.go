@@ -223,9 +223,10 @@ func (o *replayOptions) play(side Side, members, nodes int) (p played, err error
 	}
 	var measuring error
 	config.Measure = func() func() {
-		profile, err1 := b.startProfile()
-		servers, err2 := b.Cluster.Usage()
-		generator, err3 := processUsage(os.Getpid())
+		servers, err1 := b.Cluster.Usage()
+		generator, err2 := processUsage(os.Getpid())
+		// Last, because the writes count from now on, and attaching the profiler takes a while.
+		profile, err3 := b.startProfile()
 		return func() {
 			serversAfter, err4 := b.Cluster.Usage()
 			generatorAfter, err5 := processUsage(os.Getpid())
