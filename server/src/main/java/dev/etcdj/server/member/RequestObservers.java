@@ -4,9 +4,9 @@ import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.admission.memory.MemoryShare;
 import dev.etcdj.server.api.service.CallLifecycle;
-import dev.etcdj.server.api.service.CallObserver;
 import dev.etcdj.server.api.service.InspectOperations;
 import dev.etcdj.server.api.service.Operations;
+import dev.etcdj.server.api.service.RequestObserver;
 import dev.etcdj.server.api.service.RequestRecord;
 import dev.etcdj.server.config.LogConfig;
 import dev.etcdj.server.config.ServerConfig;
@@ -23,7 +23,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Connects the top lists, the slow log and the audit log to a member's requests.
-final class RequestObservers implements CallObserver, AutoCloseable {
+final class RequestObservers implements RequestObserver, AutoCloseable {
   private final LongSupplier nanoClock;
   private final SlowWork slowWork;
   private final Traffic traffic;

@@ -39,7 +39,7 @@ public final class OpenWatch {
     return user.isEmpty() ? certificateUser : user;
   }
 
-  /// A reading of [CallObserver#nanos].
+  /// A reading of [RequestObserver#nanos].
   public long openedNanos() {
     return openedNanos;
   }

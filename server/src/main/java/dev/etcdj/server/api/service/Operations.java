@@ -19,7 +19,7 @@ public final class Operations {
   private final WatchOperations.Watch watch;
 
   /// Set before any port listens, and read by the event loops.
-  private volatile CallObserver observer = CallObserver.NONE;
+  private volatile RequestObserver observer = RequestObserver.NONE;
 
   private Operations(ServiceContext context) {
     this.backup = new BackupOperations(context);
@@ -109,11 +109,11 @@ public final class Operations {
   }
 
   /// Reports every request that begins from here on to `requests`.
-  public void observe(CallObserver requests) {
+  public void observe(RequestObserver requests) {
     observer = requests;
   }
 
-  CallObserver observer() {
+  RequestObserver observer() {
     return observer;
   }
 

@@ -11,8 +11,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// What a [CallObserver] learns about one request: a unary call, a `RangeStream`, a keep-alive or
-/// the creation of a watcher.
+/// What a [RequestObserver] learns about one request: a unary call, a `RangeStream`, a keep-alive
+/// or the creation of a watcher.
 ///
 /// The call's loop owns it. The thread that the call waits for may record when the wait ended,
 /// before it hands the call back. If the client leaves meanwhile, the observer may miss that time.
@@ -22,7 +22,7 @@ public final class RequestRecord {
       new EtcdException(RpcError.Code.CANCELED, "context canceled");
 
   private final CallLifecycle call;
-  private final CallObserver observer;
+  private final RequestObserver observer;
   private @Nullable MessageLite request;
   private Route route = Route.READ_SERIALIZABLE;
   private @Nullable ApplyResult result;

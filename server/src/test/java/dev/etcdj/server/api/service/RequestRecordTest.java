@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 /// counts the rest (LIM-13), and the audit log says when it does not know an outcome.
 ///
 /// Method: the real pipeline and store, with a clock that the test moves.
-class RequestRecordTest implements CallObserver {
+class RequestRecordTest implements RequestObserver {
   private static final long MILLIS = 1_000_000;
   private static final InstantSource WALL = InstantSource.fixed(Instant.EPOCH);
   private static final PutRequest PUT =

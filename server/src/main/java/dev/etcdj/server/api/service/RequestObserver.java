@@ -2,10 +2,10 @@ package dev.etcdj.server.api.service;
 
 /// Receives every request that has ended, on every transport. The slow log, the top lists and the
 /// audit log are built on it. All event loops call it, so it must be cheap and must not block.
-public interface CallObserver {
+public interface RequestObserver {
   /// Observes nothing.
-  CallObserver NONE =
-      new CallObserver() {
+  RequestObserver NONE =
+      new RequestObserver() {
         @Override
         public long nanos() {
           return 0;
