@@ -4,7 +4,7 @@
 /// [UnaryTransport] and [StreamTransport] (what an adapter implements), [Pipeline] (the stages in
 /// order), [UnaryOperation] and [StreamOperation] (what an RPC implements), [Operations] (the table
 /// of RPCs), then `KvOperations` and its siblings. [Access] identifies the caller with an
-/// [Authenticator] and checks its permissions. A [CallObserver] gets the [RequestRecord] of each
+/// [Authenticator] and checks its permissions. A [RequestObserver] gets the [RequestRecord] of each
 /// request that ends.
 ///
 /// The package does not use gRPC, HTTP or Netty.

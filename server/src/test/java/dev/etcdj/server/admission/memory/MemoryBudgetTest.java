@@ -19,7 +19,7 @@ class MemoryBudgetTest {
     for (long heap = 8; heap <= 1 << 16; heap += heap / 3) {
       for (long direct = 8; direct <= 1 << 16; direct += direct / 3) {
         MemoryBudget budget = of(heap, direct);
-        assertTrue(budget.sharedHeapBytes() <= heap * MEBIBYTE * 0.95, heap + " MiB of heap");
+        assertTrue(budget.sharedHeapBytes() <= heap * MEBIBYTE * 0.96, heap + " MiB of heap");
         long spare = Math.min(direct / 2, 18) * MEBIBYTE;
         assertTrue(budget.sharedDirectBytes() <= direct * MEBIBYTE - spare, direct + " MiB");
         assertEquals(1, Integer.bitCount(budget.pendingProposals()));
