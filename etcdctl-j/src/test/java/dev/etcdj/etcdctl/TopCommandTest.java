@@ -18,7 +18,8 @@ class TopCommandTest {
       RunningCommand.await(
           () -> {
             RunningCommand.run(server, "put key value");
-            return top.printed().contains("\"Put\":");
+            return top.printed().contains("\"Put\":")
+                && top.printed().contains("\"prefix\":\"key\"");
           });
       assertEquals(0, top.interrupt().exit());
 

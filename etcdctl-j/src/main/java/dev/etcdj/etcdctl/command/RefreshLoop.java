@@ -21,7 +21,6 @@ final class RefreshLoop<V> {
   private final Session session;
   private final Duration interval;
   private final Supplier<V> read;
-  private final CompletableFuture<Void> interrupted;
   private long readNanos = System.nanoTime();
 
   /// The first view is read one interval from now.
@@ -29,15 +28,15 @@ final class RefreshLoop<V> {
     this.session = session;
     this.interval = interval;
     this.read = read;
-    this.interrupted = session.console().interruption().expect();
   }
 
   /// Prints one view below the other.
   ///
   /// @param count 0 for no limit
   void print(long count, Consumer<V> print) {
+    CompletableFuture<Void> interrupted = session.console().interruption().expect();
     for (long views = 0; count == 0 || views < count; views++) {
-      if (!pause(interval.minusNanos(System.nanoTime() - readNanos))) {
+      if (!pause(interrupted, interval.minusNanos(System.nanoTime() - readNanos))) {
         return;
       }
       CompletableFuture<V> coming = start();
@@ -56,6 +55,7 @@ final class RefreshLoop<V> {
   ///
   /// @param lines formats a view for a number of columns
   void show(Screen screen, V first, BiFunction<V, Integer, List<String>> lines) {
+    CompletableFuture<Void> interrupted = session.console().interruption().expect();
     V shown = first;
     @Nullable CompletableFuture<V> coming = null;
     int columns = 0;
@@ -84,7 +84,7 @@ final class RefreshLoop<V> {
   }
 
   /// @return whether to go on afterwards
-  private boolean pause(Duration length) {
+  private static boolean pause(CompletableFuture<Void> interrupted, Duration length) {
     try {
       interrupted.get(Math.max(0, length.toNanos()), TimeUnit.NANOSECONDS);
       return false;

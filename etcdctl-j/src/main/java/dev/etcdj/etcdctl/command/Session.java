@@ -382,7 +382,9 @@ public final class Session implements AutoCloseable {
 
   @Override
   public void close() {
-    inspectors.forEach(ClusterInspector::close);
+    for (ClusterInspector inspector : inspectors) {
+      inspector.close();
+    }
     if (client != null) {
       client.close();
     }

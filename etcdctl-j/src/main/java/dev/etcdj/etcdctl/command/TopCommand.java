@@ -110,9 +110,9 @@ public final class TopCommand implements CtlCommand {
             arguments.is("cluster"), patience.compareTo(longest) < 0 ? patience : longest);
     try (ClusterReader reader = new ClusterReader(cluster, arguments.number("prefix-depth"))) {
       Activities activities = new Activities(reader);
-      // The first reading may fail, and its error belongs on the screen that the user goes on with.
-      ClusterActivity first = activities.get();
+      var _ = cluster.members(); // connecting is not part of the first interval
       RefreshLoop<ClusterActivity> loop = new RefreshLoop<>(session, interval, activities);
+      ClusterActivity first = activities.get();
       try (Screen screen = screen(arguments, session)) {
         if (screen == null) {
           loop.print(arguments.number("count"), session.printer()::activity);

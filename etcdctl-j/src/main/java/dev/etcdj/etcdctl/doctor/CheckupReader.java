@@ -9,6 +9,7 @@ import dev.etcdj.etcdctl.doctor.MemberCheckup.Sample;
 import dev.etcdj.etcdctl.inspect.MemberInspector;
 import dev.etcdj.etcdctl.inspect.MetricsPage;
 import dev.etcdj.etcdctl.inspect.Reply;
+import dev.etcdj.proto.etcdjpb.CertificateInfo;
 import dev.etcdj.proto.etcdjpb.TopRequest.Group;
 import dev.etcdj.proto.etcdjpb.TopRequest.Order;
 import dev.etcdj.proto.etcdjpb.TopResponse;
@@ -16,6 +17,7 @@ import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -60,8 +62,21 @@ final class CheckupReader {
               start(Detail.KEYS_BY_REQUESTS, () -> top(Group.KEY, Order.REQUESTS)),
               start(Detail.PREFIXES_BY_BYTES, () -> top(Group.PREFIX, Order.BYTES)))
           .forEach(CompletableFuture::join);
+      if (!details.containsKey(Detail.DESCRIPTION)) {
+        member.serverCertificate().ifPresent(this::addCertificate);
+      }
     }
     return checkup(first, last, probes);
+  }
+
+  private void addCertificate(X509Certificate certificate) {
+    details.put(
+        Detail.SERVER_CERTIFICATE,
+        CertificateInfo.newBuilder()
+            .setFlag("cert-file")
+            .setSubject(certificate.getSubjectX500Principal().getName())
+            .setNotAfterMillis(certificate.getNotAfter().toInstant().toEpochMilli())
+            .build());
   }
 
   /// Adds the usage by prefix. It is read only when needed, because it costs the member the most.

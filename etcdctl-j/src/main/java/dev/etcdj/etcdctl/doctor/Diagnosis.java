@@ -75,6 +75,9 @@ public record Diagnosis(List<String> members, List<Finding> findings, List<Strin
       finding.evidence().forEach(sentence -> lines.add("  " + sentence));
       lines.add("  Next: " + finding.next());
     }
+    if (!notes.isEmpty()) {
+      lines.add("");
+    }
     return lines;
   }
 }

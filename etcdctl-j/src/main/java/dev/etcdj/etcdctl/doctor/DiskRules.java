@@ -71,7 +71,7 @@ final class DiskRules {
         || !member.first().hasLeader()
         || !member.last().hasLeader()
         || member.metric(FSYNCS + "_count") == 0
-        || member.increase(FSYNCS + "_count") > 0) {
+        || member.increase(FSYNCS + "_count") != 0) {
       return Optional.empty();
     }
     String evidence =

@@ -25,7 +25,7 @@ public final class Doctor {
   /// What cannot be checked without each detail.
   private static final List<Map.Entry<Detail<?>, String>> SUBJECTS =
       List.of(
-          Map.entry(Detail.DESCRIPTION, "settings, clocks, certificates"),
+          Map.entry(Detail.DESCRIPTION, "most settings, clocks, peer and CA certificates"),
           Map.entry(Detail.QUOTAS, "prefix quotas"),
           Map.entry(Detail.WATCHES, "watch streams"),
           Map.entry(Detail.CLIENTS_BY_REQUESTS, "busy clients and keys"),

@@ -114,11 +114,10 @@ final class LoadRules {
     }
     TopEntry first = top.getEntries(0);
     double seconds = Math.max(1, top.getWindowMillis() / 1e3);
-    double own = (double) RequestRanking.weight(first, order);
-    double all = (double) RequestRanking.weight(top.getTotal(), order);
+    double own = RequestRanking.rate(first, top, order);
+    double all = RequestRanking.rate(top.getTotal(), top, order);
     boolean bytes = order == Order.BYTES;
-    if (own <= all / 2
-        || own / seconds < (bytes ? MIN_BYTES_PER_SECOND : MIN_REQUESTS_PER_SECOND)) {
+    if (own <= all / 2 || own < (bytes ? MIN_BYTES_PER_SECOND : MIN_REQUESTS_PER_SECOND)) {
       return Optional.empty();
     }
     String by = check == Check.HOT_KEY ? "key" : "client";

@@ -6,6 +6,7 @@ import dev.etcdj.client.maintenance.StatusResponse;
 import dev.etcdj.etcdctl.inspect.Buckets;
 import dev.etcdj.etcdctl.inspect.MetricsPage;
 import dev.etcdj.proto.etcdjpb.BackupResponse;
+import dev.etcdj.proto.etcdjpb.CertificateInfo;
 import dev.etcdj.proto.etcdjpb.DescribeResponse;
 import dev.etcdj.proto.etcdjpb.QuotasResponse;
 import dev.etcdj.proto.etcdjpb.TopResponse;
@@ -64,6 +65,10 @@ record MemberCheckup(
     /// Its time lies within the `last` sample.
     static final Detail<DescribeResponse> DESCRIPTION =
         new Detail<>("settings", DescribeResponse.class, DescribeResponse.getDefaultInstance());
+
+    /// From a TLS handshake, for a member that does not describe itself.
+    static final Detail<CertificateInfo> SERVER_CERTIFICATE =
+        new Detail<>("certificate", CertificateInfo.class, CertificateInfo.getDefaultInstance());
 
     static final Detail<BackupResponse> BACKUP =
         new Detail<>("backup", BackupResponse.class, BackupResponse.getDefaultInstance());

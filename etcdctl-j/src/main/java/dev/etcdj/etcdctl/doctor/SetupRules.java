@@ -8,6 +8,7 @@ import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.proto.etcdjpb.BackupResponse;
 import dev.etcdj.proto.etcdjpb.CertificateInfo;
+import dev.etcdj.proto.etcdjpb.QuotaUsage;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -38,6 +39,7 @@ final class SetupRules {
     List<MemberCheckup> members = all.stream().filter(MemberCheckup::hasStatus).toList();
     List<Finding> findings = new ArrayList<>();
     members.forEach(member -> certificates(member, now).ifPresent(findings::add));
+    members.forEach(member -> quotaFile(member).ifPresent(findings::add));
     backup(members).ifPresent(findings::add);
     settings(members).ifPresent(findings::add);
     clocks(members).ifPresent(findings::add);
@@ -46,14 +48,15 @@ final class SetupRules {
 
   private record Expiry(String certificate, Instant time) {}
 
+  private static Expiry expiry(CertificateInfo info) {
+    return new Expiry(
+        info.getSubject() + " in " + info.getFlag().replaceFirst("^-*", "--"),
+        Instant.ofEpochMilli(info.getNotAfterMillis()));
+  }
+
   private static List<Expiry> expiries(MemberCheckup member, Instant now) {
     List<Expiry> expiries = new ArrayList<>();
-    for (CertificateInfo info : member.get(Detail.DESCRIPTION).getCertificatesList()) {
-      String flag = info.getFlag().replaceFirst("^-*", "--");
-      expiries.add(
-          new Expiry(
-              info.getSubject() + " in " + flag, Instant.ofEpochMilli(info.getNotAfterMillis())));
-    }
+    member.get(Detail.DESCRIPTION).getCertificatesList().forEach(one -> expiries.add(expiry(one)));
     if (expiries.isEmpty()) {
       Map<String, List<MetricsPage.Series>> metrics = member.last().metrics().series();
       for (var days : metrics.getOrDefault("etcdj_tls_certificate_expiry_days", List.of())) {
@@ -63,6 +66,9 @@ final class SetupRules {
                     .formatted(days.labels().get("certificate"), days.labels().get("endpoint")),
                 now.plusSeconds((long) (days.value() * Duration.ofDays(1).toSeconds()))));
       }
+    }
+    if (expiries.isEmpty() && member.has(Detail.SERVER_CERTIFICATE)) {
+      expiries.add(expiry(member.get(Detail.SERVER_CERTIFICATE)));
     }
     return expiries;
   }
@@ -173,6 +179,14 @@ final class SetupRules {
     if (member.status().size().dbQuota() != 0) {
       settings.put("--quota-backend-bytes", Long.toString(member.status().size().dbQuota()));
     }
+    if (member.has(Detail.QUOTAS)) {
+      settings.put(
+          "prefix quotas",
+          member.get(Detail.QUOTAS).getQuotasList().stream()
+              .map(SetupRules::limit)
+              .sorted()
+              .collect(Collectors.joining(" ")));
+    }
     MetricsPage metrics = member.last().metrics();
     if (!metrics.series().isEmpty()) {
       settings.put(
@@ -182,6 +196,30 @@ final class SetupRules {
               : "etcd " + member.status().version());
     }
     return settings;
+  }
+
+  private static String limit(QuotaUsage quota) {
+    return "%s:%s=%d%s"
+        .formatted(
+            SafeText.of(quota.getPrefix()),
+            quota.getResource(),
+            quota.getLimit(),
+            quota.getEnforced() ? "" : "(observe)");
+  }
+
+  private static Optional<Finding> quotaFile(MemberCheckup member) {
+    String valid = "etcdj_quota_file_valid";
+    if (!member.last().metrics().has(valid) || member.metric(valid) != 0) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Finding(
+            Severity.WARNING,
+            Check.PREFIX_QUOTA,
+            member.name(),
+            member.name() + " cannot use its --prefix-quota-file, and keeps the earlier quotas.",
+            List.of(valid + " is 0."),
+            "grep quota LOG  # the log of " + member.name() + " names the mistake"));
   }
 
   private static String values(Map<String, List<String>> holders) {

@@ -51,6 +51,7 @@ final class SpaceRules {
   static List<Finding> check(List<MemberCheckup> all, Instant now) {
     List<MemberCheckup> members = all.stream().filter(MemberCheckup::hasStatus).toList();
     List<Finding> findings = new ArrayList<>(alarms(members, all));
+    members.forEach(member -> shortage(member).ifPresent(findings::add));
     quota(members).ifPresent(findings::add);
     index(members).ifPresent(findings::add);
     findings.addAll(prefixQuotas(members));
@@ -113,6 +114,21 @@ final class SpaceRules {
                 ? "The members have space again, but the alarm stays until it is disarmed."
                 : "It stays until you have freed space and disarmed it."),
         "etcdctl-j alarm disarm" + (freed ? "" : "  # after you have freed space, see below"));
+  }
+
+  /// A full disk raises no alarm, because only its own member is affected.
+  private static Optional<Finding> shortage(MemberCheckup member) {
+    return Optional.of(member.get(Detail.DESCRIPTION).getShortage())
+        .filter(shortage -> !shortage.isEmpty())
+        .map(
+            shortage ->
+                new Finding(
+                    Severity.CRITICAL,
+                    Check.ALARM,
+                    member.name(),
+                    member.name() + " has run out of space, and refuses writes.",
+                    List.of("It reports: " + SafeText.of(shortage) + "."),
+                    "df -h  # on the machine of " + member.name()));
   }
 
   /// etcd counts the whole file against the quota; etcd-j counts only the pages in use.

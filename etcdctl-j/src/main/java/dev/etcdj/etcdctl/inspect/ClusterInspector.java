@@ -117,14 +117,16 @@ public final class ClusterInspector implements AutoCloseable {
   ///
   /// @throws EtcdException if that member fails, or if none responds
   public <T> T first(Function<MemberInspector, T> question) {
-    return question.apply(
-        anyOf(
-            start(
-                members(),
-                member -> {
-                  var _ = member.status();
-                  return member;
-                })));
+    return question.apply(anyOf(start(members(), ClusterInspector::responding)));
+  }
+
+  /// Some versions of etcd send their status only to root. A refusal is a response too.
+  private static MemberInspector responding(MemberInspector member) {
+    Reply<?> status = Reply.of(member, MemberInspector::status);
+    if (!status.isDenied()) {
+      var _ = status.get();
+    }
+    return member;
   }
 
   private static <T> List<CompletableFuture<Reply<T>>> start(

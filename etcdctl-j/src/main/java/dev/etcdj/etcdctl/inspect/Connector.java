@@ -6,10 +6,12 @@ import dev.etcdj.client.transport.Calls;
 import dev.etcdj.client.transport.Endpoint;
 import dev.etcdj.client.transport.Transport;
 import java.io.IOException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /// Keeps one connection to each endpoint, so that a view that refreshes makes no handshakes.
 ///
@@ -59,7 +61,16 @@ final class Connector implements AutoCloseable {
   }
 
   /// Fetches `/metrics` over HTTP.
-  String metrics(String text) throws IOException {
+  String metrics(String endpoint) throws IOException {
+    return http.text(url(endpoint, "/metrics"), timeout);
+  }
+
+  /// Returns the certificate of the server; empty without TLS.
+  Optional<X509Certificate> certificate(String endpoint) throws IOException {
+    return http.certificate(url(endpoint, "/version"), timeout);
+  }
+
+  private String url(String text, String path) throws IOException {
     Endpoint endpoint = Endpoint.parse(text);
     if (endpoint.socketFile().isPresent()) {
       throw new IOException("they are not read from a Unix domain socket");
@@ -67,8 +78,7 @@ final class Connector implements AutoCloseable {
     boolean secure =
         endpoint.tls() == Endpoint.Tls.ON
             || (endpoint.tls() == Endpoint.Tls.UNSAID && config.tls() != null);
-    return http.text(
-        (secure ? "https://" : "http://") + endpoint.authority() + "/metrics", timeout);
+    return (secure ? "https://" : "http://") + endpoint.authority() + path;
   }
 
   @Override

@@ -39,8 +39,10 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import java.io.IOException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
@@ -183,6 +185,16 @@ public final class MemberInspector {
   /// Calls `Backup.Status`, which fails with `FAILED_PRECONDITION` if there is no backup.
   public BackupResponse backup() {
     return call(BackupGrpc.getStatusMethod(), BackupRequest.getDefaultInstance());
+  }
+
+  /// Returns the certificate that the member presents; empty without TLS, or if it does not
+  /// respond.
+  public Optional<X509Certificate> serverCertificate() {
+    try {
+      return connector.certificate(endpoint);
+    } catch (IOException e) {
+      return Optional.empty();
+    }
   }
 
   /// Returns the API for watches on this member.

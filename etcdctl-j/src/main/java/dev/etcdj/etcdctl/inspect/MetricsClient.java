@@ -6,7 +6,9 @@ import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.Optional;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +31,25 @@ public final class MetricsClient {
   /// @param timeout for the connection, and for each wait for bytes; zero: none
   /// @throws IOException when there is none
   public String text(String url, Duration timeout) throws IOException {
+    try (InputStream body = open(url, timeout).getInputStream()) {
+      return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+
+  /// The certificate of the server at `url`; empty without TLS.
+  Optional<X509Certificate> certificate(String url, Duration timeout) throws IOException {
+    if (!(open(url, timeout) instanceof HttpsURLConnection https)) {
+      return Optional.empty();
+    }
+    try {
+      https.connect();
+      return Optional.of((X509Certificate) https.getServerCertificates()[0]);
+    } finally {
+      https.disconnect();
+    }
+  }
+
+  private HttpURLConnection open(String url, Duration timeout) throws IOException {
     HttpURLConnection connection = (HttpURLConnection) URI.create(url).toURL().openConnection();
     connection.setConnectTimeout(Math.toIntExact(timeout.toMillis()));
     connection.setReadTimeout(Math.toIntExact(timeout.toMillis()));
@@ -38,9 +59,7 @@ public final class MetricsClient {
         https.setHostnameVerifier((host, peer) -> true);
       }
     }
-    try (InputStream body = connection.getInputStream()) {
-      return new String(body.readAllBytes(), StandardCharsets.UTF_8);
-    }
+    return connection;
   }
 
   private synchronized SSLSocketFactory sockets(TlsOptions options) throws IOException {

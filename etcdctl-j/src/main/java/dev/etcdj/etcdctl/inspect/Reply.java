@@ -63,7 +63,8 @@ public record Reply<T>(MemberInspector member, @Nullable T value, @Nullable Etcd
     }
     return isUnsupported()
         ? "this server does not report it (etcd, a proxy, or an earlier etcd-j)"
-        : SafeText.of(ErrorText.of(error));
+        : SafeText.of(
+            error.code() == RpcError.Code.UNAVAILABLE ? error.text() : ErrorText.of(error));
   }
 
   /// Returns a sentence for each distinct problem, with the members that have it.

@@ -170,11 +170,12 @@ public final class ActivityText {
             .map(
                 kind ->
                     Stream.concat(
-                            Stream.of(kind.getKey(), rate(kind.getValue())),
+                            Stream.of(kind.getKey(), Units.rate(kind.getValue())),
                             activity.members().stream()
                                 .map(
                                     member ->
-                                        rate(member.requests().getOrDefault(kind.getKey(), 0.0))))
+                                        Units.rate(
+                                            member.requests().getOrDefault(kind.getKey(), 0.0))))
                         .toList())
             .toList());
   }
@@ -184,12 +185,8 @@ public final class ActivityText {
     return new Rows(
         List.of("PREFIX", "WRITES/S"),
         activity.hottest().stream()
-            .map(hot -> List.of(GoText.quote(hot.prefix()), rate(hot.writesPerSecond())))
+            .map(hot -> List.of(GoText.quote(hot.prefix()), Units.rate(hot.writesPerSecond())))
             .toList());
-  }
-
-  private static String rate(double perSecond) {
-    return String.format(Locale.ROOT, perSecond < 10 ? "%.1f" : "%.0f", perSecond);
   }
 
   /// The first column at the left, all others at the right.

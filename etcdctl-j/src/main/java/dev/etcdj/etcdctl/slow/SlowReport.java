@@ -102,6 +102,7 @@ public record SlowReport(
     json.addProperty("response_count", request.getResponseCount());
     json.addProperty("response_bytes", request.getResponseBytes());
     json.addProperty("error", SafeText.of(request.getError()));
+    json.addProperty("content", SafeText.of(request.getContent()));
     JsonObject stages = new JsonObject();
     for (RequestStage stage : request.getStagesList()) {
       stages.addProperty(SafeText.of(stage.getName()), stage.getMicros() / 1e6);

@@ -1,6 +1,7 @@
 package dev.etcdj.etcdctl.text;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.proto.text.GoQuotes;
 import java.io.ByteArrayOutputStream;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -10,31 +11,13 @@ import java.util.Locale;
 /// Text as etcdctl reads and prints it: quoted strings, numbers and switches in Go's notation,
 /// whose exact form scripts depend on.
 public final class GoText {
-  private static final String ESCAPED = "\u0007\b\f\n\r\t\u000b\\\"";
-  private static final String ESCAPES = "abfnrtv\\\"";
 
   private GoText() {}
 
   /// Quotes as Go's `%q`: printable characters stand for themselves, bytes that are no UTF-8 as
   /// `\xNN`, other characters by their code point.
   public static String quote(ByteString bytes) {
-    StringBuilder out = new StringBuilder(bytes.size() + 2).append('"');
-    int at = 0;
-    while (at < bytes.size()) {
-      int length = sequenceLength(bytes, at);
-      if (length == 0) {
-        out.append(String.format(Locale.ROOT, "\\x%02x", bytes.byteAt(at) & 0xff));
-        at++;
-        continue;
-      }
-      int codePoint =
-          length == 1
-              ? bytes.byteAt(at)
-              : bytes.substring(at, at + length).toStringUtf8().codePointAt(0);
-      appendQuoted(out, codePoint);
-      at += length;
-    }
-    return out.append('"').toString();
+    return GoQuotes.quote(bytes);
   }
 
   /// Quotes a text.
@@ -47,49 +30,6 @@ public final class GoText {
     return texts.stream()
         .map(GoText::quote)
         .collect(java.util.stream.Collectors.joining(" ", "[", "]"));
-  }
-
-  private static void appendQuoted(StringBuilder out, int codePoint) {
-    int escape = ESCAPED.indexOf(codePoint);
-    if (escape >= 0) {
-      out.append('\\').append(ESCAPES.charAt(escape));
-    } else if (printable(codePoint)) {
-      out.appendCodePoint(codePoint);
-    } else if (codePoint < 0x80) {
-      out.append(String.format(Locale.ROOT, "\\x%02x", codePoint));
-    } else if (codePoint < 0x10000) {
-      out.append(String.format(Locale.ROOT, "\\u%04x", codePoint));
-    } else {
-      out.append(String.format(Locale.ROOT, "\\U%08x", codePoint));
-    }
-  }
-
-  static boolean printable(int codePoint) {
-    if (codePoint < 0x80) {
-      return codePoint >= 0x20 && codePoint < 0x7f;
-    }
-    return switch (Character.getType(codePoint)) {
-      case Character.CONTROL,
-          Character.FORMAT,
-          Character.SURROGATE,
-          Character.PRIVATE_USE,
-          Character.UNASSIGNED,
-          Character.LINE_SEPARATOR,
-          Character.PARAGRAPH_SEPARATOR,
-          Character.SPACE_SEPARATOR ->
-          false;
-      default -> true;
-    };
-  }
-
-  /// Length of the valid UTF-8 sequence at `at`; 0 when there is none.
-  private static int sequenceLength(ByteString bytes, int at) {
-    int first = bytes.byteAt(at) & 0xff;
-    int length = first < 0x80 ? 1 : first < 0xc2 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-    if (length == 0 || first > 0xf4 || at + length > bytes.size()) {
-      return 0;
-    }
-    return bytes.substring(at, at + length).isValidUtf8() ? length : 0;
   }
 
   /// Reads what stands between the quotes of a Go string.
@@ -115,9 +55,9 @@ public final class GoText {
       throw new IllegalArgumentException("invalid syntax");
     }
     char kind = body.charAt(at);
-    int escape = ESCAPES.indexOf(kind);
+    int escape = GoQuotes.ESCAPES.indexOf(kind);
     if (escape >= 0) {
-      out.write(ESCAPED.charAt(escape));
+      out.write(GoQuotes.ESCAPED.charAt(escape));
       return at + 1;
     }
     if (kind >= '0' && kind <= '7') {

@@ -1,6 +1,7 @@
 package dev.etcdj.etcdctl.text;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.proto.text.GoQuotes;
 
 /// Escapes what clients have chosen, such as keys and user names, so that a terminal does not
 /// interpret it.
@@ -18,7 +19,7 @@ public final class SafeText {
     text.codePoints()
         .forEach(
             point -> {
-              if (GoText.printable(point)) {
+              if (GoQuotes.printable(point)) {
                 safe.appendCodePoint(point);
               } else {
                 safe.append(unquoted(GoText.quote(Character.toString(point))));

@@ -38,6 +38,11 @@ public final class Units {
     return GoDuration.format(Duration.ofNanos(nanos.longValue()));
   }
 
+  /// A number of events a second: one decimal below ten, none from there on.
+  public static String rate(double perSecond) {
+    return String.format(Locale.ROOT, perSecond < 10 ? "%.1f" : "%.0f", perSecond);
+  }
+
   /// A number with commas between the thousands.
   public static String count(long number) {
     return String.format(Locale.ROOT, "%,d", number);

@@ -32,6 +32,9 @@ public record ClusterActivity(
   private static final double NANOS = 1e9;
   private static final String STAGES = "etcdj_server_write_stage_duration_seconds";
 
+  /// The calls by which this command reads the metrics and the prefixes.
+  private static final List<String> OWN_CALLS = List.of("Describe", "Top");
+
   /// What the latencies are of. A member of etcd has the first two only.
   public enum Stage {
     /// Syncs of the log.
@@ -200,7 +203,7 @@ public record ClusterActivity(
               double earlier = old.getOrDefault(method, 0.0);
               // Fewer than before: the member has started anew and counts from zero.
               double added = count < earlier ? count : count - earlier;
-              if (added > 0) {
+              if (added > 0 && !OWN_CALLS.contains(method)) {
                 rates.put(method, added / seconds);
               }
             });

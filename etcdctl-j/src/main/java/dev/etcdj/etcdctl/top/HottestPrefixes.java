@@ -8,6 +8,7 @@ import dev.etcdj.etcdctl.top.ClusterReading.PrefixRate;
 import dev.etcdj.proto.etcdjpb.TopEntry;
 import dev.etcdj.proto.etcdjpb.TopRequest;
 import dev.etcdj.proto.etcdjpb.TopResponse;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -35,10 +36,7 @@ final class HottestPrefixes implements AutoCloseable {
     if (depth <= 0) {
       return List.of();
     }
-    List<Reply<TopResponse>> replies =
-        ClusterInspector.ask(
-            members,
-            member -> member.top(TopRequest.Group.PREFIX, TopRequest.Order.REQUESTS, FETCHED));
+    List<Reply<TopResponse>> replies = ClusterInspector.ask(members, HottestPrefixes::prefixes);
     List<MemberInspector> uncounted =
         replies.stream().filter(Reply::isUnsupported).map(Reply::member).toList();
     if (watch != null && !uncounted.contains(watch.member())) {
@@ -59,11 +57,16 @@ final class HottestPrefixes implements AutoCloseable {
   static List<PrefixRate> sum(List<TopResponse> responses, long depth) {
     Map<ByteString, Double> rates = new HashMap<>();
     for (TopResponse response : responses) {
-      double seconds = Math.max(1, response.getWindowMillis() / 1e3);
+      List<ByteString> sums =
+          response.getEntriesList().stream()
+              .filter(TopEntry::getSum)
+              .map(TopEntry::getName)
+              .toList();
       for (TopEntry entry : response.getEntriesList()) {
-        if (entry.getWrites() > 0) {
-          ByteString prefix = PrefixCounts.prefixOf(entry.getName(), depth);
-          rates.merge(prefix, entry.getWrites() / seconds, Double::sum);
+        ByteString prefix = PrefixCounts.prefixOf(entry.getName(), depth);
+        double rate = recentWrites(entry, response);
+        if (rate > 0 && sums.stream().noneMatch(sum -> includes(sum, entry.getName(), prefix))) {
+          rates.merge(prefix, rate, Double::sum);
         }
       }
     }
@@ -72,6 +75,31 @@ final class HottestPrefixes implements AutoCloseable {
         .sorted(Comparator.comparingDouble(PrefixRate::writesPerSecond).reversed())
         .limit(SHOWN)
         .toList();
+  }
+
+  /// Whether the entry `sum` is added to `prefix` and counts the writes of `name` already.
+  private static boolean includes(ByteString sum, ByteString name, ByteString prefix) {
+    return sum.startsWith(prefix) && name.startsWith(sum) && name.size() > sum.size();
+  }
+
+  /// A member tells reads from writes only for the whole window, so their ratio is taken from it.
+  private static double recentWrites(TopEntry entry, TopResponse response) {
+    return RequestRanking.perSecond(entry.getRecentRequests(), response.getRecentMillis())
+        * entry.getWrites()
+        / Math.max(1, entry.getReads() + entry.getWrites());
+  }
+
+  /// Members count all keys without a slash under the empty prefix; here each stands for itself.
+  private static TopResponse prefixes(MemberInspector member) {
+    TopResponse top = member.top(TopRequest.Group.PREFIX, TopRequest.Order.REQUESTS, FETCHED);
+    List<TopEntry> entries = new ArrayList<>(top.getEntriesList());
+    if (!entries.removeIf(entry -> entry.getName().isEmpty())) {
+      return top;
+    }
+    member.top(TopRequest.Group.KEY, TopRequest.Order.REQUESTS, FETCHED).getEntriesList().stream()
+        .filter(key -> key.getName().toStringUtf8().indexOf('/', 1) < 0)
+        .forEach(entries::add);
+    return top.toBuilder().clearEntries().addAllEntries(entries).build();
   }
 
   @Override

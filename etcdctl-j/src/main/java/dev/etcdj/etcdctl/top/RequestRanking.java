@@ -13,7 +13,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.function.Function;
 
 /// The clients, users, prefixes or keys with the most requests or bytes, summed over the members.
 ///
@@ -25,15 +27,16 @@ public record RequestRanking(
     TopRequest.Order order,
     double seconds,
     List<Entry> entries,
-    TopEntry total,
+    Entry total,
     boolean writesOnly,
     List<String> notes)
     implements Report {
 
   /// One line of the ranking.
   ///
+  /// @param rate requests or bytes a second, see [#rate]
   /// @param members those that served its requests
-  public record Entry(TopEntry figures, List<String> members) {}
+  public record Entry(TopEntry figures, double rate, List<String> members) {}
 
   /// Adds up the members' rankings.
   ///
@@ -45,19 +48,21 @@ public record RequestRanking(
       Map<String, TopResponse> responses,
       List<String> notes) {
     Map<ByteString, Entry> entries = new LinkedHashMap<>();
-    TopEntry total = TopEntry.getDefaultInstance();
+    Entry total = new Entry(TopEntry.getDefaultInstance(), 0, List.of());
     long millis = 0;
     for (Map.Entry<String, TopResponse> response : responses.entrySet()) {
-      total = sum(total, response.getValue().getTotal());
-      millis = Math.max(millis, response.getValue().getWindowMillis());
-      for (TopEntry entry : response.getValue().getEntriesList()) {
-        entries.merge(
-            entry.getName(), new Entry(entry, List.of(response.getKey())), RequestRanking::sum);
+      TopResponse top = response.getValue();
+      Function<TopEntry, Entry> entry =
+          figures -> new Entry(figures, rate(figures, top, order), List.of(response.getKey()));
+      total = sum(total, entry.apply(top.getTotal()));
+      millis = Math.max(millis, top.getWindowMillis());
+      for (TopEntry figures : top.getEntriesList()) {
+        entries.merge(figures.getName(), entry.apply(figures), RequestRanking::sum);
       }
     }
     List<Entry> largest =
         entries.values().stream()
-            .sorted(Comparator.comparingLong(entry -> -weight(entry.figures, order)))
+            .sorted(Comparator.comparingDouble(Entry::rate).reversed())
             .limit(limit)
             .toList();
     return new RequestRanking(by, order, millis / 1e3, largest, total, false, notes);
@@ -70,33 +75,42 @@ public record RequestRanking(
   private static Entry sum(Entry one, Entry other) {
     List<String> members = new ArrayList<>(one.members);
     members.addAll(other.members);
-    return new Entry(sum(one.figures, other.figures), members);
+    TopEntry figures =
+        (one.rate >= other.rate ? one : other)
+            .figures.toBuilder()
+                .setReads(one.figures.getReads() + other.figures.getReads())
+                .setWrites(one.figures.getWrites() + other.figures.getWrites())
+                .setRequestBytes(one.figures.getRequestBytes() + other.figures.getRequestBytes())
+                .setResponseBytes(one.figures.getResponseBytes() + other.figures.getResponseBytes())
+                .setSum(one.figures.getSum() || other.figures.getSum())
+                .setEstimated(one.figures.getEstimated() || other.figures.getEstimated())
+                .build();
+    return new Entry(figures, one.rate + other.rate, members);
   }
 
-  private static TopEntry sum(TopEntry one, TopEntry other) {
-    boolean isBusier =
-        weight(one, TopRequest.Order.REQUESTS) >= weight(other, TopRequest.Order.REQUESTS);
-    return (isBusier ? one : other)
-        .toBuilder()
-            .setReads(one.getReads() + other.getReads())
-            .setWrites(one.getWrites() + other.getWrites())
-            .setRequestBytes(one.getRequestBytes() + other.getRequestBytes())
-            .setResponseBytes(one.getResponseBytes() + other.getResponseBytes())
-            .setEstimated(one.getEstimated() || other.getEstimated())
-            .build();
+  /// Returns the requests or bytes a second of an entry of `top`: over the whole window or over its
+  /// last seconds, whichever is higher. So a load that has just begun leads at once.
+  public static double rate(TopEntry entry, TopResponse top, TopRequest.Order order) {
+    boolean bytes = order == TopRequest.Order.BYTES;
+    long all =
+        bytes
+            ? entry.getRequestBytes() + entry.getResponseBytes()
+            : entry.getReads() + entry.getWrites();
+    long recent = bytes ? entry.getRecentBytes() : entry.getRecentRequests();
+    return Math.max(
+        perSecond(all, top.getWindowMillis()), perSecond(recent, top.getRecentMillis()));
   }
 
-  /// Returns the number of requests or bytes of `entry`.
-  public static long weight(TopEntry entry, TopRequest.Order order) {
-    return order == TopRequest.Order.BYTES
-        ? entry.getRequestBytes() + entry.getResponseBytes()
-        : entry.getReads() + entry.getWrites();
+  /// A member that has just started would have a huge rate from a few requests.
+  static double perSecond(long amount, long millis) {
+    return amount / Math.max(1, millis / 1e3);
   }
 
   @Override
   public JsonObject json() {
     JsonObject json = new JsonObject();
     json.addProperty("by", by.word());
+    json.addProperty("sort", order.name().toLowerCase(Locale.ROOT));
     json.addProperty("seconds", seconds);
     json.add("total", figures(new JsonObject(), total));
     json.add("entries", Report.array(entries, this::json));
@@ -107,15 +121,18 @@ public record RequestRanking(
   private JsonObject json(Entry entry) {
     JsonObject json = new JsonObject();
     json.addProperty("name", SafeText.of(entry.figures.getName()));
-    figures(json, entry.figures).addProperty("estimated", entry.figures.getEstimated());
+    figures(json, entry).addProperty("estimated", entry.figures.getEstimated());
     if (!writesOnly) {
+      json.addProperty("sum", entry.figures.getSum());
       json.addProperty("example", SafeText.of(entry.figures.getExample()));
       json.add("members", Report.array(entry.members));
     }
     return json;
   }
 
-  private JsonObject figures(JsonObject json, TopEntry figures) {
+  private JsonObject figures(JsonObject json, Entry entry) {
+    TopEntry figures = entry.figures;
+    json.addProperty("rate", entry.rate);
     json.addProperty("writes", figures.getWrites());
     if (!writesOnly) {
       json.addProperty("reads", figures.getReads());
@@ -128,45 +145,53 @@ public record RequestRanking(
   @Override
   public Columns table() {
     List<List<String>> rows = entries.stream().map(this::row).toList();
+    String rate = order == TopRequest.Order.BYTES ? "BYTES/S" : "REQUESTS/S";
     return writesOnly
-        ? new Columns("rrl", List.of("SHARE", "WRITES", by.name()), rows)
+        ? new Columns("rrl", List.of("WRITES/S", "SHARE", by.name()), rows)
         : new Columns(
-            "rrrrrlll",
-            List.of("SHARE", "READS", "WRITES", "IN", "OUT", "MEMBERS", by.name(), "EXAMPLE"),
+            "rrlrrrrll",
+            List.of(rate, "SHARE", by.name(), "READS", "WRITES", "IN", "OUT", "MEMBERS", "EXAMPLE"),
             rows);
   }
 
   private List<String> row(Entry entry) {
     TopEntry figures = entry.figures;
-    String share =
+    String rate =
         (figures.getEstimated() ? "~" : "")
-            + Units.percent((double) weight(figures, order), (double) weight(total, order));
+            + (order == TopRequest.Order.BYTES
+                ? Units.bytes(Math.round(entry.rate))
+                : Units.rate(entry.rate));
+    String share = Units.percent(entry.rate, total.rate);
     String name = figures.getName().isEmpty() ? "(none)" : SafeText.of(figures.getName());
+    if (figures.getSum()) {
+      name += " (sum)";
+    }
     return writesOnly
-        ? List.of(share, Units.count(figures.getWrites()), name)
+        ? List.of(rate, share, name)
         : List.of(
+            rate,
             share,
+            name,
             Units.count(figures.getReads()),
             Units.count(figures.getWrites()),
             Units.bytes(figures.getRequestBytes()),
             Units.bytes(figures.getResponseBytes()),
             String.join(",", entry.members),
-            name,
             SafeText.of(figures.getExample()));
   }
 
   @Override
   public List<String> lines() {
+    TopEntry all = total.figures;
     String head =
-        "last %s: %s writes".formatted(Units.seconds(seconds), Units.count(total.getWrites()));
+        "last " + Units.seconds(seconds) + ": " + Units.count(all.getWrites()) + " writes";
     if (!writesOnly) {
       head +=
-          ", %s reads, %s in, %s out; sorted by %s"
+          ", %s reads, %s in, %s out"
               .formatted(
-                  Units.count(total.getReads()),
-                  Units.bytes(total.getRequestBytes()),
-                  Units.bytes(total.getResponseBytes()),
-                  order == TopRequest.Order.BYTES ? "bytes" : "requests");
+                  Units.count(all.getReads()),
+                  Units.bytes(all.getRequestBytes()),
+                  Units.bytes(all.getResponseBytes()));
     }
     if (entries.stream().anyMatch(entry -> entry.figures.getEstimated())) {
       head += "; ~ marks estimates";

@@ -41,6 +41,7 @@ public record WatcherRanking(List<Entry> entries, long streams, long watchers, L
       throw new Failure(Failure.ERROR, String.join(" ", notes));
     }
     List<Entry> entries = new ArrayList<>();
+    List<String> behind = new ArrayList<>();
     long streams = 0;
     long watchers = 0;
     for (Reply<WatchStreamsResponse> reply : replies) {
@@ -54,13 +55,15 @@ public record WatcherRanking(List<Entry> entries, long streams, long watchers, L
             Reply.of(reply.member(), MemberInspector::metrics).orElse(MetricsPage.EMPTY);
         if (page.has("etcd_debugging_mvcc_watcher_total")) {
           long open = (long) page.sum("etcd_debugging_mvcc_watcher_total");
-          long behind = (long) page.sum("etcd_debugging_mvcc_slow_watcher_total");
+          long slow = (long) page.sum("etcd_debugging_mvcc_slow_watcher_total");
           streams += (long) page.sum("etcd_debugging_mvcc_watch_stream_total");
           watchers += open;
-          notes.add(
-              "By its metrics, %d of %d watchers on %s are behind.".formatted(behind, open, name));
+          behind.add("%d of %d on %s".formatted(slow, open, name));
         }
       }
+    }
+    if (!behind.isEmpty()) {
+      notes.add("By the metrics, these watchers are behind: " + String.join(", ", behind) + ".");
     }
     return new WatcherRanking(
         entries.stream().sorted(WORST_FIRST).limit(limit).toList(), streams, watchers, notes);

@@ -1,0 +1,32 @@
+package dev.etcdj.etcdctl;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Test;
+
+/// Guarantee: `du`, `top --by lease` and `doctor` give the same results for etcd, which they read
+/// through its own API, as for etcd-j. Method: a server of either kind; see `TestServer`.
+class ReportCommandsTest {
+  @Test
+  void etcdsApiIsEnough() {
+    try (TestServer server =
+        TestServer.startAnother("--heartbeat-interval=10", "--election-timeout=100")) {
+      RunningCommand.await(() -> RunningCommand.start(server, "get key").exit() == 0);
+      String lease = RunningCommand.run(server, "lease grant 600").split(" ", -1)[1];
+      for (int i = 10; i < 20; i++) {
+        RunningCommand.run(server, "put /a/b/" + i + " xyz --lease=" + lease);
+      }
+
+      String usage = RunningCommand.run(server, "du /a/ -w json");
+      assertTrue(usage.contains("\"/a/b/\",\"depth\":1,\"keys\":10,\"live_bytes\":100"), usage);
+      String leases = RunningCommand.run(server, "top --by lease -w json");
+      assertTrue(leases.contains(lease + "\",\"ttl\":600,\"keys\":10,\"prefix\":\"/a/b/"), leases);
+      RunningCommand.await(() -> RunningCommand.start(server, "doctor --window=100ms").exit() == 0);
+
+      RunningCommand slow = RunningCommand.start(server, "slow");
+      int exit = slow.exit();
+      assertEquals(slow.printed().contains("does not report it") ? 1 : 0, exit, slow::printed);
+    }
+  }
+}
