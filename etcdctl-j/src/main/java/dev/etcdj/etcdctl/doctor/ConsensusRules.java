@@ -86,11 +86,11 @@ final class ConsensusRules {
             List.of(
                 "No leader is known to " + names(without) + ".",
                 down.isEmpty()
-                    ? "An election needs a majority of the voters to reach each other's peer URLs."
+                    ? "An election needs a majority of the voters to run and to reach each other."
                     : "An election needs a majority of the voters; no response came from %s."
                         .formatted(names(down))),
             down.isEmpty()
-                ? "etcdctl-j member list -w table  # then test the peer URLs from each member"
+                ? "etcdctl-j member list -w table  # check that each runs and reaches the peer URLs"
                 : STATUS + "  # after you have started " + names(down)));
   }
 
@@ -165,7 +165,8 @@ final class ConsensusRules {
           "etcdctl-j member remove " + id + "  # unless you are about to start it");
     }
     String cause = "%s: %s.".formatted(SafeText.of(member.endpoint()), member.last().problem());
-    if (members.stream().anyMatch(other -> hearsFrom(other, id))) {
+    // A member that stopped during the checkup has sent messages until then.
+    if (!member.first().responded() && members.stream().anyMatch(other -> hearsFrom(other, id))) {
       return new Finding(
           Severity.WARNING,
           Check.UNREACHABLE,

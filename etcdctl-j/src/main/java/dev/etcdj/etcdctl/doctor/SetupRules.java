@@ -27,6 +27,9 @@ final class SetupRules {
   private static final Duration CERTIFICATE_WARNING = Duration.ofDays(14);
   private static final Duration CERTIFICATE_CRITICAL = Duration.ofHours(12);
 
+  /// The metric counts whole days, so 0 does not mean that the certificate has expired.
+  private static final int PART_OF_DAY_HOURS = 11;
+
   /// As the alert `etcdjBackupOld`.
   private static final long STALE_BACKUP_MILLIS = 60_000;
 
@@ -62,9 +65,9 @@ final class SetupRules {
       for (var days : metrics.getOrDefault("etcdj_tls_certificate_expiry_days", List.of())) {
         expiries.add(
             new Expiry(
-                "The certificate %s of the %s port"
+                "The %s certificate of the %s port (to the day)"
                     .formatted(days.labels().get("certificate"), days.labels().get("endpoint")),
-                now.plusSeconds((long) (days.value() * Duration.ofDays(1).toSeconds()))));
+                now.plus(Duration.ofHours((long) (24 * days.value()) + PART_OF_DAY_HOURS))));
       }
     }
     if (expiries.isEmpty() && member.has(Detail.SERVER_CERTIFICATE)) {

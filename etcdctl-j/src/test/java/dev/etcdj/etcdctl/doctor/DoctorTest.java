@@ -139,6 +139,13 @@ class DoctorTest {
               c.m1.last.add("etcd_network_peer_received_bytes_total{From=\"3\"}", 99);
             }),
         finds(
+            "critical unreachable m3",
+            "m3 does not respond",
+            c -> {
+              c.m3.last.responds = false;
+              c.m1.last.add("etcd_network_peer_received_bytes_total{From=\"3\"}", 99);
+            }),
+        finds(
             "warning unreachable m3",
             "member remove 3",
             c -> {
