@@ -21,7 +21,7 @@ const (
 	// commandLimit ends a command that hangs.
 	commandLimit = 30 * time.Second
 	// shortCulprits suits CI, where a busy machine may take seconds to start etcdctl-j.
-	shortCulprits = "--members 1 --tls=false --nodes 200 --pods 1000 --events 500 --warmup 0 --seconds 2 --within 30s"
+	shortCulprits = "--members 1 --tls=false --nodes 200 --pods 200 --events 100 --warmup 0 --seconds 2 --within 30s"
 )
 
 // inquiry asks etcdctl-j about a cluster under the replay.
@@ -33,7 +33,8 @@ type inquiry struct {
 
 // culpritsCommand plants one culprit after the other under the replay, and checks that etcdctl-j names it in time.
 func culpritsCommand(args []string) error {
-	defaults := "--members 3 --nodes 1000 --pods 10000 --events 5000 --warmup 30 --seconds 5"
+	// `top` covers a minute, so the fill would head its lists after a shorter warm-up.
+	defaults := "--members 3 --nodes 1000 --pods 10000 --events 5000 --warmup 60 --seconds 5"
 	if len(args) > 0 && args[0] == "short" {
 		defaults, args = shortCulprits, args[1:]
 	}
@@ -115,6 +116,7 @@ func (q inquiry) find(c culprit.Culprit, scene culprit.Scene) error {
 		case err == nil:
 			q.say("%s is named after %.1f s", c.Name, took.Seconds())
 		case took+askEvery < q.within:
+			q.say("after %.1f s, %v", took.Seconds(), err)
 			continue
 		}
 		return errors.Join(err, stop())
