@@ -41,12 +41,15 @@ public final class Window {
   /// Sending a byte to a watcher takes this many times less work than writing it.
   private static final int EVENT_DISCOUNT = 8;
 
-  /// Writes that are slow to apply cost more, so that a full window takes apply at most this long.
-  private static final long APPLY_NANOS = 250_000_000L;
+  /// On a slow member writes cost more, so that a full window is about this much work.
+  private static final long WORK_NANOS = 250_000_000L;
 
-  /// A write waits for its events to be sent for at most this long, and a report counts as long.
-  /// So a member that fails or stalls cannot stop the writes.
+  /// A report counts for this long, so that a member that fails slows nobody.
   public static final long BACKLOG_NANOS = 1_000_000_000L;
+
+  /// A write waits for its events for at most this long, so that a member that stalls cannot stop
+  /// the writes. A leader of Kubernetes gives a renewal 5 s.
+  static final long MAX_UNSENT_NANOS = 3_000_000_000L;
 
   /// @param bytes the bound on the outstanding cost
   /// @param waitingBytes the requests that may wait
@@ -219,7 +222,7 @@ public final class Window {
 
   /// No write costs more than half the bound, so that it leaves the others their share.
   private long cost(long bytes, long watchers) {
-    long apply = applyNanosPerEntry.getAsLong() * limits.bytes() / APPLY_NANOS;
+    long apply = applyNanosPerEntry.getAsLong() * limits.bytes() / WORK_NANOS;
     long cost = bytes + Math.max(WRITE_COST, apply) + eventCost(bytes, watchers);
     return Math.min(cost, limits.bytes() / 2);
   }
@@ -255,10 +258,15 @@ public final class Window {
   private void holdOrEnd(Ticket ticket) {
     for (Backlog backlog : backlogs.values()) {
       if (ticket.revision > 0 && ticket.revision >= backlog.revision() && covers(backlog, ticket)) {
-        // The lower limit bounds the number of tickets in the heap.
-        long cost = Math.max(EVENT_COST, eventCost(ticket.bytes, watchersOf(ticket)));
+        Queue<Ticket> earlier = unsent.computeIfAbsent(backlog.prefix(), _ -> new ArrayDeque<>());
+        // While events are that late, sending is no cheaper than writing. The other lower limit
+        // bounds the number of tickets in the heap.
+        boolean slow =
+            !earlier.isEmpty() && ticket.sinceNanos - earlier.element().sinceNanos > WORK_NANOS;
+        long cost =
+            Math.max(slow ? ticket.cost : EVENT_COST, eventCost(ticket.bytes, watchersOf(ticket)));
         charge(ticket, Math.min(cost, limits.bytes() / 2));
-        unsent.computeIfAbsent(backlog.prefix(), _ -> new ArrayDeque<>()).add(ticket);
+        earlier.add(ticket);
         return;
       }
     }
@@ -341,7 +349,7 @@ public final class Window {
       Backlog backlog = backlogs.get(each.getKey());
       Queue<Ticket> tickets = each.getValue();
       for (Ticket first = tickets.peek(); first != null; first = tickets.peek()) {
-        if (now - first.sinceNanos > BACKLOG_NANOS) {
+        if (now - first.sinceNanos > MAX_UNSENT_NANOS) {
           end(tickets.remove());
         } else if (backlog == null || first.revision < backlog.revision()) {
           passed.add(tickets.remove());

@@ -169,10 +169,20 @@ final class WindowTest {
   }
 
   @Test
+  void anAppliedWriteKeepsItsWholeCostWhileEventsAreVeryLate() {
+    window.report(0, List.of(new Backlog(copyFromUtf8("/a/"), 5, 1)));
+    write("/a/k").leave(7);
+    assertEquals(256, window.outstanding());
+    nanos += 300_000_000;
+    write("/a/k").leave(8);
+    assertEquals(256 + Window.WRITE_COST + 256 / 8, window.outstanding());
+  }
+
+  @Test
   void neitherAStalledNorASilentMemberStopsTheWrites() {
     report(2, "/a/", 5);
     write("/a/k").leave(7);
-    nanos += Window.BACKLOG_NANOS + 1;
+    nanos += Window.MAX_UNSENT_NANOS + 1;
     report(2, "/a/", 5);
     assertEquals(0, window.outstanding());
     nanos += Window.BACKLOG_NANOS + 1;

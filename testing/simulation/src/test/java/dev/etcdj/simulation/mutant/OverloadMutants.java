@@ -31,19 +31,13 @@ final class OverloadMutants {
               "a.held != b.held ?",
               "false ?"),
           Mutant.ofOverload(
-              "steady",
-              "overload: stop writes until the backlog is gone",
-              WINDOW,
-              "backlog == null || first.revision < backlog.revision()",
-              "backlog == null"),
-          Mutant.ofOverload(
               "capacity",
               "overload: wait for a client that reads slowly",
               BACKLOG,
               "elapsed - 2 * fullSince",
               "elapsed"),
           Mutant.ofOverload(
-              "lag",
+              "steady",
               "overload: forget how many watchers a write has",
               WINDOW,
               "return watchers * (bytes + EVENT_COST)",

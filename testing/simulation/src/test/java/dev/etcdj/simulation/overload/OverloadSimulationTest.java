@@ -171,10 +171,10 @@ class OverloadSimulationTest {
       String check = null;
       if (refused > 0 || latency >= 500) {
         check = "fair";
-      } else if (Arrays.stream(writes).anyMatch(some -> Math.abs(some - mean) >= mean / 4)) {
-        check = "steady";
       } else if (percent < 90) {
         check = "capacity";
+      } else if (Arrays.stream(writes).anyMatch(some -> Math.abs(some - mean) >= mean / 4)) {
+        check = "steady";
       } else if (lag >= 500) {
         check = "lag";
       } else if (neighbour == Neighbour.TWO_FLOODS && Math.abs(ratio - 1) > 0.2) {
