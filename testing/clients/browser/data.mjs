@@ -1,4 +1,6 @@
 // Generated data and load for ui.mjs.
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -43,9 +45,8 @@ export class Gateway {
    * @param {string} [lease]
    */
   async putAll(keys, valueBytes, lease) {
-    const value = base64('x'.repeat(valueBytes));
     for (let from = 0; from < keys.length; from += 128) {
-      await this.call('kv/txn', { success: keys.slice(from, from + 128).map(key => ({ request_put: { key: base64(key), value, lease } })) });
+      await this.call('kv/txn', { success: keys.slice(from, from + 128).map(key => ({ request_put: { key: base64(key), value: base64(randomBytes(valueBytes)), lease } })) });
     }
   }
 }
@@ -98,15 +99,31 @@ export async function fillWithOddities(member) {
 }
 
 /**
- * Makes a gRPC call whose request has two short fields of bytes, numbered 1 and 2.
+ * Encodes a protobuf message of short byte fields, numbered from 1.
+ * @param {...(string | Buffer)} fields
+ */
+const message = (...fields) => Buffer.concat(fields.flatMap((field, i) => [Buffer.from([8 * i + 10, field.length]), Buffer.from(field)]));
+
+/**
+ * Starts a gRPC call.
  * @param {import('node:http2').ClientHttp2Session} session
  * @param {string} method
- * @param {...string} fields
+ * @param {Buffer} request
  */
-function callKv(session, method, ...fields) {
-  const message = Buffer.concat(fields.flatMap((text, i) => [Buffer.from([8 * i + 10, text.length]), Buffer.from(text)]));
-  const call = session.request({ ':method': 'POST', ':path': `/etcdserverpb.KV/${method}`, 'content-type': 'application/grpc', te: 'trailers' });
-  return call.end(Buffer.concat([Buffer.from([0, 0, 0, 0, message.length]), message])).toArray();
+function call(session, method, request) {
+  const stream = session.request({ ':method': 'POST', ':path': `/etcdserverpb.${method}`, 'content-type': 'application/grpc', te: 'trailers' });
+  stream.write(Buffer.concat([Buffer.from([0, 0, 0, 0, request.length]), request]));
+  return stream;
+}
+
+/**
+ * Starts a watch whose client reads nothing, and returns its connection.
+ * @param {number} port
+ */
+export async function stalledWatch(port) {
+  const session = connect(`http://127.0.0.1:${port}`);
+  await once(call(session, 'Watch/Watch', message(message('/registry/', '/registry0'))), 'readable');
+  return session;
 }
 
 /**
@@ -122,8 +139,9 @@ export function load(ports, signal) {
   ];
   return Promise.all(ports.map(async (port, index) => {
     const session = connect(`http://127.0.0.1:${port}`);
+    const [method, ...fields] = requests[index];
     while (!signal.aborted) {
-      await callKv(session, ...requests[index]);
+      await call(session, `KV/${method}`, message(...fields)).end().toArray();
       await sleep((25 + 35 * index) * (1.3 + Math.sin(Date.now() / 5000 + 2 * index) * 0.6));
     }
     session.close();

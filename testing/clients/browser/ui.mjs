@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Gateway, MARKUP, base64, fill, fillWithOddities, load } from './data.mjs';
+import { Gateway, MARKUP, base64, fill, fillWithOddities, load, stalledWatch } from './data.mjs';
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -85,7 +85,7 @@ async function picture(name) {
   if (!pictures) return;
   await page.mouse.move(0, 0);
   await sleep(300);
-  await page.screenshot({ path: `${pictures}/${name}.png`, fullPage: name !== 'overview-light' });
+  await page.screenshot({ path: `${pictures}/${name}.png`, fullPage: true });
 }
 
 /**
@@ -117,11 +117,10 @@ await check('without the token the page shows no data', async () => {
   await page.goto('about:blank');
 });
 
+const watching = await stalledWatch(ports[0]);
 await fill(first);
 const loading = new AbortController();
 const loaded = load(ports.slice(0, 3), loading.signal);
-const watch = { create_request: { key: base64('/registry/pods/'), range_end: base64('/registry/pods0') } };
-const watching = await fetch(`http://127.0.0.1:${ports[0]}/v3/watch`, { method: 'POST', body: JSON.stringify(watch) });
 
 await check('the members and the leader are shown, and the token leaves the address', async () => {
   await page.goto(ui.url);
@@ -144,13 +143,13 @@ await check('the treemap has the largest prefix first, and opens by keyboard and
 
 await check('the top lists name the hot key, the watcher and the lease', async () => {
   await choose('Watchers');
-  await sees('#top [aria-label="Watch streams"] tr', '/registry/pods/*');
+  await sees('#top [aria-label="Watch streams"] tr', '/registry/*');
   await choose('Leases');
   await sees('#top tbody tr', /\/registry\/events\/.*570/);
   await choose('Keys');
   await sees('#top tbody tr', '/registry/leases/kube-system/controller');
   await choose('Prefixes');
-  await sees('#top tbody tr', '/registry/leases/');
+  await sees('#top tbody tr', /^\/registry\/leases\/kube-system\/[\d.]+\/s/);
 });
 
 await check('quotas and slow requests are listed', async () => {
@@ -161,11 +160,16 @@ await check('quotas and slow requests are listed', async () => {
 await check('the charts have figures for the members', async () => {
   await sees('#requests .legend', /m1 [1-9].*m2 [1-9].*m3 [1-9]/);
   await sees('#fsync .legend', /m1 [\d.]+ m?s/);
-  await sees('#lag', /revisions.*m1 \d/s);
+  await sees('#lag', /revisions.*m1 [1-9].*m2 0/s);
 });
 
-if (pictures) await sleep(60_000);
-await picture('overview-light');
+if (pictures) {
+  await sleep(25_000);
+  await Promise.all([page.waitForResponse(/api\/findings/), page.locator('#examine').click()]);
+  await picture('overview-light');
+  const { y, height } = await page.locator('#store').boundingBox();
+  await page.screenshot({ path: `${pictures}/ui.png`, fullPage: true, clip: { x: 0, y: 0, width: 1360, height: y + height + 10 } });
+}
 
 await check('the theme follows the system, and the choice overrides it', async () => {
   const background = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
@@ -175,7 +179,7 @@ await check('the theme follows the system, and the choice overrides it', async (
   await picture('overview-dark');
   await page.getByLabel('Theme').selectOption('Light');
   assert.equal(await background(), light);
-  await page.getByLabel('Theme').selectOption('System theme');
+  await page.getByLabel('Theme').selectOption('Auto');
   await page.emulateMedia({ colorScheme: 'light' });
 });
 
@@ -188,7 +192,7 @@ await check('a narrow window needs no sideways scrolling', async () => {
 
 loading.abort();
 await loaded;
-await watching.body.cancel();
+watching.destroy();
 await fillWithOddities(first);
 
 await check('the key browser lists folders, and a large folder by pages', async () => {
@@ -258,12 +262,14 @@ await check('a hidden tab sends no requests', async () => {
   await Promise.all([page.waitForRequest(/api\/cluster/), setHidden(false)]);
 });
 
+let lost = '';
+
 await check('a lost member is marked, and the doctor names it', async () => {
-  const lost = await page.locator('#members tbody tr').filter({ hasText: /^m[23]follower/ }).first().locator('th').innerText();
+  lost = await page.locator('#members tbody tr').filter({ hasText: /^m[23]follower/ }).first().locator('th').innerText();
   execFileSync(`${root}/bin/cluster`, ['kill', lost.slice(1)]);
   await sees('#state', '2 of 3 members healthy');
   await sees('#members tbody tr', new RegExp(`^${lost}.*unreachable`));
-  await sees('#findings li', lost);
+  await sees('#findings li', `${lost} does not respond`);
   await picture('incident');
 });
 
@@ -299,7 +305,15 @@ await check('a user sees only the keys of its role, and is told what it may not 
   await sees('#listing', 'No permission');
   await browse('/registry/pods/shop/');
   await sees('#listing', '90 keys in all');
-  limited.child.kill();
+});
+
+await check('without a quorum the page says so, and still reads keys', async () => {
+  execFileSync(`${root}/bin/cluster`, ['kill', lost === 'm2' ? '3' : '2']);
+  await sees('#state', /^No leader/);
+  await browse('/registry/pods/shop/web-0007');
+  await sees('#value-summary', 'version 1, 5 kB');
+  await page.locator('#to-overview').click();
+  await picture('no-leader');
 });
 
 const onEtcd = await startingOnEtcd;

@@ -13,6 +13,9 @@ const REFUSED_INTERVAL_MILLIS = 60_000;
 /** Any other failure is retried after this time at the latest. */
 const RETRY_MILLIS = 10_000;
 
+const COPY_MILLIS = 10_000;
+const SELECTION_CHECK_MILLIS = 250;
+
 export class ApiError extends Error {
   /**
    * @param {number} status
@@ -95,6 +98,8 @@ export class Panel {
   #problem;
   #hints;
   #request = 0;
+  #heldUntil = 0;
+  #delayedUpdate = 0;
 
   /** When the shown data were read; 0 if none are shown. */
   #readAt = 0;
@@ -114,10 +119,11 @@ export class Panel {
   invalidate() {
     this.#readAt = 0;
     this.#request++;
+    clearTimeout(this.#delayedUpdate);
   }
 
   /** Whether the user has selected text here, which an update would take away. */
-  get hasSelection() {
+  #hasSelection() {
     const selection = getSelection();
     return selection !== null && !selection.isCollapsed && this.content.contains(selection.anchorNode);
   }
@@ -146,13 +152,24 @@ export class Panel {
     }
   }
 
-  /** @param {...import('./dom.js').Child} children */
+  /**
+   * Replaces the content. While text is selected, it leaves the user some time to copy it.
+   * @param {...import('./dom.js').Child} children
+   */
   show(...children) {
-    if (!this.hasSelection) replace(this.content, ...children);
+    clearTimeout(this.#delayedUpdate);
+    this.#heldUntil = this.#hasSelection() ? this.#heldUntil || performance.now() + COPY_MILLIS : 0;
+    if (performance.now() < this.#heldUntil) {
+      this.#delayedUpdate = window.setTimeout(() => this.show(...children), SELECTION_CHECK_MILLIS);
+    } else {
+      this.#heldUntil = 0;
+      replace(this.content, ...children);
+    }
   }
 
   /** @param {ApiError} error */
   #fail(error) {
+    clearTimeout(this.#delayedUpdate);
     if (error.isRefusal) this.#readAt = 0;
     this.section.classList.toggle('stale', this.#readAt > 0);
     if (this.#readAt === 0) this.content.replaceChildren();

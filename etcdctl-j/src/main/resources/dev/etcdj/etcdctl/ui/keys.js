@@ -158,7 +158,7 @@ export class KeysView {
         { title: 'Lease', cell: row => row.lease ?? UNKNOWN },
         {
           title: 'Differences',
-          cell: row => (row === selected ? 'shown' : button(`Compare with version ${count(row.version)}`, () => {
+          cell: row => (row === selected ? UNKNOWN : button(`Compare with version ${count(row.version)}`, () => {
             this.#base = row;
             this.#value.chooseDifferences();
             this.#showVersions();

@@ -210,14 +210,15 @@ class StorePanel {
       const title = folder.isRest ? (parent.children.length > 0 ? 'other keys' : parent.prefix)
         : folder.prefix.slice(parent.prefix.length);
       const size = format(this.#size(folder));
-      // A small tile has no room for the tiles inside it.
-      const nests = parent === root && folder.children.length > 1 && this.#size(folder) > 0.06 * this.#size(root);
+      // A small tile has no room for the tiles inside it, and a tiny one has none for its label.
+      const share = this.#size(folder) / this.#size(root);
+      const nests = parent === root && folder.children.length > 1 && share > 0.06;
       return {
         id,
         value: this.#size(folder),
         // ECharts would expand placeholders such as {b} in a string.
-        label: { formatter: () => `${title}\n${size}` },
-        upperLabel: { show: nests, formatter: () => ` ${title}  ${size}` },
+        label: { show: share > 0.015, formatter: () => `${title}\n${size}` },
+        upperLabel: { show: nests, formatter: () => (share > 0.2 ? ` ${title}  ${size}` : ` ${title}`) },
         itemStyle: nests ? { borderColor: fill, borderWidth: 2, gapWidth: 0 } : { color: fill, borderColor: gap, borderWidth: parent === root ? 0 : 0.5 },
         children: nests ? folder.children.map(child => tile(child, folder, fill)) : undefined,
       };
