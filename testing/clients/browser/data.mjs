@@ -126,6 +126,10 @@ export async function stalledWatch(port) {
   return session;
 }
 
+/** Every third request of the load reads one of these, the last one most often. */
+const READ_KEYS = ['configmaps/monitoring/rules-0000', 'secrets/shop/tls-0000', 'pods/kube-system/dns-0000',
+  'configmaps/shop/settings-0000', 'pods/batch/job-0000', 'minions/node-0000', 'pods/shop/web-0000'];
+
 /**
  * Runs one gRPC client on each of three members, until `signal` is aborted.
  * @param {number[]} ports
@@ -139,8 +143,8 @@ export function load(ports, signal) {
   ];
   return Promise.all(ports.map(async (port, index) => {
     const session = connect(`http://127.0.0.1:${port}`);
-    const [method, ...fields] = requests[index];
-    while (!signal.aborted) {
+    for (let round = 0; !signal.aborted; round++) {
+      const [method, ...fields] = round % 3 > 0 ? requests[index] : ['Range', `/registry/${READ_KEYS[Math.floor(Math.sqrt(round % 49))]}`];
       await call(session, `KV/${method}`, message(...fields)).end().toArray();
       await sleep((25 + 35 * index) * (1.3 + Math.sin(Date.now() / 5000 + 2 * index) * 0.6));
     }
