@@ -106,7 +106,7 @@ final class ClientListener implements AutoCloseable {
       router.add("POST", "/debug/jfr", recordings.route());
     }
     if (config.http().gateway()) {
-      new Gateway(pipeline, config.limits().maxRequestBytes()).addTo(router);
+      new Gateway(pipeline, config.limits().maxRequestBytes(), metrics.grpc()).addTo(router);
     }
   }
 

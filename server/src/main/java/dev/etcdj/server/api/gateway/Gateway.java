@@ -7,6 +7,7 @@ import dev.etcdj.server.api.service.Pipeline;
 import dev.etcdj.server.api.service.UnaryOperation;
 import dev.etcdj.server.transport.http.Route;
 import dev.etcdj.server.transport.http.Router;
+import io.grpc.ServerStreamTracer;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.QueryStringDecoder;
@@ -21,13 +22,16 @@ public final class Gateway {
 
   private final Pipeline pipeline;
   private final int maxMessageBytes;
+  private final ServerStreamTracer.Factory metrics;
 
   /// By path. Null until the first request: descriptors cost a start more than they are worth to
   /// members that nobody asks in JSON. Read by all event loops; two may make it, of equal content.
   private volatile @Nullable Map<String, GatewayMethod<?>> methods;
 
   /// @param maxRequestBytes of one proposal (LIM-1)
-  public Gateway(Pipeline pipeline, int maxRequestBytes) {
+  /// @param metrics counts the calls together with those of gRPC
+  public Gateway(Pipeline pipeline, int maxRequestBytes, ServerStreamTracer.Factory metrics) {
+    this.metrics = metrics;
     this.pipeline = pipeline;
     this.maxMessageBytes = maxRequestBytes + OVERHEAD_BYTES;
   }
@@ -63,7 +67,8 @@ public final class Gateway {
           : refuse(exchange, RpcError.Code.NOT_FOUND, "Not Found");
     }
     GatewayOrigin origin = new GatewayOrigin(head.headers(), exchange);
-    return method.open(pipeline, exchange, origin);
+    GatewayMeter meter = new GatewayMeter(metrics, method.operation().name(), origin);
+    return method.open(pipeline, exchange, origin, meter);
   }
 
   private static Route.Body refuse(Route.Exchange exchange, RpcError.Code code, String text) {

@@ -44,12 +44,13 @@ record GatewayMethod<Q extends MessageLite>(
   }
 
   /// Takes a request whose head is there.
-  Route.Body open(Pipeline pipeline, Route.Exchange exchange, GatewayOrigin origin) {
+  Route.Body open(
+      Pipeline pipeline, Route.Exchange exchange, GatewayOrigin origin, GatewayMeter meter) {
     return switch (operation) {
       case UnaryOperation<Q> unary ->
-          new GatewayUnaryCall<>(this, unary, pipeline, exchange, origin);
+          new GatewayUnaryCall<>(this, unary, pipeline, exchange, origin, meter);
       case StreamOperation<Q> stream ->
-          new GatewayStreamCall<>(this, stream, pipeline, exchange, origin);
+          new GatewayStreamCall<>(this, stream, pipeline, exchange, origin, meter);
     };
   }
 

@@ -24,6 +24,7 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
   private final boolean takesOneRequest;
   private final Route.Exchange exchange;
   private final GatewayOrigin origin;
+  private final GatewayMeter meter;
   private final StreamLifecycle<Q> call;
   private final JsonBody body;
 
@@ -52,11 +53,13 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
       StreamOperation<Q> operation,
       Pipeline pipeline,
       Route.Exchange exchange,
-      GatewayOrigin origin) {
+      GatewayOrigin origin,
+      GatewayMeter meter) {
     this.method = method;
     this.takesOneRequest = operation.takesOneRequest();
     this.exchange = exchange;
     this.origin = origin;
+    this.meter = meter;
     this.call = new StreamLifecycle<>(pipeline, operation, origin, this);
     this.body = method.newBody(call, pipeline);
     this.sender = new JsonSender(origin.loop(), this::begin, this::partSent);
@@ -143,6 +146,7 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
       return false;
     }
     hasRequest = true;
+    meter.received(request.getSerializedSize());
     call.onRequest(request);
     if (takesOneRequest) {
       halfClose();
@@ -178,6 +182,7 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
 
   @Override
   public void aborted() {
+    meter.close();
     sender.close();
     call.close();
   }
@@ -202,6 +207,7 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
 
   @Override
   public void send(WireMessage message) {
+    meter.sent(message.serializedSize());
     if (message.serializedSize() <= JsonSender.MAX_WHOLE_BYTES) {
       sender.text(
           new JsonEncoder()
@@ -221,6 +227,8 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
       sender.message(method.answer(), message, false);
       sender.text("}\n".getBytes(StandardCharsets.UTF_8));
     } catch (EtcdException noMemory) {
+      meter.ended(noMemory);
+      meter.close();
       sender.abort();
       call.close();
     }
@@ -241,6 +249,8 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
 
   @Override
   public void sendStatus(@Nullable EtcdException error) {
+    meter.ended(error);
+    meter.close();
     if (!sender.hasBegun() && (error == null || malformed)) {
       call.close();
       exchange.reply(error == null ? HttpReply.empty(200) : GatewayErrors.reply(error));

@@ -20,6 +20,7 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
   private final GatewayMethod<Q> method;
   private final Route.Exchange exchange;
   private final GatewayOrigin origin;
+  private final GatewayMeter meter;
   private final UnaryLifecycle<Q> call;
   private final JsonBody body;
   private final JsonSender sender;
@@ -35,16 +36,19 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
       UnaryOperation<Q> operation,
       Pipeline pipeline,
       Route.Exchange exchange,
-      GatewayOrigin origin) {
+      GatewayOrigin origin,
+      GatewayMeter meter) {
     this.method = method;
     this.exchange = exchange;
     this.origin = origin;
+    this.meter = meter;
     this.call = new UnaryLifecycle<>(pipeline, operation, origin, this);
     this.body = method.newBody(call, pipeline);
     this.sender =
         new JsonSender(origin.loop(), room -> exchange.begin(ok(new byte[0]), room), () -> {});
     call.onClose(origin::cancelDeadline);
     call.onClose(sender::close);
+    call.onClose(meter::close);
   }
 
   @Override
@@ -84,6 +88,7 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
     started = true;
     origin.limitSilence(call, false);
     Q request = method.requestOrEmpty(body.next());
+    meter.received(request.getSerializedSize());
     origin.startDeadline(() -> call.fail(GatewayErrors.tooLate()));
     call.onRequest(request, null);
     if (!call.hasEnded() || sender.hasBegun()) {
@@ -93,6 +98,7 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
 
   @Override
   public void sendResponse(WireMessage response) {
+    count(response);
     if (response.serializedSize() > JsonSender.MAX_WHOLE_BYTES) {
       sendInPieces(response, false);
     } else {
@@ -108,7 +114,13 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
 
   @Override
   public void sendPaced(WireMessage response) {
+    count(response);
     sendInPieces(response, true);
+  }
+
+  private void count(WireMessage response) {
+    meter.sent(response.serializedSize());
+    meter.ended(null);
   }
 
   private void sendInPieces(WireMessage response, boolean paced) {
@@ -123,6 +135,7 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
 
   @Override
   public void sendError(EtcdException error) {
+    meter.ended(error);
     if (sender.hasBegun()) {
       sender.abort();
       call.close();

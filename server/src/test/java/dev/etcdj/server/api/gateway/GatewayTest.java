@@ -129,6 +129,33 @@ class GatewayTest {
                     .build());
   }
 
+  @Test
+  void callsAreCountedAsThoseOfGrpc() throws Exception {
+    String leases =
+        "grpc_method=\"LeaseLeases\",grpc_service=\"etcdserverpb.Lease\",grpc_type=\"unary\"}";
+    String compact =
+        "grpc_method=\"Compact\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}";
+    String renewals =
+        "grpc_method=\"LeaseKeepAlive\",grpc_service=\"etcdserverpb.Lease\",grpc_type=\"bidi_stream\"}";
+    String sent = "grpc_server_msg_sent_total{" + renewals;
+    String handled = "grpc_server_handled_total{grpc_code=";
+    double sentBefore = member.metric(sent);
+    double endedBefore = member.metric(handled + "\"OK\"," + renewals);
+    try (Connection succeeds = new Connection();
+        Connection fails = new Connection();
+        Connection streams = new Connection()) {
+      succeeds.post("lease/leases", "{}");
+      fails.post("kv/compaction", "{\"revision\":999999999}");
+      streams.post("lease/keepalive", "{\"ID\":1}{\"ID\":2}");
+      TestMember.await(() -> member.metric(handled + "\"OK\"," + leases) == 1);
+      TestMember.await(() -> member.metric(handled + "\"OutOfRange\"," + compact) == 1);
+      TestMember.await(() -> member.metric(handled + "\"OK\"," + renewals) == endedBefore + 1);
+    }
+    assertEquals(1, member.metric("grpc_server_started_total{" + leases));
+    assertEquals(1, member.metric("grpc_server_msg_received_total{" + leases));
+    assertEquals(sentBefore + 2, member.metric(sent));
+  }
+
   private static String base64(String text) {
     return Base64.getEncoder().encodeToString(text.getBytes(UTF_8));
   }
