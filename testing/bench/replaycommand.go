@@ -297,6 +297,8 @@ func deliveryCommand(args []string) error {
 	if err != nil {
 		return err
 	}
+	// With a connection per idle kind, new members would spend much of the run on 900 TLS handshakes.
+	o.config.IdleClients = 4
 	var checks []replay.Check
 	for _, side := range o.sides {
 		p, err := o.play(side, o.members[0], o.nodes[0])

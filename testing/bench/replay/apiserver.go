@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,6 +44,7 @@ func (r *run) connectAPIServers() error {
 	if r.Form == PrevKV {
 		idleClients = 1
 	}
+	idleClients = cmp.Or(r.IdleClients, idleClients)
 	var connecting errgroup.Group
 	connecting.SetLimit(connectParallel)
 	for i := range r.Size.APIServers {

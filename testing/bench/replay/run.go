@@ -19,6 +19,8 @@ type Config struct {
 	Corpus    *corpus.Corpus
 	Endpoints []string
 	TLS       *tls.Config // nil for plain connections
+	// IdleClients is how many clients the idle kinds of an API server share; 0 for as many as the Form has.
+	IdleClients int
 	// User and Password are empty for a cluster without authentication.
 	User, Password string
 
