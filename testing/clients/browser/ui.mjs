@@ -164,7 +164,7 @@ await check('the charts have figures for the members', async () => {
 });
 
 if (pictures) {
-  await sleep(25_000);
+  await sleep(20_000);
   await Promise.all([page.waitForResponse(/api\/findings/), page.locator('#examine').click()]);
   await picture('overview-light');
   const { y, height } = await page.locator('#store').boundingBox();
