@@ -13,27 +13,30 @@ final class ProposalQueue {
   private static final int LIGHT_BYTES = 4 << 10;
 
   private final Queue<Input.FromClient> queue;
-  private final ByteCount heavyBytes;
+
+  /// Counted apart, so that a flood on other members refuses no write of this one. The window keeps
+  /// them below their limit, unless proposals that have timed out pile up behind a stalled disk.
+  private final ByteCount ownBytes;
+
+  private final ByteCount forwardedBytes;
 
   /// @param count rounded up to a power of two
-  /// @param bytes above which no forwarded one is taken, unless it is light or alone
+  /// @param bytes of those that are not light, for each of the two kinds; one is always taken
   ProposalQueue(int count, long bytes) {
     this.queue = new MpscAtomicArrayQueue<>(count);
-    this.heavyBytes = new ByteCount(bytes);
+    this.ownBytes = new ByteCount(bytes);
+    this.forwardedBytes = new ByteCount(bytes);
   }
 
   /// @return false when there is no room for it
   boolean offer(Input.FromClient input) {
     long weight = weightOf(input);
-    if (input instanceof Input.Proposal && weight > 0) {
-      // Admission bounds the member's own proposals, and knows whom to refuse.
-      heavyBytes.add(weight);
-    } else if (weight > 0 && !heavyBytes.take(weight)) {
+    if (weight > 0 && !bytesOf(input).take(weight)) {
       return false;
     }
     boolean taken = queue.offer(input);
     if (!taken && weight > 0) {
-      heavyBytes.giveBack(weight);
+      bytesOf(input).giveBack(weight);
     }
     return taken;
   }
@@ -41,10 +44,14 @@ final class ProposalQueue {
   Input.@Nullable FromClient poll() {
     Input.FromClient input = queue.poll();
     long weight = input == null ? 0 : weightOf(input);
-    if (weight > 0) {
-      heavyBytes.giveBack(weight);
+    if (input != null && weight > 0) {
+      bytesOf(input).giveBack(weight);
     }
     return input;
+  }
+
+  private ByteCount bytesOf(Input.FromClient input) {
+    return input instanceof Input.Forwarded ? forwardedBytes : ownBytes;
   }
 
   /// 0 for a light one.

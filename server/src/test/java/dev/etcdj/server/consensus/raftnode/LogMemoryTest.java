@@ -65,9 +65,21 @@ class LogMemoryTest {
       node.loop.step(new Message.Propose(2, 1, node.loop.view().term(), entries));
       node.settle();
     }
-    assertFalse(node.propose("x".repeat(5_000)), "the queue is full");
     node.sync();
     assertEquals(before + 6, node.log.lastIndex());
+    assertTrue(node.propose("x".repeat(5_000)), "the member's own proposals have their own limit");
+  }
+
+  @Test
+  void theQueueDropsForwardedProposalsAboveItsBytes() {
+    ProposalQueue queue = new ProposalQueue(64, 14_000);
+    List<Entry> entries = List.of(new Entry(0, 0, EntryType.NORMAL, Bytes.wrap(new byte[5_000])));
+    var forwarded = new Input.Forwarded(new Message.Propose(2, 1, 1, entries));
+    assertTrue(queue.offer(forwarded));
+    assertTrue(queue.offer(forwarded));
+    assertFalse(queue.offer(forwarded));
+    assertEquals(forwarded, queue.poll());
+    assertTrue(queue.offer(forwarded));
   }
 
   private static Message.Append append(long index, long commit) {
