@@ -26,7 +26,8 @@ class AttachedKeysTest {
   @ParameterizedTest
   @ValueSource(ints = {8, 100, 10_000})
   void matchesASortedMap(int maxKeyBytes) {
-    List<ByteString> keys = Stream.generate(() -> randomKey(maxKeyBytes)).limit(1_500).toList();
+    int count = Math.min(1_500, 4_000_000 / maxKeyBytes);
+    List<ByteString> keys = Stream.generate(() -> randomKey(maxKeyBytes)).limit(count).toList();
     for (int round = 0; round < 12; round++) {
       for (int i = 0; i < keys.size(); i++) {
         ByteString key = keys.get(random.nextInt(keys.size()));

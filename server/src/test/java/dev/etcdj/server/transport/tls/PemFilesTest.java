@@ -58,7 +58,10 @@ class PemFilesTest {
 
   @Test
   void readsKeysInTheOldFormsAndInTheNew() throws Exception {
-    PrivateKey rsa = KeyPairGenerator.getInstance("RSA").generateKeyPair().getPrivate();
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+    // A key of the default size can take ten seconds to find.
+    generator.initialize(1024);
+    PrivateKey rsa = generator.generateKeyPair().getPrivate();
     assertTrue(oldForm(rsa).startsWith("-----BEGIN RSA PRIVATE KEY-----"));
     assertArrayEquals(rsa.getEncoded(), read(oldForm(rsa)).getEncoded());
     assertArrayEquals(rsa.getEncoded(), read(pkcs8(rsa)).getEncoded());
