@@ -105,8 +105,8 @@ final class Mutants {
               "return term != 0 && term < begun;",
               "return term != 0;",
               SERVER + "consensus/propose/Proposal.java",
-              "if (onlyInTerm != 0 && present != onlyInTerm) {",
-              "if (onlyInTerm < 0) {"),
+              "onlyInTerm != 0 && present != onlyInTerm",
+              "onlyInTerm < 0"),
           Mutant.of(
               "keep leading with a store that stands still",
               SERVER + "member/replica/DiskHandOver.java",
