@@ -136,7 +136,13 @@ await check('the treemap has the largest prefix first, and opens by keyboard and
   assert.ok(await page.evaluate(() => document.querySelector('#store').contains(document.activeElement)), 'the focus is lost');
   await page.locator('#store').getByRole('button', { name: 'All keys' }).press('Enter');
   await sees('#store tbody tr', '/registry/pods/');
-  await page.getByRole('img', { name: /^Treemap of \/registry\// }).click({ position: { x: 60, y: 80 } });
+  // In one task, because a finding that arrives moves the treemap away from a position measured before.
+  await page.getByRole('img', { name: /^Treemap of \/registry\// }).locator('canvas, svg').evaluate(chart => {
+    const { left, top } = chart.getBoundingClientRect();
+    for (const type of ['mousemove', 'mousedown', 'mouseup', 'click']) {
+      chart.dispatchEvent(new MouseEvent(type, { bubbles: true, clientX: left + 60, clientY: top + 80 }));
+    }
+  });
   await sees('#store-path [aria-current]', 'batch/');
   await page.locator('#store').getByRole('button', { name: 'All keys' }).click();
 });

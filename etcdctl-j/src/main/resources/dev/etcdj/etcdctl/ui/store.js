@@ -223,6 +223,8 @@ class StorePanel {
         children: nests ? folder.children.map(child => tile(child, folder, fill)) : undefined,
       };
     };
+    // ECharts would reuse the shapes of the last folder, and report a click on the wrong tile.
+    this.#chart.clear();
     this.#chart.resize();
     this.#chart.setOption({
       animation: false,
