@@ -36,6 +36,10 @@ import org.junit.jupiter.api.io.TempDir;
 class LostDataTest {
   private static final Duration END = Duration.ofSeconds(60);
   private static final String OLDER_COPY = "the data directory is an older copy";
+
+  /// If the others take over a second to respond at the start, the leader's heartbeat shows it.
+  private static final String LOST_ENTRIES = OLDER_COPY + "|is above the last index";
+
   private static final Pattern FRAME = Pattern.compile("\\(\\w+\\.java:\\d+\\)");
 
   @TempDir private Path folder;
@@ -62,7 +66,7 @@ class LostDataTest {
 
       delete(data);
       copy(copy, data);
-      ends(member, OLDER_COPY);
+      ends(member, LOST_ENTRIES);
 
       delete(data);
       ends(member, "has already been bootstrapped, but has no WAL");
@@ -145,7 +149,7 @@ class LostDataTest {
       member.kill();
       delete(data);
       copy(copy, data);
-      ends(member, OLDER_COPY);
+      ends(member, LOST_ENTRIES);
 
       member.flags("--force-new-cluster");
       member.start();
@@ -164,11 +168,12 @@ class LostDataTest {
     hasEnded(member, seen, cause);
   }
 
+  /// @param cause a regular expression
   /// @param seen length of its log before its start
   private static void hasEnded(MemberProcess member, int seen, String cause) throws Exception {
     assertNotEquals(0, member.awaitExit(END));
     String said = member.logText().substring(seen);
-    List<String> reasons = said.lines().filter(line -> line.contains(cause)).toList();
+    List<String> reasons = said.lines().filter(Pattern.compile(cause).asPredicate()).toList();
     assertEquals(1, reasons.size(), said);
     assertFalse(FRAME.matcher(said).find(), "a stack trace: " + said);
     assertTrue(
