@@ -86,13 +86,17 @@ final class TreeBuilder {
     private ByteBuffer page = BboltFormat.buffer(BboltFormat.PAGE_BYTES);
     private int firstKeyBytes;
 
+    /// The bytes of the values that a measuring page counts instead of holding them.
+    private int countedBytes;
+
     PendingPage(int kind, boolean measures) {
       this.measures = measures;
       this.kind = kind;
     }
 
     int bytes() {
-      return Math.addExact(BboltFormat.HEADER_BYTES + elements.position(), data.position());
+      int dataBytes = Math.addExact(data.position(), countedBytes);
+      return Math.addExact(BboltFormat.HEADER_BYTES + elements.position(), dataBytes);
     }
 
     int roundedBytes() {
@@ -113,12 +117,12 @@ final class TreeBuilder {
       // The position is set once it is known how many elements stand in front of the data.
       elements.putInt(flags).putInt(data.position()).putInt(key.remaining());
       elements.putInt(value.remaining());
-      data = room(data, Math.addExact(key.remaining(), value.remaining()));
-      data.put(key.duplicate());
       if (measures) {
-        data.position(data.position() + value.remaining());
+        data = room(data, key.remaining()).put(key.duplicate());
+        countedBytes = Math.addExact(countedBytes, value.remaining());
       } else {
-        data.put(value.duplicate());
+        data = room(data, Math.addExact(key.remaining(), value.remaining()));
+        data.put(key.duplicate()).put(value.duplicate());
       }
       count++;
     }
@@ -159,6 +163,7 @@ final class TreeBuilder {
 
     void clear() {
       count = 0;
+      countedBytes = 0;
       flushed++;
       elements.clear();
       data =
