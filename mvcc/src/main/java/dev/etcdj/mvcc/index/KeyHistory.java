@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// Immutable to its readers. [#append] may write behind the changes they see into the same array:
 /// only the newest version of a history is ever appended to, because a write that was begun is
 /// never taken back, so no change is written twice.
-final class KeyHistory {
+sealed class KeyHistory {
   private static final int CREATE = 0;
   private static final int BEFORE = 8;
   private static final int BASE = 16;
@@ -49,15 +49,33 @@ final class KeyHistory {
 
   private final byte[] bytes;
   private final int count;
-  private final long valueBytes;
 
   /// The bytes that each column of a row takes.
   private record Widths(int change, int sub, int length) {}
 
-  private KeyHistory(byte[] bytes, int count, long valueBytes) {
+  private KeyHistory(byte[] bytes, int count) {
     this.bytes = bytes;
     this.count = count;
-    this.valueBytes = valueBytes;
+  }
+
+  /// Only a history of several rows keeps the sum of their lengths. Deletions pass when the index
+  /// is full and give each key one row, so every byte of such a history counts.
+  private static final class Summed extends KeyHistory {
+    private final long sum;
+
+    Summed(byte[] bytes, int count, long sum) {
+      super(bytes, count);
+      this.sum = sum;
+    }
+
+    @Override
+    long valueBytes() {
+      return sum;
+    }
+  }
+
+  private static KeyHistory of(byte[] bytes, int count, long valueBytes) {
+    return count > 1 ? new Summed(bytes, count, valueBytes) : new KeyHistory(bytes, count);
   }
 
   /// `history` (null: none) with one more change, which continues it: see [#continues].
@@ -69,10 +87,10 @@ final class KeyHistory {
     KeyHistory roomy =
         history == null
             ? new KeyHistory(
-                head(create, version - 1, main, length, new Widths(1, width(sub), 0), 1), 0, 0)
+                head(create, version - 1, main, length, new Widths(1, width(sub), 0), 1), 0)
             : history.withRoomFor(main, sub, history.encodeLength(length, deletes));
     roomy.write(roomy.count, main, sub, deletes, length);
-    return new KeyHistory(roomy.bytes, roomy.count + 1, roomy.valueBytes + length);
+    return of(roomy.bytes, roomy.count + 1, roomy.valueBytes() + length);
   }
 
   private KeyHistory withRoomFor(long main, int sub, long encodedLength) {
@@ -139,7 +157,7 @@ final class KeyHistory {
 
   /// The sum of all [#length]s.
   long valueBytes() {
-    return valueBytes;
+    return count == 0 ? 0 : length(0);
   }
 
   /// Whether the change deleted the key.
@@ -212,11 +230,11 @@ final class KeyHistory {
 
   /// The rows from `first` on, behind another head.
   private KeyHistory copy(int first, byte[] head) {
-    long keptBytes = valueBytes;
+    long keptBytes = valueBytes();
     for (int row = 0; row < first; row++) {
       keptBytes -= length(row);
     }
-    KeyHistory copy = new KeyHistory(head, count - first, keptBytes);
+    KeyHistory copy = of(head, count - first, keptBytes);
     if (first == 0 && copy.start(count) == start(count)) { // no column has become wider
       System.arraycopy(bytes, ROWS, head, ROWS, start(count) - ROWS);
     } else {
