@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.etcdj.server.config.LogConfig;
 import dev.etcdj.server.observability.logging.RotatingFile;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,10 +54,11 @@ class AuditWriterTest {
     }
     assertEquals(6, writer.dropped());
 
-    try (Stream<String> lines = Files.lines(pipe)) {
+    // Files.lines would open the pipe twice, and a write in between would fail.
+    try (BufferedReader reader = Files.newBufferedReader(pipe)) {
       await(() -> writer.written() == 4);
       writer.close();
-      List<String> read = lines.toList();
+      List<String> read = reader.lines().toList();
       assertEquals(
           List.of("denial  0", "denial  1", "change  0", "change  1"),
           read.stream().filter(line -> !line.startsWith("dropped")).toList());
