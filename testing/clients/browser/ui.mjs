@@ -102,11 +102,29 @@ async function browse(prefix, revision = '') {
 /** @param {string} name */
 const choose = name => page.getByRole('radio', { name, exact: true }).check();
 
-/** @param {boolean} hidden Headless Chromium hides no tab, so the test says that it did. */
-const setHidden = hidden => page.evaluate(value => {
-  Object.defineProperty(document, 'hidden', { value, configurable: true });
-  document.dispatchEvent(new Event('visibilitychange'));
-}, hidden);
+/**
+ * Hides the tab for a while, and returns what it fetched meanwhile. Headless Chromium hides no tab, so the test says that it did.
+ * The page itself keeps the list, because the browser reports a request some time after it was sent.
+ * @param {number} millis
+ */
+const fetchedWhileHidden = millis => page.evaluate(async pause => {
+  /** @param {boolean} value */
+  const setHidden = value => {
+    Object.defineProperty(document, 'hidden', { value, configurable: true });
+    document.dispatchEvent(new Event('visibilitychange'));
+  };
+  const { fetch } = window;
+  const fetched = [];
+  window.fetch = (url, options) => {
+    fetched.push(url);
+    return fetch(url, options);
+  };
+  setHidden(true);
+  await new Promise(resolve => setTimeout(resolve, pause));
+  window.fetch = fetch;
+  setHidden(false);
+  return fetched;
+}, millis);
 
 const ui = await starting;
 
@@ -261,11 +279,8 @@ await check('binary and large keys and values get a safe view', async () => {
 await page.locator('#to-overview').click();
 
 await check('a hidden tab sends no requests', async () => {
-  await setHidden(true);
-  const before = requests.length;
-  await sleep(2500);
-  assert.equal(requests.length, before);
-  await Promise.all([page.waitForRequest(/api\/cluster/), setHidden(false)]);
+  assert.deepEqual(await fetchedWhileHidden(2500), []);
+  await page.waitForRequest(/api\/cluster/);
 });
 
 let lost = '';
