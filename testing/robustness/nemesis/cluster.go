@@ -1,0 +1,266 @@
+package main
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"dev.etcdj/nemesis/check"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
+)
+
+const (
+	// patience is how long anything may take that must happen. It allows for a machine that is short of CPU.
+	patience = 3 * time.Minute
+	// attemptTimeout limits one attempt within that time.
+	attemptTimeout = 15 * time.Second
+	// diskBytes is the size of a member's file system. It takes memory only for what is written.
+	diskBytes = 1 << 30
+	maxWALs   = 2
+)
+
+// cluster is the three members, and what the harness needs to start and to ask them.
+type cluster struct {
+	options   *options
+	programs  *programs
+	logf      func(string, ...any)
+	authority *authority
+	tls       *tls.Config
+	http      *http.Client
+	members   []*member
+
+	mu sync.Mutex
+	// exits counts the allowed exits by cause. It and unexpectedExits are guarded by mu.
+	exits           map[string]int
+	unexpectedExits []error
+}
+
+func newCluster(o *options, p *programs, logf func(string, ...any)) (*cluster, error) {
+	c := &cluster{options: o, programs: p, logf: logf, exits: map[string]int{}}
+	var err error
+	if c.authority, err = newAuthority(filepath.Join(o.folder, "pki")); err != nil {
+		return nil, err
+	}
+	if c.tls, err = c.authority.clientTLS(); err != nil {
+		return nil, err
+	}
+	c.http = &http.Client{Transport: &http.Transport{TLSClientConfig: c.tls.Clone(), DisableKeepAlives: true}}
+	for number := 1; number <= 3; number++ {
+		m, err := c.newMember(fmt.Sprint("m", number), number)
+		if err != nil {
+			return nil, err
+		}
+		if p.Release != "" {
+			m.program = p.Release
+		}
+		c.members = append(c.members, m)
+	}
+	return c, nil
+}
+
+func (c *cluster) newMember(name string, number int) (*member, error) {
+	folder := filepath.Join(c.options.folder, name)
+	m := &member{cluster: c, name: name, folder: folder, disk: filepath.Join(folder, "disk"),
+		program: c.programs.Server, initialState: "new"}
+	var err error
+	if m.address, err = addNamespace(name, number); err != nil {
+		return nil, err
+	}
+	if err := errors.Join(os.MkdirAll(m.disk, 0o700), c.authority.issue(name, m.address), m.setClock(0),
+		syscall.Mount("tmpfs", m.disk, "tmpfs", 0, fmt.Sprint("size=", diskBytes))); err != nil {
+		return nil, err
+	}
+	// gRPC's own pause between two connections grows to two minutes.
+	reconnect := grpc.ConnectParams{MinConnectTimeout: attemptTimeout,
+		Backoff: backoff.Config{BaseDelay: 500 * time.Millisecond, Multiplier: 1, MaxDelay: 500 * time.Millisecond}}
+	m.client, err = clientv3.New(clientv3.Config{Endpoints: []string{m.clientURL()}, TLS: c.tls.Clone(), Logger: zap.NewNop(),
+		DialOptions: []grpc.DialOption{grpc.WithConnectParams(reconnect)}})
+	return m, err
+}
+
+func (c *cluster) isOurs() bool { return c.options.server != realEtcd }
+
+func (c *cluster) backupURL() string { return "file://" + filepath.Join(c.options.folder, "backup") }
+
+func (c *cluster) endpoints() []string {
+	var urls []string
+	for _, m := range c.members {
+		urls = append(urls, m.clientURL())
+	}
+	return urls
+}
+
+// flags returns the command line of a member. The caller holds m.mu.
+func (c *cluster) flags(m *member) []string {
+	var peers []string
+	for _, peer := range c.members {
+		peers = append(peers, peer.name+"="+peer.peerURL())
+	}
+	if m.name == restoredName {
+		peers = []string{m.name + "=" + m.peerURL()}
+	}
+	flags := []string{"--name=" + m.name, "--data-dir=" + m.dataDir(),
+		"--listen-client-urls=" + m.clientURL(), "--advertise-client-urls=" + m.clientURL(),
+		"--listen-peer-urls=" + m.peerURL(), "--initial-advertise-peer-urls=" + m.peerURL(),
+		"--initial-cluster=" + strings.Join(peers, ","), "--initial-cluster-state=" + m.initialState,
+		// A member that misses some seconds of writes needs a snapshot.
+		"--snapshot-count=100", "--snapshot-catchup-entries=40", fmt.Sprint("--max-wals=", maxWALs),
+		"--feature-gates=InitialCorruptCheck=true,CompactHashCheck=true"}
+	for _, prefix := range []string{"--", "--peer-"} {
+		flags = append(flags, prefix+"cert-file="+c.authority.certFile(m.name), prefix+"key-file="+c.authority.keyFile(m.name),
+			prefix+"trusted-ca-file="+c.authority.certFile("ca"), prefix+"client-cert-auth")
+	}
+	if !c.isOurs() {
+		return append(flags, "--enable-pprof")
+	}
+	flags = append(flags, "--memory-limit="+c.options.memoryLimit)
+	if m.name != restoredName {
+		flags = append(flags, "--backup-url="+c.backupURL())
+	}
+	return flags
+}
+
+// environment returns the environment of a member. The caller holds m.mu.
+func (c *cluster) environment(m *member, temporary string) []string {
+	environment := os.Environ()
+	if !c.isOurs() {
+		return environment
+	}
+	environment = append(environment, "ETCDJ_JAVA_OPTIONS=-XX:+PrintClassHistogram -Djava.io.tmpdir="+temporary+" "+
+		os.Getenv("ETCDJ_JAVA_OPTIONS"))
+	// A run trains no start cache. The release's launcher knows no other way to say so.
+	if m.program == c.programs.Release {
+		environment = append(environment, "ETCDJ_START_CACHE=off")
+	} else if os.Getenv("ETCDJ_START_CACHE") != "off" {
+		environment = append(environment, "ETCDJ_START_CACHE=read")
+	}
+	return append(environment, m.clockEnvironment()...)
+}
+
+func (c *cluster) recordExit(m *member, p *process, state *os.ProcessState, cause string) {
+	c.logf("%s exited (%v), cause %q", m.name, state, cause)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if cause == "" {
+		c.unexpectedExits = append(c.unexpectedExits, fmt.Errorf("%s exited (%v); see %s", m.name, state, p.log))
+	} else {
+		c.exits[cause]++
+	}
+}
+
+// checkExits judges the exits so far, and the error of the last stop.
+func (c *cluster) checkExits(stopErr error) check.Result {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var exits []string
+	for _, cause := range slices.Sorted(maps.Keys(c.exits)) {
+		exits = append(exits, fmt.Sprintf("%s %d", cause, c.exits[cause]))
+	}
+	return check.Result{Name: "no member exited unless it was made to", Err: errors.Join(errors.Join(c.unexpectedExits...), stopErr),
+		Detail: strings.Join(exits, ", ")}
+}
+
+// each calls the function for all the members at once.
+func each(members []*member, f func(*member) error) error {
+	errs := make([]error, len(members))
+	var calls sync.WaitGroup
+	for i, m := range members {
+		calls.Go(func() {
+			if err := f(m); err != nil {
+				errs[i] = fmt.Errorf("%s: %w", m.name, err)
+			}
+		})
+	}
+	calls.Wait()
+	return errors.Join(errs...)
+}
+
+// eventually repeats the attempt until it succeeds, for at most patience.
+func eventually(what string, attempt func(context.Context) error) error {
+	for deadline := time.Now().Add(patience); ; time.Sleep(500 * time.Millisecond) {
+		ctx, cancel := context.WithTimeout(context.Background(), attemptTimeout)
+		err := attempt(ctx)
+		cancel()
+		if err == nil {
+			return nil
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("could not %s within %v: %w", what, patience, err)
+		}
+	}
+}
+
+// leader returns the position of the member that leads in the highest term, or -1 if none says so at once.
+func (c *cluster) leader() int {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	terms := make([]uint64, len(c.members))
+	var calls sync.WaitGroup
+	for i, m := range c.members {
+		calls.Go(func() {
+			status, err := m.status(ctx)
+			if err == nil && status.Leader == status.Header.MemberId {
+				terms[i] = status.RaftTerm
+			}
+		})
+	}
+	calls.Wait()
+	leader, highest := -1, uint64(0)
+	for i, term := range terms {
+		if term > highest {
+			leader, highest = i, term
+		}
+	}
+	return leader
+}
+
+// maintenance uses the client's own connection, where clientv3 makes a new one for each call.
+func (m *member) maintenance() clientv3.Maintenance {
+	return clientv3.NewMaintenanceFromMaintenanceClient(clientv3.RetryMaintenanceClient(m.client, m.client.ActiveConnection()), m.client)
+}
+
+func (m *member) status(ctx context.Context) (*clientv3.StatusResponse, error) {
+	return m.maintenance().Status(ctx, m.clientURL())
+}
+
+func (m *member) get(ctx context.Context, path string) (string, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, m.clientURL()+path, nil)
+	if err != nil {
+		return "", err
+	}
+	response, err := m.cluster.http.Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return "", fmt.Errorf("GET %s: %s", path, response.Status)
+	}
+	body, err := io.ReadAll(response.Body)
+	return string(body), err
+}
+
+// metric returns the value of a metric without labels.
+func metric(page, name string) (float64, error) {
+	for line := range strings.Lines(page) {
+		if value, found := strings.CutPrefix(line, name+" "); found {
+			return strconv.ParseFloat(strings.TrimSpace(value), 64)
+		}
+	}
+	return 0, fmt.Errorf("no metric %s", name)
+}

@@ -1,0 +1,75 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"dev.etcdj/nemesis/check"
+)
+
+var (
+	javaThrowable = regexp.MustCompile(`\b(?:[a-z][a-z0-9]*\.)+[\w$]*(?:Exception|Error|InvariantViolation)\b`)
+	// The faults cause these: connections fail, and peers do not respond.
+	networkThrowable = regexp.MustCompile(`^(java\.net\.\w+|java\.nio\.channels\.ClosedChannelException|` +
+		`java\.util\.concurrent\.TimeoutException|javax\.net\.ssl\.SSL\w*Exception|` +
+		`io\.netty\.[\w.$]*(Connect|NativeIo|ClosedChannel|Timeout|NoRouteToHost)\w*Exception)$`)
+	// Members log these when their stores differ.
+	corruptionText = regexp.MustCompile(`(?i)found data inconsistency|found different hash|Detected (compaction hash mismatch|log entries that)`)
+)
+
+// unexpectedIn returns what is wrong with a line of a member's log, or "".
+func unexpectedIn(line string) string {
+	// Whether a member may exit for a full disk is decided at its exit.
+	if fullDiskText.MatchString(line) {
+		return ""
+	}
+	if corruptionText.MatchString(line) {
+		return "corruption"
+	}
+	var fields struct{ Msg, Error, Stacktrace string }
+	if json.Unmarshal([]byte(line), &fields) == nil {
+		line = fields.Msg + "\n" + fields.Error + "\n" + fields.Stacktrace
+	}
+	for part := range strings.Lines(line) {
+		if strings.HasPrefix(strings.TrimSpace(part), "at ") {
+			continue
+		}
+		for _, name := range javaThrowable.FindAllString(part, -1) {
+			if !networkThrowable.MatchString(name) {
+				return name
+			}
+		}
+	}
+	return ""
+}
+
+// checkLogs reads the logs of all starts of all members.
+func checkLogs(folder string, members []*member) check.Result {
+	var errs []error
+	seen := map[string]bool{}
+	lines, snapshots, elections := 0, 0, 0
+	for _, m := range members {
+		logs, _ := filepath.Glob(filepath.Join(m.folder, "*.log"))
+		for _, log := range logs {
+			text, err := os.ReadFile(log)
+			errs = append(errs, err)
+			name, _ := filepath.Rel(folder, log)
+			for line := range strings.Lines(string(text)) {
+				lines++
+				snapshots += strings.Count(line, `"msg":"applied snapshot"`)
+				elections += strings.Count(line, "became leader")
+				if what := unexpectedIn(line); what != "" && !seen[what] {
+					seen[what] = true
+					errs = append(errs, fmt.Errorf("%s, first in %s: %.300s", what, name, strings.TrimSpace(line)))
+				}
+			}
+		}
+	}
+	return check.Result{Name: "the logs show no unexpected exception", Err: errors.Join(errs...),
+		Detail: fmt.Sprintf("%d lines, with %d elections won and %d snapshots installed", lines, elections, snapshots)}
+}

@@ -1,0 +1,157 @@
+// Command nemesis runs three members under seeded faults, beside clients that record a history and a
+// Kubernetes control plane, and then checks the result. The script `run` builds and starts it.
+package main
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"dev.etcdj/nemesis/planted"
+)
+
+// options are the command line.
+type options struct {
+	seed           int64
+	seeds          int
+	stagger        time.Duration
+	duration       time.Duration
+	server         string
+	release        string
+	faults         []string
+	planted        string
+	noControlPlane bool
+	rate           float64
+	memoryLimit    string
+	folder         string
+	keep           bool
+	// root is the checkout that contains this program.
+	root string
+}
+
+const realEtcd = "etcd"
+
+func main() {
+	o, err := parseOptions(os.Args[1:])
+	if errors.Is(err, flag.ErrHelp) {
+		return
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(2)
+	}
+	play := playSeeds
+	if os.Getenv(insideVariable) != "" {
+		play = playInside
+	}
+	if err := play(o); err != nil {
+		if !errors.Is(err, errChecksFailed) {
+			fmt.Fprintln(os.Stderr, err)
+		}
+		os.Exit(1)
+	}
+}
+
+func parseOptions(arguments []string) (*options, error) {
+	o := &options{root: os.Getenv("ETCDJ_NEMESIS_ROOT")}
+	if o.root == "" {
+		return nil, errors.New("start this program with testing/robustness/nemesis/run")
+	}
+	flags := flag.NewFlagSet("testing/robustness/nemesis/run", flag.ContinueOnError)
+	flags.Int64Var(&o.seed, "seed", time.Now().Unix()%1_000_000, "the seed of the faults and the clients; by default from the clock")
+	flags.IntVar(&o.seeds, "seeds", 1, "plays this many seeds side by side, counting up from --seed")
+	flags.DurationVar(&o.stagger, "stagger", 20*time.Second, "the time between the starts of two seeds")
+	flags.DurationVar(&o.duration, "duration", fullRun, "how long the faults go on; from 5m, at least until each kind has had an effect")
+	flags.StringVar(&o.server, "server", o.root, "a built checkout of etcd-j, or `etcd` for real etcd")
+	flags.StringVar(&o.release, "release", "", "the built checkout that the members are upgraded from; by default that of .ci/release. Real etcd begins on 3.6")
+	faults := flags.String("faults", "all", "the kinds of fault, separated by commas: all, none, or some of "+strings.Join(kindNames(), ", "))
+	flags.StringVar(&o.planted, "planted", "", "plants this bug in the server, cuts off leaders for 30s, and passes only if the history shows the bug: "+plantedNames())
+	flags.BoolVar(&o.noControlPlane, "no-control-plane", false, "runs without Kubernetes")
+	flags.Float64Var(&o.rate, "rate", 20, "operations a second of the recording clients")
+	flags.StringVar(&o.memoryLimit, "memory-limit", "384MiB", "the --memory-limit of etcd-j's members")
+	flags.StringVar(&o.folder, "folder", filepath.Join(o.root, "target", "nemesis"), "where each run makes a folder for its logs")
+	flags.BoolVar(&o.keep, "keep", false, "keeps the folder of a run that passed too")
+	if err := flags.Parse(arguments); err != nil {
+		return nil, err
+	}
+	if flags.NArg() > 0 {
+		return nil, fmt.Errorf("unexpected argument %q; --help lists the options", flags.Arg(0))
+	}
+	if o.seeds < 1 || o.duration <= 0 || o.rate <= 0 {
+		return nil, errors.New("--seeds, --duration and --rate must be above 0")
+	}
+	if o.planted != "" {
+		if _, err := planted.Find(o.planted); err != nil {
+			return nil, err
+		}
+		if o.server == realEtcd {
+			return nil, errors.New("--planted needs a checkout of etcd-j as --server")
+		}
+		*faults, o.noControlPlane = partition, true
+		if !isSet(flags, "duration") {
+			o.duration = plantedRun
+		}
+	}
+	switch *faults {
+	case "all":
+		o.faults = kindNames()
+		if o.server == realEtcd {
+			o.faults = slices.DeleteFunc(o.faults, func(name string) bool { return name == clockJump })
+		}
+	case "none":
+	default:
+		o.faults = strings.Split(*faults, ",")
+	}
+	for _, name := range o.faults {
+		if !slices.Contains(kindNames(), name) {
+			return nil, fmt.Errorf("unknown fault %q; the kinds are %s", name, strings.Join(kindNames(), ", "))
+		}
+	}
+	if o.server == realEtcd && o.includes(clockJump) {
+		return nil, errors.New(noClockJumps)
+	}
+	for _, path := range []*string{&o.server, &o.release, &o.folder} {
+		if *path == "" || path == &o.server && *path == realEtcd {
+			continue
+		}
+		var err error
+		if *path, err = filepath.Abs(*path); err != nil {
+			return nil, err
+		}
+	}
+	return o, nil
+}
+
+func isSet(flags *flag.FlagSet, name string) (set bool) {
+	flags.Visit(func(f *flag.Flag) { set = set || f.Name == name })
+	return set
+}
+
+const noClockJumps = "real etcd gets no clock jumps: Go reads the clock without the C library, which libfaketime changes"
+
+func (o *options) includes(kind string) bool { return slices.Contains(o.faults, kind) }
+
+// arguments returns the command line that plays one seed with these options.
+func (o *options) arguments(seed int64) []string {
+	faults := strings.Join(o.faults, ",")
+	if faults == "" {
+		faults = "none"
+	}
+	arguments := []string{fmt.Sprint("--seed=", seed), fmt.Sprint("--duration=", o.duration), "--server=" + o.server,
+		"--faults=" + faults, fmt.Sprint("--rate=", o.rate), "--memory-limit=" + o.memoryLimit}
+	if o.release != "" {
+		arguments = append(arguments, "--release="+o.release)
+	}
+	if o.planted != "" {
+		return append(arguments, "--planted="+o.planted)
+	}
+	if o.noControlPlane {
+		arguments = append(arguments, "--no-control-plane")
+	}
+	return arguments
+}

@@ -1,0 +1,213 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"sync"
+	"syscall"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+// member is one place in the cluster. Its name and address outlast restarts and replacements.
+type member struct {
+	cluster       *cluster
+	name, address string
+	// folder has the logs; disk is the mount point of the member's file system.
+	folder, disk string
+	client       *clientv3.Client
+
+	// A fault holds processFault while it stops, pauses or replaces the process, and one of the others
+	// while it is in effect. A fault takes one of these locks of each of its members, in the members' order.
+	processFault, slowDiskFault, fullDiskFault, clockFault sync.Mutex
+
+	mu sync.Mutex
+	// The fields below are guarded by mu.
+	program string
+	// initialState is the value of --initial-cluster-state.
+	initialState string
+	process      *process
+	// wanted is true while the member should run, so that it is started again if it exits.
+	wanted   bool
+	diskFull bool
+	// diskFreed is when the disk last stopped being full.
+	diskFreed time.Time
+	// leaving is true while the member's removal is under way, and joining until its successor has started.
+	leaving, joining bool
+}
+
+// process is one start of a member.
+type process struct {
+	*os.Process
+	// number counts the starts of the member, from 1.
+	number int
+	log    string
+	// exited is closed when the process has exited and its exit has been judged.
+	exited chan struct{}
+	// sent is the signal that was sent to end the process, or 0. It is guarded by member.mu.
+	sent syscall.Signal
+}
+
+func (p *process) running() bool {
+	select {
+	case <-p.exited:
+		return false
+	default:
+		return true
+	}
+}
+
+func (m *member) clientURL() string { return "https://" + m.address + ":2379" }
+func (m *member) peerURL() string   { return "https://" + m.address + ":2380" }
+func (m *member) dataDir() string   { return filepath.Join(m.disk, "data") }
+func (m *member) clockFile() string { return filepath.Join(m.folder, "clock") }
+
+// dumpFile is the standard output of a process, where a JVM prints its threads and its heap on SIGQUIT.
+func (p *process) dumpFile() string { return p.log + ".stdout" }
+
+// update changes fields that mu guards.
+func (m *member) update(change func()) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	change()
+}
+
+// current returns the newest process, which may have exited.
+func (m *member) current() *process {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.process
+}
+
+// start starts the member unless it runs. It does not wait until the member serves.
+func (m *member) start() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.wanted = true
+	return m.startLocked()
+}
+
+func (m *member) startLocked() error {
+	p := &process{number: 1, exited: make(chan struct{})}
+	if m.process != nil {
+		if m.process.running() {
+			return nil
+		}
+		p.number = m.process.number + 1
+	}
+	p.log = filepath.Join(m.folder, fmt.Sprintf("%03d.log", p.number))
+	stderr, err := os.Create(p.log)
+	if err != nil {
+		return err
+	}
+	defer stderr.Close()
+	stdout, err := os.Create(p.dumpFile())
+	if err != nil {
+		return err
+	}
+	defer stdout.Close()
+	// A JVM that is killed leaves the native libraries that it has unpacked.
+	temporary := filepath.Join(m.folder, "tmp")
+	if err := errors.Join(os.RemoveAll(temporary), os.Mkdir(temporary, 0o700)); err != nil {
+		return err
+	}
+	command := exec.Command("nsenter", append([]string{"--net=/run/netns/" + m.name, m.program}, m.cluster.flags(m)...)...)
+	command.Dir, command.Env, command.Stdout, command.Stderr = m.folder, m.cluster.environment(m, temporary), stdout, stderr
+	if err := command.Start(); err != nil {
+		return err
+	}
+	p.Process, m.process = command.Process, p
+	m.cluster.logf("%s starts %s, log %s", m.name, m.program, filepath.Base(p.log))
+	go m.supervise(command, p)
+	return nil
+}
+
+// supervise judges the exit of the process. If the member should run, it starts it again as systemd would.
+func (m *member) supervise(command *exec.Cmd, p *process) {
+	command.Wait()
+	memberCPU.add(command.ProcessState)
+	log, _ := os.ReadFile(p.log)
+	m.update(func() {
+		cause := exitCause(exit{status: command.ProcessState.Sys().(syscall.WaitStatus), sent: p.sent, log: log,
+			diskFull: m.diskFull || time.Since(m.diskFreed) < fullDiskAftermath, leaving: m.leaving, joining: m.joining})
+		m.cluster.recordExit(m, p, command.ProcessState, cause)
+		close(p.exited)
+	})
+	for again := true; again; {
+		time.Sleep(2 * time.Second)
+		m.update(func() {
+			again = m.wanted && m.process == p
+			if again && !m.diskFull {
+				if err := m.startLocked(); err != nil {
+					m.cluster.logf("%s cannot start: %v", m.name, err)
+				}
+			}
+		})
+	}
+}
+
+// fullDiskAftermath is how long after a full disk a member may still exit for it, if it was paused or starved.
+const fullDiskAftermath = 30 * time.Second
+
+// exit is what is known about the end of a process.
+type exit struct {
+	status                     syscall.WaitStatus
+	sent                       syscall.Signal
+	log                        []byte
+	diskFull, leaving, joining bool
+}
+
+var (
+	fullDiskText = regexp.MustCompile(`(?i)the disk of \S+ is full|no space left on device`)
+	// A new member gives up if a fault keeps it from asking the others for the members or their version.
+	cannotJoinText = regexp.MustCompile(`cannot fetch cluster info from peer urls|incompatible with current running cluster`)
+)
+
+// exitCause names what made a member exit. It is empty if the documentation allows no such exit.
+func exitCause(e exit) string {
+	lastLines := e.log[max(0, len(e.log)-32<<10):]
+	switch {
+	case e.sent == syscall.SIGKILL && e.status.Signal() == syscall.SIGKILL:
+		return "SIGKILL"
+	case e.sent == syscall.SIGTERM && (e.status.Signal() == syscall.SIGTERM || e.status.ExitStatus() == 143):
+		return "SIGTERM"
+	case e.leaving && e.status.ExitStatus() == 0:
+		return "removal"
+	case e.diskFull && e.status.ExitStatus() > 0 && fullDiskText.Match(lastLines):
+		return "full disk"
+	case e.joining && e.status.ExitStatus() == 1 && cannotJoinText.Match(lastLines):
+		return "no peer to join"
+	}
+	return ""
+}
+
+// stop sends the signal and waits for the exit. A member that does not exit is killed, and that is an error.
+func (m *member) stop(signal syscall.Signal) error {
+	var p *process
+	m.update(func() {
+		m.wanted = false
+		if p = m.process; p != nil {
+			p.sent = signal
+			p.Signal(signal)
+		}
+	})
+	if p == nil {
+		return nil
+	}
+	select {
+	case <-p.exited:
+		return nil
+	case <-time.After(patience):
+	}
+	p.Signal(syscall.SIGQUIT)
+	time.Sleep(5 * time.Second)
+	m.update(func() { p.sent = syscall.SIGKILL })
+	p.Kill()
+	<-p.exited
+	return fmt.Errorf("%s did not exit within %v of the signal %q; see %s", m.name, patience, signal, p.log)
+}

@@ -1,0 +1,89 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+// The harness, the clients and the control plane run in the hub's network namespace. Each member has a
+// namespace with one link to the hub, which routes between them. No link leads out of the run.
+
+// prepareHub sets up the namespaces that this process was started in.
+func prepareHub() error {
+	if os.Getpid() != 1 {
+		return fmt.Errorf("%s is set, but this process has no namespaces of its own", insideVariable)
+	}
+	if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, ""); err != nil {
+		return fmt.Errorf("cannot make the mounts private: %w", err)
+	}
+	if err := os.MkdirAll("/run/netns", 0o755); err != nil {
+		return err
+	}
+	// libfaketime names files in /dev/shm after process IDs, which other runs use too.
+	for folder, kind := range map[string]string{"/proc": "proc", "/run/netns": "tmpfs", "/dev/shm": "tmpfs"} {
+		if err := syscall.Mount(kind, folder, kind, 0, ""); err != nil {
+			return fmt.Errorf("cannot mount %s: %w", folder, err)
+		}
+	}
+	if err := os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0o644); err != nil {
+		return err
+	}
+	_, err := runTool("", "ip", "link", "set", "lo", "up")
+	return err
+}
+
+// addNamespace makes a network namespace with a link to the hub, and returns its address.
+func addNamespace(name string, number int) (string, error) {
+	hub, address := fmt.Sprintf("10.55.%d.1", number), fmt.Sprintf("10.55.%d.2", number)
+	names := strings.NewReplacer("NAME", name, "HUB", hub, "ADDRESS", address)
+	if _, err := runTool(names.Replace(`netns add NAME
+link add name NAME type veth peer name eth0 netns NAME
+address add HUB/24 dev NAME
+link set dev NAME up
+`), "ip", "-batch", "-"); err != nil {
+		return "", err
+	}
+	_, err := runTool(names.Replace(`link set dev lo up
+address add ADDRESS/24 dev eth0
+link set dev eth0 up
+route add default via HUB
+`), "ip", "-netns", name, "-batch", "-")
+	return address, err
+}
+
+// cpuCounter adds up the CPU time of processes that have exited.
+type cpuCounter struct{ nanoseconds atomic.Int64 }
+
+func (c *cpuCounter) add(state *os.ProcessState) {
+	if state != nil {
+		c.nanoseconds.Add(int64(state.UserTime() + state.SystemTime()))
+	}
+}
+
+func (c *cpuCounter) total() time.Duration { return time.Duration(c.nanoseconds.Load()) }
+
+var toolCPU, memberCPU cpuCounter
+
+// usedCPU returns the CPU time of syscall.RUSAGE_SELF or syscall.RUSAGE_CHILDREN.
+func usedCPU(who int) time.Duration {
+	var usage syscall.Rusage
+	syscall.Getrusage(who, &usage)
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
+
+// runTool runs a program to its end, and returns what it printed.
+func runTool(input, program string, arguments ...string) (string, error) {
+	command := exec.Command(program, arguments...)
+	command.Stdin = strings.NewReader(input)
+	output, err := command.CombinedOutput()
+	toolCPU.add(command.ProcessState)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w: %s", command, err, strings.TrimSpace(string(output)))
+	}
+	return string(output), nil
+}
