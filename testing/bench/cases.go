@@ -29,6 +29,8 @@ type Case struct {
 	Wanted map[string]Bound
 	// Headline is a regular expression for the figures that a chart shows; empty for the CPU time per operation.
 	Headline string
+	// Table, if it is not nil, makes the table for a page, in place of a row for each figure.
+	Table func(*Row, []Side) *table
 }
 
 // Bound is the highest value that is good enough for us: absolute, or as a multiple of theirs. The
@@ -122,7 +124,7 @@ var cases = []Case{
 	{Name: "squeeze", About: "puts of 1 MB, lists of 100 MB, 10,000 watchers", Run: squeeze, Fresh: true},
 	{Name: "stalled", About: "1,000 watchers that never read", Run: stalledWatchers, Fresh: true, Wanted: map[string]Bound{
 		"RSS growth at peak": {Max: 50}, "CPU after the puts by without watchers": {Max: 1.2}}},
-	{Name: "failover", About: "the leader of three fails, in four ways", Run: failover, Fresh: true, Wanted: failoverBounds(),
+	{Name: "failover", About: "the leader of three fails, in four ways", Run: failover, Table: failoverTable, Fresh: true, Wanted: failoverBounds(),
 		Headline: anyPut + ".*, median|puts failed .*"},
 	{Name: "idle", About: "a member without clients", Run: idle, Fresh: true, Wanted: map[string]Bound{
 		"ready after": {1.2, true}, "CPU until ready, per member": {Max: 1}, "idle CPU, per member": {Max: 0.6}}},

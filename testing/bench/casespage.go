@@ -17,6 +17,10 @@ func pageTables(w io.Writer, rows []*Row, sides []Side) {
 	}
 	special.add(header...)
 	for _, row := range rows {
+		if row.Case.Table != nil {
+			row.Case.Table(row, sides).print(w, true)
+			continue
+		}
 		about := row.Case.About
 		for _, side := range sides {
 			if r := row.Sides[side.Name]; r.Sum.Ops > 0 {

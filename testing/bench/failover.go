@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os/exec"
 	"slices"
 	"strconv"
@@ -85,6 +86,7 @@ const (
 	anyPut     = "no put after "
 	loneWriter = "a writer waits after "
 	successor  = "a successor's first put after "
+	failedPuts = "puts failed at the other members after "
 )
 
 // failoverBounds wants no time above theirs.
@@ -133,14 +135,13 @@ func failover(b *Bench) (Sample, error) {
 			}
 			gaps, waits, successions = append(gaps, o.gap), append(waits, o.wait), append(successions, o.succession)
 		}
-		time.Sleep(failoverPutFor)
 		extras = append(extras, medianAndWorst(anyPut+way.name, gaps)...)
 		extras = append(extras, medianAndWorst(loneWriter+way.name, waits)...)
 		if way.bySignal {
 			extras = append(extras, medianAndWorst(successor+way.name, successions)...)
 		}
 		extras = append(extras,
-			Extra{"puts failed at the other members after " + way.name, "a round", float64(acks.failed.Load()-failedBefore) / float64(len(gaps))})
+			Extra{failedPuts + way.name, "a round", float64(acks.failed.Load()-failedBefore) / float64(len(gaps))})
 	}
 	s, err := meter.Stop()
 	s.Extras = extras
@@ -153,6 +154,33 @@ func medianAndWorst(name string, times []time.Duration) []Extra {
 		{name + ", median", "ms", medianOf(times, inMillis)},
 		{name + ", worst", "ms", inMillis(times[len(times)-1])},
 	}
+}
+
+// failoverTable has a row for each failure. A time is the median of the rounds, with the worst of all in parentheses.
+func failoverTable(row *Row, sides []Side) *table {
+	t := &table{labels: 1}
+	heading := []string{"the leader fails by"}
+	for _, figure := range []string{"no put, ms", "a writer waits, ms", "failed puts"} {
+		for _, side := range sides {
+			heading = append(heading, side.Name+": "+figure)
+		}
+	}
+	t.add(heading...)
+	for _, way := range failures {
+		cells := []string{way.name}
+		for _, who := range []string{anyPut, loneWriter} {
+			for _, side := range sides {
+				r := row.Sides[side.Name]
+				cells = append(cells, fmt.Sprintf("%s (%s)", figure(median(r.extraValues(who+way.name+", median"))),
+					figure(slices.Max(r.extraValues(who+way.name+", worst")))))
+			}
+		}
+		for _, side := range sides {
+			cells = append(cells, grouped(int(math.Ceil(median(row.Sides[side.Name].extraValues(failedPuts+way.name))))))
+		}
+		t.add(cells...)
+	}
+	return t
 }
 
 // outage is what clients saw of one failure.
@@ -177,6 +205,7 @@ func (b *Bench) loseLeader(befall fault, acks *acknowledged) (o outage, err erro
 	defer follower.Close()
 	writing, stop := context.WithCancel(context.Background())
 	defer stop()
+	acks.counting.Store(true)
 	writer := &acknowledged{terms: acks.terms}
 	go writer.putInTurn(writing, pb.NewKVClient(follower))
 	if err := writer.awaitSteady(); err != nil {
@@ -199,8 +228,9 @@ func (b *Bench) loseLeader(befall fault, acks *acknowledged) (o outage, err erro
 	if err := b.Cluster.AwaitReady(time.Minute); err != nil {
 		return o, err
 	}
-	// Elections that the return may cause belong to no round.
-	time.Sleep(2 * time.Second)
+	acks.counting.Store(false)
+	// The round's last puts end meanwhile. Elections that the return may cause belong to no round.
+	time.Sleep(failoverPutFor)
 	return o, nil
 }
 
@@ -237,9 +267,10 @@ func (t *terms) untilLater() time.Duration {
 
 // acknowledged keeps the longest time between two acknowledged puts of anybody.
 type acknowledged struct {
-	victim atomic.Pointer[Member] // of the last round
-	failed atomic.Int64           // puts that were sent to others
-	terms  *terms                 // shared by all who put
+	victim   atomic.Pointer[Member] // of the last round
+	counting atomic.Bool            // whether a put that is sent now belongs to a round
+	failed   atomic.Int64           // puts that were sent to others
+	terms    *terms                 // shared by all who put
 
 	sync.Mutex
 	last    time.Time
@@ -291,7 +322,7 @@ func (a *acknowledged) putTo(ctx context.Context, m *Member) {
 	put := &pb.PutRequest{Key: key("failover", 0), Value: value(valueBytes, seeded(0))}
 	for ctx.Err() == nil {
 		go func() {
-			spared := a.victim.Load() != m
+			spared := a.counting.Load() && a.victim.Load() != m
 			call, cancel := context.WithTimeout(ctx, failoverPutFor)
 			defer cancel()
 			if answer, err := kv.Put(call, put); err == nil {

@@ -109,8 +109,8 @@ func parseLarge(args []string) (*largeOptions, error) {
 		return nil, errors.New("--gb must not be negative, --nodes must be at least 10 and --compactions at least 1")
 	case o.gb == 0 && o.results == "":
 		return nil, errors.New("--gb 0 needs --results")
-	case o.rounds != 1 || !slices.Equal(o.members, []int{1}):
-		return nil, errors.New("large runs one round on one member")
+	case !slices.Equal(o.members, []int{1}):
+		return nil, errors.New("large runs on one member")
 	}
 	debug.SetGCPercent(400)
 	debug.SetMemoryLimit(3 << 30)
@@ -127,9 +127,14 @@ func largeCommand(args []string) error {
 		return err
 	}
 	var failures error
-	for _, side := range o.sides {
-		if o.gb > 0 {
-			r := &largeRun{largeOptions: o, column: results.column(side.Name, o.gb)}
+	columns := map[string]*largeColumn{}
+	for round := 0; round < o.rounds && o.gb > 0 && failures == nil; round++ {
+		for _, side := range o.sidesOf(round) {
+			if round == 0 {
+				columns[side.Name] = results.column(side.Name, o.gb)
+			}
+			r := &largeRun{largeOptions: o, column: columns[side.Name]}
+			r.column.Rounds++
 			failures = errors.Join(failures, r.run(side, func() error { return results.write(o.results) }))
 		}
 	}
@@ -203,12 +208,8 @@ func (r *largeRun) attempt(step largeStep) error {
 }
 
 func (r *largeRun) record(name string, value float64) {
-	text := figure(value)
-	if value < 100 && value == float64(int(value)) {
-		text = fmt.Sprint(value)
-	}
-	fmt.Fprintf(os.Stderr, "  %s: %s\n", name, text)
-	r.column.Figures = append(r.column.Figures, largeFigure{r.step, name, text})
+	fmt.Fprintf(os.Stderr, "  %s: %s\n", name, figure(value))
+	r.column.add(r.step, name, value)
 }
 
 // needDisk returns a `skipped` when the disk has no room for so many more bytes.

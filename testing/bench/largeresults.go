@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"slices"
 )
@@ -17,11 +18,49 @@ type largeResults struct{ Columns []*largeColumn }
 type largeColumn struct {
 	Side, Machine, Command string
 	GB                     float64
+	Rounds                 int
 	Figures                []largeFigure
 	Notes                  []string
 }
 
-type largeFigure struct{ Step, Name, Value string }
+// largeFigure has a value for each round in which its step ran.
+type largeFigure struct {
+	Step, Name string
+	Values     []float64
+}
+
+const failedWritesFigure = "writes refused, timed out or not sent"
+
+// pageFigures are the figures that a page shows.
+var pageFigures = []string{"time, s", "file, MiB", "ready after, s", "limit, MiB", "MB/s", failedWritesFigure, "write p99, ms",
+	"compaction 1, s", "write p99 outside compaction, ms", "write p99 during compaction, ms", "RSS without mapped files, MiB"}
+
+func (c *largeColumn) add(step, name string, value float64) {
+	at := slices.IndexFunc(c.Figures, func(f largeFigure) bool { return f.Step == step && f.Name == name })
+	if at < 0 {
+		at, c.Figures = len(c.Figures), append(c.Figures, largeFigure{Step: step, Name: name})
+	}
+	// JSON has no infinity.
+	c.Figures[at].Values = append(c.Figures[at].Values, min(value, math.MaxFloat64))
+}
+
+// text is the median of the rounds. Failed writes are their sum, which hides none.
+func (f largeFigure) text() string {
+	value := median(f.Values)
+	if f.Name == failedWritesFigure {
+		value = 0
+		for _, failed := range f.Values {
+			value += failed
+		}
+	}
+	if value < 100 && value == float64(int(value)) {
+		return fmt.Sprint(value)
+	}
+	if value >= math.MaxFloat64/2 {
+		value = math.Inf(1)
+	}
+	return figure(value)
+}
 
 func readLargeResults(file string) (*largeResults, error) {
 	results := &largeResults{}
@@ -59,7 +98,11 @@ func (r *largeResults) column(side string, gb float64) *largeColumn {
 
 func (c *largeColumn) title() string { return fmt.Sprintf("%s, %g GB", c.Side, c.GB) }
 
-func (c *largeColumn) note(step, text string) { c.Notes = append(c.Notes, step+": "+text) }
+func (c *largeColumn) note(step, text string) {
+	if note := step + ": " + text; !slices.Contains(c.Notes, note) {
+		c.Notes = append(c.Notes, note)
+	}
+}
 
 func (r *largeResults) print(w io.Writer, markdown bool) {
 	heading := []string{"step", "figure"}
@@ -68,6 +111,9 @@ func (r *largeResults) print(w io.Writer, markdown bool) {
 	for i, c := range r.Columns {
 		heading = append(heading, c.title())
 		for _, f := range c.Figures {
+			if markdown && !slices.Contains(pageFigures, f.Name) {
+				continue
+			}
 			if rows[f.Step] == nil {
 				steps = append(steps, f.Step)
 			}
@@ -76,7 +122,7 @@ func (r *largeResults) print(w io.Writer, markdown bool) {
 				at = len(rows[f.Step])
 				rows[f.Step] = append(rows[f.Step], append([]string{"", f.Name}, slices.Repeat([]string{"-"}, len(r.Columns))...))
 			}
-			rows[f.Step][at][2+i] = f.Value
+			rows[f.Step][at][2+i] = f.text()
 		}
 	}
 	t := &table{}
@@ -91,7 +137,11 @@ func (r *largeResults) print(w io.Writer, markdown bool) {
 		for _, note := range c.Notes {
 			fmt.Fprintf(w, "- %s, %s.\n", c.title(), note)
 		}
-		if line := fmt.Sprintf("One round on %s: `%s`", c.Machine, c.Command); !slices.Contains(commands, line) {
+		rounds := "One round"
+		if c.Rounds > 1 {
+			rounds = fmt.Sprintf("Medians of %d rounds, and sums of failed writes,", c.Rounds)
+		}
+		if line := fmt.Sprintf("%s on %s: `%s`", rounds, c.Machine, c.Command); !slices.Contains(commands, line) {
 			commands = append(commands, line)
 		}
 	}

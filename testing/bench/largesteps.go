@@ -47,7 +47,7 @@ func (r *largeRun) play(ctx context.Context, work func() error) (replay.Played, 
 	if err != nil {
 		return played, err
 	}
-	r.record("writes refused, timed out or not sent", float64(played.Writes.Failed+played.NotSent))
+	r.record(failedWritesFigure, float64(played.Writes.Failed+played.NotSent))
 	for _, c := range played.DeliveryChecks() {
 		if c.Problem != "" && played.Writes.Succeeded > 0 {
 			r.column.note(r.step, c.Problem)

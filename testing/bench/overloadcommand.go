@@ -41,29 +41,22 @@ func (o *replayOptions) playOverload(side Side) (nodes int, all rounds, err erro
 	if err := s.warm(capacity); err != nil {
 		return 0, nil, err
 	}
-	play := func(nodes int) (*replay.Result, error) {
-		result, err := s.round(grouped(nodes)+" nodes", nodes, nil)
-		if err != nil {
-			return nil, err
-		}
-		return result, s.tidy("")
-	}
-	if o.capacityRuns > 0 {
-		var notCarried int
-		capacity, notCarried, err = replay.Capacity(capacity, o.capacityRuns, func(nodes int) (bool, error) {
-			result, err := play(nodes)
-			return err == nil && len(result.Verdict()) == 0, err
-		})
-		if err == nil && (capacity == 0 || notCarried == 0) {
-			err = errors.New("the search found no capacity: begin it at other --nodes, or give --capacity more runs")
+	if o.capacitySteps > 0 {
+		found, err := s.findCapacity(capacity, o.seconds)
+		capacity = found.carried
+		if err == nil && (capacity == 0 || found.notCarried == 0) {
+			err = errors.New("the search found no capacity: begin it at fewer --nodes, or give --capacity more steps")
 		}
 		if err != nil {
 			return 0, nil, err
 		}
-		s.say("carries %s nodes, and not %s", grouped(capacity), grouped(notCarried))
+		s.say("carries %s nodes, and not %s", grouped(capacity), grouped(found.notCarried))
 	}
 	for range o.rounds {
-		result, err := play(2 * capacity)
+		if err := s.tidy(""); err != nil {
+			return 2 * capacity, all, err
+		}
+		result, err := s.round(grouped(2*capacity)+" nodes", 2*capacity, nil)
 		if err != nil {
 			return 2 * capacity, all, err
 		}

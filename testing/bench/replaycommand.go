@@ -20,15 +20,31 @@ import (
 // replayOptions are the command line of the Kubernetes replay.
 type replayOptions struct {
 	setup
+	replayExtras
 	nodes                    []int
 	pods, events, apiServers int
 	tls, fat                 bool
 	form, values             string
 	compactions              int
-	capacityRuns, nice       int
+	capacitySteps, nice      int
 	memberFlags              []string
 	config                   replay.Config // without size and endpoints
 }
+
+// replayExtras are the flags that only the command replay has.
+type replayExtras struct {
+	counts, kill     bool
+	step, etcdWarmup float64 // seconds
+}
+
+func (e *replayExtras) addFlags(flags *flag.FlagSet) {
+	flags.BoolVar(&e.counts, "counts", false, "count system calls, syncs and packets between members; needs perf and ss, and costs the servers a little CPU")
+	flags.BoolVar(&e.kill, "kill", false, "kill all members at the end, and measure the time until each acknowledges a put")
+	flags.Float64Var(&e.step, "step", 5, "`seconds` measured in each step of --capacity")
+	flags.Float64Var(&e.etcdWarmup, "etcd-warmup", 0, "`seconds` of warm-up for etcd, which has no compiler to wait for (default: as --warmup)")
+}
+
+func inDuration(seconds float64) time.Duration { return time.Duration(seconds * float64(time.Second)) }
 
 // ownFlags adds the flags that only one command has.
 type ownFlags func(*flag.FlagSet)
@@ -46,11 +62,11 @@ func parseReplay(command, defaults string, args []string, ownFlags ownFlags) (*r
 	flags.BoolVar(&o.fat, "fat", false, "pods and nodes of 50 KB instead of 10 KB")
 	flags.StringVar(&o.form, "form", "1.38", "how the API servers use the store: 1.38, or prev-kv for watches with prev_kv and GETs that read the store")
 	flags.StringVar(&o.values, "values", "plain", "what the API servers do to values: plain (a tenth is encrypted), compressed or encrypted")
-	flags.IntVar(&o.capacityRuns, "capacity", 0, "search for the largest size that is carried, from --nodes, in at most this many `runs` per side")
+	flags.IntVar(&o.capacitySteps, "capacity", 0, "on the warm cluster, raise the rates from --nodes by a quarter until they are not carried, in at most this many `steps`")
 	flags.IntVar(&o.nice, "nice", 0, "how far the members' CPU priority is below the generator's, from 0 to 19")
 	flags.BoolVar(&o.config.Restart, "restart", true, "one API server starts again during the run, and lists everything")
 	flags.Int64Var(&o.config.PageSize, "page-size", 10_000, "keys per page of a list")
-	flags.IntVar(&o.compactions, "compactions", 3, "compactions during the measured seconds, at equal intervals")
+	flags.IntVar(&o.compactions, "compactions", 3, "compactions during the measured seconds, at equal intervals, which the warm-up has too")
 	behind := flags.Float64("behind", 0, "one more watch of pods, with prev_kv, begins this many `seconds` in the past")
 	drain := flags.Float64("drain", 30, "`seconds` after the load that a list may take, and then the watches")
 	memberFlags := flags.String("member-flags", "", "further flags for the members of each side; {cluster} becomes a new name for each cluster")
@@ -70,13 +86,13 @@ func parseReplay(command, defaults string, args []string, ownFlags ownFlags) (*r
 	}
 	c := &o.config
 	c.Warmup, c.Duration = o.warmup, o.seconds
-	c.Behind, c.Drain = time.Duration(*behind*float64(time.Second)), time.Duration(*drain*float64(time.Second))
+	c.Behind, c.Drain = inDuration(*behind), inDuration(*drain)
 	if o.compactions > 0 {
 		// Rounded up, so that no further compaction is due just before the end.
 		c.CompactEvery = o.seconds/time.Duration(o.compactions) + 1
 	}
 	switch {
-	case o.pods < 0 || o.events < -1 || o.capacityRuns < 0 || o.compactions < 0 || c.Behind < 0 || c.Drain <= 0 || c.PageSize < 1:
+	case o.pods < 0 || o.events < -1 || o.capacitySteps < 0 || o.compactions < 0 || c.Behind < 0 || c.Drain <= 0 || c.PageSize < 1:
 		return nil, errors.New("--pods, --events, --capacity, --compactions and --behind must not be negative; --drain and --page-size must be positive")
 	case o.form != "1.38" && o.form != "prev-kv":
 		return nil, fmt.Errorf("--form: %q is neither 1.38 nor prev-kv", o.form)
@@ -139,17 +155,22 @@ type played struct {
 	*replay.Result
 	servers      Usage
 	generatorCPU time.Duration
-	diskBytes    int64 // of all members, at the end
+	diskBytes    int64         // of all members, at the end
+	counts       kernelCounts  // with --counts
+	capacity     capacity      // with --capacity
+	servesAgain  time.Duration // with --kill
 }
 
 func replayCommand(args []string) error {
-	o, err := parseReplay("replay", "", args, nil)
+	var extras replayExtras
+	o, err := parseReplay("replay", "", args, extras.addFlags)
 	if err != nil {
 		return err
 	}
-	if o.capacityRuns > 0 {
-		return o.searchCapacity()
+	if extras.step <= 0 || extras.etcdWarmup < 0 {
+		return errors.New("--step must be positive, and --etcd-warmup must not be negative")
 	}
+	o.replayExtras = extras
 	var tables strings.Builder
 	var heading []string
 	var headlines []comparison
@@ -221,8 +242,26 @@ func (o *replayOptions) play(side Side, members, nodes int) (p played, err error
 	if o.profile != "" {
 		b.Profile = filepath.Join(o.profile, fmt.Sprintf("replay-%d-%d", nodes, members))
 	}
+	if side.Name == theirs && o.etcdWarmup > 0 {
+		config.Warmup = inDuration(o.etcdWarmup)
+	}
+	config.Then = func(result *replay.Result, plane *replay.ControlPlane) (err error) {
+		p.Result = result
+		p.log(side, members, nodes)
+		if p.diskBytes, err = allocated(b.Cluster.Dir); err == nil && o.capacitySteps > 0 {
+			s := &stage{replayOptions: o, bench: b, plane: plane}
+			p.capacity, err = s.findCapacity(nodes, inDuration(o.step))
+		}
+		return err
+	}
 	var measuring error
 	config.Measure = func() func() {
+		stopCounts := func() (kernelCounts, error) { return kernelCounts{}, nil }
+		if o.counts {
+			if stopCounts, measuring = b.Cluster.startCounts(); measuring != nil {
+				return func() {}
+			}
+		}
 		servers, err1 := b.Cluster.Usage()
 		generator, err2 := processUsage(os.Getpid())
 		// Last, because the writes count from now on, and attaching the profiler takes a while.
@@ -231,60 +270,19 @@ func (o *replayOptions) play(side Side, members, nodes int) (p played, err error
 			serversAfter, err4 := b.Cluster.Usage()
 			generatorAfter, err5 := processUsage(os.Getpid())
 			p.servers, p.generatorCPU = serversAfter.Minus(servers), generatorAfter.CPU-generator.CPU
-			measuring = errors.Join(err1, err2, err3, err4, err5, profile.stop())
+			p.counts, measuring = stopCounts()
+			measuring = errors.Join(measuring, err1, err2, err3, err4, err5, profile.stop())
 		}
 	}
 	fmt.Fprintf(os.Stderr, "%s %s: filling the store for %s\n", time.Now().Format(time.TimeOnly), side.Name, o.title(members, nodes))
-	p.Result, err = replay.Run(context.Background(), config)
+	_, err = replay.Run(context.Background(), config)
 	if err = errors.Join(b.Cluster.exited(), err, measuring); err != nil {
 		return p, fmt.Errorf("%s, %d nodes: %w", side.Name, nodes, err)
 	}
-	p.log(side, members, nodes)
-	p.diskBytes, err = allocated(b.Cluster.Dir)
-	return p, err
-}
-
-func (o *replayOptions) searchCapacity() error {
-	t := &table{}
-	t.add("cluster", "server", "capacity, nodes", "writes/s", "smallest size not carried", "why not")
-	var headlines []comparison
-	for _, members := range o.members {
-		capacities := comparison{title: o.cluster(members), unit: "nodes"}
-		for _, side := range o.sides {
-			reasons := map[int]string{}
-			carried, notCarried, err := replay.Capacity(o.nodes[0], o.capacityRuns, func(nodes int) (bool, error) {
-				var runs []played
-				for range o.rounds {
-					p, err := o.play(side, members, nodes)
-					if err != nil {
-						return false, err
-					}
-					runs = append(runs, p)
-				}
-				reasons[nodes] = reasonsOf(runs)
-				return 2*carriedRounds(runs) > len(runs), nil
-			})
-			if err != nil {
-				return err
-			}
-			cells := []string{o.cluster(members), side.Name, "none found", "", "none found", reasons[notCarried]}
-			if carried > 0 {
-				cells[2], cells[3] = grouped(carried), figure(o.size(carried).WriteRate())
-			}
-			if notCarried > 0 {
-				cells[4] = grouped(notCarried)
-			} else {
-				cells[2] = "at least " + cells[2]
-			}
-			t.add(cells...)
-			capacities.bars = append(capacities.bars, bar{side.Name, float64(carried)})
-		}
-		headlines = append(headlines, capacities)
+	if o.kill {
+		p.servesAgain, err = b.Cluster.killAll(config)
 	}
-	t.print(os.Stdout, false)
-	var markdown strings.Builder
-	t.print(&markdown, true)
-	return o.publish(markdown.String(), []string{"The largest Kubernetes cluster that is carried", "Longer bars are better."}, headlines)
+	return p, err
 }
 
 // deliveryFlags make a run of under a minute that a slow machine passes too. Later flags override them.

@@ -111,7 +111,8 @@ func (o *replayOptions) title(members, nodes int) string {
 		o.cluster(members), o.seconds.Seconds())
 }
 
-// report prints one size, with a column per side and the median of the rounds in each cell.
+// report prints one size, with a column per side. Failures are sums over the rounds, and all other
+// figures medians. A page gets only the first rows.
 func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string][]played, markdown bool) {
 	t := &table{labels: 1}
 	cells := func(name string, cell func(side string, runs []played) string) {
@@ -131,49 +132,88 @@ func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string]
 			return grouped(int(medianOf(runs, func(p played) float64 { return float64(count(p)) }) + 0.5))
 		})
 	}
+	summed := func(name string, count func(played) int) {
+		cells(name+", all rounds", func(_ string, runs []played) string {
+			sum := 0
+			for _, p := range runs {
+				sum += count(p)
+			}
+			return grouped(sum)
+		})
+	}
+	latency := func(name string, of func(played) replay.Percentiles) {
+		cells(name+" p50 / p99, ms", func(_ string, runs []played) string {
+			return figure(medianOf(runs, func(p played) float64 { return millisOrNever(of(p), of(p).P50) })) + " / " +
+				figure(medianOf(runs, func(p played) float64 { return millisOrNever(of(p), of(p).P99) }))
+		})
+	}
+	perWrite := func(name string, total func(played) float64) {
+		measured(name, func(p played) float64 { return per(total(p), float64(p.Writes.Succeeded)) })
+	}
+	perMember := func(name string, bytes func(played) float64) {
+		measured(name+" per member, MiB", func(p played) float64 { return bytes(p) / mib / float64(members) })
+	}
 	cells("", func(side string, _ []played) string { return side })
 	cells("rounds carried", func(_ string, runs []played) string { return fmt.Sprintf("%d of %d", carriedRounds(runs), len(runs)) })
-	measured("writes/s acknowledged", func(p played) float64 { return float64(p.Writes.Succeeded) / max(p.Measured, o.seconds).Seconds() })
-	counted("writes refused, timed out or not sent", func(p played) int { return p.Writes.Failed + p.NotSent })
+	summed("failed writes, reads and renewals", func(p played) int {
+		return p.FailedWrites() + p.Gets.Failed + p.Reads.Failed + p.ConsistentReads.Failed + p.Renewals.Failed
+	})
+	summed("ended watches and missing events", func(p played) int { return p.EndedWatches() + p.ExpectedEvents - p.DeliveredEvents })
 	measured("CPU per write, all members, µs", played.cpuPerWrite)
-	measured("anonymous memory per member, MiB", func(p played) float64 { return float64(p.servers.Anonymous) / mib / float64(members) })
-	measured("write p50, ms", func(p played) float64 { return millisOrNever(p.WriteLatency, p.WriteLatency.P50) })
-	measured("write p99, ms", played.writeP99)
-	measured("watch lag p50, ms", func(p played) float64 { return millisOrNever(p.Lag, p.Lag.P50) })
-	measured("watch lag p99, ms", played.lagP99)
+	perMember("anonymous memory", func(p played) float64 { return float64(p.servers.Anonymous) })
+	perMember("data directory", func(p played) float64 { return float64(p.diskBytes) })
+	latency("write", func(p played) replay.Percentiles { return p.WriteLatency })
+	latency("watch lag", func(p played) replay.Percentiles { return p.Lag })
 	if o.config.Form != replay.PrevKV {
-		measured("GET p50, ms", func(p played) float64 { return millisOrNever(p.GetLatency, p.GetLatency.P50) })
-		measured("GET p99, ms", played.getP99)
-		counted("GETs that failed", func(p played) int { return p.Gets.Failed })
-		counted("leader renewals that failed", func(p played) int { return p.Renewals.Failed })
+		latency("GET", func(p played) replay.Percentiles { return p.GetLatency })
 	}
-	measured("watch lag after the write was sent p99, ms", func(p played) float64 { return millisOrNever(p.Lag, p.LagAfterSending.P99) })
-	measured("watch lag after the write's response p99, ms", func(p played) float64 { return millisOrNever(p.Lag, p.LagAfterResponse.P99) })
-	counted("watch events delivered", func(p played) int { return p.DeliveredEvents })
-	counted("watch events missing", func(p played) int { return p.ExpectedEvents - p.DeliveredEvents })
-	counted("watches ended", played.EndedWatches)
-	counted("consistent reads served", func(p played) int { return p.ConsistentReads.Succeeded })
-	counted("consistent reads that failed", func(p played) int { return p.ConsistentReads.Failed })
 	if o.config.Restart {
-		measured("an API server's list, MB", func(p played) float64 { return float64(p.ListBytes) / 1e6 })
 		measured("an API server's list, s", played.listSeconds)
-		measured("its watch of pods catches up, s", func(p played) float64 { return secondsOrNever(p.StartCatchUp) })
 	}
 	if o.config.Behind > 0 {
 		measured(fmt.Sprintf("a watch from %g s in the past catches up, s", o.config.Behind.Seconds()), played.lateSeconds)
 	}
-	counted("keys deleted by lease expiry", func(p played) int { return p.ExpiredEvents })
-	measured("CPU per write, load generator, µs", func(p played) float64 {
-		return per(float64(p.generatorCPU.Microseconds()), float64(p.Writes.Succeeded))
-	})
-	measured("RSS per member with mapped files, MiB", func(p played) float64 { return float64(p.servers.RSS) / mib / float64(members) })
-	measured("data directory per member, MiB", func(p played) float64 { return float64(p.diskBytes) / mib / float64(members) })
+	if o.capacitySteps > 0 {
+		cells("capacity, nodes (each round)", capacityCell)
+	}
+	if o.kill {
+		measured("serves again after all members are killed, s", func(p played) float64 { return p.servesAgain.Seconds() })
+	}
+	if o.counts {
+		perWrite("system calls per write", func(p played) float64 { return p.counts.systemCalls })
+		perWrite("syncs per write", func(p played) float64 { return p.counts.syncs })
+		perWrite("packets between members per write", func(p played) float64 { return p.counts.peerPackets })
+		perWrite("bytes between members per write", func(p played) float64 { return p.counts.peerBytes })
+	}
+	if o.counts || !markdown {
+		perWrite("wake-ups of threads per write", func(p played) float64 { return float64(p.servers.Switches) })
+	}
+	if !markdown {
+		perWrite("CPU per write, compilers, µs", func(p played) float64 { return float64(p.servers.Compiling.Microseconds()) })
+		perWrite("CPU per write, load generator, µs", func(p played) float64 { return float64(p.generatorCPU.Microseconds()) })
+		perMember("RSS with mapped files", func(p played) float64 { return float64(p.servers.RSS) })
+		measured("writes/s acknowledged", func(p played) float64 { return float64(p.Writes.Succeeded) / max(p.Measured, o.seconds).Seconds() })
+		measured("watch lag after the write was sent p99, ms", func(p played) float64 { return millisOrNever(p.Lag, p.LagAfterSending.P99) })
+		measured("watch lag after the write's response p99, ms", func(p played) float64 { return millisOrNever(p.Lag, p.LagAfterResponse.P99) })
+		counted("watch events delivered", func(p played) int { return p.DeliveredEvents })
+		counted("consistent reads served", func(p played) int { return p.ConsistentReads.Succeeded })
+		counted("keys deleted by lease expiry", func(p played) int { return p.ExpiredEvents })
+		if o.config.Restart {
+			measured("an API server's list, MB", func(p played) float64 { return float64(p.ListBytes) / 1e6 })
+			measured("its watch of pods catches up, s", func(p played) float64 { return secondsOrNever(p.StartCatchUp) })
+		}
+	}
 
 	fmt.Fprintf(w, "%s:\n\n", o.title(members, nodes))
 	t.print(w, markdown)
 	for _, side := range o.sides {
 		if reasons := reasonsOf(runs[side.Name]); reasons != "" {
 			fmt.Fprintf(w, "In the first round that %s did not carry: %s.\n\n", side.Name, reasons)
+		}
+		if len(runs[side.Name]) > 0 {
+			if c := medianCapacity(runs[side.Name]); c.notCarried > 0 {
+				fmt.Fprintf(w, "%s at the rates of %s nodes: %s.\n\n", side.Name, grouped(c.notCarried), c.reason)
+			}
 		}
 		if slices.ContainsFunc(runs[side.Name], func(p played) bool { return p.ListOutlastedLoad }) {
 			fmt.Fprintf(w, "The list on %s outlasted the load, so its end and the catch-up ran without writes.\n\n", side.Name)
@@ -189,8 +229,12 @@ func (o *replayOptions) headlines(members, nodes int, runs map[string][]played) 
 	add := func(title, unit string, value func(played) float64) {
 		all = append(all, compareSides(title, unit, o.sides, func(side string) (float64, bool) { return medianOf(runs[side], value), true }))
 	}
-	add("Writes refused, timed out or not sent", "writes", func(p played) float64 { return float64(p.Writes.Failed + p.NotSent) })
+	add("Writes refused, timed out or not sent", "writes", func(p played) float64 { return float64(p.FailedWrites()) })
+	add("Write latency, p50", "ms", func(p played) float64 { return millisOrNever(p.WriteLatency, p.WriteLatency.P50) })
 	add("Write latency, p99", "ms", played.writeP99)
+	if o.config.Form != replay.PrevKV {
+		add("GET latency, p99", "ms", played.getP99)
+	}
 	add("Lag of watch events, p99", "ms", played.lagP99)
 	add("CPU per write, all members", "µs", played.cpuPerWrite)
 	add("Anonymous memory per member", "MiB", func(p played) float64 { return float64(p.servers.Anonymous) / mib / float64(members) })
@@ -199,6 +243,9 @@ func (o *replayOptions) headlines(members, nodes int, runs map[string][]played) 
 	}
 	if o.config.Behind > 0 {
 		add(fmt.Sprintf("A watch from %g s in the past catches up", o.config.Behind.Seconds()), "s", played.lateSeconds)
+	}
+	if o.kill {
+		add("Serves again after all members are killed", "s", func(p played) float64 { return p.servesAgain.Seconds() })
 	}
 	size := o.size(nodes)
 	return []string{fmt.Sprintf("Kubernetes replay at %s nodes", grouped(nodes)),

@@ -55,7 +55,14 @@ func (r *Result) RSSMiB() float64 {
 
 // Extra is the median of a figure over the rounds.
 func (r *Result) Extra(name string) (float64, bool) {
-	var values []float64
+	values := r.extraValues(name)
+	if len(values) == 0 {
+		return 0, false
+	}
+	return median(values), true
+}
+
+func (r *Result) extraValues(name string) (values []float64) {
 	for _, s := range r.Samples {
 		for _, e := range s.Extras {
 			if e.Name == name {
@@ -63,10 +70,7 @@ func (r *Result) Extra(name string) (float64, bool) {
 			}
 		}
 	}
-	if len(values) == 0 {
-		return 0, false
-	}
-	return median(values), true
+	return values
 }
 
 func per(a, b float64) float64 {

@@ -186,25 +186,33 @@ func (m *Member) lastWords() string {
 	return string(log[max(0, len(log)-2000):])
 }
 
-// Stop ends all members and removes their data.
+// Stop ends all members and removes their data. Only members whose data is kept get a SIGTERM first:
+// a leader that stops together with its followers waits seconds for a successor.
 func (c *Cluster) Stop() {
-	for _, m := range c.Members {
-		if m.process != nil {
-			m.process.Process.Signal(syscall.SIGTERM)
-		}
+	if c.Keep {
+		c.signal(syscall.SIGTERM, 10*time.Second)
 	}
-	for _, m := range c.Members {
-		if m.process == nil {
-			continue
-		}
-		select {
-		case <-m.ended:
-		case <-time.After(10 * time.Second):
-			m.Kill()
-		}
-	}
+	c.kill()
 	if !c.Keep {
 		os.RemoveAll(c.Dir)
+	}
+}
+
+// kill sends SIGKILL to all members at once, and returns when they have exited.
+func (c *Cluster) kill() { c.signal(syscall.SIGKILL, time.Hour) }
+
+// signal signals all members, and waits at most the limit for them to exit.
+func (c *Cluster) signal(signal syscall.Signal, limit time.Duration) {
+	started := slices.DeleteFunc(slices.Clone(c.Members), func(m *Member) bool { return m.ended == nil })
+	for _, m := range started {
+		m.process.Process.Signal(signal)
+	}
+	deadline := time.Now().Add(limit)
+	for _, m := range started {
+		select {
+		case <-m.ended:
+		case <-time.After(time.Until(deadline)):
+		}
 	}
 }
 

@@ -30,7 +30,7 @@ func parseStaged(command, defaults string, args []string, ownFlags ownFlags) (*r
 		return nil, fmt.Errorf("%s takes one number for --members and one for --nodes", command)
 	case o.config.Restart || o.config.Behind > 0 || o.config.Form == replay.PrevKV || o.profile != "" || o.svg != "":
 		return nil, fmt.Errorf("%s does not support --restart, --behind, --form prev-kv, --profile or --svg", command)
-	case o.capacityRuns > 0 && command != "overload":
+	case o.capacitySteps > 0 && command != "overload":
 		return nil, fmt.Errorf("%s does not support --capacity", command)
 	}
 	return o, nil

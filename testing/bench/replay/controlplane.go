@@ -27,7 +27,6 @@ type Round struct {
 
 // Open connects to an empty cluster and fills it.
 func Open(ctx context.Context, config Config) (*ControlPlane, error) {
-	config.Restart, config.Behind = false, 0
 	r := &run{Config: config, began: time.Now()}
 	other, _, err := r.prepare(ctx)
 	if err != nil {
@@ -57,6 +56,7 @@ func (p *ControlPlane) FillRetries() int { return int(p.filled.fillRetries.Load(
 // Play opens the watches, plays the load and checks what arrived.
 func (p *ControlPlane) Play(ctx context.Context, round Round) (*Result, error) {
 	r := &run{Config: p.filled.Config, began: time.Now(), servers: p.filled.servers, objects: p.filled.objects, stop: round.Stop}
+	r.Restart, r.Behind = false, 0
 	r.Warmup, r.Duration, r.CompactEvery, r.Measure = round.Warmup, round.Duration, round.CompactEvery, round.Measure
 	ctx, cancel := context.WithTimeout(ctx, r.Warmup+r.Duration+r.Drain+5*requestTimeout)
 	defer cancel()

@@ -79,29 +79,20 @@ func (s Size) WithPods(pods int) Size {
 // WriteRate is the sum of all kinds.
 func (s Size) WriteRate() float64 { return s.LeaseRate + s.NodeRate + s.PodRate + s.EventRate }
 
-// Capacity searches for the largest number of nodes that is carried. It doubles or halves from the
-// first size, then bisects until the bounds are within 15 % or it has made maxRuns runs. A bound
-// that it did not find is 0.
-func Capacity(first, maxRuns int, carries func(nodes int) (bool, error)) (carried, notCarried int, err error) {
+// Capacity raises the number of nodes by a quarter in each step, until a size is not carried or it
+// has made maxSteps steps. A size gets two attempts, so that one stall of the machine does not end the
+// search. A bound that it did not find is 0.
+func Capacity(first, maxSteps int, carries func(nodes int) (bool, error)) (carried, notCarried int, err error) {
 	nodes := first
-	for range maxRuns {
+	for range maxSteps {
 		ok, err := carries(nodes)
-		if err != nil {
-			return 0, 0, err
+		if err == nil && !ok {
+			ok, err = carries(nodes)
 		}
-		if ok {
-			carried = nodes
-		} else {
-			notCarried = nodes
+		if err != nil || !ok {
+			return carried, nodes, err
 		}
-		if notCarried == 0 {
-			nodes = 2 * carried
-		} else {
-			nodes = (carried + notCarried) / 200 * 100
-		}
-		if nodes <= carried || notCarried > 0 && notCarried*100 <= carried*115 {
-			break
-		}
+		carried, nodes = nodes, max(nodes+100, (nodes*5/4+50)/100*100)
 	}
-	return carried, notCarried, nil
+	return carried, 0, nil
 }

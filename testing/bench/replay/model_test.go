@@ -2,7 +2,6 @@ package replay
 
 import (
 	"math"
-	"slices"
 	"testing"
 	"time"
 
@@ -25,23 +24,22 @@ func TestSizes(t *testing.T) {
 }
 
 func TestCapacity(t *testing.T) {
-	for _, c := range []struct {
-		limit, runs, carried, notCarried int
-		tried                            []int
-	}{
-		{13_000, 9, 12_500, 13_700, []int{5_000, 10_000, 20_000, 15_000, 12_500, 13_700}},
-		{13_000, 3, 10_000, 20_000, []int{5_000, 10_000, 20_000}},
-		{2_600, 9, 2_500, 2_800, []int{5_000, 2_500, 3_700, 3_100, 2_800}},
-		{1_000_000, 2, 10_000, 0, []int{5_000, 10_000}},
-		{0, 99, 0, 100, []int{5_000, 2_500, 1_200, 600, 300, 100}},
+	for _, c := range []struct{ limit, stallAt, steps, carried, notCarried int }{
+		{2_200, 0, 20, 2_000, 2_500},
+		{2_200, 1_300, 20, 2_000, 2_500},
+		{900, 0, 20, 0, 1_000},
+		{9_000, 0, 3, 1_600, 0},
 	} {
-		var tried []int
-		carried, notCarried, err := Capacity(5_000, c.runs, func(nodes int) (bool, error) {
-			tried = append(tried, nodes)
+		stallAt := c.stallAt
+		carried, notCarried, err := Capacity(1_000, c.steps, func(nodes int) (bool, error) {
+			if nodes == stallAt {
+				stallAt = 0
+				return false, nil
+			}
 			return nodes <= c.limit, nil
 		})
-		if err != nil || carried != c.carried || notCarried != c.notCarried || !slices.Equal(tried, c.tried) {
-			t.Errorf("got %d, %d, %v after %v, want %+v", carried, notCarried, err, tried, c)
+		if err != nil || carried != c.carried || notCarried != c.notCarried {
+			t.Errorf("%+v: got %d, %d, %v", c, carried, notCarried, err)
 		}
 	}
 }

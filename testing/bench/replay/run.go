@@ -28,7 +28,7 @@ type Config struct {
 	Warmup, Duration time.Duration
 	// Drain is how long after the load a list may go on, and then how long watches may take to catch up.
 	Drain time.Duration
-	// CompactEvery is the interval of compactions, the first at the end of the warm-up; 0 for none.
+	// CompactEvery is the interval of compactions, one of which is at the end of the warm-up; 0 for none.
 	CompactEvery time.Duration
 	// Restart stops one API server shortly after the warm-up and starts it again.
 	Restart  bool
@@ -38,6 +38,8 @@ type Config struct {
 
 	// Measure is called at the end of the warm-up, and the function that it returns when the last write has ended.
 	Measure func() (stop func())
+	// Then, if it is not nil, is called at the end of Run, and may play further rounds on the same connections.
+	Then func(*Result, *ControlPlane) error
 }
 
 const fillLimit = 15 * time.Minute
@@ -69,7 +71,7 @@ type run struct {
 }
 
 // Run fills an empty cluster, plays the load and checks what arrived. It returns an error only when
-// the load could not begin; what fails later is part of the result.
+// the load could not begin or Then has failed; what fails later is part of the result.
 func Run(ctx context.Context, config Config) (*Result, error) {
 	r := &run{Config: config, began: time.Now()}
 	ctx, cancel := context.WithTimeout(ctx, fillLimit+config.Warmup+config.Duration+2*config.Drain+3*requestTimeout)
@@ -80,11 +82,15 @@ func Run(ctx context.Context, config Config) (*Result, error) {
 		return nil, err
 	}
 
-	last := r.play(ctx, newSchedule(r), other, first)
+	requests := newSchedule(r)
+	last := r.play(ctx, requests, other, first)
 	cancel()
 	r.watching.Wait()
 	r.evaluate(last)
-	return &r.result, nil
+	if r.Then != nil {
+		err = r.Then(&r.result, &ControlPlane{filled: r, schedule: requests, other: other})
+	}
+	return &r.result, err
 }
 
 // prepare connects and fills the store. It returns a client that belongs to no API server, and the store's revision.
@@ -154,7 +160,7 @@ func (r *run) play(ctx context.Context, requests *schedule, other *clientv3.Clie
 
 // compactions compacts to the revision of the round before, as kube-apiserver does.
 func (r *run) compactions(ctx context.Context, client *clientv3.Client, previous int64) {
-	for due := r.Warmup; due < r.Warmup+r.Duration && r.sleepUntil(ctx, due); due = max(due+r.CompactEvery, r.now()) {
+	for due := r.Warmup % r.CompactEvery; due < r.Warmup+r.Duration && r.sleepUntil(ctx, due); due = max(due+r.CompactEvery, r.now()) {
 		revision, err := currentRevision(ctx, client)
 		if err == nil {
 			compacting, cancel := context.WithTimeout(ctx, requestTimeout)
@@ -167,12 +173,12 @@ func (r *run) compactions(ctx context.Context, client *clientv3.Client, previous
 	}
 }
 
-// afterFirstCompaction is when a restart or a late watch takes its revision, which then outlives the
+// afterCompaction is when a restart or a late watch takes its revision, which then outlives the
 // next compaction too.
-func (r *run) afterFirstCompaction() time.Duration { return r.Warmup + r.Duration/20 }
+func (r *run) afterCompaction() time.Duration { return r.Warmup + r.Duration/20 }
 
 func (r *run) restart(ctx context.Context, s *apiServer, stop func()) {
-	r.sleepUntil(ctx, r.afterFirstCompaction())
+	r.sleepUntil(ctx, r.afterCompaction())
 	for k := range s.current {
 		s.current[k].Store(nil)
 	}
@@ -186,7 +192,7 @@ func (r *run) restart(ctx context.Context, s *apiServer, stop func()) {
 func (r *run) lateWatch(ctx context.Context, client *clientv3.Client) {
 	from := max(0, r.Warmup-r.Behind)
 	if r.CompactEvery > 0 {
-		from = r.afterFirstCompaction()
+		from = r.afterCompaction()
 	}
 	r.sleepUntil(ctx, from)
 	revision, err := currentRevision(ctx, client)
