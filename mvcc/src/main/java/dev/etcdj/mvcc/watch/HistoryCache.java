@@ -28,6 +28,9 @@ final class HistoryCache {
 
     long claimedAtNanos;
 
+    /// Whether the chunk was added or granted since the last call of [HistoryCache#expire].
+    boolean used = true;
+
     Holding(long bytes) {
       this.bytes = bytes;
     }
@@ -84,6 +87,24 @@ final class HistoryCache {
     return !shortOfRoom;
   }
 
+  /// Drops the chunks that were not used since the last call, while more than `reserveBytes` are
+  /// held. The calls must be more than [#CLAIM_NANOS] apart.
+  synchronized void expire(long reserveBytes) {
+    for (var oldest = holdings.entrySet().iterator(); oldest.hasNext(); ) {
+      var each = oldest.next();
+      Holding holding = each.getValue();
+      if (!holding.used && bytes > reserveBytes) {
+        oldest.remove();
+        drop(each.getKey(), holding);
+      }
+      holding.used = false;
+    }
+  }
+
+  synchronized long bytes() {
+    return bytes;
+  }
+
   /// Whether previous values have added half of the limit.
   synchronized boolean isOverfull() {
     return bytes - maxBytes > maxBytes / 2;
@@ -111,6 +132,7 @@ final class HistoryCache {
     Holding holding = holdings.get(chunk);
     if (holding != null) {
       holding.claims++;
+      holding.used = true;
       holding.claimedAtNanos = nowNanos;
     }
   }

@@ -4,7 +4,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
-/// The last revisions without a gap, bounded by count and bytes; the oldest make room.
+/// The last revisions without a gap, bounded by count and bytes; the oldest make room. Below these
+/// bounds [EventExpiry] drops the old ones.
 ///
 /// [SyncedGroup] adds and removes them under its lock. Any thread reads them without a lock: it
 /// finds a revision or learns that it is gone.
@@ -63,6 +64,14 @@ final class RecentEvents {
     }
     EncodedEvent known = event.knownWithPrevious();
     return known != null ? known : event.encodeWithPrevious(values);
+  }
+
+  /// Drops the revisions up to `revision` while more than `reserveBytes` are held. The newest
+  /// stays. Under the group's lock.
+  void expireThrough(long revision, long reserveBytes) {
+    while (first <= revision && bytes.get() > reserveBytes && next - first > 1) {
+      dropFirst();
+    }
   }
 
   /// Under the group's lock.

@@ -167,6 +167,11 @@ final class SyncedGroup {
     return all;
   }
 
+  /// See [RecentEvents#expireThrough].
+  synchronized void expireThrough(long revision, long reserveBytes) {
+    recent.expireThrough(revision, reserveBytes);
+  }
+
   /// Takes a new watcher in.
   synchronized Joined join(StoreWatcher watcher, MarkedStream stream) {
     open++;

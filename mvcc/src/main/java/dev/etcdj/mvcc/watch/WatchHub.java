@@ -63,6 +63,7 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
   final HistoryLoader loader;
   final ProgressTimers timers;
 
+  private final EventExpiry expiry;
   private final IntUnaryOperator randomInt;
   private final AtomicLong streams = new AtomicLong();
   private final AtomicLong watcherBytes = new AtomicLong();
@@ -86,6 +87,7 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
     this.requests = new HistoryRequests(wakeSync);
     this.loader = new HistoryLoader(group, history, requests, cache, options, nanoClock);
     this.timers = new ProgressTimers(wakeSync);
+    this.expiry = new EventExpiry(group, cache, options.ringBytes());
   }
 
   /// Sets the store to read history from, before the first stream is opened.
@@ -131,21 +133,28 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
   @Override
   public void committed(long revision, List<StoreEvent> events) {
     group.committed(revision, events);
+    if (expiry.needsStart()) {
+      wakeSync.run();
+    }
   }
 
-  /// Step of thread `watch-sync`: reads history for unsynced watchers, and tells streams when
-  /// progress notifications are due.
+  /// Step of thread `watch-sync`: reads history for unsynced watchers, frees old events, and tells
+  /// streams when progress notifications are due.
   ///
   /// @return whether there was something to do
   public boolean doWork() {
-    boolean fired = timers.fire(nanoClock.getAsLong());
+    long now = nanoClock.getAsLong();
+    expiry.run(now);
+    boolean fired = timers.fire(now);
     return loader.doWork() || fired;
   }
 
   /// Nanoseconds until `doWork` has something to do, [Long#MAX_VALUE] for nothing. Thread
   /// `watch-sync`.
   public long nanosUntilDue() {
-    return Math.min(loader.nanosUntilDue(), timers.nanosUntilDue(nanoClock.getAsLong()));
+    long now = nanoClock.getAsLong();
+    long timed = Math.min(timers.nanosUntilDue(now), expiry.nanosUntilDue(now));
+    return Math.min(loader.nanosUntilDue(), timed);
   }
 
   /// The latest revision that watchers can be sent. Any thread.

@@ -397,7 +397,7 @@ class WatchStreamTest {
     }
     assertEquals(1, client.wakes);
     assertFalse(rig.hub.doWork());
-    assertEquals(Long.MAX_VALUE, rig.hub.nanosUntilDue());
+    assertEquals(Long.MAX_VALUE, rig.hub.loader.nanosUntilDue());
     assertEquals(1, rig.hub.unsyncedCount());
     List<String> got = client.readAll();
     String all = String.join(" ", got).replaceAll("events 0 @\\d+ ", "");
