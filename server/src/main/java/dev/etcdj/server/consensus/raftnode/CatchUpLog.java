@@ -99,8 +99,12 @@ public final class CatchUpLog implements LogReader {
     return memory;
   }
 
+  long storeBytes() {
+    return storeBytes.getAsLong();
+  }
+
   boolean isStoreLarge() {
-    return storeBytes.getAsLong() >= LARGE_STORE_BYTES;
+    return storeBytes() >= LARGE_STORE_BYTES;
   }
 
   /// Whether any entry is kept outside the log in memory.

@@ -27,6 +27,10 @@ import org.slf4j.LoggerFactory;
 /// gigabytes. Entries that leave the memory go to the [CatchUpLog] if the receiver of a snapshot
 /// needs them, or any follower of a large store. Any other follower that needs one gets a snapshot.
 ///
+/// Below these bounds, an applied entry leaves the memory after a few seconds, unless this member
+/// leads and a follower lacks it. A follower does not know what the others lack, so it keeps a
+/// reserve in case it becomes the leader.
+///
 /// Invariant: no mark and no release lies past the index that the store has durably committed.
 @OwnedBy("raft-loop")
 public final class LogCompactor {
@@ -38,6 +42,11 @@ public final class LogCompactor {
   /// A snapshot that takes longer than this holds the log in memory no more: its receiver may need
   /// another one, but the log stays bounded.
   private static final long SEND_LIMIT_NANOS = 600_000_000_000L;
+
+  /// An applied entry stays for one to two such intervals, even if no follower lacks it.
+  private static final long EXPIRY_INTERVAL_NANOS = 3_000_000_000L;
+
+  private static final long MIN_RESERVE_BYTES = 4 << 20;
 
   /// How much of the log is kept.
   ///
@@ -78,6 +87,9 @@ public final class LogCompactor {
 
   private long lastMemoryCut;
   private boolean checkpointing;
+
+  private long lastExpiryNanos;
+  private long appliedAtLastExpiry;
 
   /// @param releaseSegments lets go of log segments that hold only entries up to an index
   /// @param lastCheckpoint index of the newest snapshot mark in the log
@@ -192,17 +204,45 @@ public final class LogCompactor {
     if (log.bytes() > allowed) {
       cut = Math.max(cut, Math.min(applied, log.excessThrough(allowed)));
     }
-    if (cut >= log.firstIndex()) {
-      log.createSnapshot(applied, connected(inForce).get(), Bytes.EMPTY);
-      catchUp.compact(cut, firstNeededIndex());
+    cutThrough(cut);
+  }
+
+  private void cutThrough(long index) {
+    if (index >= log.firstIndex()) {
+      log.createSnapshot(lastApplied, connected(inForce).get(), Bytes.EMPTY);
+      catchUp.compact(index, firstNeededIndex());
     }
   }
 
-  /// Frees the entries on disk also when nothing is applied.
-  void tick() {
+  /// Frees entries, in memory and on disk, also when nothing is applied.
+  void tick(long nowNanos) {
+    if (appliedAtLastExpiry == 0 || nowNanos - lastExpiryNanos >= EXPIRY_INTERVAL_NANOS) {
+      expireThrough(appliedAtLastExpiry);
+      lastExpiryNanos = nowNanos;
+      appliedAtLastExpiry = lastApplied;
+    }
     if (catchUp.keepsEntries()) {
       catchUp.release(firstNeededIndex());
     }
+  }
+
+  /// The receiver of a snapshot has a match index below the snapshot's, so its entries stay too.
+  private void expireThrough(long index) {
+    long reserve = reserveBytes();
+    if (index < log.firstIndex() || log.bytes() <= reserve) {
+      return;
+    }
+    long cut = Math.min(index, log.excessThrough(reserve));
+    for (long match : matches.get().values()) {
+      cut = Math.min(cut, match);
+    }
+    cutThrough(cut);
+  }
+
+  /// The newest entries that stay in memory at any age. They grow with the store, as does the cost
+  /// of the snapshot that they may save.
+  private long reserveBytes() {
+    return Math.max(Math.min(MIN_RESERVE_BYTES, limits.memoryBytes / 4), catchUp.storeBytes() / 8);
   }
 
   /// The first entry that is worth keeping on disk for a follower; `Long.MAX_VALUE` for none.

@@ -214,7 +214,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     transfer.tick();
     leaderLoss.tick();
     pump.tick();
-    logCompactor.tick();
+    logCompactor.tick(now);
     syncStallNanos = pump.syncStallNanos(now);
     return true;
   }

@@ -35,6 +35,65 @@ class LogMemoryTest {
     assertTrue(node.log.lastIndex() - node.log.firstIndex() >= 8, "more was cut than had to be");
   }
 
+  /// Member 1 leads and has applied eight entries, which member 2 has acknowledged.
+  private static LoopHarness leaderWithEightEntries() {
+    LoopHarness node = node(1L, 2L, 3L);
+    RaftLoopTest.electAgainstTwo(node);
+    for (int i = 0; i < 8; i++) {
+      node.propose(KILOBYTE);
+      node.sync();
+      acknowledge(node, 2, node.log.lastIndex());
+      node.apply();
+    }
+    node.tick(1);
+    return node;
+  }
+
+  private static void acknowledge(LoopHarness node, long from, long index) {
+    node.loop.step(
+        new Message.AppendResponse(from, 1, node.loop.view().term(), index, false, 0, 0));
+    node.settle();
+  }
+
+  private static void passSeconds(LoopHarness node, int seconds) {
+    node.nanos += seconds * 1_000_000_000L;
+    node.settle();
+  }
+
+  @Test
+  void entriesThatAllFollowersHaveGoAfterSomeSeconds() {
+    LoopHarness node = leaderWithEightEntries();
+    acknowledge(node, 3, node.log.lastIndex());
+    passSeconds(node, 2);
+    assertEquals(1, node.log.firstIndex());
+    passSeconds(node, 1);
+    assertEquals(node.log.lastIndex() - 1, node.log.firstIndex(), "a quarter of the limit stays");
+  }
+
+  @Test
+  void entriesThatAFollowerLacksStay() {
+    LoopHarness node = leaderWithEightEntries();
+    acknowledge(node, 3, 3);
+    passSeconds(node, 3);
+    passSeconds(node, 3);
+    assertEquals(4, node.log.firstIndex());
+  }
+
+  @Test
+  void aFollowerKeepsAnEighthOfTheStoresSize() {
+    LoopHarness node = node(1L, 2L, 3L);
+    node.storeBytes = 8 * 5_500;
+    for (long index = 1; index <= 8; index++) {
+      node.loop.step(append(index, index));
+      node.settle();
+      node.sync();
+      node.apply();
+    }
+    node.tick(1);
+    passSeconds(node, 3);
+    assertEquals(4, node.log.firstIndex());
+  }
+
   @Test
   void proposalsWaitWhileEntriesAreNotApplied() {
     LoopHarness node = node(1L);
