@@ -10,7 +10,7 @@ import java.util.List;
 ///
 /// @param snapshot where reading began
 /// @param entries all entries above `snapshot.index()`, contiguous
-/// @param emptiedThrough entries up to this index came without their data, 0 for none
+/// @param emptiedThrough normal entries up to this index came without their data, 0 for none
 /// @param repaired whether a torn tail, or a snapshot that was not finished, was cut off a segment
 ///     that is still there, now or at an earlier start
 public record WalRecovery(

@@ -120,6 +120,19 @@ class WalTest {
     assertEquals(18, emptied(18, 0));
   }
 
+  /// A member checks by them that its log and its store belong to one cluster.
+  @Test
+  void configurationChangesKeepTheirData() {
+    Entry change = new Entry(1, 1, EntryType.CONF_CHANGE, Bytes.wrap(new byte[] {1, 2, 3}));
+    try (Wal wal = Wal.create(files, dir(), METADATA, SMALL)) {
+      wal.append(null, List.of(change, entry(1, 2, 1_000)), new HardState(1, 1, 2));
+      wal.sync();
+    }
+    WalRecovery found = Wal.open(files, dir(), SMALL, 2, 0);
+    found.wal().close();
+    assertEquals(List.of(change, new Entry(1, 2, EntryType.NORMAL, Bytes.EMPTY)), found.entries());
+  }
+
   private long emptied(long storedIndex, long dataBytes) {
     WalRecovery found = Wal.open(files, dir(), SMALL, storedIndex, dataBytes);
     found.wal().close();

@@ -51,6 +51,8 @@ public record MemberStorage(
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberStorage.class);
 
+  private static final long MIN_REPLAYED_BYTES = 8 << 20;
+
   /// Asks the members that may be running already.
   public interface Joining {
     /// Who this member is in a running cluster (CLUS-14).
@@ -244,7 +246,11 @@ public record MemberStorage(
     try (ReadView view = backend.read()) {
       stored = Meta.consistentIndex(view);
     }
-    WalRecovery recovery = Wal.open(files, dir.wal(), walConfig, stored, logBytes);
+    // Only a follower that lags needs entries that the store holds. The larger the store, the more
+    // of them are worth reading to save it a snapshot.
+    long wanted = Math.max(MIN_REPLAYED_BYTES, backend.sizeInUseBytes() / 8);
+    WalRecovery recovery =
+        Wal.open(files, dir.wal(), walConfig, stored, Math.min(logBytes, wanted));
     try {
       if (!install.finish(recovery.snapshot().index(), recovery.snapshot().term())) {
         throw missing(dir.snap(), recovery.snapshot().index(), backend);
@@ -317,10 +323,8 @@ public record MemberStorage(
         codec.decode(entry).changes().forEach(change -> named.add(change.nodeId()));
       }
     }
-    // Entries that were read without their data name nobody.
-    boolean untold = named.isEmpty() && log.emptiedThrough() > 0;
     return !named.contains(log.metadata().nodeId())
-        && (untold || members.stream().anyMatch(member -> named.contains(member.id())));
+        && members.stream().anyMatch(member -> named.contains(member.id()));
   }
 
   /// Log and store of different members can come together by a copied or mixed-up directory.

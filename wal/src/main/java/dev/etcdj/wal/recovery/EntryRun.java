@@ -2,6 +2,7 @@ package dev.etcdj.wal.recovery;
 
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Entry;
+import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.wal.record.WalSnapshot;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /// Entries without gaps, by index, and what they follow: null while no snapshot is usable. Takes
 /// the data off the oldest ones as [ReplayLimits] says.
 ///
-/// Invariant: the entries up to `emptiedThrough`, and no others, have lost their data; `dataBytes`
-/// is the data of the rest.
+/// Invariant: the normal entries up to `emptiedThrough`, and no others, have lost their data;
+/// `dataBytes` is the data of the rest.
 final class EntryRun {
   private final @Nullable WalSnapshot base;
   private final ReplayLimits limits;
@@ -32,7 +33,7 @@ final class EntryRun {
     return entries;
   }
 
-  /// Index of the last entry without its data, 0 when all have it.
+  /// Index through which normal entries lack their data, 0 when all have it.
   long emptiedThrough() {
     return emptiedThrough;
   }
@@ -88,10 +89,12 @@ final class EntryRun {
       if (entry == null || oldest > limits.storedIndex()) {
         return;
       }
-      entries.set(
-          (int) (oldest - first()),
-          new Entry(entry.term(), entry.index(), entry.type(), Bytes.EMPTY));
-      dataBytes -= entry.data().length();
+      if (entry.type() == EntryType.NORMAL) {
+        entries.set(
+            (int) (oldest - first()),
+            new Entry(entry.term(), entry.index(), entry.type(), Bytes.EMPTY));
+        dataBytes -= entry.data().length();
+      }
       emptiedThrough = oldest;
     }
   }

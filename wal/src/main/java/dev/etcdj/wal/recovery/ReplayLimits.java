@@ -8,7 +8,8 @@ package dev.etcdj.wal.recovery;
 ///
 /// @param maxSnapshotIndex snapshot records above it are not used
 /// @param storedIndex last entry whose effects the store holds durably
-/// @param dataBytes data to keep; entries after `storedIndex` keep theirs in any case
+/// @param dataBytes data to keep; configuration changes and entries after `storedIndex` keep
+///     theirs in any case
 public record ReplayLimits(long maxSnapshotIndex, long storedIndex, long dataBytes) {
   /// Every entry with its data.
   public static ReplayLimits all(long maxSnapshotIndex) {
