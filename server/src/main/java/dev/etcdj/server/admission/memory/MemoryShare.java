@@ -29,7 +29,7 @@ public enum MemoryShare {
   MEMTABLE(3, 2, 0, 0, 64L << 20),
 
   /// The values that the store compressed last, kept uncompressed.
-  RECENT_VALUES(1, 1, 0, 0, 32L << 20),
+  RECENT_VALUES(1, 1, 0, 0, 4L << 20),
 
   /// The top lists, the latest slow requests, and the lines that wait for the audit log.
   ACCOUNTING(1, 1, 0, 0, 16L << 20),
