@@ -1,0 +1,96 @@
+package main
+
+import (
+	"reflect"
+	"slices"
+	"syscall"
+	"testing"
+)
+
+func TestThreeRoundsHaveEveryKindAndUpgradeEachMember(t *testing.T) {
+	for seed := range int64(100) {
+		o := &options{seed: seed, faults: kindNames()}
+		s, again := newSchedule(o), newSchedule(o)
+		missing, upgraded := kindNames(), map[int]bool{}
+		for range 3 {
+			round := s.nextRound()
+			if !reflect.DeepEqual(round, again.nextRound()) {
+				t.Fatalf("seed %d gives two schedules", seed)
+			}
+			for _, f := range round {
+				missing = slices.DeleteFunc(missing, func(name string) bool { return name == f.kind.name })
+				if f.kind.name == upgrade {
+					upgraded[f.targets(0, -1)[0]] = true
+				}
+			}
+		}
+		if len(missing) > 0 || len(upgraded) != 3 {
+			t.Fatalf("seed %d lacks %v and upgrades %v", seed, missing, upgraded)
+		}
+	}
+}
+
+func TestOnlyRestartsPassOverTheSparedMember(t *testing.T) {
+	for restarts, want := range map[bool][]int{true: {2, 0}, false: {1, 2, 0}} {
+		f := fault{kind: &kind{restarts: restarts}, atLeader: true, count: 3}
+		if got := f.targets(1, 1); !slices.Equal(got, want) {
+			t.Errorf("restarts %v: got %v, want %v", restarts, got, want)
+		}
+	}
+}
+
+func TestAnExitNeedsItsCause(t *testing.T) {
+	const status1, killed = syscall.WaitStatus(1 << 8), syscall.WaitStatus(syscall.SIGKILL)
+	full := []byte("the disk of /data is full: 0 bytes free")
+	for i, c := range []struct {
+		exit exit
+		want string
+	}{
+		{exit{status: killed, sent: syscall.SIGKILL}, "SIGKILL"},
+		{exit{status: killed}, ""},
+		{exit{status: status1, sent: syscall.SIGTERM}, ""},
+		{exit{status: status1, diskFull: true, log: full}, "full disk"},
+		{exit{status: status1, log: full}, ""},
+		{exit{status: status1, diskFull: true, log: []byte("the WAL is damaged")}, ""},
+		{exit{leaving: true}, "removal"},
+		{exit{status: status1, leaving: true}, ""},
+		{exit{}, ""},
+	} {
+		if got := exitCause(c.exit); got != c.want {
+			t.Errorf("case %d: got %q, want %q", i, got, c.want)
+		}
+	}
+}
+
+func TestOnlyNetworkExceptionsAreExpected(t *testing.T) {
+	for line, want := range map[string]string{
+		`{"msg":"peer became inactive","error":"java.net.ConnectException: refused"}`:                "",
+		`{"stacktrace":"java.net.SocketException\n\tat io.netty.Errors.newError(Errors.java:1)\n"}`:  "",
+		`{"stacktrace":"java.net.SocketException\nCaused by: java.lang.NullPointerException: peer"}`: "java.lang.NullPointerException",
+		`Terminating due to java.lang.OutOfMemoryError: Java heap space`:                             "java.lang.OutOfMemoryError",
+		`{"msg":"found data inconsistency with peers"}`:                                              "corruption",
+	} {
+		if got := unexpectedIn(line); got != want {
+			t.Errorf("%s: got %q, want %q", line, got, want)
+		}
+	}
+}
+
+func TestGrowthIsALastingRise(t *testing.T) {
+	for _, c := range []struct {
+		descriptors []int
+		passes      bool
+	}{
+		{[]int{80, 82, 80, 81, 80, 83, 80, 200, 81}, true},
+		{[]int{80, 82, 84, 86, 88, 90, 92, 94, 96}, false},
+		{[]int{80, 80}, false},
+	} {
+		var series []usage
+		for _, count := range c.descriptors {
+			series = append(series, usage{descriptors: count})
+		}
+		if err := checkGrowth(series).Err; (err == nil) != c.passes {
+			t.Errorf("%v: got %v", c.descriptors, err)
+		}
+	}
+}
