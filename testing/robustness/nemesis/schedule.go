@@ -23,7 +23,7 @@ const (
 // kind describes how often a fault occurs, and to how many members.
 type kind struct {
 	name string
-	// cards is how often the kind is in the deck. Kinds that start a JVM are rare, because that costs most.
+	// cards is how often the kind is in the first deck.
 	cards int
 	// several is true if the fault may hit two or three members at once.
 	several bool
@@ -94,8 +94,8 @@ func (f fault) targets(leader, spared int) []int {
 // depend only on the seed and the kinds.
 type schedule struct {
 	random *rand.Rand
-	cards  []*kind
-	deck   []*kind
+	// deck has the cards that are still to be dealt; cards has those of each later deck.
+	deck, cards []*kind
 	// upgrades are the faults that upgrade a member. Each of the first rounds has one.
 	upgrades []fault
 }
@@ -108,7 +108,11 @@ func newSchedule(o *options) *schedule {
 			continue
 		}
 		for range k.cards {
-			s.cards = append(s.cards, k)
+			s.deck, s.cards = append(s.deck, k), append(s.cards, k)
+			// A new JVM costs most of a run's CPU, so restarts are rarer in the later decks.
+			if !k.restarts {
+				s.cards = append(s.cards, k)
+			}
 		}
 		if k.name == upgrade {
 			for _, position := range s.random.Perm(3) {
@@ -118,7 +122,16 @@ func newSchedule(o *options) *schedule {
 			}
 		}
 	}
+	s.deck = s.shuffled(s.deck)
 	return s
+}
+
+func (s *schedule) shuffled(cards []*kind) []*kind {
+	var deck []*kind
+	for _, i := range s.random.Perm(len(cards)) {
+		deck = append(deck, cards[i])
+	}
+	return deck
 }
 
 func (s *schedule) nextRound() []fault {
@@ -128,9 +141,7 @@ func (s *schedule) nextRound() []fault {
 	}
 	for range min(faultsPerRound, len(s.cards)) {
 		if len(s.deck) == 0 {
-			for _, i := range s.random.Perm(len(s.cards)) {
-				s.deck = append(s.deck, s.cards[i])
-			}
+			s.deck = s.shuffled(s.cards)
 		}
 		round, s.deck = append(round, s.plan(s.deck[0])), s.deck[1:]
 	}
