@@ -14,10 +14,14 @@ import (
 // startLeaseOwners starts one owner that revokes its leases and two that abandon theirs.
 func (r *Recorder) startLeaseOwners() {
 	for _, revoke := range []bool{true, false, false} {
-		random := r.newRandom()
+		random, maxKeepalives := r.newRandom(), 12
+		// Under faults, a long lease often expires before its owner can revoke it.
+		if revoke {
+			maxKeepalives = 2
+		}
 		r.writers.Go(func() {
 			// The first lease is short, so that a short run also sees one end.
-			for keepalives := 1; sleep(r.writing, time.Second); keepalives = random.IntN(12) {
+			for keepalives := 1; sleep(r.writing, time.Second); keepalives = random.IntN(maxKeepalives + 1) {
 				r.ownLease(r.clients[random.IntN(len(r.clients))], random, keepalives, revoke)
 			}
 		})
