@@ -160,6 +160,12 @@ func (r *Recorder) Finish(ctx context.Context) []check.Result {
 	r.stopWriters()
 	r.writers.Wait()
 	duration := time.Since(r.began)
+	// After a lost write the members have diverged, and some watchers will never catch up.
+	ctx, giveUp := context.WithCancel(ctx)
+	defer giveUp()
+	if r.hasLostWrite() {
+		defer time.AfterFunc(requestTimeout, giveUp).Stop()
+	}
 	final := r.readFinalState(ctx)
 	r.awaitWatchers(ctx, final.Revision)
 	r.stopWatchers()
@@ -172,6 +178,12 @@ func (r *Recorder) Finish(ctx context.Context) []check.Result {
 	evidence := newEvidence(&r.record)
 	r.outstanding = evidence.outstanding
 	return evidence.checkAll(r.config.Folder)
+}
+
+func (r *Recorder) hasLostWrite() bool {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	return errors.Is(newEvidence(&r.record).checkNoLostWrite().Err, ErrViolation)
 }
 
 // readFinalState lists the keys until none has a lease, and returns the last listing.
