@@ -15,7 +15,7 @@ const (
 	deploymentCount = 3
 	maxReplicas     = 3
 	// meanStepInterval is the time between two new specs. It decides most of the control plane's CPU use.
-	meanStepInterval = 6 * time.Second
+	meanStepInterval = 9 * time.Second
 	// stepLabel numbers the specs of a Deployment, from 0.
 	stepLabel = "step"
 )
