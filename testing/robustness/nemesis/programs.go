@@ -84,7 +84,7 @@ func (p *programs) findOurs(o *options) error {
 	release := o.release
 	if release == "" {
 		var err error
-		if release, err = printedBy(filepath.Join(o.root, "testing/robustness/nemesis/release")); err != nil {
+		if release, err = printedBy(filepath.Join(o.root, ".ci/tools/release")); err != nil {
 			return err
 		}
 	}
