@@ -102,7 +102,8 @@ take_memory_limit() {
   [ -n "$bytes" ] || return 0
   rest=$(((bytes >> 20) - 128))
   [ "$rest" -ge 64 ] || rest=64
-  memory_options=("-Xmx$((rest * 5 / 8))m" "-XX:NewSize=$((rest / 16))m" "-XX:MaxDirectMemorySize=$((rest / 4 + 8))m")
+  # The young generation begins no larger than without a limit.
+  memory_options=("-Xmx$((rest * 5 / 8))m" "-XX:NewSize=$((rest < 384 ? rest / 16 : 24))m" "-XX:MaxDirectMemorySize=$((rest / 4 + 8))m")
   # A small heap needs more regions than the launcher's size would give it.
   if [ "$rest" -le 3200 ]; then memory_options=(-XX:G1HeapRegionSize=1m "${memory_options[@]}"); fi
 }
