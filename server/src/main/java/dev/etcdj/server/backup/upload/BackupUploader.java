@@ -455,9 +455,14 @@ public final class BackupUploader {
   }
 
   private void concludeRefusal(LogHeader head) {
+    // A new member that began with a snapshot has neither a claim nor the entries of `head`. It
+    // recognizes the backup by the next object of another member, even if it leads by then.
+    BackupBuffer.Window log = buffer.window();
+    long end = head.end().index();
+    boolean lacksEntries = end <= log.lastIndex() && log.matches(head.fingerprint(), end) == null;
     boolean isCertain =
         report.isRefused()
-            || member.view().isLeader()
+            || (member.view().isLeader() && !lacksEntries)
             || (clock.isCurrent() && (isClaimMade || clock.nanos() - verdictNanos > DOUBT_NANOS));
     if (isCertain) {
       boolean isAlive = (isClaimMade || head.sequence() > verdictSequence) && !known.isSilent();

@@ -39,6 +39,31 @@ class BackupClaimTest extends BackupWorld {
   }
 
   @Test
+  void aNewMemberThatLeadsRightAfterItsSnapshotDoesNotCallTheBackupForeign() throws IOException {
+    Node old = new Node(1, "a").leads();
+    run(3, old);
+    Node joined = new Node(2, "a").leads();
+    joined.applied = old.applied;
+    old.isLeader = false;
+    for (int second = 0; second < 3; second++) {
+      run(1, joined, old);
+      assertFalse(joined.uploader.isRefused());
+    }
+    assertEquals(State.HEALTHY, joined.state());
+    assertEquals(List.of("1:1-6"), ranges());
+  }
+
+  @Test
+  void aLeaderThatLacksTheEntriesOfAnotherClustersBackupIsRefusedLater() throws IOException {
+    run(3, new Node(1, "a").leads());
+    Node other = new Node(1, "b").leads();
+    other.applied = 3;
+    run(12, other);
+    assertTrue(other.uploader.isRefused());
+    assertEquals(List.of("1:1-3"), ranges());
+  }
+
+  @Test
   void membersThatClaimASilentBackupAtOnceBeginOneTimeline() throws IOException {
     run(3, new Node(1, "a").leads());
     Node leader = new Node(1, "b").leads();
