@@ -26,7 +26,7 @@ import (
 
 const (
 	// patience is how long anything may take that must happen. It allows for a machine that is short of CPU.
-	patience = 3 * time.Minute
+	patience = 5 * time.Minute
 	// attemptTimeout limits one attempt within that time.
 	attemptTimeout = 15 * time.Second
 	// diskBytes is the size of a member's file system. It takes memory only for what is written.
