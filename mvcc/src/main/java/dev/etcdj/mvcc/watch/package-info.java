@@ -18,8 +18,7 @@
 /// |------------|------------------------------|----------------------|---------------------------|
 /// | apply-loop | nothing, see the locks       | committed revisions  | marks to `StreamInbox`    |
 /// | event-loop | `ClientStream` and its parts | marks, grants, ticks | asks to `HistoryRequests` |
-/// | watch-sync | `HistoryLoader`, the expiry  | requests for history | grants to `StreamInbox`
-// |
+/// | watch-sync | `HistoryLoader`, the expiry  | requests for history | grants to `StreamInbox`   |
 ///
 /// The apply loop waits for the lock of `SyncedGroup` only. An event loop waits for the leaf locks
 /// below, and for the store when a watcher with prev_kv gets a recent event whose previous value
