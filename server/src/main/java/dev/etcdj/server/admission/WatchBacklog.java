@@ -51,6 +51,10 @@ public final class WatchBacklog {
   @OwnedBy("timers")
   private long visits;
 
+  /// The first revision that was not committed at the last sample.
+  @OwnedBy("timers")
+  private long sampledNext;
+
   /// @param revision the latest one that watchers can be sent
   /// @param reports gets all backlogs at each sample, and an empty list once after the last has
   ///     ended
@@ -177,6 +181,9 @@ public final class WatchBacklog {
         collect(stream.events, late);
       }
     }
+    // A busy stream may have a new event at every sample although it sends each one at once.
+    late.values().removeIf(backlog -> backlog.revision() >= sampledNext);
+    sampledNext = next;
     if (!late.isEmpty() || !known.isEmpty()) {
       remember(late, next, now);
       reports.accept(known.values().stream().map(Seen::backlog).toList());

@@ -22,11 +22,13 @@ final class WatchBacklogTest implements UnsentEvents {
   private final Queue<Runnable> samples = new ArrayDeque<>();
   private final List<String> behind = new ArrayList<>(List.of("a"));
   private boolean following = true;
+  private long revision = 9;
+  private long firstUnsent = 5;
   private long nanos;
   private List<Backlog> reported = List.of();
   private final WatchBacklog backlog =
       new WatchBacklog(
-          () -> 9,
+          () -> revision,
           new Admission.Clock(() -> nanos, (_, sample) -> samples.add(sample)),
           backlogs -> reported = backlogs);
   private final WatchBacklog.Stream stream = backlog.open(this);
@@ -38,7 +40,8 @@ final class WatchBacklogTest implements UnsentEvents {
 
   @Override
   public void forEachBehind(Visitor visitor) {
-    behind.forEach(key -> visitor.behind(copyFromUtf8(key), ByteString.EMPTY, 5, following));
+    behind.forEach(
+        key -> visitor.behind(copyFromUtf8(key), ByteString.EMPTY, firstUnsent, following));
   }
 
   /// @return whether a watcher is reported to be behind after this time
@@ -66,6 +69,17 @@ final class WatchBacklogTest implements UnsentEvents {
     assertFalse(isLateAfter(200));
     assertEquals(List.of(), reported);
     assertTrue(samples.isEmpty(), "an idle member takes no samples");
+  }
+
+  @Test
+  void aStreamThatAlwaysHasANewEventIsNotLate() {
+    for (int sample = 0; sample < 20; sample++) {
+      firstUnsent = ++revision;
+      assertFalse(isLateAfter(10));
+      assertEquals(List.of(), reported);
+    }
+    var _ = isLateAfter(10);
+    assertEquals(List.of(new Backlog(copyFromUtf8("a"), firstUnsent, 1)), reported);
   }
 
   @Test
