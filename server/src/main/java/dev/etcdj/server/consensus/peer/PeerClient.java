@@ -26,8 +26,9 @@ import org.jspecify.annotations.Nullable;
 /// flight here: every caller has its own.
 public final class PeerClient {
   static final int MAX_IDLE = 4;
-  // Below the 5 s after which a peer closes an idle connection.
-  static final long MAX_IDLE_NANOS = TimeUnit.SECONDS.toNanos(3);
+  // Below the 5 s after which a peer closes an idle connection, and above the interval of the
+  // prober, which would otherwise need a TLS handshake for each probe.
+  static final long MAX_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(4_500);
 
   private final Dialer dialer;
   private final Map<URI, Deque<ClientConnection>> idle = new HashMap<>();

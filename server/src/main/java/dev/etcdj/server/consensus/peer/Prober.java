@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /// when the clocks are more than a second apart. Decides nothing.
 final class Prober {
   private static final Logger log = LoggerFactory.getLogger(Prober.class);
-  private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(4);
+  static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(4);
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final Duration MAX_DRIFT = Duration.ofSeconds(1);
   private static final Pattern NOW = Pattern.compile("\"Now\"\\s*:\\s*\"([^\"]{1,64})\"");

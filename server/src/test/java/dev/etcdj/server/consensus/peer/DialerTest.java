@@ -93,6 +93,12 @@ class DialerTest {
   }
 
   @Test
+  void aConnectionIsKeptUntilTheNextProbeButNotUntilThePeerClosesIt() {
+    assertTrue(Prober.INTERVAL_NANOS < PeerClient.MAX_IDLE_NANOS);
+    assertTrue(PeerClient.MAX_IDLE_NANOS < TimeUnit.SECONDS.toNanos(5), "LIM-44");
+  }
+
+  @Test
   void anEmptyPortIsThatOfTheScheme() {
     assertEquals(80, Urls.port(Urls.parse("http://host:"), 80));
   }
