@@ -37,8 +37,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// The clients of [KubernetesTraining]. They send what kube-apiserver sends: transactions that
-/// compare a revision, prefix watches with `prev_kv`, lists and compactions. Like [TrainingLoad],
-/// they run in a process of their own.
+/// compare a revision, prefix watches with and without `prev_kv`, lists and compactions. Like
+/// [TrainingLoad], they run in a process of their own.
 final class KubernetesLoad {
   private enum Kind {
     PODS(10_000),
@@ -61,6 +61,7 @@ final class KubernetesLoad {
 
   private static final int WRITERS_PER_CONNECTION = 4;
   private static final int WRITES_PER_OBJECT = 7;
+  private static final int PREV_KV_EVERY = 3;
   private static final int CONFLICT_EVERY = 50;
   private static final int READ_EVERY = 8;
   private static final int FAILURE_EVERY = 4;
@@ -123,7 +124,7 @@ final class KubernetesLoad {
           WatchCreateRequest.newBuilder()
               .setKey(kind.key(""))
               .setRangeEnd(kind.key("~"))
-              .setPrevKv(true)
+              .setPrevKv(watches.size() % PREV_KV_EVERY == 0)
               .setProgressNotify(true);
       watches.add(WatchGrpc.newStub(channel).watch(new TrainingLoad.Ignore<>()));
       watches.getLast().onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
