@@ -33,13 +33,14 @@ type replayOptions struct {
 
 // replayExtras are the flags that only the command replay has.
 type replayExtras struct {
-	counts, kill     bool
-	step, etcdWarmup float64 // seconds
+	counts, kill, oneCluster bool
+	step, etcdWarmup         float64 // seconds
 }
 
 func (e *replayExtras) addFlags(flags *flag.FlagSet) {
 	flags.BoolVar(&e.counts, "counts", false, "count system calls, syncs and packets between members; needs perf and ss, and costs the servers a little CPU")
 	flags.BoolVar(&e.kill, "kill", false, "kill all members at the end, and measure the time until each acknowledges a put")
+	flags.BoolVar(&e.oneCluster, "one-cluster", false, "play all rounds of a side on one cluster, which is warmed once")
 	flags.Float64Var(&e.step, "step", 5, "`seconds` measured in each step of --capacity")
 	flags.Float64Var(&e.etcdWarmup, "etcd-warmup", 0, "`seconds` of warm-up for etcd, which has no compiler to wait for (default: as --warmup)")
 }
@@ -159,6 +160,7 @@ type played struct {
 	counts       kernelCounts  // with --counts
 	capacity     capacity      // with --capacity
 	servesAgain  time.Duration // with --kill
+	measuring    error
 }
 
 func replayCommand(args []string) error {
@@ -171,19 +173,25 @@ func replayCommand(args []string) error {
 		return errors.New("--step must be positive, and --etcd-warmup must not be negative")
 	}
 	o.replayExtras = extras
+	clusters := o.rounds
+	if o.oneCluster {
+		if clusters = 1; o.config.Restart || o.config.Behind > 0 {
+			return errors.New("--one-cluster needs --restart=false, and does not support --behind")
+		}
+	}
 	var tables strings.Builder
 	var heading []string
 	var headlines []comparison
 	for _, members := range o.members {
 		for _, nodes := range o.nodes {
 			runs := map[string][]played{}
-			for round := range o.rounds {
-				for _, side := range o.sidesOf(round) {
-					p, err := o.play(side, members, nodes)
+			for cluster := range clusters {
+				for _, side := range o.sidesOf(cluster) {
+					p, err := o.play(side, members, nodes, o.rounds/clusters)
 					if err != nil {
 						return err
 					}
-					runs[side.Name] = append(runs[side.Name], p)
+					runs[side.Name] = append(runs[side.Name], p...)
 				}
 			}
 			o.report(os.Stdout, members, nodes, runs, false)
@@ -232,11 +240,12 @@ func (o *replayOptions) startCluster(side Side, members, nodes int) (b *Bench, c
 	}, nil
 }
 
-// play runs the replay once, on a new cluster.
-func (o *replayOptions) play(side Side, members, nodes int) (p played, err error) {
+// play runs so many rounds of the replay on a new cluster. The searches for the capacity and the kills
+// follow the last round, so that they disturb none.
+func (o *replayOptions) play(side Side, members, nodes, rounds int) ([]played, error) {
 	b, config, stop, err := o.startCluster(side, members, nodes)
 	if err != nil {
-		return p, err
+		return nil, err
 	}
 	defer stop()
 	if o.profile != "" {
@@ -245,20 +254,45 @@ func (o *replayOptions) play(side Side, members, nodes int) (p played, err error
 	if side.Name == theirs && o.etcdWarmup > 0 {
 		config.Warmup = inDuration(o.etcdWarmup)
 	}
+	runs := make([]played, rounds)
+	config.Measure = o.measure(b, &runs[0])
 	config.Then = func(result *replay.Result, plane *replay.ControlPlane) (err error) {
-		p.Result = result
-		p.log(side, members, nodes)
-		if p.diskBytes, err = allocated(b.Cluster.Dir); err == nil && o.capacitySteps > 0 {
-			s := &stage{replayOptions: o, bench: b, plane: plane}
-			p.capacity, err = s.findCapacity(nodes, inDuration(o.step))
+		for i := range runs {
+			p := &runs[i]
+			if i > 0 {
+				round := replay.Round{Rates: config.Size, Warmup: lead, Duration: o.seconds, CompactEvery: config.CompactEvery, Measure: o.measure(b, p)}
+				result, err = plane.Play(context.Background(), round)
+			}
+			if err = errors.Join(err, p.measuring); err != nil {
+				return err
+			}
+			p.Result = result
+			p.log(side, members, nodes)
+		}
+		s := &stage{replayOptions: o, bench: b, plane: plane}
+		for i := 0; i < rounds && o.capacitySteps > 0 && err == nil; i++ {
+			runs[i].capacity, err = s.findCapacity(nodes, inDuration(o.step))
 		}
 		return err
 	}
-	var measuring error
-	config.Measure = func() func() {
+	fmt.Fprintf(os.Stderr, "%s %s: filling the store for %s\n", time.Now().Format(time.TimeOnly), side.Name, o.title(members, nodes))
+	_, err = replay.Run(context.Background(), config)
+	err = errors.Join(b.Cluster.exited(), err)
+	for i := 0; i < rounds && o.kill && err == nil; i++ {
+		runs[i].servesAgain, err = b.Cluster.killAll(config)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s, %d nodes: %w", side.Name, nodes, err)
+	}
+	return runs, nil
+}
+
+// measure returns the Measure function of a round, which records in p what the processes use.
+func (o *replayOptions) measure(b *Bench, p *played) func() func() {
+	return func() func() {
 		stopCounts := func() (kernelCounts, error) { return kernelCounts{}, nil }
 		if o.counts {
-			if stopCounts, measuring = b.Cluster.startCounts(); measuring != nil {
+			if stopCounts, p.measuring = b.Cluster.startCounts(); p.measuring != nil {
 				return func() {}
 			}
 		}
@@ -270,19 +304,12 @@ func (o *replayOptions) play(side Side, members, nodes int) (p played, err error
 			serversAfter, err4 := b.Cluster.Usage()
 			generatorAfter, err5 := processUsage(os.Getpid())
 			p.servers, p.generatorCPU = serversAfter.Minus(servers), generatorAfter.CPU-generator.CPU
-			p.counts, measuring = stopCounts()
-			measuring = errors.Join(measuring, err1, err2, err3, err4, err5, profile.stop())
+			var err6, err7 error
+			p.counts, err6 = stopCounts()
+			p.diskBytes, err7 = allocated(b.Cluster.Dir)
+			p.measuring = errors.Join(err1, err2, err3, err4, err5, err6, err7, profile.stop())
 		}
 	}
-	fmt.Fprintf(os.Stderr, "%s %s: filling the store for %s\n", time.Now().Format(time.TimeOnly), side.Name, o.title(members, nodes))
-	_, err = replay.Run(context.Background(), config)
-	if err = errors.Join(b.Cluster.exited(), err, measuring); err != nil {
-		return p, fmt.Errorf("%s, %d nodes: %w", side.Name, nodes, err)
-	}
-	if o.kill {
-		p.servesAgain, err = b.Cluster.killAll(config)
-	}
-	return p, err
 }
 
 // deliveryFlags make a run of under a minute that a slow machine passes too. Later flags override them.
@@ -299,13 +326,13 @@ func deliveryCommand(args []string) error {
 	o.config.IdleClients = 4
 	var checks []replay.Check
 	for _, side := range o.sides {
-		p, err := o.play(side, o.members[0], o.nodes[0])
+		runs, err := o.play(side, o.members[0], o.nodes[0], 1)
 		if err != nil {
 			checks = append(checks, replay.Check{Name: "the replay runs", Problem: err.Error()})
 			continue
 		}
-		o.report(os.Stderr, o.members[0], o.nodes[0], map[string][]played{side.Name: {p}}, false)
-		checks = append(checks, p.DeliveryChecks()...)
+		o.report(os.Stderr, o.members[0], o.nodes[0], map[string][]played{side.Name: runs}, false)
+		checks = append(checks, runs[0].DeliveryChecks()...)
 	}
 	return conclude(checks)
 }

@@ -50,8 +50,8 @@ func (p played) log(side Side, members, nodes int) {
 	if len(problems) > 0 {
 		verdict = "not carried"
 	}
-	fmt.Fprintf(os.Stderr, "%s %s, %d member(s), %d nodes: %s; filled in %.1f s, write p99 %s ms, lag p99 %s ms, %s µs CPU/write (compilers %.0f %%), load %s\n",
-		time.Now().Format(time.TimeOnly), side.Name, members, nodes, verdict, p.FillTime.Seconds(), figure(p.writeP99()), figure(p.lagP99()),
+	fmt.Fprintf(os.Stderr, "%s %s, %d member(s), %d nodes: %s; write p99 %s ms, lag p99 %s ms, %s µs CPU/write (compilers %.0f %%), load %s\n",
+		time.Now().Format(time.TimeOnly), side.Name, members, nodes, verdict, figure(p.writeP99()), figure(p.lagP99()),
 		short(p.cpuPerWrite()), 100*per(float64(p.servers.Compiling), float64(p.servers.CPU)), loadAverage())
 	for _, c := range problems {
 		fmt.Fprintln(os.Stderr, "  "+describe(c))
@@ -160,6 +160,7 @@ func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string]
 	})
 	summed("ended watches and missing events", func(p played) int { return p.EndedWatches() + p.ExpectedEvents - p.DeliveredEvents })
 	measured("CPU per write, all members, µs", played.cpuPerWrite)
+	perWrite("of that, the JVM's compilers, µs", func(p played) float64 { return float64(p.servers.Compiling.Microseconds()) })
 	perMember("anonymous memory", func(p played) float64 { return float64(p.servers.Anonymous) })
 	perMember("data directory", func(p played) float64 { return float64(p.diskBytes) })
 	latency("write", func(p played) replay.Percentiles { return p.WriteLatency })
@@ -189,7 +190,6 @@ func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string]
 		perWrite("wake-ups of threads per write", func(p played) float64 { return float64(p.servers.Switches) })
 	}
 	if !markdown {
-		perWrite("CPU per write, compilers, µs", func(p played) float64 { return float64(p.servers.Compiling.Microseconds()) })
 		perWrite("CPU per write, load generator, µs", func(p played) float64 { return float64(p.generatorCPU.Microseconds()) })
 		perMember("RSS with mapped files", func(p played) float64 { return float64(p.servers.RSS) })
 		measured("writes/s acknowledged", func(p played) float64 { return float64(p.Writes.Succeeded) / max(p.Measured, o.seconds).Seconds() })

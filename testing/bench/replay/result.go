@@ -82,7 +82,6 @@ func percentiles(all []time.Duration) Percentiles {
 
 // Result is what one run has seen.
 type Result struct {
-	FillTime time.Duration
 	Measured time.Duration // from the end of the warm-up to that of the last write
 
 	Writes, WarmupWrites Calls

@@ -107,7 +107,6 @@ func (r *run) prepare(ctx context.Context) (*clientv3.Client, int64, error) {
 	if err := r.fill(filling); err != nil {
 		return nil, 0, err
 	}
-	r.result.FillTime = r.now()
 	first, err := currentRevision(ctx, other)
 	return other, first, err
 }
