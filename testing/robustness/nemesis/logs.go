@@ -4,9 +4,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"dev.etcdj/nemesis/check"
@@ -18,6 +20,11 @@ var (
 	networkThrowable = regexp.MustCompile(`^(java\.net\.\w+|java\.nio\.channels\.ClosedChannelException|` +
 		`java\.util\.concurrent\.TimeoutException|javax\.net\.ssl\.SSL\w*Exception|` +
 		`io\.netty\.[\w.$]*(Connect|NativeIo|ClosedChannel|Timeout|NoRouteToHost)\w*Exception)$`)
+	// The cause of one of these is judged in its place.
+	wrapperThrowable = regexp.MustCompile(`^java\.util\.concurrent\.(Completion|Execution)Exception$`)
+	// A plain IOException is expected only in a line about another member.
+	peerText     = regexp.MustCompile(`\bpeer\b|database snapshot`)
+	errorMessage = regexp.MustCompile(`^\{"level":"error".*?"msg":"([^"]{1,100})`)
 	// Members log these when their stores differ.
 	corruptionText = regexp.MustCompile(`(?i)found data inconsistency|found different hash|Detected (compaction hash mismatch|log entries that)`)
 )
@@ -40,7 +47,8 @@ func unexpectedIn(line string) string {
 			continue
 		}
 		for _, name := range javaThrowable.FindAllString(part, -1) {
-			if !networkThrowable.MatchString(name) {
+			fromPeer := name == "java.io.IOException" && peerText.MatchString(fields.Msg)
+			if !networkThrowable.MatchString(name) && !wrapperThrowable.MatchString(name) && !fromPeer {
 				return name
 			}
 		}
@@ -51,7 +59,7 @@ func unexpectedIn(line string) string {
 // checkLogs reads the logs of all starts of all members.
 func checkLogs(folder string, members []*member) check.Result {
 	var errs []error
-	seen := map[string]bool{}
+	seen, errorMessages := map[string]bool{}, map[string]bool{}
 	lines, snapshots, elections := 0, 0, 0
 	for _, m := range members {
 		logs, _ := filepath.Glob(filepath.Join(m.folder, "*.log"))
@@ -63,6 +71,9 @@ func checkLogs(folder string, members []*member) check.Result {
 				lines++
 				snapshots += strings.Count(line, `"msg":"applied snapshot"`)
 				elections += strings.Count(line, "became leader")
+				if match := errorMessage.FindStringSubmatch(line); match != nil {
+					errorMessages[match[1]] = true
+				}
 				if what := unexpectedIn(line); what != "" && !seen[what] {
 					seen[what] = true
 					errs = append(errs, fmt.Errorf("%s, first in %s: %.300s", what, name, strings.TrimSpace(line)))
@@ -71,5 +82,6 @@ func checkLogs(folder string, members []*member) check.Result {
 		}
 	}
 	return check.Result{Name: "the logs show no unexpected exception", Err: errors.Join(errs...),
-		Detail: fmt.Sprintf("%d lines, with %d elections won and %d snapshots installed", lines, elections, snapshots)}
+		Detail: fmt.Sprintf("%d lines, with %d elections won and %d snapshots installed; the messages of level error are %q",
+			lines, elections, snapshots, slices.Sorted(maps.Keys(errorMessages)))}
 }

@@ -64,11 +64,13 @@ func TestAnExitNeedsItsCause(t *testing.T) {
 
 func TestOnlyNetworkExceptionsAreExpected(t *testing.T) {
 	for line, want := range map[string]string{
-		`{"msg":"peer became inactive","error":"java.net.ConnectException: refused"}`:                "",
-		`{"stacktrace":"java.net.SocketException\n\tat io.netty.Errors.newError(Errors.java:1)\n"}`:  "",
-		`{"stacktrace":"java.net.SocketException\nCaused by: java.lang.NullPointerException: peer"}`: "java.lang.NullPointerException",
-		`Terminating due to java.lang.OutOfMemoryError: Java heap space`:                             "java.lang.OutOfMemoryError",
-		`{"msg":"found data inconsistency with peers"}`:                                              "corruption",
+		`{"msg":"peer became inactive","error":"java.net.ConnectException: refused"}`:                       "",
+		`{"stacktrace":"java.net.SocketException\n\tat io.netty.Errors.newError(Errors.java:1)\n"}`:         "",
+		`{"stacktrace":"java.net.SocketException\nCaused by: java.lang.NullPointerException: peer"}`:        "java.lang.NullPointerException",
+		`{"msg":"failed to fetch hash from remote peer","error":"java.io.IOException: Broken pipe"}`:        "",
+		`{"msg":"failed to purge","error":"java.util.concurrent.CompletionException: java.io.IOException"}`: "java.io.IOException",
+		`Terminating due to java.lang.OutOfMemoryError: Java heap space`:                                    "java.lang.OutOfMemoryError",
+		`{"msg":"found data inconsistency with peers"}`:                                                     "corruption",
 	} {
 		if got := unexpectedIn(line); got != want {
 			t.Errorf("%s: got %q, want %q", line, got, want)
