@@ -25,12 +25,19 @@ var (
 	// A plain IOException is expected only in a line about another member.
 	peerText     = regexp.MustCompile(`\bpeer\b|database snapshot`)
 	errorMessage = regexp.MustCompile(`^\{"level":"error".*?"msg":"([^"]{1,100})`)
+	// A stopping member interrupts its last upload after 3 s, which a slow disk can exceed.
+	abortedUpload = regexp.MustCompile(`"msg":"failed to (update the backup|upload the last entries)","error":` +
+		`"java\.(nio\.channels\.ClosedByInterrupt|io\.InterruptedIO)Exception`)
 	// Members log these when their stores differ.
 	corruptionText = regexp.MustCompile(`(?i)found data inconsistency|found different hash|Detected (compaction hash mismatch|log entries that)`)
 )
 
-// unexpectedIn returns what is wrong with a line of a member's log, or "".
-func unexpectedIn(line string) string {
+// unexpectedIn returns what is wrong with a line of a member's log, or "". stopping is true once the
+// member has said that it stops without its last upload.
+func unexpectedIn(line string, stopping bool) string {
+	if stopping && abortedUpload.MatchString(line) {
+		return ""
+	}
 	// Whether a member may exit for a full disk is decided at its exit.
 	if fullDiskText.MatchString(line) {
 		return ""
@@ -67,14 +74,16 @@ func checkLogs(folder string, members []*member) check.Result {
 			text, err := os.ReadFile(log)
 			errs = append(errs, err)
 			name, _ := filepath.Rel(folder, log)
+			stopping := false
 			for line := range strings.Lines(string(text)) {
+				stopping = stopping || strings.Contains(line, "stopping before the last upload")
 				lines++
 				snapshots += strings.Count(line, `"msg":"applied snapshot"`)
 				elections += strings.Count(line, "became leader")
 				if match := errorMessage.FindStringSubmatch(line); match != nil {
 					errorMessages[match[1]] = true
 				}
-				if what := unexpectedIn(line); what != "" && !seen[what] {
+				if what := unexpectedIn(line, stopping); what != "" && !seen[what] {
 					seen[what] = true
 					errs = append(errs, fmt.Errorf("%s, first in %s: %.300s", what, name, strings.TrimSpace(line)))
 				}

@@ -72,9 +72,16 @@ func TestOnlyNetworkExceptionsAreExpected(t *testing.T) {
 		`Terminating due to java.lang.OutOfMemoryError: Java heap space`:                                    "java.lang.OutOfMemoryError",
 		`{"msg":"found data inconsistency with peers"}`:                                                     "corruption",
 	} {
-		if got := unexpectedIn(line); got != want {
+		if got := unexpectedIn(line, false); got != want {
 			t.Errorf("%s: got %q, want %q", line, got, want)
 		}
+	}
+}
+
+func TestOnlyAStoppingMemberMayInterruptItsUpload(t *testing.T) {
+	line := `{"msg":"failed to update the backup","error":"java.nio.channels.ClosedByInterruptException"}`
+	if unexpectedIn(line, true) != "" || unexpectedIn(line, false) == "" {
+		t.Errorf("got %q while stopping, and %q before", unexpectedIn(line, true), unexpectedIn(line, false))
 	}
 }
 
