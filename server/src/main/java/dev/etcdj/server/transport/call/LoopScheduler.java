@@ -11,6 +11,7 @@ import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
@@ -95,7 +96,7 @@ public final class LoopScheduler {
     }
   }
 
-  /// Queues `task` for the loop. Any thread.
+  /// Queues `task` for the loop, which drops it if it has ended. Any thread.
   public void enqueue(Runnable task) {
     tasks.add(task);
     if (tasksScheduled.compareAndSet(false, true)) {
@@ -254,8 +255,13 @@ public final class LoopScheduler {
   private void executeOnLoop(Runnable step) {
     if (loop == null) {
       step.run();
-    } else {
+      return;
+    }
+    try {
       loop.execute(step);
+    } catch (RejectedExecutionException portClosed) {
+      // The calls have ended with their connections, so nobody waits for their tasks.
+      tasks.clear();
     }
   }
 

@@ -38,6 +38,7 @@ import java.net.SocketAddress;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -286,7 +287,7 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
     if (ctx.executor().inEventLoop()) {
       requestRead();
     } else {
-      ctx.executor().execute(this::requestRead);
+      executeOnLoop(this::requestRead);
     }
   }
 
@@ -295,7 +296,15 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
     if (ctx.executor().inEventLoop()) {
       answer(reply, sent);
     } else {
-      ctx.executor().execute(() -> answer(reply, sent));
+      executeOnLoop(() -> answer(reply, sent));
+    }
+  }
+
+  private void executeOnLoop(Runnable task) {
+    try {
+      ctx.executor().execute(task);
+    } catch (RejectedExecutionException portClosed) {
+      // The connection has ended with its loop.
     }
   }
 

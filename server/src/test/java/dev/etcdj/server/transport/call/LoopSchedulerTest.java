@@ -54,6 +54,16 @@ final class LoopSchedulerTest {
     shutDown(loop, clock);
   }
 
+  /// A stopping member closes the client port before the threads that complete requests.
+  @Test
+  void aTaskForALoopThatHasEndedIsDropped() throws Exception {
+    LoopScheduler scheduler = group.next().submit(LoopScheduler::current).get();
+    group.shutdownGracefully(0, 1, TimeUnit.SECONDS).sync();
+    List<String> ran = new ArrayList<>();
+    scheduler.execute(() -> ran.add("response"));
+    assertEquals(List.of(), ran);
+  }
+
   @Test
   void aConnectionWritesUntilTheBackgroundSliceEnds() {
     MockTicker clock = Ticker.newMockTicker();
