@@ -26,7 +26,7 @@ var (
 	peerText     = regexp.MustCompile(`\bpeer\b|database snapshot`)
 	errorMessage = regexp.MustCompile(`^\{"level":"error".*?"msg":"([^"]{1,100})`)
 	// A stopping member interrupts its last upload after 3 s, which a slow disk can exceed.
-	abortedUpload = regexp.MustCompile(`"msg":"failed to (update the backup|upload the last entries)","error":` +
+	abortedUpload = regexp.MustCompile(`"msg":"failed to upload the last entries","error":` +
 		`"java\.(nio\.channels\.ClosedByInterrupt|io\.InterruptedIO)Exception`)
 	// Members log these when their stores differ.
 	corruptionText = regexp.MustCompile(`(?i)found data inconsistency|found different hash|Detected (compaction hash mismatch|log entries that)`)

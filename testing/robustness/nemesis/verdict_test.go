@@ -79,7 +79,7 @@ func TestOnlyNetworkExceptionsAreExpected(t *testing.T) {
 }
 
 func TestOnlyAStoppingMemberMayInterruptItsUpload(t *testing.T) {
-	line := `{"msg":"failed to update the backup","error":"java.nio.channels.ClosedByInterruptException"}`
+	line := `{"msg":"failed to upload the last entries","error":"java.nio.channels.ClosedByInterruptException"}`
 	if unexpectedIn(line, true) != "" || unexpectedIn(line, false) == "" {
 		t.Errorf("got %q while stopping, and %q before", unexpectedIn(line, true), unexpectedIn(line, false))
 	}

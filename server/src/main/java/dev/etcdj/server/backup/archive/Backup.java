@@ -482,6 +482,11 @@ public final class Backup implements AutoCloseable {
     isAborted = true;
   }
 
+  /// Whether [#abort] or [#close] was called.
+  public boolean isAborted() {
+    return isAborted;
+  }
+
   @Override
   public void close() {
     abort();

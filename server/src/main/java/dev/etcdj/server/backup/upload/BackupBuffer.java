@@ -37,6 +37,9 @@ final class BackupBuffer {
   @GuardedBy("this")
   private long bytes;
 
+  @GuardedBy("this")
+  private long gaps;
+
   /// An entry, and when this member applied it.
   ///
   /// @param isLate whether the cluster may have committed it long before
@@ -80,6 +83,7 @@ final class BackupBuffer {
       // The leader's snapshot has replaced the entries between them.
       entries.clear();
       bytes = 0;
+      gaps++;
     }
     entries.add(next);
     bytes += next.bytes() + OVERHEAD_BYTES;
@@ -103,6 +107,11 @@ final class BackupBuffer {
   /// The memory that the entries take.
   synchronized long bytes() {
     return bytes;
+  }
+
+  /// How often a snapshot of the leader has replaced the entries.
+  synchronized long gaps() {
+    return gaps;
   }
 
   /// Whether the entries should be uploaded without waiting for the interval.

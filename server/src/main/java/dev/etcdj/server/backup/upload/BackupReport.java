@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,6 +33,7 @@ final class BackupReport {
       "make the object store at --backup-url readable and writable for this member";
 
   private final LongSupplier nanoClock;
+  private final BooleanSupplier isStopping;
   private final long startNanos;
 
   /// When each message was last logged.
@@ -65,7 +67,9 @@ final class BackupReport {
 
   private record Finding(State state, String reason, String remedy) {}
 
-  BackupReport(LongSupplier nanoClock) {
+  /// @param isStopping whether the member has ended its requests to the store
+  BackupReport(LongSupplier nanoClock, BooleanSupplier isStopping) {
+    this.isStopping = isStopping;
     this.nanoClock = nanoClock;
     this.startNanos = nanoClock.getAsLong();
     this.restorableNanos = startNanos;
@@ -187,8 +191,12 @@ final class BackupReport {
     finding = new Finding(State.FAILING, text(why), remedy(why));
   }
 
-  /// Counts the failure, and logs each `what` at most every 30 s.
+  /// Counts the failure, and logs each `what` at most every 30 s. Work that a shutdown has ended
+  /// is no failure of the store.
   synchronized void failed(String what, Throwable why) {
+    if (isStopping.getAsBoolean()) {
+      return;
+    }
     failures++;
     if (isDue(what, WARNING_INTERVAL_NANOS)) {
       LOG.atWarn().addKeyValue("error", text(why)).addKeyValue("remedy", remedy(why)).log(what);

@@ -58,10 +58,12 @@ public final class BackupUploader {
   /// Of the last step; null before the first.
   private @Nullable Verdict verdict;
 
-  /// When `verdict` last changed, and the newest log object then.
+  /// Since when `verdict` has held while this member followed its cluster without a gap, and the
+  /// newest log object and the buffer's gaps then.
   private long verdictNanos;
 
   private long verdictSequence;
+  private long verdictGaps;
 
   /// The last object that this member has written, without its entries.
   private @Nullable Upload written;
@@ -110,7 +112,7 @@ public final class BackupUploader {
     this.clock = new BackupClock(member, seams.nanoClock(), seams.wallClock());
     this.known = new BackupHead(backup, seams.nanoClock());
     this.ownership = new BackupOwnership(member);
-    this.report = new BackupReport(seams.nanoClock());
+    this.report = new BackupReport(seams.nanoClock(), backup::isAborted);
     this.snapshots =
         new BackupSnapshots(backup, member, retentionNanos, buffer.partBytes(), seams, report);
     this.monitor = new ChainMonitor(backup, member, buffer, seams, report);
@@ -284,8 +286,11 @@ public final class BackupUploader {
       ownership.claim(head);
       next = ownership.judge(known, log);
     }
-    if (next != verdict) {
+    // A member that falls behind lacks the entries of its own cluster's newest objects again.
+    boolean fellBehind = !clock.isCurrent() || buffer.gaps() != verdictGaps;
+    if (next != verdict || (fellBehind && !report.isRefused())) {
       verdict = next;
+      verdictGaps = buffer.gaps();
       verdictNanos = clock.nanos();
       verdictSequence = known.lastSequence();
     }

@@ -9,6 +9,7 @@ import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.backup.archive.FoundingRestore;
 import dev.etcdj.server.backup.upload.BackupHealth.State;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,6 +52,47 @@ class BackupClaimTest extends BackupWorld {
     }
     assertEquals(State.HEALTHY, joined.state());
     assertEquals(List.of("1:1-6"), ranges());
+  }
+
+  @Test
+  void aNewMemberThatNeedsOneSnapshotAfterAnotherDoesNotCallTheBackupForeign() throws IOException {
+    Node old = new Node(1, "a").leads();
+    Node joined = new Node(2, "a");
+    for (int snapshot = 0; snapshot < 8; snapshot++) {
+      run(3, old);
+      joined.applied = old.applied;
+      run(1, joined, old);
+      assertFalse(joined.uploader.isRefused());
+    }
+    run(3, old, joined);
+    assertEquals(State.HEALTHY, joined.state());
+  }
+
+  @Test
+  void timeWithoutALeaderDoesNotMakeANewMemberCallTheBackupForeign() throws IOException {
+    Node old = new Node(1, "a").leads();
+    run(3, old);
+    Node joined = new Node(2, "a");
+    joined.applied = old.applied;
+    run(1, joined);
+    joined.hasLeader = false;
+    idle(20, joined);
+    joined.hasLeader = true;
+    idle(1, joined);
+    assertFalse(joined.uploader.isRefused());
+    old.apply(1);
+    run(3, old, joined);
+    assertEquals(State.HEALTHY, joined.state());
+  }
+
+  @Test
+  void anUploadThatAShutdownEndsIsNoFailureOfTheStore() throws IOException {
+    Node node = new Node(1, "a").leads();
+    run(3, node);
+    node.apply(1);
+    node.backup.abort();
+    assertThrows(InterruptedIOException.class, () -> node.uploader.step(true));
+    assertEquals(0, node.uploader.failures());
   }
 
   @Test
