@@ -163,7 +163,7 @@ type exit struct {
 }
 
 var (
-	fullDiskText = regexp.MustCompile(`(?i)the disk of \S+ is full|no space left on device`)
+	fullDiskText = regexp.MustCompile(`(?i)the disk of \S+ is full|its disk is full|no space left on device`)
 	// A new member gives up if a fault keeps it from asking the others for the members or their version.
 	cannotJoinText = regexp.MustCompile(`cannot fetch cluster info from peer urls|incompatible with current running cluster`)
 )
