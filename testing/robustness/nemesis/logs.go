@@ -83,6 +83,9 @@ func checkLogs(folder string, members []*member) check.Result {
 				if match := errorMessage.FindStringSubmatch(line); match != nil {
 					errorMessages[match[1]] = true
 				}
+				if strings.HasSuffix(log, releaseLogSuffix) && releaseShutdownFault.MatchString(line) {
+					continue
+				}
 				if what := unexpectedIn(line, stopping); what != "" && !seen[what] {
 					seen[what] = true
 					errs = append(errs, fmt.Errorf("%s, first in %s: %.300s", what, name, strings.TrimSpace(line)))

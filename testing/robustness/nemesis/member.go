@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -100,7 +101,11 @@ func (m *member) startLocked() error {
 		}
 		p.number = m.process.number + 1
 	}
-	p.log = filepath.Join(m.folder, fmt.Sprintf("%03d.log", p.number))
+	suffix := ".log"
+	if m.program == m.cluster.programs.Release {
+		suffix = releaseLogSuffix
+	}
+	p.log = filepath.Join(m.folder, fmt.Sprintf("%03d%s", p.number, suffix))
 	stderr, err := os.Create(p.log)
 	if err != nil {
 		return err
@@ -134,7 +139,8 @@ func (m *member) supervise(command *exec.Cmd, p *process) {
 	log, _ := os.ReadFile(p.log)
 	m.update(func() {
 		cause := exitCause(exit{status: command.ProcessState.Sys().(syscall.WaitStatus), sent: p.sent, log: log,
-			diskFull: m.diskFull || time.Since(m.diskFreed) < fullDiskAftermath, leaving: m.leaving, joining: m.joining})
+			diskFull: m.diskFull || time.Since(m.diskFreed) < fullDiskAftermath, leaving: m.leaving, joining: m.joining,
+			release: strings.HasSuffix(p.log, releaseLogSuffix)})
 		m.cluster.recordExit(m, p, command.ProcessState, cause)
 		close(p.exited)
 	})
@@ -154,16 +160,21 @@ func (m *member) supervise(command *exec.Cmd, p *process) {
 // fullDiskAftermath is how long after a full disk a member may still exit for it, if it was paused or starved.
 const fullDiskAftermath = 30 * time.Second
 
+// releaseLogSuffix ends the name of the log of a process that runs the release.
+const releaseLogSuffix = "-release.log"
+
 // exit is what is known about the end of a process.
 type exit struct {
-	status                     syscall.WaitStatus
-	sent                       syscall.Signal
-	log                        []byte
-	diskFull, leaving, joining bool
+	status                              syscall.WaitStatus
+	sent                                syscall.Signal
+	log                                 []byte
+	diskFull, leaving, joining, release bool
 }
 
 var (
 	fullDiskText = regexp.MustCompile(`(?i)the disk of \S+ is full|its disk is full|no space left on device`)
+	// Release 0.1.0 fails if a keepalive ends during its shutdown.
+	releaseShutdownFault = regexp.MustCompile(`"msg":"the member has failed and stops","error":"event executor terminated"`)
 	// A new member gives up if a fault keeps it from asking the others for the members or their version.
 	cannotJoinText = regexp.MustCompile(`cannot fetch cluster info from peer urls|incompatible with current running cluster`)
 )
@@ -175,6 +186,8 @@ func exitCause(e exit) string {
 	case e.sent == syscall.SIGKILL && e.status.Signal() == syscall.SIGKILL:
 		return "SIGKILL"
 	case e.sent == syscall.SIGTERM && (e.status.Signal() == syscall.SIGTERM || e.status.ExitStatus() == 143):
+		return "SIGTERM"
+	case e.sent == syscall.SIGTERM && e.release && releaseShutdownFault.Match(lastLines):
 		return "SIGTERM"
 	case e.leaving && e.status.ExitStatus() == 0:
 		return "removal"

@@ -42,12 +42,15 @@ func TestOnlyRestartsPassOverTheSparedMember(t *testing.T) {
 func TestAnExitNeedsItsCause(t *testing.T) {
 	const status1, killed = syscall.WaitStatus(1 << 8), syscall.WaitStatus(syscall.SIGKILL)
 	full := []byte("the disk of /data is full: 0 bytes free")
+	failedShutdown := []byte(`{"msg":"the member has failed and stops","error":"event executor terminated"}`)
 	for i, c := range []struct {
 		exit exit
 		want string
 	}{
 		{exit{status: killed, sent: syscall.SIGKILL}, "SIGKILL"},
 		{exit{status: killed}, ""},
+		{exit{status: status1, sent: syscall.SIGTERM, log: failedShutdown, release: true}, "SIGTERM"},
+		{exit{status: status1, sent: syscall.SIGTERM, log: failedShutdown}, ""},
 		{exit{status: status1, sent: syscall.SIGTERM}, ""},
 		{exit{status: status1, diskFull: true, log: full}, "full disk"},
 		{exit{status: status1, log: full}, ""},
