@@ -139,8 +139,11 @@ class BadInputTest {
   }
 
   /// Makes a data directory with a few keys in it; the member has ended.
-  private void dataWithKeys(int keys, boolean killed) throws Exception {
-    try (MemberProcess member = member()) {
+  private void dataWithKeys(int keys, boolean killed, String... flags) throws Exception {
+    List<String> arguments = new ArrayList<>(memberArguments());
+    arguments.addAll(List.of(flags));
+    try (MemberProcess member =
+        new MemberProcess(folder.resolve("log"), client, List.of(), arguments)) {
       member.start();
       member.awaitHealthy(Duration.ofSeconds(120));
       for (int i = 0; i < keys; i++) {
@@ -275,7 +278,8 @@ class BadInputTest {
 
   @Test
   void aTornTailIsCut() throws Exception {
-    dataWithKeys(20, true);
+    // The store never holds a write that a crash has torn, so it must not commit the last put.
+    dataWithKeys(20, true, "--backend-batch-interval=1h");
     Path segment = segment();
     byte[] content = Files.readAllBytes(segment);
     int offset = indexOf(content, "value of key-19".getBytes(StandardCharsets.UTF_8));
