@@ -16,6 +16,7 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// one frame. It holds a unary call's headers back until the next frame of the stream tells; all
 /// other calls then begin in gRPC's server as if nothing stood between.
 ///
-/// Holds the headers of [#MAX_HELD] calls for [#HOLD_MILLIS] at most. Beyond either, a call goes to
-/// gRPC's server.
+/// Holds the headers of [#MAX_HELD] calls at most, each for [#HOLD_MILLIS] to twice that. Beyond
+/// either, a call goes to gRPC's server.
 @OwnedBy("event-loop")
 public final class DirectCalls extends Http2FrameListenerDecorator {
   private static final int MAX_HELD = 128;
@@ -105,8 +106,7 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
     }
     held.put(id, head);
     if (!timing) {
-      timing = true;
-      var _ = ctx.executor().schedule(this::passAllOn, HOLD_MILLIS, TimeUnit.MILLISECONDS);
+      passOnLater(id);
     }
   }
 
@@ -166,14 +166,26 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
     }
   }
 
-  private void passAllOn() {
+  /// A stream with a higher ID begins later, so its time is not over yet.
+  private void passOnLater(int lastId) {
+    timing = true;
+    var _ =
+        context.executor().schedule(() -> passOnUpTo(lastId), HOLD_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private void passOnUpTo(int lastId) {
     timing = false;
     for (int id : List.copyOf(held.keySet())) {
       try {
-        passOn(id, held.remove(id));
+        if (id <= lastId) {
+          passOn(id, held.remove(id));
+        }
       } catch (Http2Exception failure) {
         codec.onError(context, false, failure);
       }
+    }
+    if (!held.isEmpty()) {
+      passOnLater(Collections.max(held.keySet()));
     }
   }
 

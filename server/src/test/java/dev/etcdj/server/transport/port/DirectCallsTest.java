@@ -255,13 +255,33 @@ class DirectCallsTest {
   }
 
   @Test
-  void soDoesOneThatIsLate() throws Exception {
+  void soDoThoseThatAreLate() throws Exception {
     client.call(1, RANGE);
+    client.call(3, RANGE);
     client.flush();
-    expect("library");
+    expect("library", "library");
     client.message(1, request(1).toByteArray(), true);
     client.flush();
     expect("complete");
+  }
+
+  /// The library cannot send a large response in pieces, so the path must not be left to chance.
+  @Test
+  void theTimerOfAnEarlierCallDoesNotMakeARequestLate() throws Exception {
+    for (int stream = 1, inTime = 0; inTime < 10; stream += 2) {
+      long began = System.nanoTime();
+      client.call(stream, RANGE);
+      client.flush();
+      Thread.sleep(30);
+      client.message(stream, request(1).toByteArray(), true);
+      client.flush();
+      String path = events.take();
+      if (System.nanoTime() - began < TimeUnit.MILLISECONDS.toNanos(100)) {
+        assertEquals("direct", path);
+        inTime++;
+      }
+      expect("complete");
+    }
   }
 
   @Test
