@@ -10,6 +10,7 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
@@ -129,7 +130,7 @@ final class AnyTransport implements AutoCloseable {
     String path = paths.get(name);
     Runnable cancel =
         switch (path == null ? Kind.GRPC : kind) {
-          case GRPC -> grpc(name, request, outcome);
+          case GRPC -> grpc(name, rpc.isServerStreaming(), request, outcome);
           case JSON -> json(path, request, outcome);
           case WEB_SOCKET -> webSocket(path, request, outcome);
         };
@@ -150,11 +151,12 @@ final class AnyTransport implements AutoCloseable {
     }
   }
 
-  private Runnable grpc(String name, Message request, Outcome outcome) {
+  /// As with a generated stub, a unary request is one frame that also ends the stream.
+  private Runnable grpc(String name, boolean streams, Message request, Outcome outcome) {
     ClientCall<Object, Object> call =
         channel.newCall(
             MethodDescriptor.newBuilder(LENGTHS, LENGTHS)
-                .setType(MethodDescriptor.MethodType.UNKNOWN)
+                .setType(streams ? MethodType.BIDI_STREAMING : MethodType.UNARY)
                 .setFullMethodName(name)
                 .build(),
             CallOptions.DEFAULT.withWaitForReady());
