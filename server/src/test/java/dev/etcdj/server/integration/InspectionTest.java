@@ -264,7 +264,8 @@ class InspectionTest {
           () -> {
             var _ = KVGrpc.newBlockingStub(alice).put(put);
             WatchStreamInfo first = streams.get().getFirst();
-            return first.getStalledMillis() > 0 && first.getBacklogRevisions() > 1;
+            // The first stalls end, because the client takes one message ahead.
+            return first.getStalledMillis() > 200 && first.getBacklogRevisions() > 1;
           });
 
       WatchStreamInfo stalled = streams.get().getFirst();

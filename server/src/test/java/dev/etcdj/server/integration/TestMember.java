@@ -194,11 +194,11 @@ public final class TestMember implements AutoCloseable {
 
   /// Looks until `condition` holds.
   public static void await(BooleanSupplier condition) throws InterruptedException {
-    for (int i = 0; i < 4_000 && !condition.getAsBoolean(); i++) {
+    for (int i = 0; !condition.getAsBoolean(); i++) {
+      if (i == 4_000) {
+        throw new AssertionError("did not happen within 20 s");
+      }
       Thread.sleep(5);
-    }
-    if (!condition.getAsBoolean()) {
-      throw new AssertionError("did not happen within 20 s");
     }
   }
 
