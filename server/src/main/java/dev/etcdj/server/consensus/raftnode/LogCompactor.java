@@ -200,11 +200,15 @@ public final class LogCompactor {
       lastMemoryCut = applied;
       cut = applied - limits.catchupEntries;
     }
-    long allowed = kept ? 2 * limits.memoryBytes : limits.memoryBytes;
+    long allowed = allowedBytes();
     if (log.bytes() > allowed) {
       cut = Math.max(cut, Math.min(applied, log.excessThrough(allowed)));
     }
     cutThrough(cut);
+  }
+
+  private long allowedBytes() {
+    return keptUntilNanos.isEmpty() ? limits.memoryBytes : 2 * limits.memoryBytes;
   }
 
   private void cutThrough(long index) {
@@ -270,6 +274,12 @@ public final class LogCompactor {
   /// @param unwrittenBytes of entries that are not in the log yet
   boolean isFull(long unwrittenBytes) {
     return log.bytes() + unwrittenBytes > 3 * limits.memoryBytes;
+  }
+
+  /// As [#isFull], with a lower bound. Nothing but this slows the entries of a follower that
+  /// catches up, and a large entry can take twice its size in G1's regions.
+  boolean isFullAsFollower(long unwrittenBytes) {
+    return log.bytes() + unwrittenBytes > allowedBytes() + limits.memoryBytes / 2;
   }
 
   private void answer(Input input) {

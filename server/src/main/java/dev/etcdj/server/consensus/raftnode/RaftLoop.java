@@ -20,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
-import org.jctools.queues.atomic.MpscAtomicArrayQueue;
 
 /// Drives the consensus state machine: ticks it, feeds it what came in, and hands on what is
 /// ready. See the package for what it owns.
@@ -43,11 +42,8 @@ public final class RaftLoop implements Agent, RaftHandle {
   private final LeaderDoubt doubt;
   private final LongAdder lateHeartbeats = new LongAdder();
 
-  /// From peers and for reads. A full one drops: peers and readers ask again.
-  ///
-  /// JCTools' atomic queues need no `sun.misc.Unsafe`. Use `poll`, never `relaxedPoll`: that may
-  /// miss an element whose producer has already woken the loop.
-  private final Queue<Input> inbox;
+  /// From peers and for reads.
+  private final Inbox inbox;
 
   /// From clients. Not looked at while no leader is known, while leadership is handed over, or
   /// while the log writer is behind.
@@ -89,7 +85,7 @@ public final class RaftLoop implements Agent, RaftHandle {
   ///
   /// @param count most client proposals, and most other inputs; the queues round it up to a power
   ///     of two
-  /// @param proposalBytes most bytes of client proposals; one is always taken
+  /// @param proposalBytes most bytes of client proposals, and of appends; one is always taken
   public record Capacity(int count, long proposalBytes) {}
 
   /// @param wake makes this agent's thread look for work
@@ -116,7 +112,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     this.invoke = invoke;
     this.schedule = new TickSchedule(ticks);
     this.doubt = new LeaderDoubt(ticks);
-    this.inbox = new MpscAtomicArrayQueue<>(capacity.count());
+    this.inbox = new Inbox(capacity.count(), capacity.proposalBytes());
     this.proposals = new ProposalQueue(capacity.count(), capacity.proposalBytes());
     var status = node.status();
     this.view =
@@ -159,6 +155,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     boolean worked = tick();
     worked |= takeAnswers();
     worked |= takeInputs();
+    inbox.releasePolled();
     worked |= pump.retry();
     worked |= handleReady();
     if (mayPropose() && takeProposals()) {
@@ -364,13 +361,13 @@ public final class RaftLoop implements Agent, RaftHandle {
     }
   }
 
-  /// A follower whose apply loop is behind takes no further entries once they fill its memory. To
-  /// the leader it is as if they had been lost: it sends them again.
+  /// A follower whose WAL or apply loop is behind takes no further entries once they fill its
+  /// memory. To the leader it is as if they had been lost: it sends them again.
   private boolean mustWait(Message message) {
     return message instanceof Message.Append append
         && !append.entries().isEmpty()
-        && node.awaitsApply()
-        && isFull();
+        && (node.awaitsApply() || pump.unwrittenBytes() > 0)
+        && logCompactor.isFullAsFollower(pump.unwrittenBytes());
   }
 
   private void applied(Message.StorageApply work) {

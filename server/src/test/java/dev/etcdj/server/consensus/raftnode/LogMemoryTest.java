@@ -8,8 +8,11 @@ import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.message.Message;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: however large values are, the log and what waits for it take a bounded amount of
 /// memory, and what was held back goes on when there is room again. Method: the loop with entries
@@ -142,7 +145,11 @@ class LogMemoryTest {
   }
 
   private static Message.Append append(long index, long commit) {
-    Entry entry = new Entry(1, index, EntryType.NORMAL, Bytes.wrap(new byte[1_000]));
+    return append(index, commit, 1_000);
+  }
+
+  private static Message.Append append(long index, long commit, int bytes) {
+    Entry entry = new Entry(1, index, EntryType.NORMAL, Bytes.wrap(new byte[bytes]));
     return new Message.Append(2, 1, 1, index == 1 ? 0 : 1, index - 1, List.of(entry), commit);
   }
 
@@ -167,6 +174,34 @@ class LogMemoryTest {
     node.settle();
     node.sync();
     assertEquals(held + 1, node.log.lastIndex());
+  }
+
+  /// An etcd leader has up to 512 appends under way, whatever their size.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFollowerThatCatchesUpTakesOneAndAHalfTimesTheLimit(boolean diskStalls) {
+    LoopHarness node = new LoopHarness(1_000_000, 4 << 20, List.of(1L, 2L, 3L));
+    for (long index = 1; index <= 20; index++) {
+      node.loop.step(append(index, index, 1_100_000));
+      node.settle();
+      if (!diskStalls) {
+        node.sync();
+      }
+    }
+    node.sync();
+    assertEquals(6, node.log.lastIndex());
+  }
+
+  @Test
+  void appendsThatWaitForTheLoopAreBoundedByTheirWeight() {
+    LoopHarness node = node(1L, 2L, 3L);
+    List<Message> burst = new ArrayList<>();
+    for (long index = 1; index <= 10; index++) {
+      burst.add(append(index, 0, 30_000));
+    }
+    assertEquals(3, node.loop.step(burst), "the queue holds 100,000 bytes");
+    node.settle();
+    assertEquals(1, node.loop.step(List.of(append(4, 0, 200_000))), "one is always taken");
   }
 
   @Test
