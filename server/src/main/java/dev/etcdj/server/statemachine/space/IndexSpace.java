@@ -30,7 +30,8 @@ public final class IndexSpace {
   private final long shareBytes;
 
   /// The size at which a member with a local shortage exits. A member that serves needs more of the
-  /// heap for other things than one that starts, so it is halfway to what a start accepts.
+  /// heap for other things than one that starts: with a small heap and large entries, nearly half.
+  /// So it is only a quarter of the way to what a start accepts.
   private final long exitBytes;
 
   private final Map<Long, Voter> voters = new ConcurrentHashMap<>();
@@ -60,7 +61,7 @@ public final class IndexSpace {
     this.usedBytes = usedBytes;
     this.membership = membership;
     this.shareBytes = shareBytes;
-    this.exitBytes = shareBytes + (maxBytes - shareBytes) / 2;
+    this.exitBytes = shareBytes + (maxBytes - shareBytes) / 4;
   }
 
   public long usedBytes() {
@@ -123,6 +124,12 @@ public final class IndexSpace {
   /// quorum that has more.
   boolean isExhausted() {
     return usedBytes() > exitBytes && shortage() == Shortage.LOCAL;
+  }
+
+  /// Whether the index must not grow before the others have told their shares or count as absent. A
+  /// member that restarts far behind would run out of memory sooner than they answer.
+  boolean awaitsShares() {
+    return usedBytes() > exitBytes && shortage() == Shortage.UNDECIDED;
   }
 
   /// The need, the share and the memory limit that would do.

@@ -133,7 +133,7 @@ public final class StoreSpace {
   /// Whether the apply loop can publish what it applies. While the store commits nothing for want
   /// of room, batches gather in memory; when no more fit, apply pauses instead of waiting inside
   /// the backend: it can still be ended, and its thread may have raft's work to do too. [#look]
-  /// wakes it.
+  /// wakes it. It also pauses while the index [IndexSpace#awaitsShares].
   public boolean mayApply() {
     boolean may = storeTakesMore();
     if (!may) {
@@ -143,7 +143,7 @@ public final class StoreSpace {
   }
 
   private boolean storeTakesMore() {
-    return !isStoreStuck() || state.backend().hasRoom();
+    return (!isStoreStuck() || state.backend().hasRoom()) && !index.awaitsShares();
   }
 
   /// Whether the store's file, its disk or the log's is full.

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Test;
 class IndexSharesTest {
   private static final Consumer<PeerCalls.Answer> ETCD = answer -> answer.done(404, new byte[0]);
   private static final Consumer<PeerCalls.Answer> DOWN = answer -> answer.done(0, new byte[0]);
+  private static final Consumer<PeerCalls.Answer> SILENT = _ -> {};
 
   private final Machine machine = new Machine().bootstrap();
   private final Map<String, Consumer<PeerCalls.Answer>> peers = new HashMap<>();
@@ -79,12 +80,16 @@ class IndexSharesTest {
   /// Commits puts without asking for space, as if other members had proposed them.
   private void growTo(int keys) {
     while (results.size() < keys) {
-      ByteString key = ByteString.copyFromUtf8("k".repeat(1 << 20) + results.size());
-      PutRequest put = PutRequest.newBuilder().setKey(key).build();
-      var _ = machine.proposer.propose(InternalRaftRequest.PUT_FIELD_NUMBER, put, results::add);
-      machine.run();
+      put();
       waitSeconds(1);
     }
+  }
+
+  private void put() {
+    ByteString key = ByteString.copyFromUtf8("k".repeat(1 << 20) + results.size());
+    PutRequest put = PutRequest.newBuilder().setKey(key).build();
+    var _ = machine.proposer.propose(InternalRaftRequest.PUT_FIELD_NUMBER, put, results::add);
+    machine.run();
   }
 
   private boolean hasAlarm() {
@@ -141,6 +146,28 @@ class IndexSharesTest {
     others(ETCD, ETCD);
     waitSeconds(1);
     assertTrue(machine.space.allows(1));
+  }
+
+  @Test
+  void atTheSizeOfTheExitNothingIsAppliedUntilTheOthersAnswer() {
+    others(SILENT, SILENT);
+    growTo(8);
+    put();
+    assertEquals(8, results.size());
+    others(ETCD, ETCD);
+    waitSeconds(1);
+    assertThrows(StorageException.class, machine::run);
+  }
+
+  @Test
+  void orUntilTheyCountAsAbsent() {
+    others(SILENT, SILENT);
+    growTo(8);
+    others(DOWN, DOWN);
+    waitSeconds(9);
+    assertFalse(machine.space.mayApply());
+    waitSeconds(1);
+    assertTrue(machine.space.mayApply());
   }
 
   @Test

@@ -170,7 +170,7 @@ public final class Machine {
         new Limits.Requests(1 << 11, 1_000, Long.MAX_VALUE),
         usual.raft(),
         usual.watch(),
-        new Limits.Index(INDEX_BYTES, 3L * INDEX_BYTES),
+        new Limits.Index(INDEX_BYTES, 5L * INDEX_BYTES),
         usual.admission());
   }
 
