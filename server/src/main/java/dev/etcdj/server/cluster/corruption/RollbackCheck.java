@@ -34,8 +34,9 @@ public final class RollbackCheck {
   static final long PERIOD_NANOS = 1_000_000_000L;
   static final long REFUSED_PAUSE_NANOS = 30_000_000_000L;
 
-  /// Also the longest that a start waits for a member that stands still.
-  private static final long TIMEOUT_NANOS = 1_000_000_000L;
+  /// The longest that a start waits for a member that stands still. The first request of a new JVM
+  /// can take over a second on a busy machine, and a member that catches up hides its loss.
+  private static final long START_TIMEOUT_NANOS = 3_000_000_000L;
 
   /// The receiver of a report whose sender does not know who runs at the URL.
   private static final long ANYBODY = 0;
@@ -107,7 +108,7 @@ public final class RollbackCheck {
   ///
   /// @return completed when all have answered or have not in time: with the loss, or empty
   public CompletableFuture<Optional<LostEntries>> ask() {
-    return exchange().thenApply(_ -> Optional.ofNullable(found.getNow(null)));
+    return exchange(START_TIMEOUT_NANOS).thenApply(_ -> Optional.ofNullable(found.getNow(null)));
   }
 
   /// As [#ask()]. The only voter also asks whoever runs at `listedUrls`: it needs nobody's vote,
@@ -132,7 +133,7 @@ public final class RollbackCheck {
         url,
         PATH,
         reportTo(ANYBODY),
-        TIMEOUT_NANOS,
+        START_TIMEOUT_NANOS,
         (status, body) -> {
           if (status == 200) {
             var _ = take(body);
@@ -152,15 +153,15 @@ public final class RollbackCheck {
 
   /// Sends a report to each member that has not heard the latest.
   public void report() {
-    var _ = exchange();
+    var _ = exchange(PERIOD_NANOS);
   }
 
-  private CompletableFuture<Void> exchange() {
+  private CompletableFuture<Void> exchange(long timeoutNanos) {
     forgetRemoved();
     return CompletableFuture.allOf(
         membership.members().stream()
             .filter(member -> member.id() != membership.self() && !member.peerUrls().isEmpty())
-            .map(this::exchangeWith)
+            .map(member -> exchangeWith(member, timeoutNanos))
             .toArray(CompletableFuture[]::new));
   }
 
@@ -169,7 +170,7 @@ public final class RollbackCheck {
     watermarks.forget(membership::isRemoved);
   }
 
-  private CompletableFuture<Void> exchangeWith(Member member) {
+  private CompletableFuture<Void> exchangeWith(Member member, long timeoutNanos) {
     String url = urlIfDue(member);
     if (url == null) {
       return CompletableFuture.completedFuture(null);
@@ -179,7 +180,7 @@ public final class RollbackCheck {
         url,
         PATH,
         reportTo(member.id()),
-        TIMEOUT_NANOS,
+        timeoutNanos,
         (status, body) -> {
           if (status != 200 || take(body) == null) {
             failed(member.id(), status == 404 ? REFUSED_PAUSE_NANOS : 0);

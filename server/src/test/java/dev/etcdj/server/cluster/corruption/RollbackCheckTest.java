@@ -33,6 +33,7 @@ class RollbackCheckTest {
   private final Map<Long, Node> running = new HashMap<>();
   private final List<String> called = new ArrayList<>();
   private long nanos = -RollbackCheck.PERIOD_NANOS;
+  private long responseNanos;
 
   private final class Node {
     private final Timers timers = new Timers(() -> nanos, () -> {});
@@ -74,7 +75,8 @@ class RollbackCheckTest {
     called.add(url);
     Node to = running.get(Long.parseLong(url));
     if (to != null) {
-      to.check.serve(body, answer);
+      to.check.serve(
+          body, timeout < responseNanos ? (_, _) -> answer.done(0, new byte[0]) : answer);
     } else {
       answer.done(Long.parseLong(url) == ETCD ? 404 : 0, new byte[0]);
     }
@@ -101,6 +103,13 @@ class RollbackCheckTest {
             "member 2 knows that this member had applied index 100, but its log ended at 99: the data directory is an older copy, or its disk has lost writes"),
         new Node(1, 99).refusal);
     assertEquals(List.of(), witness.ends);
+  }
+
+  @Test
+  void alsoWhenTheResponseTakesTwoSeconds() {
+    var _ = new Node(2, 100);
+    responseNanos = 2_000_000_000L;
+    assertEquals(Optional.of(true), new Node(1, 99).refusal.map(why -> why.contains("older copy")));
   }
 
   @Test
