@@ -21,8 +21,9 @@ final class UiRoutes {
 
   private static final Duration REPORT_AGE = Duration.ofMillis(4_500);
 
-  /// The user can repeat an examination, and the page does so when a member's health changes.
-  private static final Duration FINDINGS_AGE = Duration.ofSeconds(1);
+  /// Examinations only take turns. The page repeats one when a member's health changes, and must
+  /// not get the findings from before that.
+  private static final Duration FINDINGS_AGE = Duration.ZERO;
 
   private static final List<TopRequest.Order> ORDERS =
       List.of(TopRequest.Order.REQUESTS, TopRequest.Order.BYTES);
