@@ -193,25 +193,29 @@ final class LoopSchedulerTest {
   }
 
   @Test
-  void backgroundTasksLetOthersGoFirst() throws Exception {
+  void backgroundTasksLetOthersGoFirst() {
+    MockTicker clock = Ticker.newMockTicker();
+    ManualIoEventLoop loop =
+        new ManualIoEventLoop(null, Thread.currentThread(), NioIoHandler.newFactory(), clock);
     List<String> order = new ArrayList<>();
-    CompletableFuture<List<String>> done = new CompletableFuture<>();
-    group.execute(
+    loop.execute(
         () -> {
-          LoopScheduler loop = LoopScheduler.current();
-          loop.enqueueBackground(
+          LoopScheduler calls = LoopScheduler.current();
+          calls.enqueueBackground(
               () -> {
                 order.add("background 1");
-                loop.enqueue(() -> order.add("call"));
-                spin(TURN_AND_MORE_NANOS);
+                calls.enqueue(() -> order.add("call"));
+                clock.advance(TURN_AND_MORE_NANOS, TimeUnit.NANOSECONDS);
               });
-          loop.enqueueBackground(
-              () -> {
-                order.add("background 2");
-                done.complete(order);
-              });
+          calls.enqueueBackground(() -> order.add("background 2"));
         });
-    assertEquals(List.of("background 1", "call", "background 2"), done.get(30, TimeUnit.SECONDS));
+    loop.runNow();
+    for (int turn = 1; turn <= 2; turn++) {
+      clock.advance(1, TimeUnit.NANOSECONDS);
+      loop.runNow();
+    }
+    assertEquals(List.of("background 1", "call", "background 2"), order);
+    shutDown(loop, clock);
   }
 
   @Test
@@ -234,12 +238,5 @@ final class LoopSchedulerTest {
               });
         });
     assertEquals(0, done.get(30, TimeUnit.SECONDS));
-  }
-
-  private static void spin(long nanos) {
-    long until = System.nanoTime() + nanos;
-    while (System.nanoTime() < until) {
-      Thread.onSpinWait();
-    }
   }
 }
