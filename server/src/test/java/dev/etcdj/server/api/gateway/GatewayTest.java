@@ -200,6 +200,7 @@ class GatewayTest {
   @Test
   void aClientThatDoesNotReadHoldsNothing() throws Exception {
     int events = 24;
+    double watchers = member.metric(WATCHERS);
     String watch = "{\"create_request\":{\"key\":\"" + base64("big") + "\"}}";
     try (Connection asleep = new Connection();
         Connection awake = new Connection()) {
@@ -218,6 +219,7 @@ class GatewayTest {
       assertTrue(toTheOther < events / 2.0, toTheOther + " of " + events + " were sent");
       readEvents(asleep, events);
     }
+    awaitWatchers(watchers);
   }
 
   private static void readEvents(Connection client, int count) throws IOException {
