@@ -62,7 +62,8 @@ class EffectCheckTest {
     logger.addAppender(log);
     cluster = new DiskCluster(folder, 3);
     cluster.start(_ -> {});
-    ManagedChannel channel = cluster.channel(0);
+    // Only the member that responds is sure to have the key in its store.
+    ManagedChannel channel = cluster.channel(SPOILED);
     put(channel, "k");
     put(channel, "other");
     channel.shutdownNow();
