@@ -192,8 +192,9 @@ class RequestFlowTest {
     final Queue<StreamObserver<PutResponse>> held = new ConcurrentLinkedQueue<>();
     volatile boolean holding;
 
+    /// Synchronized, so that `answerAll` cannot miss a request that is about to be held.
     @Override
-    public void put(PutRequest request, StreamObserver<PutResponse> answer) {
+    public synchronized void put(PutRequest request, StreamObserver<PutResponse> answer) {
       served.incrementAndGet();
       mostGranted.accumulateAndGet(memory.admittedBytes(), Math::max);
       if (holding) {
@@ -203,7 +204,7 @@ class RequestFlowTest {
       }
     }
 
-    void answerAll() {
+    synchronized void answerAll() {
       for (var next = held.poll(); next != null; next = held.poll()) {
         answer(next);
       }
