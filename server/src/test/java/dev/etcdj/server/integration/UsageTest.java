@@ -1,7 +1,6 @@
 package dev.etcdj.server.integration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdjpb.DescribeRequest;
@@ -56,15 +55,7 @@ class UsageTest {
       cluster.begin(2, SHORT_LOG);
       cluster.awaitReady();
       TestMember.await(() -> expected.equals(call(cluster, 2, UsageTest::usage)));
-      String metrics =
-          call(
-              cluster,
-              2,
-              channel ->
-                  InspectGrpc.newBlockingStub(channel)
-                      .describe(DescribeRequest.getDefaultInstance())
-                      .getMetrics());
-      assertTrue(metrics.contains("etcd_network_snapshot_receive_success{"), "got a snapshot");
+      TestMember.await(() -> call(cluster, 2, UsageTest::gotSnapshot));
 
       cluster.end(2);
       cluster.begin(2, SHORT_LOG);
@@ -127,6 +118,13 @@ class UsageTest {
         InspectGrpc.newBlockingStub(channel)
             .usage(UsageRequest.newBuilder().setDepth(1).build())
             .getPrefixesList());
+  }
+
+  private static boolean gotSnapshot(ManagedChannel channel) {
+    return InspectGrpc.newBlockingStub(channel)
+        .describe(DescribeRequest.getDefaultInstance())
+        .getMetrics()
+        .contains("etcd_network_snapshot_receive_success{");
   }
 
   private static <T> T call(DiskCluster cluster, int member, Function<ManagedChannel, T> calls) {
