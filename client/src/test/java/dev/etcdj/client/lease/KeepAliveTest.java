@@ -92,7 +92,9 @@ class KeepAliveTest {
     BlockingQueue<Long> told = new LinkedBlockingQueue<>();
     try (FaultyServer running = FaultyServer.start(0, server);
         Client client = Client.open(ClientConfig.to(running.endpoint()));
-        KeepAlive kept = client.lease().keepAlive(7, response -> told.add(response.ttlSeconds()))) {
+        // The grant opens the connection, which must not use up the second of the first renewal.
+        KeepAlive kept =
+            client.lease().grantAndKeepAlive(60, renewal -> told.add(renewal.ttlSeconds())).get()) {
       assertEquals(KeepAlive.End.GONE, kept.ended().get(20, TimeUnit.SECONDS));
       assertEquals(2, told.size());
       assertEquals(4, server.renewed.size());
