@@ -18,7 +18,7 @@ class TopCommandTest {
       RunningCommand.await(
           () -> {
             RunningCommand.run(server, "put key value");
-            return top.printed().contains("\"Put\":")
+            return top.printed().lines().anyMatch(TopCommandTest::showsASyncedPut)
                 && top.printed().contains("\"prefix\":\"key\"");
           });
       assertEquals(0, top.interrupt().exit());
@@ -26,7 +26,7 @@ class TopCommandTest {
       List<String> views = top.printed().lines().toList();
       JsonObject view =
           views.stream()
-              .filter(line -> line.contains("\"Put\":"))
+              .filter(TopCommandTest::showsASyncedPut)
               .findFirst()
               .map(line -> JsonParser.parseString(line).getAsJsonObject())
               .orElseThrow();
@@ -38,6 +38,11 @@ class TopCommandTest {
       assertTrue(member.getAsJsonObject("requests").get("Put").getAsDouble() > 0);
       assertTrue(member.getAsJsonObject("latencies").has("wal_fsync"), member::toString);
     }
+  }
+
+  /// A put is counted when it arrives, so its fsync may belong to the next view.
+  private static boolean showsASyncedPut(String view) {
+    return view.contains("\"Put\":") && view.contains("\"wal_fsync\":");
   }
 
   @Test
