@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.proto.etcdserverpb.CompactionRequest;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
@@ -423,6 +424,8 @@ class BadInputTest {
     try (MemberProcess member = member()) {
       member.start();
       member.awaitHealthy(Duration.ofSeconds(120));
+      // Otherwise the commit of the start's entries may find the disk full before the first put.
+      commitStore();
       small.fill();
       for (int i = 0; i < 200; i++) {
         try {
@@ -434,6 +437,15 @@ class BadInputTest {
       }
     }
     return acknowledged;
+  }
+
+  /// A physical compaction responds when the store has committed.
+  private void commitStore() {
+    withChannel(
+        channel ->
+            KVGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(20, TimeUnit.SECONDS)
+                .compact(CompactionRequest.newBuilder().setRevision(1).setPhysical(true).build()));
   }
 
   private void restartHolds(int keys) throws Exception {
