@@ -12,6 +12,7 @@ import dev.etcdj.proto.etcdserverpb.Compare;
 import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseGrpc;
 import dev.etcdj.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
@@ -153,8 +154,7 @@ class GeneratedSizesTest {
     assertNames("revision", "Txn", rewrite);
     clientsThatDoNotRead("/large/");
 
-    ok("LeaseRevoke", LeaseRevokeRequest.newBuilder().setID(LEASE));
-    watchLastRevision("/large/", LISTED_BYTES);
+    revokeAndWatch("/large/", LISTED_BYTES);
     restartAfterLargeEntries();
   }
 
@@ -178,8 +178,7 @@ class GeneratedSizesTest {
     assertNames("read", "Range", range("/small/").setSortOrder(RangeRequest.SortOrder.DESCEND));
     assertNames("revision", "DeleteRange", delete("/small/"));
     ok("LeaseTimeToLive", LeaseTimeToLiveRequest.newBuilder().setID(LEASE).setKeys(true));
-    ok("LeaseRevoke", LeaseRevokeRequest.newBuilder().setID(LEASE));
-    watchLastRevision("/leased/", 40 * leased);
+    revokeAndWatch("/leased/", 40 * leased);
 
     // The way out of NOSPACE: a sixteenth of the keys at a time.
     for (int part = 0; part < 16; part++) {
@@ -286,8 +285,15 @@ class GeneratedSizesTest {
     }
   }
 
-  private void watchLastRevision(String prefix, long minBytes) throws Exception {
-    Message watch = watch(prefix, cluster.revision(0));
+  /// The revoke's revision may not be the last: the leases of generated locks expire at any time.
+  private void revokeAndWatch(String prefix, long minBytes) throws Exception {
+    long revision =
+        LeaseGrpc.newBlockingStub(cluster.channel(0))
+            .withDeadlineAfter(AnyTransport.SILENCE.toSeconds(), TimeUnit.SECONDS)
+            .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(LEASE).build())
+            .getHeader()
+            .getRevision();
+    Message watch = watch(prefix, revision);
     for (Kind kind : Kind.values()) {
       assertDelivers(minBytes, client.call(kind, rpc("Watch"), watch, minBytes));
     }
