@@ -34,6 +34,7 @@ import java.util.stream.IntStream;
 /// A cluster of member processes on loopback ports, with one channel to each.
 public final class ProcessCluster implements AutoCloseable {
   private static final Duration START = Duration.ofSeconds(120);
+  private static final Duration STATUS = Duration.ofSeconds(20);
 
   private final Path folder;
   private final IntUnaryOperator front;
@@ -134,7 +135,7 @@ public final class ProcessCluster implements AutoCloseable {
 
   /// Removes member `i`, whose process must end by itself.
   void remove(int i) throws Exception {
-    long id = status(i).getHeader().getMemberId();
+    long id = status(i, STATUS).getHeader().getMemberId();
     assertTrue(voters.remove((Integer) i));
     change(cluster -> cluster.memberRemove(MemberRemoveRequest.newBuilder().setID(id).build()));
     members.get(i).awaitExit(START);
@@ -224,18 +225,22 @@ public final class ProcessCluster implements AutoCloseable {
 
   /// The term that the voters are in.
   long term() throws InterruptedException {
-    return status(leader()).getRaftTerm();
+    return status(leader(), STATUS).getRaftTerm();
   }
 
   /// Empty when member `i` does not answer.
   private StatusResponse status(int i) {
     try {
-      return MaintenanceGrpc.newBlockingStub(channel(i))
-          .withDeadlineAfter(1, TimeUnit.SECONDS)
-          .status(StatusRequest.getDefaultInstance());
+      return status(i, Duration.ofSeconds(1));
     } catch (StatusRuntimeException silent) {
       return StatusResponse.getDefaultInstance();
     }
+  }
+
+  private StatusResponse status(int i, Duration limit) {
+    return MaintenanceGrpc.newBlockingStub(channel(i))
+        .withDeadlineAfter(limit.toMillis(), TimeUnit.MILLISECONDS)
+        .status(StatusRequest.getDefaultInstance());
   }
 
   /// Whether member `i` answers a linearizable read within a second.
