@@ -179,8 +179,7 @@ class DiskFullTest {
         ProcessCluster cluster = new ProcessCluster(folder, 3)) {
       List<SmallDisk> disks = List.of(disk0, disk1, disk2);
       cluster.start();
-      await("a leader is known", () -> leader(cluster) >= 0);
-      int full = leader(cluster);
+      int full = cluster.leader();
       int other = (full + 1) % 3;
       disks.get(full).fill();
       int[] acknowledged = new int[1];
@@ -197,7 +196,8 @@ class DiskFullTest {
       assertTrue(isRefusal(put(cluster, full, "refused", 10)));
       requireOneLine(cluster, full);
       assertFalse(cluster.member(full).healthy());
-      assertTrue(cluster.member(other).healthy());
+      // It may not have heard from the new leader yet.
+      cluster.member(other).awaitHealthy(SOON);
       assertTrue(count(cluster, full) >= acknowledged[0], "it reads what the others write");
 
       disks.forEach(SmallDisk::fill);
