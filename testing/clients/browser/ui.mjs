@@ -103,6 +103,13 @@ async function browse(prefix, revision = '') {
 const choose = name => page.getByRole('radio', { name, exact: true }).check();
 
 /**
+ * The overview refreshes itself. A click is lost if its target moves or is replaced while the mouse button is down,
+ * so the checks use the keyboard there.
+ * @param {string} name
+ */
+const rankBy = name => page.getByRole('radio', { name, exact: true }).press('Space');
+
+/**
  * Hides the tab for a while, and returns what it fetched meanwhile. Headless Chromium hides no tab, so the test says that it did.
  * The page itself keeps the list, because the browser reports a request some time after it was sent.
  * @param {number} millis
@@ -166,13 +173,13 @@ await check('the treemap has the largest prefix first, and opens by keyboard and
 });
 
 await check('the top lists name the hot key, the watcher and the lease', async () => {
-  await choose('Watchers');
+  await rankBy('Watchers');
   await sees('#top [aria-label="Watch streams"] tr', '/registry/*');
-  await choose('Leases');
+  await rankBy('Leases');
   await sees('#top tbody tr', /\/registry\/events\/.*570/);
-  await choose('Keys');
+  await rankBy('Keys');
   await sees('#top tbody tr', '/registry/leases/kube-system/controller');
-  await choose('Prefixes');
+  await rankBy('Prefixes');
   await sees('#top tbody tr', /^\/registry\/leases\/kube-system\/[\d.]+\/s/);
 });
 
@@ -298,9 +305,9 @@ await check('markup in keys and values stays text', async () => {
   await browse(`/odd/${MARKUP}/${MARKUP}`);
   await sees('#value pre', MARKUP);
   await page.locator('#to-overview').click();
-  await page.locator('#store').getByRole('button', { name: 'All keys' }).click();
-  await page.getByRole('button', { name: '/odd/', exact: true }).click();
-  await page.getByRole('button', { name: `/odd/${MARKUP}/`, exact: true }).click();
+  await page.locator('#store').getByRole('button', { name: 'All keys' }).press('Enter');
+  await page.getByRole('button', { name: '/odd/', exact: true }).press('Enter');
+  await page.getByRole('button', { name: `/odd/${MARKUP}/`, exact: true }).press('Enter');
   await sees('#store-path', MARKUP);
   await page.locator('#treemap').hover();
   await sees('#tile', MARKUP);
@@ -346,7 +353,7 @@ await check('against etcd the page says what is missing, and scans only on reque
   await sees('#top', 'Not available');
   await sees('#slow', 'Not available');
   await picture('etcd');
-  await page.getByRole('button', { name: 'Scan', exact: true }).click();
+  await page.getByRole('button', { name: 'Scan', exact: true }).press('Enter');
   await sees('#store tbody tr:first-child', /^\/a\/2/);
 });
 
