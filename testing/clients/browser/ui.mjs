@@ -88,6 +88,9 @@ async function picture(name) {
   await page.screenshot({ path: `${pictures}/${name}.png`, fullPage: true });
 }
 
+/** Waits until all members have applied the writes so far. They go to m1, but the page reads the leader's local state. */
+const appliedByAll = () => Promise.all(ports.slice(0, 3).map(port => new Gateway(port).call('kv/range', { key: base64('/') })));
+
 /**
  * @param {string} prefix
  * @param {string} revision
@@ -225,6 +228,7 @@ loading.abort();
 await loaded;
 watching.destroy();
 await fillWithOddities(first);
+await appliedByAll();
 
 await check('the key browser lists folders, and a large folder by pages', async () => {
   await browse('/registry/');
@@ -262,6 +266,7 @@ await check('the history goes back to the compaction, with differences', async (
 await check('a deleted key is found at an older revision', async () => {
   const revision = await first.put('/gone', 'last words');
   await first.call('kv/deleterange', { key: base64('/gone') });
+  await appliedByAll();
   await browse('/gone');
   await sees('#listing', 'No keys are here');
   await browse('/gone', revision);
