@@ -335,6 +335,8 @@ await check('a user sees only the keys of its role, and is told what it may not 
   assert.doesNotMatch(await page.locator('body').innerText(), /\/registry/);
   await picture('no-permission');
   await browse('/registry/');
+  // The list of all keys, which comes first, is refused with the same text.
+  await sees('#keys-path [aria-current]', 'registry/');
   await sees('#listing', 'No permission');
   await browse('/registry/pods/shop/');
   await sees('#listing', '90 keys in all');
