@@ -40,7 +40,9 @@ async function check(name, body) {
  * @param {...string} flags
  */
 async function startUi(port, ...flags) {
-  const child = spawn(`${root}/bin/etcdctl-j`, ['ui', `--endpoints=127.0.0.1:${port}`, ...flags], { stdio: ['ignore', 'pipe', 'pipe'] });
+  // On a busy machine, the first call of a new JVM can take longer than the default timeouts.
+  const timeouts = ['--dial-timeout=30s', '--command-timeout=30s'];
+  const child = spawn(`${root}/bin/etcdctl-j`, ['ui', `--endpoints=127.0.0.1:${port}`, ...timeouts, ...flags], { stdio: ['ignore', 'pipe', 'pipe'] });
   process.on('exit', () => child.kill());
   for await (const url of createInterface({ input: child.stdout })) return { child, url };
   throw new Error(`etcdctl-j ui printed no address: ${await child.stderr.toArray()}`);
