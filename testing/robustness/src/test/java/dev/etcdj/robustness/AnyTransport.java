@@ -151,7 +151,6 @@ final class AnyTransport implements AutoCloseable {
     }
   }
 
-  /// As with a generated stub, a unary request is one frame that also ends the stream.
   private Runnable grpc(String name, boolean streams, Message request, Outcome outcome) {
     ClientCall<Object, Object> call =
         channel.newCall(

@@ -5,6 +5,8 @@ import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
 import io.grpc.Attributes;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Connection;
@@ -27,12 +29,19 @@ import org.jspecify.annotations.Nullable;
 /// one frame. It holds a unary call's headers back until the next frame of the stream tells; all
 /// other calls then begin in gRPC's server as if nothing stood between.
 ///
-/// Holds the headers of [#MAX_HELD] calls at most, each for [#HOLD_MILLIS] to twice that. Beyond
+/// grpc-java often ends the stream with an empty frame of its own, so a short request is held too.
+///
+/// Holds [#MAX_HELD] calls at most, each for [#HOLD_MILLIS] to twice that. Beyond
 /// either, a call goes to gRPC's server.
 @OwnedBy("event-loop")
 public final class DirectCalls extends Http2FrameListenerDecorator {
   private static final int MAX_HELD = 128;
   private static final long HOLD_MILLIS = 100;
+  private static final int MAX_HELD_REQUEST_BYTES = 4 << 10;
+
+  /// @param request a copy on the heap, which needs no release. Flow control counts it as
+  ///     unconsumed
+  private record Held(RequestHead head, @Nullable ByteBuf request) {}
 
   private final ChannelHandlerContext context;
   private final Http2ConnectionHandler codec;
@@ -41,7 +50,7 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
   private final Attributes attributes;
   private final AnswerWriter answers;
   private final Http2Connection.PropertyKey callKey;
-  private final Map<Integer, RequestHead> held = new HashMap<>();
+  private final Map<Integer, Held> held = new HashMap<>();
   private boolean timing;
 
   private DirectCalls(
@@ -104,7 +113,7 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
       listener.onHeadersRead(ctx, id, headers, dependency, weight, exclusive, padding, ends);
       return;
     }
-    held.put(id, head);
+    held.put(id, new Held(head, null));
     if (!timing) {
       passOnLater(id);
     }
@@ -113,18 +122,33 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
   @Override
   public int onDataRead(ChannelHandlerContext ctx, int id, ByteBuf data, int padding, boolean ends)
       throws Http2Exception {
-    RequestHead head = held.remove(id);
-    if (head == null && callOf(id) instanceof DirectStreamCall<?, ?> call) {
-
+    Held begun = held.remove(id);
+    if (begun == null && callOf(id) instanceof DirectStreamCall<?, ?> call) {
       call.received(data, padding, ends);
       return 0;
     }
-    if (head == null || !ends || !isOnePlainMessage(data)) {
-      passOn(id, head);
-      return listener.onDataRead(ctx, id, data, padding, ends);
+    if (begun != null) {
+      ByteBuf request = begun.request();
+      if (request != null && ends && !data.isReadable()) {
+        return startUnary(id, begun.head(), request) + padding;
+      }
+      if (request == null && isOnePlainMessage(data)) {
+        if (ends) {
+          return startUnary(id, begun.head(), data) + padding;
+        }
+        if (data.readableBytes() <= MAX_HELD_REQUEST_BYTES) {
+          held.put(id, new Held(begun.head(), Unpooled.wrappedBuffer(ByteBufUtil.getBytes(data))));
+          return padding;
+        }
+      }
     }
+    passOn(id, begun);
+    return listener.onDataRead(ctx, id, data, padding, ends);
+  }
 
-    int consumed = data.readableBytes() + padding;
+  /// @return the bytes consumed
+  private int startUnary(int id, RequestHead head, ByteBuf data) {
+    int consumed = data.readableBytes();
     Http2Stream stream = connection.stream(id);
     var tracer = methods.tracer(head.method().getMethodDescriptor(), head.metadata());
     var call = new DirectUnaryCall<>(head.method(), stream, attributes, tracer, answers);
@@ -158,11 +182,23 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
     return length >= 0 && data.getByte(at) == 0 && data.getInt(at + 1) == length;
   }
 
-  private void passOn(int id, @Nullable RequestHead head) throws Http2Exception {
+  private void passOn(int id, @Nullable Held begun) throws Http2Exception {
     // gRPC would never hear of the end of a stream that was reset before it knew it.
-    if (head != null && !connection.stream(id).isResetSent()) {
-      listener.onHeadersRead(
-          context, id, head.headers(), 0, Http2CodecUtil.DEFAULT_PRIORITY_WEIGHT, false, 0, false);
+    if (begun == null || connection.stream(id).isResetSent()) {
+      return;
+    }
+    listener.onHeadersRead(
+        context,
+        id,
+        begun.head().headers(),
+        0,
+        Http2CodecUtil.DEFAULT_PRIORITY_WEIGHT,
+        false,
+        0,
+        false);
+    if (begun.request() != null) {
+      // gRPC returns the bytes to the window itself, when it has read them.
+      var _ = listener.onDataRead(context, id, begun.request(), 0, false);
     }
   }
 

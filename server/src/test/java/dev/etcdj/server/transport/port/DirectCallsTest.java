@@ -229,9 +229,10 @@ class DirectCallsTest {
         RawHttp2.END_HEADERS,
         1,
         Bytes.concat(RawHttp2.headersOf(RANGE), deadline));
-    client.message(1, request(1 << 20).toByteArray(), path.equals("direct"));
     if (path.equals("library")) {
-      client.write(RawHttp2.DATA, RawHttp2.END_STREAM, 1, new byte[0]);
+      writeInPieces(request(1 << 20));
+    } else {
+      client.message(1, request(1 << 20).toByteArray(), true);
     }
     client.flush();
     assertEquals(FIRST_WINDOW_BYTES, readData(FIRST_WINDOW_BYTES));
@@ -245,11 +246,38 @@ class DirectCallsTest {
     expect(path, "cancel");
   }
 
+  private void writeInPieces(RangeRequest request) throws IOException {
+    byte[] prefix = {0, 0, 0, 0, (byte) request.getSerializedSize()};
+    client.write(RawHttp2.DATA, 0, 1, prefix);
+    client.write(RawHttp2.DATA, RawHttp2.END_STREAM, 1, request.toByteArray());
+  }
+
+  @Test
+  void theEndOfTheStreamMayComeInAFrameOfItsOwn() throws Exception {
+    client.call(1, RANGE);
+    client.message(1, request(7).toByteArray(), false);
+    client.write(RawHttp2.DATA, RawHttp2.END_STREAM, 1, new byte[0]);
+    client.flush();
+    assertEquals(5 + answer(7).getSerializedSize(), readData(1));
+    expect("direct", "complete");
+  }
+
+  @Test
+  void aHeldRequestWhoseStreamEndsLateReachesTheLibrary() throws Exception {
+    client.call(1, RANGE);
+    client.message(1, request(7).toByteArray(), false);
+    client.flush();
+    expect("library");
+    client.write(RawHttp2.DATA, RawHttp2.END_STREAM, 1, new byte[0]);
+    client.flush();
+    assertEquals(5 + answer(7).getSerializedSize(), readData(1));
+    expect("complete");
+  }
+
   @Test
   void aRequestInPiecesGoesToTheLibrary() throws Exception {
     client.call(1, RANGE);
-    client.message(1, request(1).toByteArray(), false);
-    client.write(RawHttp2.DATA, RawHttp2.END_STREAM, 1, new byte[0]);
+    writeInPieces(request(1));
     client.flush();
     expect("library", "complete");
   }
