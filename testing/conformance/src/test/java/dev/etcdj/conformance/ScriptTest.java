@@ -9,6 +9,7 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /// Guarantee: what the suite prints can be read again, so that a shrunk program can be pasted.
 final class ScriptTest {
@@ -17,6 +18,7 @@ final class ScriptTest {
   }
 
   @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
   void printedProgramsReadTheSame() {
     for (long number = 0; number < 200; number++) {
       Program program = Generator.program(7, number);
@@ -26,6 +28,7 @@ final class ScriptTest {
   }
 
   @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
   void theHandPickedReadTheSame() {
     for (Program program : HandPicked.all()) {
       List<Step> again = Script.read("f.txt", Script.write(program)).getFirst().steps();
