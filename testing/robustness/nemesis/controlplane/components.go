@@ -57,7 +57,9 @@ func apiClients(config Config, c credentials) []*process {
 	// The node lifecycle controller is off: after an outage it marks pods as not ready, which a kubelet
 	// would undo and kwok does not.
 	manager := newProcess(filepath.Join(config.Binaries, "kube-controller-manager"), kubeconfig, "--secure-port=0",
-		"--controllers=deployment-controller,replicaset-controller,garbage-collector-controller")
+		// Only the pod collector removes an unscheduled pod whose deletion was cut off halfway.
+		"--controllers=deployment-controller,replicaset-controller,garbage-collector-controller,"+
+			"pod-garbage-collector-controller")
 	scheduler := newProcess(filepath.Join(config.Binaries, "kube-scheduler"), kubeconfig, "--secure-port=0",
 		"--feature-gates=DynamicResourceAllocation=false")
 	kwok := newProcess(config.Kwok, kubeconfig, "--manage-all-nodes", "--node-lease-duration-seconds=0")
