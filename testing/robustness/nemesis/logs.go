@@ -22,9 +22,10 @@ var (
 		`io\.netty\.[\w.$]*(Connect|NativeIo|ClosedChannel|Timeout|NoRouteToHost)\w*Exception)$`)
 	// The cause of one of these is judged in its place.
 	wrapperThrowable = regexp.MustCompile(`^java\.util\.concurrent\.(Completion|Execution)Exception$`)
-	// A plain IOException is expected only in a line about another member.
-	peerText     = regexp.MustCompile(`\bpeer\b|database snapshot`)
-	errorMessage = regexp.MustCompile(`^\{"level":"error".*?"msg":"([^"]{1,100})`)
+	// These are expected only in a line about another member.
+	streamThrowable = regexp.MustCompile(`^java\.io\.(IO|EOF)Exception$`)
+	peerText        = regexp.MustCompile(`\bpeer\b|database snapshot`)
+	errorMessage    = regexp.MustCompile(`^\{"level":"error".*?"msg":"([^"]{1,100})`)
 	// A stopping member interrupts its last upload after 3 s, which a slow disk can exceed.
 	abortedUpload = regexp.MustCompile(`"msg":"failed to upload the last entries","error":` +
 		`"java\.(nio\.channels\.ClosedByInterrupt|io\.InterruptedIO)Exception`)
@@ -54,7 +55,7 @@ func unexpectedIn(line string, stopping bool) string {
 			continue
 		}
 		for _, name := range javaThrowable.FindAllString(part, -1) {
-			fromPeer := name == "java.io.IOException" && peerText.MatchString(fields.Msg)
+			fromPeer := streamThrowable.MatchString(name) && peerText.MatchString(fields.Msg)
 			if !networkThrowable.MatchString(name) && !wrapperThrowable.MatchString(name) && !fromPeer {
 				return name
 			}

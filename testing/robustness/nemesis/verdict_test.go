@@ -72,6 +72,8 @@ func TestOnlyNetworkExceptionsAreExpected(t *testing.T) {
 		`{"stacktrace":"java.net.SocketException\nCaused by: java.lang.NullPointerException: peer"}`:        "java.lang.NullPointerException",
 		`{"msg":"failed to fetch hash from remote peer","error":"java.io.IOException: Broken pipe"}`:        "",
 		`{"msg":"failed to purge","error":"java.util.concurrent.CompletionException: java.io.IOException"}`: "java.io.IOException",
+		`{"msg":"failed to save incoming database snapshot","error":"java.io.EOFException: went away"}`:     "",
+		`{"msg":"failed to read the WAL","error":"java.io.EOFException"}`:                                   "java.io.EOFException",
 		`Terminating due to java.lang.OutOfMemoryError: Java heap space`:                                    "java.lang.OutOfMemoryError",
 		`{"msg":"found data inconsistency with peers"}`:                                                     "corruption",
 	} {
