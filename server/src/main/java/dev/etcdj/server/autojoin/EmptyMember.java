@@ -1,13 +1,13 @@
 package dev.etcdj.server.autojoin;
 
+import dev.etcdj.server.agent.AgentThreads;
+import dev.etcdj.server.agent.Wakeup;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.consensus.peer.Dialer;
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.peer.PeerClient;
 import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.statemachine.agent.AgentThreads;
-import dev.etcdj.server.statemachine.agent.Wakeup;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;

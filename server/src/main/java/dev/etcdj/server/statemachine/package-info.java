@@ -2,8 +2,7 @@
 ///
 /// Read in this order: `state` (keys, leases, members, alarms and users), `apply` (the apply loop),
 /// `wire` (the encoding of entries and responses), `auth` (permission checks), `space` (quota and
-/// defragmentation). The package `agent` runs the apply loop and the member's other loops on
-/// threads.
+/// defragmentation).
 ///
 /// Only `apply-loop` changes the state, and other threads read it. Every member must get the same
 /// result from an entry, so applying it uses no clock, randomness or network.

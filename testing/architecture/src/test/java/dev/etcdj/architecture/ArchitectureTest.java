@@ -23,6 +23,7 @@ class ArchitectureTest {
   /// The top-level packages of the server, lowest first (ADR 25).
   static final List<String> ROOMS =
       List.of(
+          "agent",
           "config",
           "membership",
           "statemachine",
@@ -45,7 +46,7 @@ class ArchitectureTest {
     "dev.etcdj.server.member",
     "dev.etcdj.server.main..",
     "dev.etcdj.server.observability.logging..",
-    "dev.etcdj.server.statemachine.agent..",
+    "dev.etcdj.server.agent..",
     "dev.etcdj.client..",
     "dev.etcdj.etcdctl..",
     "dev.etcdj.wal.io.."
@@ -168,6 +169,16 @@ class ArchitectureTest {
               "io.netty..",
               "dev.etcdj.server.api.grpc..",
               "dev.etcdj.server.transport.http..");
+
+  /// The transport moves bytes, whatever they mean.
+  @ArchTest
+  static final ArchRule TRANSPORT_KNOWS_NO_STATE =
+      noClasses()
+          .that()
+          .resideInAPackage("dev.etcdj.server.transport..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(packagesOf(List.of("membership", "statemachine", "durable")));
 
   /// An upgrade of grpc-java can break one package, which has a contract test (ADR 19).
   @ArchTest

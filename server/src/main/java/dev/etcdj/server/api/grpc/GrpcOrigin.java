@@ -1,11 +1,11 @@
 package dev.etcdj.server.api.grpc;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.ConnectionCalls;
 import dev.etcdj.server.api.eventloop.CallLoop;
 import dev.etcdj.server.api.service.CallOrigin;
 import dev.etcdj.server.api.service.Caller;
-import dev.etcdj.server.statemachine.wire.WireMessage;
 import dev.etcdj.server.transport.call.ConnectionAttributes;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;

@@ -11,9 +11,9 @@ import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.etcdserverpb.TxnResponse;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.RequestClass;
 import dev.etcdj.server.api.concurrency.RecipeClient;
-import dev.etcdj.server.statemachine.wire.WireMessage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

@@ -3,9 +3,9 @@ package dev.etcdj.server.api.service;
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.v3electionpb.LeaderRequest;
 import dev.etcdj.proto.v3electionpb.LeaderResponse;
+import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.api.concurrency.LeaderObserver;
-import dev.etcdj.server.statemachine.wire.WireMessage;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package dev.etcdj.server.api.service;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Flow;
-import dev.etcdj.server.statemachine.wire.WireMessage;
 import org.jspecify.annotations.Nullable;
 
 /// A call that sends many messages. What it receives goes to its [StreamHandler].

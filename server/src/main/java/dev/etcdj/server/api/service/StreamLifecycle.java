@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.memory.ByteCount;
-import dev.etcdj.server.statemachine.wire.WireMessage;
 import org.jspecify.annotations.Nullable;
 
 /// A streaming call from its admission to its last byte, on every transport. It stands between the

@@ -1,7 +1,7 @@
 package dev.etcdj.server.api.service;
 
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.statemachine.wire.WireMessage;
+import dev.etcdj.proto.wire.WireMessage;
 import org.jspecify.annotations.Nullable;
 
 /// The connection of a streaming call to its client. An adapter implements it and only moves bytes.

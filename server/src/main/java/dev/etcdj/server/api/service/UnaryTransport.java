@@ -1,7 +1,7 @@
 package dev.etcdj.server.api.service;
 
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.statemachine.wire.WireMessage;
+import dev.etcdj.proto.wire.WireMessage;
 
 /// The way back to the client of a unary call. An adapter implements it and only moves bytes. One
 /// of the methods is called, once; then the adapter calls [CallLifecycle#close] when it holds

@@ -6,12 +6,12 @@ import dev.etcdj.mvcc.watch.WatchStream;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.WatchBacklog;
 import dev.etcdj.server.consensus.read.ReadCallback;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.wire.WatchReply;
-import dev.etcdj.server.statemachine.wire.WireMessage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 

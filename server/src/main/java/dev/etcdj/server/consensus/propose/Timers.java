@@ -1,6 +1,6 @@
 package dev.etcdj.server.consensus.propose;
 
-import dev.etcdj.server.statemachine.agent.Agent;
+import dev.etcdj.server.agent.Agent;
 import java.util.PriorityQueue;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;

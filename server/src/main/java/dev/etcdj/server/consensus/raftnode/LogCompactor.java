@@ -5,7 +5,7 @@ import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.MemoryLog;
-import dev.etcdj.server.statemachine.agent.AgentGuard;
+import dev.etcdj.server.agent.AgentGuard;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

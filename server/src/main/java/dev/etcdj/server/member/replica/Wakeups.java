@@ -1,6 +1,6 @@
 package dev.etcdj.server.member.replica;
 
-import dev.etcdj.server.statemachine.agent.Wakeup;
+import dev.etcdj.server.agent.Wakeup;
 import java.util.List;
 
 /// How each agent of a replica is told that it has work. They exist before the agents do.

@@ -11,7 +11,7 @@ import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.Snapshot;
-import dev.etcdj.server.statemachine.agent.AgentGuard;
+import dev.etcdj.server.agent.AgentGuard;
 import dev.etcdj.server.statemachine.space.StoreSpace;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.server.statemachine.state.Command;

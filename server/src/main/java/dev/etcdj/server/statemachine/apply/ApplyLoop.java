@@ -4,7 +4,7 @@ import dev.etcdj.proto.check.InvariantViolation;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
-import dev.etcdj.server.statemachine.agent.Agent;
+import dev.etcdj.server.agent.Agent;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;

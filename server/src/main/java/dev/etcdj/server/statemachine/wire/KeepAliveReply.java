@@ -2,6 +2,7 @@ package dev.etcdj.server.statemachine.wire;
 
 import com.google.protobuf.CodedOutputStream;
 import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse;
+import dev.etcdj.proto.wire.WireMessage;
 import java.io.IOException;
 
 /// A `LeaseKeepAliveResponse` with a wire-form header.

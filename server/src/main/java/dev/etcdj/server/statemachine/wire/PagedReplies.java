@@ -4,6 +4,7 @@ import com.google.protobuf.CodedOutputStream;
 import dev.etcdj.mvcc.PagedRange;
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
 import dev.etcdj.proto.etcdserverpb.ResponseOp;
+import dev.etcdj.proto.wire.WireMessage;
 import java.io.IOException;
 import java.util.List;
 

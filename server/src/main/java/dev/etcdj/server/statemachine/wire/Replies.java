@@ -12,6 +12,7 @@ import dev.etcdj.proto.etcdserverpb.RangeResponse;
 import dev.etcdj.proto.etcdserverpb.RangeStreamResponse;
 import dev.etcdj.proto.etcdserverpb.ResponseOp;
 import dev.etcdj.proto.etcdserverpb.TxnResponse;
+import dev.etcdj.proto.wire.WireMessage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

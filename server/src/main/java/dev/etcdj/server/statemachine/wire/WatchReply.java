@@ -5,6 +5,7 @@ import com.google.protobuf.WireFormat;
 import dev.etcdj.mvcc.watch.EncodedEvent;
 import dev.etcdj.mvcc.watch.WatchMessage;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
+import dev.etcdj.proto.wire.WireMessage;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -2,8 +2,8 @@
 ///
 /// Read in this order: [Commands] (turns a request into a command), [EntryEncoder] and
 /// [EntryDecoder] (normal entries), `V2Requests` (entries of etcd 3.5), [RaftpbConfChangeCodec]
-/// (membership changes), [WireMessage] (a response that writes itself), [Replies] and [WatchReply]
-/// (responses made of stored bytes), [ResponseHeaders].
+/// (membership changes), [Replies] and [WatchReply] (responses made of stored bytes),
+/// [ResponseHeaders].
 ///
 /// The package starts no threads. Its classes are immutable values or functions, except
 /// [KeyRanges], which belongs to one caller.

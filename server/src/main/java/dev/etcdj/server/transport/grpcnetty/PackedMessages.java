@@ -1,7 +1,7 @@
 package dev.etcdj.server.transport.grpcnetty;
 
 import com.google.protobuf.CodedOutputStream;
-import dev.etcdj.server.statemachine.wire.WireMessage;
+import dev.etcdj.proto.wire.WireMessage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

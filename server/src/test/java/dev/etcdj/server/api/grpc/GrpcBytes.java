@@ -2,7 +2,7 @@ package dev.etcdj.server.api.grpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.etcdj.server.statemachine.wire.WireMessage;
+import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.transport.grpcnetty.WireStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

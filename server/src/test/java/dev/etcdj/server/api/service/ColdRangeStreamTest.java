@@ -10,7 +10,7 @@ import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RangeStreamResponse;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.statemachine.wire.WireMessage;
+import dev.etcdj.proto.wire.WireMessage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;

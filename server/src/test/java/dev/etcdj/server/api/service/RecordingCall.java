@@ -2,10 +2,10 @@ package dev.etcdj.server.api.service;
 
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.consensus.propose.Proposal;
 import dev.etcdj.server.statemachine.state.ApplyResult;
-import dev.etcdj.server.statemachine.wire.WireMessage;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -2,8 +2,8 @@ package dev.etcdj.server.api.service;
 
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.ConnectionCalls;
-import dev.etcdj.server.statemachine.wire.WireMessage;
 
 /// One connection to a pipeline, without a socket. Its loop is the thread that calls.
 final class TestClient implements CallOrigin {

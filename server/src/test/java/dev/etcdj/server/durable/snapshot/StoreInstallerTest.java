@@ -13,7 +13,7 @@ import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Snapshot;
-import dev.etcdj.server.statemachine.agent.AgentRunner;
+import dev.etcdj.server.agent.AgentRunner;
 import dev.etcdj.server.statemachine.apply.ApplyLoop;
 import dev.etcdj.server.statemachine.apply.ApplyTask;
 import dev.etcdj.server.statemachine.apply.Machine;

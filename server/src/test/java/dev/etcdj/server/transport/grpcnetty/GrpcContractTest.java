@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.Int32Value;
-import dev.etcdj.server.statemachine.wire.WireMessage;
+import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.testkit.RawHttp2;
 import io.grpc.Attributes;
 import io.grpc.Metadata;

@@ -109,7 +109,7 @@ final class Mutants {
               "onlyInTerm < 0"),
           Mutant.of(
               "keep leading with a store that stands still",
-              SERVER + "member/replica/DiskHandOver.java",
+              SERVER + "cluster/leadership/DiskHandOver.java",
               "return view.isLeader() && !asking",
               "return view.isLeader() && asking"),
           Mutant.of(

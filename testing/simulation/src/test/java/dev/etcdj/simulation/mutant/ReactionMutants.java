@@ -6,7 +6,7 @@ import java.util.List;
 
 /// Faults in what members do on their own when disks or connections have trouble.
 final class ReactionMutants {
-  private static final String HAND_OVER = SERVER + "member/replica/DiskHandOver.java";
+  private static final String HAND_OVER = SERVER + "cluster/leadership/DiskHandOver.java";
   private static final String LESSOR = SERVER + "cluster/lease/Lessor.java";
 
   static final List<Mutant> ALL =
@@ -18,7 +18,7 @@ final class ReactionMutants {
               "if (candidate.id() != 0) {"),
           Mutant.ofSharedCondition(
               "reaction: keep leading as the only slow member",
-              SERVER + "member/replica/DiskWatch.java",
+              SERVER + "cluster/leadership/DiskWatch.java",
               "if (slow >= SlowSyncs.SECONDS) {",
               "if (slow > SlowSyncs.SECONDS) {"),
           Mutant.ofSharedCondition(

@@ -1,6 +1,6 @@
 package dev.etcdj.simulation.world;
 
-import dev.etcdj.server.statemachine.agent.Agent;
+import dev.etcdj.server.agent.Agent;
 
 /// Stands for the thread of one agent: runs it some time after it is woken, again while it works,
 /// and when it said it would be due. How long each of these takes is the scheduler's choice, so

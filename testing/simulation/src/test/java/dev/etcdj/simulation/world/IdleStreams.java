@@ -2,11 +2,11 @@ package dev.etcdj.simulation.world;
 
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.api.service.Pipeline;
 import dev.etcdj.server.api.service.StreamLifecycle;
 import dev.etcdj.server.api.service.StreamOperation;
 import dev.etcdj.server.api.service.StreamTransport;
-import dev.etcdj.server.statemachine.wire.WireMessage;
 import dev.etcdj.simulation.check.Broken;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,6 +6,6 @@
 ///
 /// At most one thread runs an agent at a time.
 @NullMarked
-package dev.etcdj.server.statemachine.agent;
+package dev.etcdj.server.agent;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.cluster.capacity;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
@@ -26,7 +26,7 @@ import java.util.function.LongSupplier;
 /// A report is the cluster's id and the sender's (8 bytes each), and then for each backlog its
 /// revision (8), its watchers (4), the length of its prefix (2) and the prefix, all big-endian.
 /// A member that does not know the route goes on at full speed. Thread-safe.
-final class ClusterWatchBacklog {
+public final class ClusterWatchBacklog {
   /// Where members receive reports.
   static final String PATH = "/members/watch-positions";
 
@@ -57,14 +57,14 @@ final class ClusterWatchBacklog {
   @GuardedBy("this")
   private final Map<Long, Long> notFoundNanos = new HashMap<>();
 
-  ClusterWatchBacklog(Membership membership, PeerCalls peers, LongSupplier nanoClock) {
+  public ClusterWatchBacklog(Membership membership, PeerCalls peers, LongSupplier nanoClock) {
     this.membership = membership;
     this.peers = peers;
     this.nanoClock = nanoClock;
   }
 
   /// Sends this member's backlogs to the other voters.
-  void report(List<Backlog> backlogs) {
+  public void report(List<Backlog> backlogs) {
     synchronized (this) {
       latest = backlogs;
       notFoundNanos.values().removeIf(at -> nanoClock.getAsLong() - at > CALL_TIMEOUT_NANOS);
@@ -121,7 +121,7 @@ final class ClusterWatchBacklog {
   /// Takes the reports of the other members.
   ///
   /// @param received gets the id and the backlogs of a member
-  void serve(
+  public void serve(
       BiConsumer<String, PeerServer.Answering> routes, BiConsumer<Long, List<Backlog>> received) {
     routes.accept(PATH, (body, to) -> receive(body, ClusterWatchBacklog::decode, received, to));
     routes.accept(

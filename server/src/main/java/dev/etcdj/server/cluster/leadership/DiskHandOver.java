@@ -1,13 +1,13 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.cluster.leadership;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.server.cluster.leadership.DiskWatch.Condition;
+import dev.etcdj.server.cluster.leadership.DiskWatch.Fault;
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.propose.Connections;
 import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.consensus.raftnode.TransferReason;
-import dev.etcdj.server.member.replica.DiskWatch.Condition;
-import dev.etcdj.server.member.replica.DiskWatch.Fault;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
 import java.nio.ByteBuffer;
@@ -33,12 +33,12 @@ import org.slf4j.LoggerFactory;
 ///
 /// A voter responds with its priority in one byte, and a big-endian `long` of nanoseconds for each
 /// [Fault].
-final class DiskHandOver {
+public final class DiskHandOver {
   /// Where members respond.
-  static final String PATH = "/members/disk";
+  public static final String PATH = "/members/disk";
 
   /// Time between two calls of [#look].
-  static final long LOOK_NANOS = 500_000_000L;
+  public static final long LOOK_NANOS = 500_000_000L;
 
   private static final Logger LOG = LoggerFactory.getLogger(DiskHandOver.class);
   private static final int FAULTS = Fault.values().length;
@@ -88,14 +88,14 @@ final class DiskHandOver {
   private long patienceNanos = FIRST_PATIENCE_NANOS;
 
   /// What this member tells a leader, apart from its disks.
-  record Self(int priority, LongSupplier appliedIndex, BooleanSupplier corrupt) {}
+  public record Self(int priority, LongSupplier appliedIndex, BooleanSupplier corrupt) {}
 
   /// A voter that could lead.
   ///
   /// @param freeNanos see [DiskWatch#freeNanos]; empty for etcd, which cannot tell
   private record Candidate(long id, int priority, List<Long> freeNanos) {}
 
-  DiskHandOver(
+  public DiskHandOver(
       DiskWatch disk,
       Self self,
       RaftHandle raft,
@@ -118,7 +118,7 @@ final class DiskHandOver {
   }
 
   /// Examines the disks and, on a leader with a fault, looks for a better voter. Does not wait.
-  void look() {
+  public void look() {
     Condition condition = disk.look();
     RaftView view = raft.view();
     long required;
@@ -212,7 +212,7 @@ final class DiskHandOver {
   }
 
   /// Tells a leader about this member's disks. Any thread.
-  void serve(byte[] request, PeerCalls.Answer answer) {
+  public void serve(byte[] request, PeerCalls.Answer answer) {
     query.serve(request, answer, () -> self.corrupt().getAsBoolean() ? null : encode());
   }
 

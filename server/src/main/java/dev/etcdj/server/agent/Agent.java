@@ -1,4 +1,4 @@
-package dev.etcdj.server.statemachine.agent;
+package dev.etcdj.server.agent;
 
 /// Something with work of its own that one thread at a time drives: a real thread
 /// ([AgentRunner]) in a member, the scheduler in a simulation.

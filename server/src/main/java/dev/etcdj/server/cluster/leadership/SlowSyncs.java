@@ -1,11 +1,11 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.cluster.leadership;
 
 import dev.etcdj.wal.WalWriter;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Finds a log's disk that answers, but slowly: the 99th percentile of its syncs is above a limit
 /// in each of several seconds in a row. The log's writer counts; one caller at a time may ask.
-final class SlowSyncs implements WalWriter.WalMetrics {
+public final class SlowSyncs implements WalWriter.WalMetrics {
   static final int SECONDS = 5;
 
   /// A little less than a second: the look that ends a window may be more punctual than the last.
@@ -20,7 +20,7 @@ final class SlowSyncs implements WalWriter.WalMetrics {
 
   /// @param limitNanos 0 for none
   /// @param next is told everything, too
-  SlowSyncs(long limitNanos, WalWriter.WalMetrics next, long nowNanos) {
+  public SlowSyncs(long limitNanos, WalWriter.WalMetrics next, long nowNanos) {
     this.limitNanos = limitNanos;
     this.next = next;
     this.windowBeganNanos = nowNanos;
@@ -44,7 +44,7 @@ final class SlowSyncs implements WalWriter.WalMetrics {
   /// at least once a second.
   ///
   /// @param stallNanos for how long the sync that is under way has lasted, 0 without one
-  int slowSeconds(long nowNanos, long stallNanos) {
+  public int slowSeconds(long nowNanos, long stallNanos) {
     if (nowNanos - windowBeganNanos >= WINDOW_NANOS) {
       windowBeganNanos = nowNanos;
       long ended = syncs.getAndSet(0);

@@ -1,4 +1,4 @@
-package dev.etcdj.server.statemachine.agent;
+package dev.etcdj.server.agent;
 
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;

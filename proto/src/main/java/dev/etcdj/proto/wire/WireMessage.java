@@ -1,4 +1,4 @@
-package dev.etcdj.server.statemachine.wire;
+package dev.etcdj.proto.wire;
 
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;

@@ -1,4 +1,4 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.cluster.leadership;
 
 import dev.etcdj.server.statemachine.space.StoreSpace;
 import java.util.ArrayList;
@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
 /// moment behind it.
 ///
 /// Thread-safe; no method waits for a disk.
-final class DiskWatch {
+public final class DiskWatch {
   /// After this time without a fault, a disk is trusted not to have it again.
   static final long TRUST_NANOS = 300_000_000_000L;
 
   /// From the mildest to the worst. Having one counts as having the milder ones too.
-  enum Fault {
+  public enum Fault {
     /// The WAL's syncs are above `--leader-fsync-limit`.
     SLOW,
     /// The WAL or the store has waited for the disk for longer than an election timeout.
@@ -34,7 +34,7 @@ final class DiskWatch {
   ///
   /// @param reason for the log
   /// @param lastedNanos for each fault up to this one, how long it has lasted without a break
-  record Condition(Fault fault, String reason, List<Long> lastedNanos) {}
+  public record Condition(Fault fault, String reason, List<Long> lastedNanos) {}
 
   private static final List<Fault> FAULTS = List.of(Fault.values());
 
@@ -56,7 +56,7 @@ final class DiskWatch {
   /// @param syncStallNanos how long the WAL has waited for its disk
   /// @param slowSeconds is given the time, see [SlowSyncs#slowSeconds]
   /// @param electionNanos the shortest election timeout
-  DiskWatch(
+  public DiskWatch(
       StoreSpace space,
       LongSupplier syncStallNanos,
       LongToIntFunction slowSeconds,
@@ -75,7 +75,7 @@ final class DiskWatch {
   /// a change.
   ///
   /// @return null if they have no fault
-  synchronized @Nullable Condition look() {
+  public synchronized @Nullable Condition look() {
     space.look();
     long now = nanoClock.getAsLong();
     String shortage = space.isStuck() ? space.shortage() : null;
@@ -136,7 +136,7 @@ final class DiskWatch {
 
   /// Whether a priority may bring leadership here: the disks have had no fault for [#TRUST_NANOS],
   /// and have shown no sign of one for an election timeout.
-  synchronized boolean isTrusted() {
+  public synchronized boolean isTrusted() {
     return freeNanos().getFirst() >= electionNanos
         && nanoClock.getAsLong() - faultNanos >= TRUST_NANOS;
   }

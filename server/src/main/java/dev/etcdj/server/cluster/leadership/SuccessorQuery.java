@@ -1,4 +1,4 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.cluster.leadership;
 
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.membership.Member;

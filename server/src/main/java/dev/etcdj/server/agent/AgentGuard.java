@@ -1,4 +1,4 @@
-package dev.etcdj.server.statemachine.agent;
+package dev.etcdj.server.agent;
 
 import dev.etcdj.proto.check.Check;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package dev.etcdj.server.statemachine.agent;
+package dev.etcdj.server.agent;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;

@@ -1,4 +1,4 @@
-package dev.etcdj.server.statemachine.agent;
+package dev.etcdj.server.agent;
 
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;

@@ -1,4 +1,4 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.cluster.capacity;
 
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.propose.Timers;
@@ -14,21 +14,21 @@ import java.nio.ByteBuffer;
 /// request  = cluster ID, ID of the member that is asked     8 bytes each, big-endian
 /// response = its share in bytes                             8 bytes, big-endian
 /// ```
-final class IndexShares {
-  static final String PATH = "/members/index-share";
+public final class IndexShares {
+  public static final String PATH = "/members/index-share";
   static final long PERIOD_NANOS = 1_000_000_000L;
 
   private final IndexSpace index;
   private final Membership membership;
   private final PeerCalls peers;
 
-  IndexShares(IndexSpace index, Membership membership, PeerCalls peers) {
+  public IndexShares(IndexSpace index, Membership membership, PeerCalls peers) {
     this.index = index;
     this.membership = membership;
     this.peers = peers;
   }
 
-  void start(Timers timers) {
+  public void start(Timers timers) {
     askAll();
     var _ = timers.every(PERIOD_NANOS, this::askAll);
   }
@@ -65,7 +65,7 @@ final class IndexShares {
         });
   }
 
-  void serve(byte[] request, PeerCalls.Answer answer) {
+  public void serve(byte[] request, PeerCalls.Answer answer) {
     ByteBuffer asked = ByteBuffer.wrap(request);
     if (request.length == 2 * Long.BYTES
         && asked.getLong() == membership.clusterId()

@@ -1,4 +1,4 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.cluster.leadership;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.server.config.TimingConfig;
@@ -71,7 +71,7 @@ public final class LeaderPriority {
 
   /// @param own this member's priority
   /// @param healthy tells whether this member's disk and store let it lead
-  LeaderPriority(
+  public LeaderPriority(
       int own,
       RaftHandle raft,
       Membership membership,
@@ -91,7 +91,7 @@ public final class LeaderPriority {
   }
 
   /// Looks for a better leader from now on, whenever this member leads.
-  void start(Timers timers) {
+  public void start(Timers timers) {
     timers.every(
         PERIOD_NANOS,
         () -> {

@@ -1,0 +1,7 @@
+/// Defines a message that writes its own protobuf encoding.
+///
+/// The server's state machine builds each response as a [WireMessage], and its transport sends it.
+@NullMarked
+package dev.etcdj.proto.wire;
+
+import org.jspecify.annotations.NullMarked;
