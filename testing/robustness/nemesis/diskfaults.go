@@ -54,12 +54,17 @@ func (n *nemesis) fillDisk(f fault, members []*member) (bool, error) {
 	defer lockAll(members, func(m *member) *sync.Mutex { return &m.fullDiskFault })()
 	free := oneOf[int64](f.random(), 0, 0, 64<<10, 1<<20)
 	return true, each(members, func(m *member) error {
-		m.update(func() { m.diskFull = true })
+		span := &logSpan{}
+		m.update(func() {
+			span.start = *m.logEndLocked()
+			m.diskFull, m.fullDiskSpans = true, append(m.fullDiskSpans, span)
+		})
 		err := m.leaveFree(free)
 		n.logf("the disk of %s has %d bytes free", m.name, free)
 		time.Sleep(f.lasts)
 		err = errors.Join(err, m.resizeDisk(diskBytes))
 		m.update(func() { m.diskFull, m.diskFreed = false, time.Now() })
+		time.AfterFunc(fullDiskAftermath, func() { m.update(func() { span.end = m.logEndLocked() }) })
 		return err
 	})
 }

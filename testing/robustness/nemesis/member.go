@@ -38,6 +38,8 @@ type member struct {
 	diskFull bool
 	// diskFreed is when the disk last stopped being full.
 	diskFreed time.Time
+	// fullDiskSpans are the parts of the logs in which the member may report a full disk.
+	fullDiskSpans []*logSpan
 	// leaving is true while the member's removal is under way, and joining until its successor has started.
 	leaving, joining bool
 }
@@ -139,8 +141,7 @@ func (m *member) supervise(command *exec.Cmd, p *process) {
 	log, _ := os.ReadFile(p.log)
 	m.update(func() {
 		cause := exitCause(exit{status: command.ProcessState.Sys().(syscall.WaitStatus), sent: p.sent, log: log,
-			diskFull: m.diskFull || time.Since(m.diskFreed) < fullDiskAftermath, leaving: m.leaving, joining: m.joining,
-			release: strings.HasSuffix(p.log, releaseLogSuffix)})
+			diskFull: m.diskFull || time.Since(m.diskFreed) < fullDiskAftermath, leaving: m.leaving, joining: m.joining})
 		m.cluster.recordExit(m, p, command.ProcessState, cause)
 		close(p.exited)
 	})
@@ -165,16 +166,14 @@ const releaseLogSuffix = "-release.log"
 
 // exit is what is known about the end of a process.
 type exit struct {
-	status                              syscall.WaitStatus
-	sent                                syscall.Signal
-	log                                 []byte
-	diskFull, leaving, joining, release bool
+	status                     syscall.WaitStatus
+	sent                       syscall.Signal
+	log                        []byte
+	diskFull, leaving, joining bool
 }
 
 var (
-	fullDiskText = regexp.MustCompile(`(?i)the disk of \S+ is full|its disk is full|no space left on device`)
-	// Release 0.1.0 fails if a keepalive ends during its shutdown.
-	releaseShutdownFault = regexp.MustCompile(`"msg":"the member has failed and stops","error":"event executor terminated"`)
+	fullDiskText = regexp.MustCompile(`(?i)the disk of \S+ is full|its disk is full|no room on disk|no space left on device`)
 	// A new member gives up if a fault keeps it from asking the others for the members or their version.
 	cannotJoinText = regexp.MustCompile(`cannot fetch cluster info from peer urls|incompatible with current running cluster`)
 )
@@ -186,8 +185,6 @@ func exitCause(e exit) string {
 	case e.sent == syscall.SIGKILL && e.status.Signal() == syscall.SIGKILL:
 		return "SIGKILL"
 	case e.sent == syscall.SIGTERM && (e.status.Signal() == syscall.SIGTERM || e.status.ExitStatus() == 143):
-		return "SIGTERM"
-	case e.sent == syscall.SIGTERM && e.release && releaseShutdownFault.Match(lastLines):
 		return "SIGTERM"
 	case e.leaving && e.status.ExitStatus() == 0:
 		return "removal"

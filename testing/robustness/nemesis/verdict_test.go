@@ -49,7 +49,6 @@ func TestAnExitNeedsItsCause(t *testing.T) {
 	}{
 		{exit{status: killed, sent: syscall.SIGKILL}, "SIGKILL"},
 		{exit{status: killed}, ""},
-		{exit{status: status1, sent: syscall.SIGTERM, log: failedShutdown, release: true}, "SIGTERM"},
 		{exit{status: status1, sent: syscall.SIGTERM, log: failedShutdown}, ""},
 		{exit{status: status1, sent: syscall.SIGTERM}, ""},
 		{exit{status: status1, diskFull: true, log: full}, "full disk"},
@@ -77,7 +76,7 @@ func TestOnlyNetworkExceptionsAreExpected(t *testing.T) {
 		`Terminating due to java.lang.OutOfMemoryError: Java heap space`:                                    "java.lang.OutOfMemoryError",
 		`{"msg":"found data inconsistency with peers"}`:                                                     "corruption",
 	} {
-		if got := unexpectedIn(line, false); got != want {
+		if got := unexpectedIn(line, logContext{}); got != want {
 			t.Errorf("%s: got %q, want %q", line, got, want)
 		}
 	}
@@ -85,8 +84,32 @@ func TestOnlyNetworkExceptionsAreExpected(t *testing.T) {
 
 func TestOnlyAStoppingMemberMayInterruptItsUpload(t *testing.T) {
 	line := `{"msg":"failed to upload the last entries","error":"java.nio.channels.ClosedByInterruptException"}`
-	if unexpectedIn(line, true) != "" || unexpectedIn(line, false) == "" {
-		t.Errorf("got %q while stopping, and %q before", unexpectedIn(line, true), unexpectedIn(line, false))
+	if unexpectedIn(line, logContext{stopping: true}) != "" || unexpectedIn(line, logContext{}) == "" {
+		t.Errorf("got %q while stopping, and %q before", unexpectedIn(line, logContext{stopping: true}), unexpectedIn(line, logContext{}))
+	}
+}
+
+func TestAnErrorNeedsNoExceptionToFailARun(t *testing.T) {
+	for line, want := range map[string]string{
+		`{"level":"error","msg":"no memory for a response"}`:                  `the error "no memory for a response"`,
+		`{"level":"warn","msg":"slow fdatasync"}`:                             "",
+		`{"level":"error","msg":"failed to save incoming database snapshot"}`: "",
+	} {
+		if got := unexpectedIn(line, logContext{diskFull: true}); got != want {
+			t.Errorf("%s: got %q, want %q", line, got, want)
+		}
+	}
+}
+
+func TestAFullDiskIsExpectedOnlyDuringThatFault(t *testing.T) {
+	m := &member{fullDiskSpans: []*logSpan{{logPosition{"001.log", 50}, &logPosition{"002.log", 20}}, {start: logPosition{"004.log", 0}}}}
+	for position, expected := range map[logPosition]bool{
+		{"001.log", 49}: false, {"001.log", 50}: true, {"002.log", 19}: true, {"002.log", 20}: false, {"005.log", 0}: true,
+	} {
+		got := unexpectedIn(`{"level":"warn","error":"No space left on device"}`, logContext{diskFull: m.hadFullDiskAt(position)})
+		if (got == "") != expected {
+			t.Errorf("%v: got %q", position, got)
+		}
 	}
 }
 
