@@ -100,4 +100,36 @@
       </plugins>
     </pluginManagement>
   </build>
+
+  <profiles>
+    <!-- Projects of 0.1 take JUnit from here. Maven always activates this profile. Gradle ignores it, and must:
+         it would raise the application's JUnit to this version. See ADR 31. -->
+    <profile>
+      <id>default-junit</id>
+      <activation>
+        <jdk>[1,)</jdk>
+      </activation>
+      <properties>
+        <etcdj.junit.version>6.1.3</etcdj.junit.version>
+      </properties>
+      <dependencyManagement>
+        <dependencies>
+          <!-- This artifact has no classes, so a framework still sets the versions of JUnit's code. -->
+          <dependency>
+            <groupId>org.junit.jupiter</groupId>
+            <artifactId>junit-jupiter</artifactId>
+            <version>${etcdj.junit.version}</version>
+          </dependency>
+        </dependencies>
+      </dependencyManagement>
+      <!-- For etcd-j-junit, which depends on this pom. An import ignores it. -->
+      <dependencies>
+        <dependency>
+          <groupId>org.junit.jupiter</groupId>
+          <artifactId>junit-jupiter-api</artifactId>
+          <version>${etcdj.junit.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

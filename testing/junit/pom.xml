@@ -42,4 +42,23 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <!-- Brings JUnit's API to a Maven project that declares none. Maven takes the nearest version, and through
+         the BOM ours is one level farther than that of an application's own junit-jupiter. -->
+    <profile>
+      <id>default-junit</id>
+      <activation>
+        <jdk>[1,)</jdk>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>dev.etcdj</groupId>
+          <artifactId>etcd-j-bom</artifactId>
+          <version>${project.version}</version>
+          <type>pom</type>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>
