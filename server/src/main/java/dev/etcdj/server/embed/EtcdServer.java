@@ -32,6 +32,7 @@ public final class EtcdServer implements AutoCloseable {
     this.config = config;
     this.member = member;
     this.whenClosed = whenClosed;
+    MissingLogBackend.report(member.failure());
   }
 
   /// What a program needs that does not care about a member's settings.
