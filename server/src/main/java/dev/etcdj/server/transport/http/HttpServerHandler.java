@@ -8,6 +8,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
+import io.netty.channel.ServerChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
@@ -28,7 +29,6 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
-import io.netty.handler.codec.http2.Http2StreamChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.handler.timeout.IdleStateHandler;
@@ -100,6 +100,12 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
   /// Puts an HTTP/1.1 server behind the handler of `after`. The channel is read on demand from
   /// here on.
   public static void install(ChannelHandlerContext after, HttpServerOptions options) {
+    installWithoutCodec(after, options);
+    after.pipeline().addAfter(after.name(), "http-codec", new HttpServerCodec(decoderConfig()));
+  }
+
+  /// As [#install], for a channel that reads and writes [HttpObject]s.
+  public static void installWithoutCodec(ChannelHandlerContext after, HttpServerOptions options) {
     ChannelPipeline pipeline = after.pipeline();
     after.channel().config().setAutoRead(false);
     String previous = after.name();
@@ -110,7 +116,6 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
           "http-idle",
           new IdleStateHandler(options.idleNanos(), 0, 0, TimeUnit.NANOSECONDS));
     }
-    pipeline.addAfter(previous, "http-codec", new HttpServerCodec(decoderConfig()));
   }
 
   /// Like Go, it takes a bare LF in the head, which scripts with `nc` send, and a Content-Length
@@ -223,8 +228,7 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
       requestRead();
       return;
     }
-    String path = pathOf(head.uri());
-    switch (options.router().match(head.method().name(), path)) {
+    switch (route(head, options)) {
       case Router.UnknownPath unknown -> body = discardThen(HttpReply.notFound());
       case Router.WrongMethod wrong ->
           body = discardThen(HttpReply.methodNotAllowed(wrong.allowed()));
@@ -240,6 +244,11 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
     }
   }
 
+  /// Finds the route of a request.
+  public static Router.Match route(HttpRequest head, HttpServerOptions options) {
+    return options.router().match(head.method().name(), pathOf(head.uri()));
+  }
+
   /// A client such as `nc` closes its side after the request and still waits for the response. For
   /// a streamed request the same event means that the client has left.
   private void allowHalfClosure(boolean allowed) {
@@ -253,8 +262,9 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
     if (access == null) {
       return null;
     }
-    Channel connection =
-        ctx.channel() instanceof Http2StreamChannel stream ? stream.parent() : ctx.channel();
+    // The parent of an HTTP/2 stream is its connection; that of a connection is the listener.
+    Channel parent = ctx.channel().parent();
+    Channel connection = parent == null || parent instanceof ServerChannel ? ctx.channel() : parent;
     boolean encrypted = connection.pipeline().get(SslHandler.class) != null;
     HttpReply refusal = encrypted ? null : access.refusal(head.headers().get(HttpHeaderNames.HOST));
     if (refusal != null) {

@@ -47,16 +47,22 @@ final class FrameAllowance {
       case Http2FrameTypes.DATA -> {
         if (length < PREFIX_BYTES) {
           sinceLookNanos += (flags & Http2Flags.END_STREAM) == 0 ? OTHER_NANOS : 0;
-        } else if (callsWithoutRequest > 0) {
-          // The call was worth its headers.
-          callsWithoutRequest--;
-          sinceLookNanos -= HEADERS_NANOS;
+        } else {
+          requestArrived();
         }
       }
       case Http2FrameTypes.RST_STREAM -> sinceLookNanos += RESET_NANOS;
       case Http2FrameTypes.SETTINGS -> sinceLookNanos += SETTINGS_NANOS;
       case Http2FrameTypes.WINDOW_UPDATE -> sinceLookNanos += WINDOW_NANOS;
       default -> sinceLookNanos += OTHER_NANOS;
+    }
+  }
+
+  /// Refunds the headers of one stream, because it has brought a request.
+  void requestArrived() {
+    if (callsWithoutRequest > 0) {
+      callsWithoutRequest--;
+      sinceLookNanos -= HEADERS_NANOS;
     }
   }
 

@@ -70,6 +70,10 @@ final class FrameBatches extends ChannelDuplexHandler {
     this.allowance = new FrameAllowance(clock.getAsLong());
   }
 
+  FrameAllowance allowance() {
+    return allowance;
+  }
+
   /// How often the scheduler has paused the connection.
   long pauses() {
     return pauses;

@@ -7,6 +7,7 @@ import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.direct.DirectCalls;
 import dev.etcdj.server.transport.direct.DirectMethods;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
+import dev.etcdj.server.transport.http.HttpServerOptions;
 import io.grpc.Attributes;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
@@ -14,6 +15,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.util.AsciiString;
 import io.netty.util.concurrent.GlobalEventExecutor;
@@ -22,8 +24,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
-/// Sets up the connections of a port that speak gRPC, and keeps the set of those that are open.
+/// Sets up the HTTP/2 connections of a port, and keeps the set of those that are open.
 final class GrpcConnections {
   private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
   private final RequestBudget requests;
@@ -43,14 +46,21 @@ final class GrpcConnections {
   }
 
   /// Builds the pipeline of a connection behind `first`, which has seen the HTTP/2 preface.
-  void start(ChannelHandlerContext first, GrpcCodec codec, Attributes ofPort) {
+  ///
+  /// @param routes null if the port serves only gRPC
+  void start(
+      ChannelHandlerContext first,
+      GrpcCodec codec,
+      Attributes ofPort,
+      @Nullable HttpServerOptions routes) {
     Http2ConnectionHandler http2 = codec.handler();
     LoopScheduler.ConnectionSlices slices = LoopScheduler.of(first.executor()).newConnection();
     FrameBatches reads = new FrameBatches(http2, slices, LoopClock.of(first.executor()));
     Attributes attributes =
         ofPort.toBuilder().set(ConnectionAttributes.READ_PAUSES, reads::pauses).build();
     ChannelPipeline pipeline = first.pipeline();
-    RequestFlow.install(codec, requests);
+    Http2Connection.PropertyKey httpKey = http2.connection().newKey();
+    RequestFlow.install(codec, requests, httpKey);
     FinishedStreams.install(http2, pipeline);
     // The limit holds once the client has confirmed it. If it held before, a client that begins
     // with more calls would lose its connection.
@@ -61,6 +71,9 @@ final class GrpcConnections {
     // Each frame listener stands in front of those installed before it.
     DirectCalls.install(context, codec, direct, attributes);
     CallDeadlines.install(codec, unaryPaths);
+    if (routes != null) {
+      HttpStreams.install(codec, httpKey, routes, requests, reads.allowance());
+    }
     HeaderTableUpdates.install(http2);
     ConnectionAbort.install(context, http2.connection());
     open.add(first.channel());

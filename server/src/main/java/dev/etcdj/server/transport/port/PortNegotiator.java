@@ -20,21 +20,16 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.util.concurrent.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Tells by a connection's first bytes what it speaks: `PRI` begins HTTP/2 and goes to gRPC, a
-/// word of capitals and a space is an HTTP/1 method, all else is answered with status 400 and
-/// closed. If a client has offered both protocols in its TLS handshake, it gets HTTP/2, and its
-/// [FirstRequest] decides between gRPC and the HTTP routes.
+/// Detects a connection's protocol from its first bytes. `PRI` begins HTTP/2, and a word of
+/// capitals followed by a space is an HTTP/1 method. Anything else gets status 400 and is closed.
 final class PortNegotiator {
   private static final int MAX_METHOD_BYTES = 16;
   // The preface and the head of the frame that follows it. A client sends both without waiting;
   // one that stops in between has not said what it speaks.
   private static final int MIN_HTTP2_BYTES = 24 + 9;
-
-  private static final long FIRST_REQUEST_MILLIS = 1000;
 
   private final ListenPoint point;
   private final @Nullable Tls tls;
@@ -69,9 +64,8 @@ final class PortNegotiator {
   }
 
   private enum Protocol {
-    GRPC,
+    HTTP2,
     HTTP1,
-    HTTP2_ROUTES,
     NEITHER
   }
 
@@ -87,7 +81,7 @@ final class PortNegotiator {
                 && in.getByte(in.readerIndex() + 1) == 'R'
                 && in.getByte(in.readerIndex() + 2) == 'I';
         if (preface) {
-          return in.readableBytes() < MIN_HTTP2_BYTES ? null : Protocol.GRPC;
+          return in.readableBytes() < MIN_HTTP2_BYTES ? null : Protocol.HTTP2;
         }
         return i > 0 ? Protocol.HTTP1 : Protocol.NEITHER;
       }
@@ -101,7 +95,6 @@ final class PortNegotiator {
   private final class FirstBytes extends ByteToMessageDecoder {
     private final GrpcCodec grpc;
     private boolean decided;
-    private @Nullable FirstRequest firstRequest;
     private @Nullable Future<?> timer;
 
     FirstBytes(GrpcCodec grpc) {
@@ -124,20 +117,14 @@ final class PortNegotiator {
     @Override
     protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
       Protocol protocol = decided ? null : protocolOf(in);
-      if (protocol == Protocol.GRPC && options != null && Tls.offersHttp1(ctx.channel())) {
-        protocol = byFirstRequest(ctx, in);
-      }
       if (protocol == null) {
         return;
       }
       decided = true;
       cancelTimer();
       switch (protocol) {
-        case GRPC -> {
-          grpcConnections.start(ctx, grpc, attributes(ctx));
-          if (firstRequest != null) {
-            GrpcOnly.install(grpc.handler());
-          }
+        case HTTP2 -> {
+          grpcConnections.start(ctx, grpc, attributes(ctx), options);
           ctx.pipeline().remove(this);
         }
         case HTTP1 -> {
@@ -151,40 +138,7 @@ final class PortNegotiator {
           ctx.pipeline().addLast(CloseWhenAnswered.INSTANCE);
           ctx.pipeline().remove(this);
         }
-        case HTTP2_ROUTES -> {
-          httpConnections.add(ctx.channel());
-          Http2Routes.install(ctx, Objects.requireNonNull(options));
-          ctx.pipeline().remove(this);
-        }
         case NEITHER -> refuse(ctx, in);
-      }
-    }
-
-    private @Nullable Protocol byFirstRequest(ChannelHandlerContext ctx, ByteBuf in) {
-      FirstRequest first = firstRequest;
-      if (first == null) {
-        first = new FirstRequest(ctx);
-        firstRequest = first;
-        var _ =
-            ctx.executor()
-                .schedule(() -> stopWaiting(ctx), FIRST_REQUEST_MILLIS, TimeUnit.MILLISECONDS);
-      }
-      return switch (first.inspect(ctx, in)) {
-        case null -> null;
-        case GRPC -> Protocol.GRPC;
-        case HTTP -> Protocol.HTTP2_ROUTES;
-        case INVALID -> Protocol.NEITHER;
-      };
-    }
-
-    private void stopWaiting(ChannelHandlerContext ctx) {
-      if (!decided && !ctx.isRemoved() && firstRequest != null) {
-        firstRequest.assumeGrpc();
-        try {
-          channelRead(ctx, Unpooled.EMPTY_BUFFER);
-        } catch (Exception e) {
-          ctx.fireExceptionCaught(e);
-        }
       }
     }
 
@@ -214,9 +168,6 @@ final class PortNegotiator {
 
     @Override
     protected void handlerRemoved0(ChannelHandlerContext ctx) {
-      if (firstRequest != null) {
-        firstRequest.close();
-      }
       cancelTimer();
     }
 

@@ -44,6 +44,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
   private final Http2LocalFlowController windows;
   private final RequestBudget memory;
   private final Http2Connection.PropertyKey bodyKey;
+  private final Http2Connection.PropertyKey httpKey;
   private @Nullable ChannelHandlerContext context;
   private boolean widened;
 
@@ -52,7 +53,8 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
 
   private boolean sweeping;
 
-  private RequestFlow(GrpcCodec codec, RequestBudget memory) {
+  private RequestFlow(GrpcCodec codec, RequestBudget memory, Http2Connection.PropertyKey httpKey) {
+    this.httpKey = httpKey;
     this.codec = codec;
     this.grpc = codec.handler();
     this.connection = grpc.connection();
@@ -62,8 +64,10 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
   }
 
   /// Before the first frame of a connection.
-  static void install(GrpcCodec codec, RequestBudget memory) {
-    RequestFlow flow = new RequestFlow(codec, memory);
+  ///
+  /// @param httpKey marks the streams of [HttpStreams], which carry no gRPC messages
+  static void install(GrpcCodec codec, RequestBudget memory, Http2Connection.PropertyKey httpKey) {
+    RequestFlow flow = new RequestFlow(codec, memory, httpKey);
     flow.connection.local().flowController(flow);
     flow.connection.addListener(flow);
   }
@@ -83,7 +87,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     }
     Body body = stream.getProperty(bodyKey);
     if (body == null) {
-      if (isOneLightMessage(data)) {
+      if (isOneLightMessage(data) || stream.getProperty(httpKey) != null) {
         return;
       }
       body = new Body(stream);

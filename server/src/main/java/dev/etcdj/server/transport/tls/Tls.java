@@ -229,16 +229,7 @@ public final class Tls {
     if (kind == Kind.PEER && config.asksForCertificate() && !config.skipClientSanVerification()) {
       handlers.add(new PeerAddressCheck(PeerAddresses.ofSystem(), Tls::lookUpAside));
     }
-    if (grpc) {
-      handlers.addFirst(new Http1Offer());
-    }
     return handlers;
-  }
-
-  /// Whether the client of an accepted connection has said in its handshake that it speaks
-  /// HTTP/1.1 too. Most clients of gRPC do not, and all other HTTP clients do.
-  public static boolean offersHttp1(Channel connection) {
-    return Boolean.TRUE.equals(connection.attr(Http1Offer.FOUND).get());
   }
 
   /// Stands before `handler` until its handshake is over.

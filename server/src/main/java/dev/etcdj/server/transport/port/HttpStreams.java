@@ -1,0 +1,195 @@
+package dev.etcdj.server.transport.port;
+
+import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.server.transport.call.RequestBudget;
+import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
+import dev.etcdj.server.transport.http.HttpServerOptions;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.DecoderResult;
+import io.netty.handler.codec.http.DefaultHttpRequest;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.util.AsciiString;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// Serves the HTTP routes on the streams of an HTTP/2 connection whose content type is not gRPC's.
+/// Each such stream gets an [HttpStreamChannel]; the frames of all others pass through.
+///
+/// A proxy sends the requests of all its clients over one connection, so memory limits their
+/// number: beyond [#UNCOUNTED_STREAMS], what a stream holds counts against the [RequestBudget].
+@OwnedBy("event-loop")
+final class HttpStreams extends Http2FrameListenerDecorator {
+  /// These need no memory of the budget, so that probes are served when it is used up.
+  static final int UNCOUNTED_STREAMS = 100;
+
+  /// About what a stream's channel and handlers take of the heap.
+  private static final int STREAM_BYTES = 4 << 10;
+
+  /// The same limit as for HTTP/1. Each field counts 32 bytes more (RFC 9113, 6.5.2).
+  private static final int MAX_HEADER_BYTES = 64 << 10;
+
+  private static final int FIELD_OVERHEAD_BYTES = 32;
+  private static final AsciiString GRPC = AsciiString.of("application/grpc");
+
+  private final GrpcCodec codec;
+  private final Http2Connection connection;
+  private final Http2Connection.PropertyKey channelKey;
+  private final HttpServerOptions routes;
+  private final RequestBudget memory;
+  private final FrameAllowance allowance;
+  private int openStreams;
+  private int lastStreamId;
+
+  private HttpStreams(
+      GrpcCodec codec,
+      Http2Connection.PropertyKey channelKey,
+      HttpServerOptions routes,
+      RequestBudget memory,
+      FrameAllowance allowance) {
+    super(codec.handler().decoder().frameListener());
+    this.codec = codec;
+    this.connection = codec.handler().connection();
+    this.channelKey = channelKey;
+    this.routes = routes;
+    this.memory = memory;
+    this.allowance = allowance;
+  }
+
+  /// Call it before the first frame of a connection, and after the listeners for gRPC.
+  ///
+  /// @param channelKey is set on each stream that is served here
+  static void install(
+      GrpcCodec codec,
+      Http2Connection.PropertyKey channelKey,
+      HttpServerOptions routes,
+      RequestBudget memory,
+      FrameAllowance allowance) {
+    HttpStreams streams = new HttpStreams(codec, channelKey, routes, memory, allowance);
+    codec.handler().decoder().frameListener(streams);
+    streams.connection.addListener(
+        new Http2ConnectionAdapter() {
+          @Override
+          public void onStreamClosed(Http2Stream stream) {
+            HttpStreamChannel channel = stream.getProperty(channelKey);
+            if (channel != null) {
+              streams.openStreams--;
+              channel.streamClosed();
+            }
+          }
+        });
+  }
+
+  @Override
+  public void onHeadersRead(
+      ChannelHandlerContext ctx,
+      int id,
+      Http2Headers headers,
+      int dependency,
+      short weight,
+      boolean exclusive,
+      int padding,
+      boolean ends)
+      throws Http2Exception {
+    HttpStreamChannel channel = channelOf(id);
+    if (channel == null) {
+      boolean trailers = id <= lastStreamId;
+      lastStreamId = Math.max(lastStreamId, id);
+      if (trailers || isGrpc(headers)) {
+        listener.onHeadersRead(ctx, id, headers, dependency, weight, exclusive, padding, ends);
+        return;
+      }
+      channel = open(ctx, connection.stream(id), headers);
+    }
+    if (ends) {
+      receive(channel, Unpooled.EMPTY_BUFFER, true);
+    }
+  }
+
+  @Override
+  public int onDataRead(ChannelHandlerContext ctx, int id, ByteBuf data, int padding, boolean ends)
+      throws Http2Exception {
+    HttpStreamChannel channel = channelOf(id);
+    if (channel == null) {
+      return listener.onDataRead(ctx, id, data, padding, ends);
+    }
+    receive(channel, data, ends);
+    return padding;
+  }
+
+  private void receive(HttpStreamChannel channel, ByteBuf data, boolean ends) {
+    if (ends && channel.isOpen()) {
+      allowance.requestArrived();
+    }
+    channel.receive(data, ends);
+  }
+
+  private @Nullable HttpStreamChannel channelOf(int id) {
+    return openStreams == 0 ? null : connection.stream(id).getProperty(channelKey);
+  }
+
+  private static boolean isGrpc(Http2Headers headers) {
+    CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
+    return GRPC.equals(type)
+        || AsciiString.regionMatchesAscii(type, true, 0, GRPC, 0, GRPC.length());
+  }
+
+  private HttpStreamChannel open(
+      ChannelHandlerContext ctx, Http2Stream stream, Http2Headers headers) {
+    var channel =
+        new HttpStreamChannel(
+            ctx, codec, stream, ++openStreams > UNCOUNTED_STREAMS ? memory : null);
+    stream.setProperty(channelKey, channel);
+    int headerBytes = headers.path() == null ? 0 : headers.path().length();
+    for (Map.Entry<CharSequence, CharSequence> field : headers) {
+      headerBytes += FIELD_OVERHEAD_BYTES + field.getKey().length() + field.getValue().length();
+    }
+    HttpRequest head =
+        headerBytes > MAX_HEADER_BYTES ? invalid(new TooLongHttpHeaderException()) : head(headers);
+    channel.start(head, STREAM_BYTES + headerBytes, routes);
+    return channel;
+  }
+
+  /// Netty's `HttpConversionUtil` needs methods that grpc-java's headers lack in some versions.
+  private static HttpRequest head(Http2Headers headers) {
+    if (headers.method() == null || headers.path() == null) {
+      return invalid(new IllegalArgumentException("a request needs :method and :path"));
+    }
+    try {
+      HttpRequest head =
+          new DefaultHttpRequest(
+              HttpVersion.HTTP_1_1,
+              HttpMethod.valueOf(headers.method().toString()),
+              headers.path().toString());
+      for (Map.Entry<CharSequence, CharSequence> field : headers) {
+        if (!Http2Headers.PseudoHeaderName.hasPseudoHeaderFormat(field.getKey())) {
+          head.headers().add(field.getKey(), field.getValue());
+        }
+      }
+      if (headers.authority() != null) {
+        head.headers().set(HttpHeaderNames.HOST, headers.authority());
+      }
+      return head;
+    } catch (IllegalArgumentException malformed) {
+      return invalid(malformed);
+    }
+  }
+
+  /// Reports a bad request to the handler as Netty's HTTP/1 decoder does.
+  private static HttpRequest invalid(Exception cause) {
+    HttpRequest head = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, "/");
+    head.setDecoderResult(DecoderResult.failure(cause));
+    return head;
+  }
+}
