@@ -103,11 +103,13 @@ type peak struct {
 	running sync.WaitGroup
 }
 
-func (b *Bench) watchPeak() *peak {
+func (b *Bench) watchPeak() *peak { return watchPeakOf(b.Cluster.RSS) }
+
+func watchPeakOf(bytes func() uint64) *peak {
 	p := &peak{done: make(chan struct{})}
 	p.running.Go(func() {
 		for {
-			p.highest.Store(max(p.highest.Load(), b.Cluster.RSS()))
+			p.highest.Store(max(p.highest.Load(), bytes()))
 			select {
 			case <-p.done:
 				return

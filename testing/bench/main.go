@@ -63,6 +63,8 @@ func run(args []string) error {
 			return freshCommand(args[1:])
 		case "culprits":
 			return culpritsCommand(args[1:])
+		case "ordinary":
+			return ordinaryCommand(args[1:])
 		case "large":
 			return largeCommand(args[1:])
 		case "swap":
@@ -87,6 +89,7 @@ const usage = `usage: testing/bench/run replay [flags]       the load of a Kuber
        testing/bench/run fresh [flags]        the replay on a cluster that has just started
        testing/bench/run culprits [short] [flags]
                                               plants five culprits under the replay, which etcdctl-j must name
+       testing/bench/run ordinary [flags]     generated work that etcd serves, under a memory limit
        testing/bench/run large [flags]        the replay and maintenance on a store of many gigabytes
        testing/bench/run swap [flags]         swaps the members of an etcd cluster for etcd-j, and back
        testing/bench/run disaster [flags]     kills all members, and restores them from the continuous backup

@@ -123,6 +123,11 @@ func statusField(file, name string) uint64 {
 
 // syncs counts the log's fsyncs and the backend's commits, which end in one each.
 func syncs(url string) (uint64, error) {
+	return sumMetrics(url, "etcd_disk_wal_fsync_duration_seconds_count ", "etcd_disk_backend_commit_duration_seconds_count ")
+}
+
+// sumMetrics adds up the samples whose lines start with one of the prefixes.
+func sumMetrics(url string, prefixes ...string) (uint64, error) {
 	reply, err := http.Get(url + "/metrics")
 	if err != nil {
 		return 0, err
@@ -131,9 +136,9 @@ func syncs(url string) (uint64, error) {
 	var sum float64
 	lines := bufio.NewScanner(reply.Body)
 	for lines.Scan() {
-		for _, name := range []string{"etcd_disk_wal_fsync_duration_seconds_count ", "etcd_disk_backend_commit_duration_seconds_count "} {
+		for _, name := range prefixes {
 			if rest, ok := strings.CutPrefix(lines.Text(), name); ok {
-				n, err := strconv.ParseFloat(rest, 64)
+				n, err := strconv.ParseFloat(rest[strings.LastIndexByte(rest, ' ')+1:], 64)
 				if err != nil {
 					return 0, err
 				}

@@ -1,0 +1,127 @@
+package ordinary
+
+import (
+	"context"
+	"errors"
+	"io"
+	"math"
+	"net"
+	"net/http"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/v3lock/v3lockpb"
+	"go.uber.org/zap"
+	"google.golang.org/grpc"
+)
+
+type transport string
+
+const (
+	overGRPC transport = "gRPC"
+	// overJSON sends one request in each call, because etcd's HTTP/1.1 server is not full duplex.
+	overJSON transport = "JSON"
+	// overWebSocket works like a browser: it opens a WebSocket for a bidirectional stream, and posts other calls.
+	overWebSocket transport = "WebSocket"
+)
+
+// client has all services on one transport. Its connections close when the run ends.
+type client struct {
+	pb.KVClient
+	pb.WatchClient
+	pb.LeaseClient
+	pb.ClusterClient
+	pb.MaintenanceClient
+	pb.AuthClient
+	v3lockpb.LockClient
+	v3electionpb.ElectionClient
+}
+
+// clients share the requests of a step.
+type clients []*client
+
+func (c clients) of(n int) *client { return c[n%len(c)] }
+
+// clients returns new clients of the leader, on the work's transport.
+func (r *run) clients(count, mbits int) (all clients) {
+	for range count {
+		all = append(all, r.connect(r.transport, r.Endpoints[0], mbits))
+	}
+	return all
+}
+
+// unlimited is the speed of a link that is not slowed.
+const unlimited = 0
+
+func (r *run) connect(over transport, endpoint string, mbits int) *client {
+	dial := func(ctx context.Context, _ string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", endpoint)
+		if err != nil {
+			return nil, err
+		}
+		tcp := conn.(*net.TCPConn)
+		context.AfterFunc(r.ctx, func() {
+			// Thousands of ports in TIME_WAIT would slow the connections of the next run.
+			tcp.SetLinger(0)
+			tcp.Close()
+		})
+		if mbits == unlimited {
+			return conn, nil
+		}
+		return &slowLink{Conn: conn, perByte: 8 * time.Microsecond / time.Duration(mbits)}, tcp.SetReadBuffer(slowLinkBufferBytes)
+	}
+	var conn grpc.ClientConnInterface
+	if over == overGRPC {
+		etcd, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{
+			grpc.WithContextDialer(dial), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32), grpc.WaitForReady(true))}})
+		if err != nil {
+			panic(err) // New does not wait for a connection, so the configuration is wrong.
+		}
+		context.AfterFunc(r.ctx, func() { etcd.Close() })
+		conn = etcd.ActiveConnection()
+	} else {
+		conn = &gateway{endpoint: endpoint, webSocket: over == overWebSocket, http: &http.Transport{MaxIdleConnsPerHost: math.MaxInt32,
+			DialContext: func(ctx context.Context, _, address string) (net.Conn, error) { return dial(ctx, address) }}}
+	}
+	return &client{pb.NewKVClient(conn), pb.NewWatchClient(conn), pb.NewLeaseClient(conn), pb.NewClusterClient(conn),
+		pb.NewMaintenanceClient(conn), pb.NewAuthClient(conn), v3lockpb.NewLockClient(conn), v3electionpb.NewElectionClient(conn)}
+}
+
+const (
+	// slowLinkBufferBytes keeps the kernel from taking megabytes at the speed of the loopback device.
+	slowLinkBufferBytes = 128 << 10
+	slowLinkReadBytes   = 16 << 10
+	// slowLinkCredit lets a reader make up for sleeps that took too long.
+	slowLinkCredit = 100 * time.Millisecond
+)
+
+// slowLink reads at a fixed rate.
+type slowLink struct {
+	net.Conn
+	perByte time.Duration
+	due     time.Time
+}
+
+func (l *slowLink) Read(buffer []byte) (int, error) {
+	n, err := l.Conn.Read(buffer[:min(len(buffer), slowLinkReadBytes)])
+	wait := max(time.Until(l.due), -slowLinkCredit) + time.Duration(n)*l.perByte
+	l.due = time.Now().Add(wait)
+	time.Sleep(wait)
+	return n, err
+}
+
+// drain passes each message of a stream to take, until the stream ends.
+func drain[T any](stream grpc.ServerStreamingClient[T], take func(*T)) error {
+	for {
+		message, err := stream.Recv()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		take(message)
+	}
+}
