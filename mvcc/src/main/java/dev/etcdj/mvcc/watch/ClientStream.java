@@ -35,8 +35,7 @@ final class ClientStream implements WatchStream {
   private final UnsyncedSender unsyncedSender;
   private final PeriodicProgress periodicProgress;
 
-  /// Current revisions at which progress was asked for, oldest first.
-  private final Queue<Long> progressAsked = new ArrayDeque<>();
+  private final RequestedProgress requestedProgress;
 
   private long nextAutoId;
   /// Bytes of events that synced watchers may send before the unsynced ones get their next turn.
@@ -68,6 +67,7 @@ final class ClientStream implements WatchStream {
     this.syncedSender = new SyncedSender(this, hub);
     this.unsyncedSender = new UnsyncedSender(this, hub, inbox, marked);
     this.periodicProgress = new PeriodicProgress(hub, inbox, number, progressIntervalNanos);
+    this.requestedProgress = new RequestedProgress(hub, inbox, watchers.values());
   }
 
   // Requests
@@ -139,24 +139,24 @@ final class ClientStream implements WatchStream {
   @Override
   public void requestProgress() {
     assert owner.isCurrent() : owner;
-    // Read before the watchers: see SyncedGroup.
-    long revision = group.last();
-    if (watchers.isEmpty()) {
-      return;
-    }
-    for (StoreWatcher watcher : watchers.values()) {
-      if (!watcher.isSynced() || revision < watcher.startRevision) {
-        return;
-      }
-    }
-    progressAsked.add(revision);
-    inbox.signal();
+    requestedProgress.request();
+  }
+
+  @Override
+  public void deferProgressRequests() {
+    requestedProgress.deferRequests();
+  }
+
+  @Override
+  public void notifyProgress() {
+    assert owner.isCurrent() : owner;
+    periodicProgress.requestExtra();
   }
 
   @Override
   public boolean acceptsControl() {
     assert owner.isCurrent() : owner;
-    return control.size() + progressAsked.size() < MAX_CONTROL;
+    return control.size() + requestedProgress.size() < MAX_CONTROL;
   }
 
   private void answer(WatchMessage message) {
@@ -189,9 +189,7 @@ final class ClientStream implements WatchStream {
         return null;
       }
       boolean more =
-          unsyncedSender.isBetweenParts()
-              ? inbox.hasGrant()
-              : !inbox.isEmpty() || syncedSender.hasMore(limit());
+          unsyncedSender.isBetweenParts() ? inbox.hasGrant() : !inbox.isEmpty() || hasMore(limit());
       if (!more || !inbox.tryDisarm()) {
         marked.sentAll(told);
         return null;
@@ -250,10 +248,12 @@ final class ClientStream implements WatchStream {
     if (message != null) {
       return message;
     }
+    // Read before the marks: see SyncedGroup.
+    long limit = limit();
     syncedSender.take(inbox.takeMarks());
     message = syncedCreditBytes <= 0 ? nextUnsynced() : null;
     if (message == null && !waitsForMemory) {
-      message = syncedSender.next(limit());
+      message = syncedSender.next(limit);
       if (syncedCreditBytes > 0 && message instanceof WatchMessage.Events events) {
         syncedCreditBytes -= Fragments.encodedBytes(events);
       }
@@ -262,7 +262,7 @@ final class ClientStream implements WatchStream {
       return null;
     }
     if (message == null) {
-      message = askedProgress();
+      message = nextProgress(limit);
     }
     // Even after its turn: a synced watcher may just have become unsynced.
     return message != null ? message : nextUnsynced();
@@ -270,22 +270,40 @@ final class ClientStream implements WatchStream {
 
   private @Nullable WatchMessage nextUnsynced() {
     WatchMessage message = unsyncedSender.next();
+    if (!unsyncedSender.hasWork()) {
+      requestedProgress.caughtUp();
+    }
     if (message instanceof WatchMessage.Events events) {
       syncedCreditBytes = Fragments.encodedBytes(events);
     }
     return message;
   }
 
-  /// Up to which revision synced watchers may be sent events: not past one at which progress was
-  /// asked for, so that its answer is neither late nor untrue.
   private long limit() {
-    Long asked = progressAsked.peek();
-    return asked == null ? group.last() : asked;
+    return requestedProgress.limit(group.last());
   }
 
-  private @Nullable WatchMessage askedProgress() {
-    Long asked = progressAsked.poll();
-    return asked == null ? null : new WatchMessage.Progress(-1, asked);
+  private boolean hasMore(long limit) {
+    return syncedSender.hasMore(limit)
+        || requestedProgress.isDue(limit)
+        || isExtraProgressDue(limit);
+  }
+
+  private boolean isExtraProgressDue(long limit) {
+    return periodicProgress.isExtraDue(limit) && !unsyncedSender.hasWork();
+  }
+
+  /// @param limit all synced watchers have been sent their events up to it
+  private @Nullable WatchMessage nextProgress(long limit) {
+    if (requestedProgress.isDue(limit)) {
+      WatchMessage.Progress response = requestedProgress.respond();
+      periodicProgress.told(response.revision());
+      return response;
+    }
+    if (isExtraProgressDue(limit)) {
+      periodicProgress.addExtra(limit, control);
+    }
+    return control.poll();
   }
 
   /// Reserves the memory for a message with these events. If that fails, the caller leaves its
@@ -310,12 +328,11 @@ final class ClientStream implements WatchStream {
     return watcher.fragment ? fragments.split(whole) : whole;
   }
 
-  /// The watcher needs history. Earlier requests for progress are not answered any more, since an
-  /// answer would speak for this watcher too (WATCH-74).
+  /// The watcher needs history.
   void toUnsynced(StoreWatcher watcher) {
     watcher.following |= watcher.entry != null;
     watcher.entry = null;
-    progressAsked.clear();
+    requestedProgress.fellBehind();
     unsyncedSender.add(watcher);
   }
 

@@ -47,6 +47,11 @@ final class HistorySource implements WatchEvent.Values {
     use.readLock().unlock();
   }
 
+  /// The revision that readers see, which is ahead of [SyncedGroup#last] during a commit.
+  long revision() {
+    return attached().revision();
+  }
+
   long compactedRevision() {
     return attached().compactedRevision();
   }

@@ -3,13 +3,19 @@ package dev.etcdj.mvcc.watch;
 import dev.etcdj.proto.check.OwnedBy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /// Progress notifications of one stream, for those of its watchers that asked for them
 /// (WATCH-71). When they are due, the stream goes once through the watchers: each that has nothing
 /// to send and was sent nothing since the last time gets one.
+///
+/// [WatchStream#notifyProgress] adds notifications between these rounds.
 @OwnedBy("event-loop")
 final class PeriodicProgress {
+  /// A stream with more such watchers gets only the periodic notifications.
+  static final int MAX_EXTRA_NOTIFICATIONS = 1024;
+
   private final WatchHub hub;
   private final StreamInbox inbox;
   private final long streamNumber;
@@ -19,6 +25,14 @@ final class PeriodicProgress {
 
   /// Watchers before this one had their turn.
   private int nextNotified;
+
+  /// How many of `notified` are cancelled.
+  private int cancelled;
+
+  /// Extra notifications are due while `wantedRevision` > `toldRevision`.
+  private long wantedRevision;
+
+  private long toldRevision;
 
   private ProgressTimers.@Nullable Timer timer;
 
@@ -39,11 +53,42 @@ final class PeriodicProgress {
     }
   }
 
+  /// Cancelled watchers leave the list together, so that each costs constant time.
   void remove(StoreWatcher watcher) {
-    int at = watcher.progressNotify ? notified.indexOf(watcher) : -1;
-    if (at >= 0) {
-      notified.remove(at);
-      nextNotified -= at < nextNotified ? 1 : 0;
+    if (watcher.progressNotify && 2 * ++cancelled >= notified.size()) {
+      nextNotified =
+          (int) notified.stream().limit(nextNotified).filter(each -> !each.cancelled).count();
+      notified.removeIf(each -> each.cancelled);
+      cancelled = 0;
+    }
+  }
+
+  /// See [WatchStream#notifyProgress].
+  void requestExtra() {
+    long revision = hub.history.revision();
+    int watchers = notified.size() - cancelled;
+    if (revision > toldRevision && watchers > 0 && watchers <= MAX_EXTRA_NOTIFICATIONS) {
+      wantedRevision = revision;
+      hub.group.signalAt(revision, inbox);
+    }
+  }
+
+  /// All watchers have been told `revision`.
+  void told(long revision) {
+    toldRevision = revision;
+  }
+
+  boolean isExtraDue(long limit) {
+    return toldRevision < wantedRevision && wantedRevision <= limit;
+  }
+
+  /// @param revision all synced watchers have been sent their events up to it
+  void addExtra(long revision, Queue<WatchMessage> into) {
+    told(revision);
+    for (StoreWatcher watcher : notified) {
+      if (!watcher.cancelled && watcher.entry != null && revision >= watcher.startRevision) {
+        into.add(new WatchMessage.Progress(watcher.id, revision));
+      }
     }
   }
 
@@ -70,7 +115,7 @@ final class PeriodicProgress {
 
   private static boolean isUpToDate(StoreWatcher watcher) {
     SyncedEntry entry = watcher.entry;
-    return entry != null && !entry.isEnded() && !entry.isHeld();
+    return !watcher.cancelled && entry != null && !entry.isEnded() && !entry.isHeld();
   }
 
   private void scheduleTick() {

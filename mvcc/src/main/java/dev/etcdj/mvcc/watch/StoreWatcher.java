@@ -54,12 +54,6 @@ final class StoreWatcher {
     return 320L + range.start.length + (range.end == null ? 0 : range.end.length);
   }
 
-  /// Whether commits still leave their marks for this watcher.
-  boolean isSynced() {
-    SyncedEntry held = entry;
-    return held != null && !held.isEnded();
-  }
-
   /// Any thread. The fields are read without synchronization, which the sending of each event would
   /// pay for. A value that is out of date only makes the watcher seem to be where it just was.
   void visitIfBehind(UnsentEvents.Visitor visitor) {

@@ -6,6 +6,8 @@ import dev.etcdj.proto.check.Check;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /// The synced watchers of all streams. Takes each committed revision into the recent events and
@@ -47,6 +49,9 @@ final class SyncedGroup {
   @GuardedBy("this")
   private long unwatched;
 
+  /// Streams that wait for the commit in progress. See [#signalAt].
+  private final Set<StreamInbox> awaitingCommit = ConcurrentHashMap.newKeySet();
+
   /// Scratch of [#committed].
   @GuardedBy("this")
   private final List<WatcherSet> concerned = new ArrayList<>();
@@ -79,6 +84,23 @@ final class SyncedGroup {
   void committed(long revision, List<StoreEvent> events) {
     for (MarkedStream stream : mark(revision, events)) {
       stream.inbox.signal();
+    }
+    if (!awaitingCommit.isEmpty()) {
+      for (StreamInbox inbox : awaitingCommit) {
+        awaitingCommit.remove(inbox);
+        inbox.signal();
+      }
+    }
+  }
+
+  /// Wakes a stream when `last` has reached `revision`, which readers of the store see already.
+  void signalAt(long revision, StreamInbox inbox) {
+    if (last < revision) {
+      awaitingCommit.add(inbox);
+    }
+    // The commit may have ended before it could see the inbox.
+    if (last >= revision) {
+      inbox.signal();
     }
   }
 

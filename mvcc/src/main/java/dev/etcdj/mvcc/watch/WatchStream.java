@@ -23,6 +23,14 @@ public interface WatchStream extends UnsentEvents, AutoCloseable {
   /// Answered by [WatchMessage.Progress] if all watchers are synced, else not at all (WATCH-74).
   void requestProgress();
 
+  /// From now on, progress requests that meet an unsynced watcher get one response after its
+  /// catch-up.
+  void deferProgressRequests();
+
+  /// Tells each watcher with `progress_notify` the store's revision, under the watcher's own ID and
+  /// after the events up to that revision. Does nothing if they have been told that revision.
+  void notifyProgress();
+
   /// The next message, or null when there is none now. After null, `wake` of
   /// [WatchHub#openStream] is called once when there may be one again. A caller whose client does
   /// not read stops calling; nothing is prepared for it until it calls again.

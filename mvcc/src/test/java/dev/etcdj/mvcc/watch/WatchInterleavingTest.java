@@ -107,7 +107,11 @@ class WatchInterleavingTest {
         case 13, 14, 15 -> hub.doWork();
         case 16, 17 -> create(client);
         case 18 -> client.stream.cancel(random.nextInt(6));
-        case 19, 20 -> client.stream.requestProgress();
+        case 19 -> client.stream.requestProgress();
+        case 20 -> {
+          client.stream.deferProgressRequests();
+          client.stream.notifyProgress();
+        }
         case 21 -> nowNanos += random.nextInt(700);
         case 22 -> compact();
         default -> rare(client);

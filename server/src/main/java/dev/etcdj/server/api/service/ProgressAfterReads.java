@@ -1,6 +1,5 @@
 package dev.etcdj.server.api.service;
 
-import dev.etcdj.mvcc.watch.WatchMessage;
 import dev.etcdj.mvcc.watch.WatchStream;
 import dev.etcdj.proto.check.OwnedBy;
 import java.util.List;
@@ -16,9 +15,10 @@ import org.jspecify.annotations.Nullable;
 /// progress only every 100 ms.
 ///
 /// A stream that requests progress is subscribed for a while. After each linearizable read on its
-/// connection, it is notified if the revision is newer than that of its last notification. Reads
-/// that end together share one notification. The [WatchStream] makes every notification, so each
-/// covers only events that were sent (WATCH-70).
+/// connection, its watchers with `progress_notify` are [notified][WatchStream#notifyProgress].
+// Reads
+/// that end together share one notification. Other watchers get none: their clients take every
+/// notification for the response to a request.
 ///
 /// Thread-safe.
 public final class ProgressAfterReads {
@@ -35,14 +35,8 @@ public final class ProgressAfterReads {
 
   private static final int FOLLOW_UPS = 4;
 
-  /// Readers see a revision shortly before watchers do. A notification that fell into this gap is
-  /// repeated after this delay.
-  static final long RETRY_NANOS = 1_000_000;
-
-  private static final long ALL_WATCHERS = -1;
-
   private final boolean enabled;
-  private final LongSupplier revision;
+
   private final BooleanSupplier hasPeers;
   private final LongSupplier nanoClock;
 
@@ -50,13 +44,10 @@ public final class ProgressAfterReads {
   private final Map<Object, List<StreamProgress>> subscribed = new ConcurrentHashMap<>();
 
   /// @param enabled the feature gate
-  /// @param revision the store's current revision
   /// @param hasPeers whether the cluster has other members
-  ProgressAfterReads(
-      boolean enabled, LongSupplier revision, BooleanSupplier hasPeers, LongSupplier nanoClock) {
+  ProgressAfterReads(boolean enabled, BooleanSupplier hasPeers, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.enabled = enabled;
-    this.revision = revision;
     this.hasPeers = hasPeers;
   }
 
@@ -74,9 +65,11 @@ public final class ProgressAfterReads {
     }
   }
 
-  /// @param wake makes the handler call [StreamProgress#poll]
-  StreamProgress open(Object connection, CallExecutor loop, WatchStream stream, Runnable wake) {
-    return new StreamProgress(connection, loop, stream, wake);
+  StreamProgress open(Object connection, CallExecutor loop, WatchStream stream) {
+    if (enabled) {
+      stream.deferProgressRequests();
+    }
+    return new StreamProgress(connection, loop, stream);
   }
 
   /// The progress notifications of one stream.
@@ -85,23 +78,16 @@ public final class ProgressAfterReads {
     private final Object connection;
     private final CallExecutor loop;
     private final WatchStream stream;
-    private final Runnable wake;
 
-    /// A notification is due while `wantedRevision` > `notifiedRevision`.
-    private long wantedRevision;
-
-    private long notifiedRevision;
     private boolean hasRequested;
     private long requestNanos;
     private int followUpsLeft;
     private boolean closed;
 
-    private StreamProgress(
-        Object connection, CallExecutor loop, WatchStream stream, Runnable wake) {
+    private StreamProgress(Object connection, CallExecutor loop, WatchStream stream) {
       this.connection = connection;
       this.loop = loop;
       this.stream = stream;
-      this.wake = wake;
     }
 
     /// Serves the client's request. If a watcher is behind, the response follows its catch-up.
@@ -110,8 +96,6 @@ public final class ProgressAfterReads {
       if (!enabled || closed) {
         return;
       }
-      notifiedRevision = 0;
-      wantedRevision = revision.getAsLong();
       if (isSubscribed()) {
         beginFollowUps();
       }
@@ -152,34 +136,9 @@ public final class ProgressAfterReads {
     }
 
     private void notifyIfNewer() {
-      wantedRevision = revision.getAsLong();
-      if (!closed && wantedRevision > notifiedRevision) {
-        wake.run();
+      if (!closed) {
+        stream.notifyProgress();
       }
-    }
-
-    /// Returns [WatchStream#poll], or a notification that is due once the stream has nothing else.
-    @Nullable WatchMessage poll() {
-      WatchMessage message = stream.poll();
-      if (message == null
-          && wantedRevision > notifiedRevision
-          && !stream.isBehind()
-          && stream.acceptsControl()) {
-        stream.requestProgress();
-        message = stream.poll();
-        if (message == null && !stream.isBehind()) {
-          // The stream has no watcher, or one that is compacted or waits for a future revision.
-          wantedRevision = 0;
-        }
-      }
-      if (message instanceof WatchMessage.Progress sent && sent.watchId() == ALL_WATCHERS) {
-        notifiedRevision = sent.revision();
-        if (notifiedRevision < wantedRevision) {
-          wantedRevision = 0;
-          var _ = loop.tryEnqueueAfter(RETRY_NANOS, this::notifyIfNewer);
-        }
-      }
-      return message;
     }
 
     void close() {

@@ -65,7 +65,6 @@ public record ServiceContext(
         watchTimes,
         new ProgressAfterReads(
             limits.progressAfterReads(),
-            () -> state.stores().revision(),
             () -> state.membership().members().size() > 1,
             timers::nanoTime));
   }

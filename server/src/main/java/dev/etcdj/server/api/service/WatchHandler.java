@@ -73,7 +73,7 @@ final class WatchHandler
     this.stream = context.watches().openStream(this::wake, this::reserve);
     this.backlog = context.admission().watchBacklog().open(stream);
     this.fullCheck = new ClientFullCheck(call, backlog);
-    this.progress = context.progress().open(call.connection(), call.loop(), stream, this::wake);
+    this.progress = context.progress().open(call.connection(), call.loop(), stream);
     operation.opened(call, stream, backlog);
     call.limitQueuedBytes(QUEUED_BYTES);
     call.request(1);
@@ -301,7 +301,7 @@ final class WatchHandler
   @Override
   public @Nullable WireMessage poll() {
     backlog.clientReady();
-    WatchMessage message = progress.poll();
+    WatchMessage message = stream.poll();
     if (message == null) {
       // A stream that is behind keeps its reservation while it waits for history.
       if (!stream.isBehind()) {

@@ -51,25 +51,28 @@ final class ProgressAfterReadsTest {
   }
 
   private ProgressAfterReads gate(boolean enabled) {
-    return new ProgressAfterReads(enabled, store::revision, () -> hasPeers, () -> nowNanos);
+    return new ProgressAfterReads(enabled, () -> hasPeers, () -> nowNanos);
   }
 
   /// Watches the key "a". Like a handler, it polls only after it was woken.
   private final class Client implements CallExecutor {
     final WatchStream stream = hub.openStream(this::wake);
-    final ProgressAfterReads.StreamProgress progress =
-        reads.open(CONNECTION, this, stream, this::wake);
+    final ProgressAfterReads.StreamProgress progress = reads.open(CONNECTION, this, stream);
     private boolean woken;
 
     Client(long startRevision) {
-      watch(startRevision);
+      this(startRevision, true);
     }
 
-    void watch(long startRevision) {
+    Client(long startRevision, boolean progressNotify) {
+      watch(startRevision, progressNotify);
+    }
+
+    void watch(long startRevision, boolean progressNotify) {
       ByteString key = ByteString.copyFromUtf8("a");
       stream.create(
           new WatchSpec(
-              key, ByteString.EMPTY, startRevision, 0, false, false, false, false, false));
+              key, ByteString.EMPTY, startRevision, 0, false, progressNotify, false, false, false));
       wake();
     }
 
@@ -87,11 +90,12 @@ final class ProgressAfterReadsTest {
       List<String> all = new ArrayList<>();
       while (woken) {
         woken = false;
-        for (WatchMessage next = progress.poll(); next != null; next = progress.poll()) {
+        for (WatchMessage next = stream.poll(); next != null; next = stream.poll()) {
           if (next instanceof WatchMessage.Events events) {
             all.add("events " + events.revision());
           } else if (next instanceof WatchMessage.Progress notification) {
-            all.add("progress " + notification.revision());
+            String to = notification.watchId() < 0 ? "" : " to " + notification.watchId();
+            all.add("progress " + notification.revision() + to);
           }
         }
       }
@@ -147,7 +151,7 @@ final class ProgressAfterReadsTest {
     Client client = subscribed();
     putAndRead("a");
     putAndRead("b");
-    assertEquals("events 2, progress 3", client.received());
+    assertEquals("events 2, progress 3 to 0", client.received());
 
     reads.afterRead(CONNECTION);
     assertEquals("", client.received(), "the revision is not newer");
@@ -163,7 +167,7 @@ final class ProgressAfterReadsTest {
     assertEquals("", client.received());
 
     reads.afterRead(CONNECTION);
-    assertEquals("progress 2", client.received());
+    assertEquals("progress 2 to 0", client.received());
     assertEquals("", neverAsked.received());
   }
 
@@ -180,7 +184,7 @@ final class ProgressAfterReadsTest {
     Client client = subscribed();
     nowNanos += ProgressAfterReads.SUBSCRIPTION_NANOS - 1;
     putAndRead("b");
-    assertEquals("progress 2", client.received());
+    assertEquals("progress 2 to 0", client.received());
 
     nowNanos++;
     putAndRead("b");
@@ -188,7 +192,7 @@ final class ProgressAfterReadsTest {
 
     assertEquals("progress 3", client.request());
     putAndRead("b");
-    assertEquals("progress 4", client.received());
+    assertEquals("progress 4 to 0", client.received());
   }
 
   @Test
@@ -215,12 +219,32 @@ final class ProgressAfterReadsTest {
     Client client = subscribed();
     putInStore("b");
     reads.afterRead(CONNECTION);
-    assertEquals("progress 1", client.received());
-
+    assertEquals("", client.received());
     commits.remove().run();
-    timers.remove().run();
-    assertEquals("progress 2", client.received());
-    assertEquals(0, timers.size());
+    assertEquals("progress 2 to 0", client.received());
+  }
+
+  @Test
+  void aRequestWaitsForARevisionThatReadersHaveSeen() {
+    Client client = subscribed();
+    putInStore("b");
+    assertEquals("", client.request());
+    commits.remove().run();
+    assertEquals("progress " + store.revision(), client.received());
+  }
+
+  @Test
+  void onlyWatchersWithProgressNotifyAreNotifiedWithoutARequest() {
+    Client client = new Client(0, false);
+    assertEquals("progress 1", client.request());
+    putAndRead("b");
+    put("a");
+    assertEquals("events 3", client.received());
+    assertEquals("progress 3", client.request());
+
+    client.watch(0, true);
+    putAndRead("b");
+    assertEquals("progress 4 to 1", client.received());
   }
 
   @Test
@@ -234,7 +258,7 @@ final class ProgressAfterReadsTest {
     for (int revision = 2; revision <= 5; revision++) {
       put("b");
       timers.remove().run();
-      assertEquals("progress " + revision, client.received());
+      assertEquals("progress " + revision + " to 0", client.received());
     }
     assertEquals(0, timers.size());
   }
@@ -248,8 +272,8 @@ final class ProgressAfterReadsTest {
     putAndRead("b");
 
     assertEquals("", clients.get(0).received());
-    assertEquals("progress 2", clients.get(1).received());
+    assertEquals("progress 2 to 0", clients.get(1).received());
     assertEquals("", clients.getLast().received());
-    assertEquals("progress 2", newest.received());
+    assertEquals("progress 2 to 0", newest.received());
   }
 }
