@@ -26,12 +26,10 @@ final class HistoryReader {
     this.visitor = visitor;
   }
 
-  void run(long fromMain, long fromSub, long toMain) {
-    if (fromMain > toMain) {
-      return;
-    }
+  /// The end is exclusive.
+  void run(long fromMain, long fromSub, long endMain, long endSub) {
     byte[] from = RevisionKey.encode(Math.max(0, fromMain), fromSub, false);
-    byte[] to = RevisionKey.encode(toMain + 1, 0, false);
+    byte[] to = RevisionKey.encode(endMain, endSub, false);
     while (true) {
       List<StoreEvent> slice = new ArrayList<>();
       byte[] next = read(from, to, slice);

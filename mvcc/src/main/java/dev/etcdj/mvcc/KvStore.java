@@ -487,12 +487,17 @@ public final class KvStore implements AutoCloseable {
   /// that needs all of it checks [#compactedRevision] afterwards. No backend view is held while the
   /// visitor runs. Any thread.
   public void history(long fromMain, long toMain, HistoryVisitor visitor) {
-    new HistoryReader(backend, visitor::visit).run(fromMain, 0, Math.min(toMain, revision()));
+    long endMain = Math.min(toMain, revision()) + 1;
+    if (fromMain < endMain) {
+      new HistoryReader(backend, visitor::visit).run(fromMain, 0, endMain, 0);
+    }
   }
 
-  /// As [#history], for the changes of one revision from `fromSub` on.
-  public void changesOf(long main, long fromSub, HistoryVisitor visitor) {
-    new HistoryReader(backend, visitor::visit).run(main, fromSub, Math.min(main, revision()));
+  /// As [#history], for the changes of one revision with `fromSub` ≤ sub < `toSub`.
+  public void changesOf(long main, long fromSub, long toSub, HistoryVisitor visitor) {
+    if (main <= revision() && fromSub < toSub) {
+      new HistoryReader(backend, visitor::visit).run(main, fromSub, main, toSub);
+    }
   }
 
   /// Receives one change; returns whether to go on.

@@ -107,7 +107,7 @@ final class PagedRangeTest {
     }
     assertEquals(2_500, fixture.delete("m", "n").deleted());
     List<StoreEvent> stored = new ArrayList<>();
-    store.changesOf(store.revision(), 0, stored::add);
+    store.changesOf(store.revision(), 0, Long.MAX_VALUE, stored::add);
     for (int i = 0; i < 2_500; i++) {
       StoreEvent told = fixture.events.getLast().get(i);
       assertEquals(bytes("m%04d".formatted(i)), told.key());

@@ -19,6 +19,9 @@ final class ClientStream implements WatchStream {
   /// Control answers and progress requests that may wait (WATCH-81).
   private static final int MAX_CONTROL = 16;
 
+  /// Events that a stream looks at before the event loop gets to its other work.
+  private static final int TURN_WORK = 1 << 14;
+
   static final String EMPTY_RANGE = "mvcc: watcher range is empty";
   static final String DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
 
@@ -48,6 +51,9 @@ final class ClientStream implements WatchStream {
 
   /// Whether `memory` has refused a message in this poll.
   private boolean waitsForMemory;
+
+  /// See [#countWork].
+  private long work;
 
   /// The event loop.
   private final OwnerThread owner = new OwnerThread();
@@ -106,6 +112,7 @@ final class ClientStream implements WatchStream {
     SyncedGroup.Joined joined = group.join(watcher, marked);
     watchers.put(watcher.id, watcher);
     watcher.next = joined.next();
+    watcher.headerRevision = joined.revision();
     watcher.entry = joined.entry();
     if (watcher.entry == null) {
       toUnsynced(watcher);
@@ -133,6 +140,7 @@ final class ClientStream implements WatchStream {
     hub.giveBackWatcherBytes(watcher.heapBytes());
     watcher.cancelled = true;
     periodicProgress.remove(watcher);
+    unsyncedSender.remove(watcher);
     answer(new WatchMessage.Cancelled(watchId, group.last()));
   }
 
@@ -173,23 +181,23 @@ final class ClientStream implements WatchStream {
     waitsForMemory = false;
     while (!closed) {
       long told = marked.marked();
-      WatchMessage message = next();
+      WatchMessage message = isPaused() ? fragments.next() : next();
       if (message != null) {
-        if (message instanceof WatchMessage.Events events) {
-          hub.sent(events.events().size());
-        }
+        hub.sent(message.eventCount());
         return message;
       }
       inbox.arm();
+      boolean yields = isPaused();
+      work = 0;
       if (waitsForMemory) {
         return null;
       }
-      if (unsyncedSender.yielded()) {
+      if (yields) {
         inbox.signal();
         return null;
       }
       boolean more =
-          unsyncedSender.isBetweenParts() ? inbox.hasGrant() : !inbox.isEmpty() || hasMore(limit());
+          unsyncedSender.isExclusive() ? inbox.hasGrant() : !inbox.isEmpty() || hasMore(limit());
       if (!more || !inbox.tryDisarm()) {
         marked.sentAll(told);
         return null;
@@ -235,8 +243,8 @@ final class ClientStream implements WatchStream {
   }
 
   private @Nullable WatchMessage next() {
-    if (unsyncedSender.isBetweenParts()) {
-      return unsyncedSender.next();
+    if (unsyncedSender.isExclusive()) {
+      return nextUnsynced();
     }
     WatchMessage message = fragments.next();
     if (message == null) {
@@ -252,14 +260,14 @@ final class ClientStream implements WatchStream {
     long limit = limit();
     syncedSender.take(inbox.takeMarks());
     message = syncedCreditBytes <= 0 ? nextUnsynced() : null;
-    if (message == null && !waitsForMemory) {
+    if (message == null && !isPaused()) {
       message = syncedSender.next(limit);
       if (syncedCreditBytes > 0 && message instanceof WatchMessage.Events events) {
         syncedCreditBytes -= Fragments.encodedBytes(events);
       }
     }
-    if (waitsForMemory) {
-      return null;
+    if (isPaused()) {
+      return message;
     }
     if (message == null) {
       message = nextProgress(limit);
@@ -275,6 +283,11 @@ final class ClientStream implements WatchStream {
     }
     if (message instanceof WatchMessage.Events events) {
       syncedCreditBytes = Fragments.encodedBytes(events);
+    } else if (message instanceof WatchMessage.PackedEvents packed) {
+      syncedCreditBytes = packed.encoded().size();
+    } else if (isPaused()) {
+      // A search through history that finds no events has used a turn, too.
+      syncedCreditBytes = EventBatch.MAX_BYTES;
     }
     return message;
   }
@@ -317,13 +330,25 @@ final class ClientStream implements WatchStream {
     return !waitsForMemory;
   }
 
-  boolean waitsForMemory() {
-    return waitsForMemory;
+  /// Counts events that were looked at. After [#TURN_WORK] of them the turn ends.
+  void countWork(int events) {
+    work += events;
+  }
+
+  /// Makes [#poll] return null once, and wakes the stream for its next turn.
+  void endTurn() {
+    work = TURN_WORK;
+  }
+
+  /// Whether this poll must make no further message.
+  boolean isPaused() {
+    return waitsForMemory || work >= TURN_WORK;
   }
 
   /// Makes a message of gathered events; of a large one the first fragment.
   WatchMessage events(StoreWatcher watcher, long revision, List<EncodedEvent> wires) {
     watcher.sentSinceTick = true;
+    watcher.headerRevision = revision;
     var whole = new WatchMessage.Events(watcher.id, revision, wires, false);
     return watcher.fragment ? fragments.split(whole) : whole;
   }

@@ -1,6 +1,8 @@
 package dev.etcdj.mvcc.watch;
 
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.WireFormat;
+import dev.etcdj.proto.etcdserverpb.WatchResponse;
 import dev.etcdj.proto.mvccpb.Event;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -55,6 +57,13 @@ public final class EncodedEvent {
     if (previous != null) {
       out.writeByteArray(Event.PREV_KV_FIELD_NUMBER, previous);
     }
+  }
+
+  /// Writes it as an element of `WatchResponse.events`.
+  public void writeFieldTo(CodedOutputStream out) throws IOException {
+    out.writeTag(WatchResponse.EVENTS_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+    out.writeUInt32NoTag(size);
+    writeTo(out);
   }
 
   /// A copy of the wire form.

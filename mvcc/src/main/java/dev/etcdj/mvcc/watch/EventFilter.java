@@ -7,6 +7,10 @@ package dev.etcdj.mvcc.watch;
 record EventFilter(WatchRange range, boolean noPut, boolean noDelete) {
   /// Whether the watcher gets `event`.
   boolean wants(WatchEvent event) {
-    return !(event.isDelete() ? noDelete : noPut) && range.contains(event);
+    return wantsKind(event.isDelete()) && range.contains(event);
+  }
+
+  boolean wantsKind(boolean delete) {
+    return !(delete ? noDelete : noPut);
   }
 }

@@ -31,8 +31,7 @@ final class Fragments {
     if (events.size() < 2 || encodedBytes(whole) < maxResponseBytes) {
       return whole;
     }
-    // All parts but the last say that more follow, in two bytes.
-    long emptyBytes = fixedBytes(whole) + 2;
+    long emptyBytes = emptyBytes(whole.watchId(), whole.revision());
     long bytes = emptyBytes;
     int from = 0;
     for (int i = 0; i < events.size(); i++) {
@@ -50,7 +49,7 @@ final class Fragments {
 
   /// Size of the encoded `WatchResponse`, never below the real one.
   static long encodedBytes(WatchMessage.Events message) {
-    return fixedBytes(message) + encodedBytes(message.events());
+    return fixedBytes(message.watchId(), message.revision()) + encodedBytes(message.events());
   }
 
   /// What the events add to a response.
@@ -71,12 +70,17 @@ final class Fragments {
         moreFollow);
   }
 
-  private static long fixedBytes(WatchMessage.Events message) {
-    int id = message.watchId() == 0 ? 0 : 1 + WatchEvent.varintBytes(message.watchId());
-    return HEADER_BYTES + 1 + WatchEvent.varintBytes(message.revision()) + id;
+  /// The size of a fragment without its events. It says in two bytes that more follow.
+  static long emptyBytes(long watchId, long revision) {
+    return fixedBytes(watchId, revision) + 2;
   }
 
-  private static long eventBytes(EncodedEvent event) {
+  private static long fixedBytes(long watchId, long revision) {
+    int id = watchId == 0 ? 0 : 1 + WatchEvent.varintBytes(watchId);
+    return HEADER_BYTES + 1 + WatchEvent.varintBytes(revision) + id;
+  }
+
+  static long eventBytes(EncodedEvent event) {
     return 1 + WatchEvent.varintBytes(event.size()) + event.size();
   }
 }

@@ -230,9 +230,13 @@ final class HistoryLoader {
   private int resolve(EventFilter filter, long from, HistoryChunk chunk) {
     int looked = 0;
     long bytes = 0;
-    for (int i = chunk.indexOf(from); i < chunk.revisions.length && bytes < chunkBytes; i++) {
-      bytes += resolve(filter, chunk.revisions[i]);
-      looked += chunk.revisions[i].events.length;
+    for (RevisionEvents at : chunk.candidates(filter.range(), from)) {
+      if (bytes >= chunkBytes) {
+        break;
+      }
+      WatchEvent[] events = at.candidates(filter);
+      bytes += resolve(filter, events);
+      looked += events.length;
     }
     cache.charge(chunk, bytes);
     return looked;
@@ -241,13 +245,13 @@ final class HistoryLoader {
   /// Stops where the stream will find that the revision is large for this watcher.
   ///
   /// @return bytes that the events grew by
-  private long resolve(EventFilter filter, RevisionEvents at) {
+  private long resolve(EventFilter filter, WatchEvent[] events) {
     long grownBytes = 0;
     long responseBytes = 0;
-    for (int i = 0; i < at.events.length && responseBytes <= group.largeBytes; i++) {
-      if (filter.wants(at.events[i])) {
-        grownBytes += at.events[i].resolvePrevious(history);
-        EncodedEvent wire = at.events[i].knownWithPrevious();
+    for (int i = 0; i < events.length && responseBytes <= group.largeBytes; i++) {
+      if (filter.wants(events[i])) {
+        grownBytes += events[i].resolvePrevious(history);
+        EncodedEvent wire = events[i].knownWithPrevious();
         responseBytes += wire == null ? 0 : wire.size();
       }
     }
@@ -259,7 +263,7 @@ final class HistoryLoader {
   private void resolveRecent(EventFilter filter, long from) {
     RevisionEvents at = group.recent.get(from);
     if (at != null) {
-      group.recent.charge(resolve(filter, at));
+      group.recent.charge(resolve(filter, at.candidates(filter)));
     }
   }
 }

@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param from first revision it needs
 /// @param forPrevious events whose previous values it needs too, null for none
-/// @param large if not null, the stream needs the next part of this and no chunk
+/// @param large if not null, the stream needs this to be measured or read, and no chunk
 record HistoryRequest(
     StreamInbox inbox,
     long from,
     @Nullable EventFilter forPrevious,
-    @Nullable LargeRevision large) {}
+    @Nullable LargeResponse large) {}

@@ -83,10 +83,10 @@ final class HistorySource implements WatchEvent.Values {
   }
 
   /// See [WatchableStore#scanRevision].
-  void scanRevision(long revision, long fromSub, KvStore.HistoryVisitor visitor) {
+  void scanRevision(long revision, long fromSub, long toSub, KvStore.HistoryVisitor visitor) {
     use.readLock().lock();
     try {
-      attached().scanRevision(revision, fromSub, visitor);
+      attached().scanRevision(revision, fromSub, toSub, visitor);
     } finally {
       use.readLock().unlock();
     }

@@ -1,5 +1,6 @@
 package dev.etcdj.mvcc.watch;
 
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +11,13 @@ import org.jspecify.annotations.Nullable;
 /// [SyncedGroup] adds and removes them under its lock. Any thread reads them without a lock: it
 /// finds a revision or learns that it is gone.
 final class RecentEvents {
+  private static final int SEGMENT_REVISIONS = 256;
+
   private final AtomicReferenceArray<@Nullable RevisionEvents> slots;
+
+  /// The chunks of [#segmentAt] by their first revision, with which they are dropped.
+  private final ConcurrentHashMap<Long, HistoryChunk> segments = new ConcurrentHashMap<>();
+
   private final long maxBytes;
 
   /// Threads that look previous values up add to it too.
@@ -29,6 +36,28 @@ final class RecentEvents {
   @Nullable RevisionEvents get(long revision) {
     RevisionEvents found = slots.get(slot(revision));
     return found != null && found.revision == revision ? found : null;
+  }
+
+  /// The segment that begins at `revision`, as a chunk whose index all unsynced watchers share.
+  ///
+  /// @return null if none begins there, or if it is incomplete
+  @Nullable HistoryChunk segmentAt(long revision) {
+    // Atomic with the removal in dropFirst(), so no segment outlives its first revision.
+    return revision % SEGMENT_REVISIONS == 0
+        ? segments.computeIfAbsent(revision, this::collectSegment)
+        : null;
+  }
+
+  private @Nullable HistoryChunk collectSegment(long from) {
+    RevisionEvents[] revisions = new RevisionEvents[SEGMENT_REVISIONS];
+    for (int i = revisions.length - 1; i >= 0; i--) {
+      RevisionEvents at = get(from + i);
+      if (at == null) {
+        return null;
+      }
+      revisions[i] = at;
+    }
+    return new HistoryChunk(from, from + SEGMENT_REVISIONS - 1, revisions, 0);
   }
 
   /// Appends. The newest always stays, however large it is. If its revision does not follow the
@@ -88,6 +117,9 @@ final class RecentEvents {
   private void dropFirst() {
     RevisionEvents gone = slots.getAndSet(slot(first), null);
     assert gone != null && gone.revision == first;
+    if (first % SEGMENT_REVISIONS == 0) {
+      segments.remove(first);
+    }
     long freed = gone.weight();
     for (WatchEvent event : gone.events) {
       freed += event.forget();

@@ -1,18 +1,19 @@
 package dev.etcdj.mvcc.watch;
 
-import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.StoreEvent;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// All events of one revision, in execution order. Thread-safe: immutable, but for what is made
 /// when the first watcher asks for it.
 ///
-/// A revision that is too large to be held has no events here, only the bounds of its keys.
-/// Watchers read it from the store as a [LargeRevision].
+/// A revision that is too large to be held has no events here, only the index of its keys.
+/// Watchers read it from the store.
 final class RevisionEvents {
+  /// A revision with more events has an index of its keys.
+  static final int MAX_UNINDEXED_EVENTS = 256;
+
   final long revision;
   final WatchEvent[] events;
 
@@ -20,22 +21,16 @@ final class RevisionEvents {
   /// every stream; if two make it at once, either will do.
   private volatile @Nullable List<EncodedEvent> single;
 
-  /// The first and the last key that a large revision has changed; null for any other.
-  private final @Nullable Bounds large;
-
-  private record Bounds(byte[] first, byte[] last) {}
+  /// Its positions are sub revisions if the revision is large, and otherwise indexes of `events`.
+  private final @Nullable KeyBlocks keys;
 
   /// Collects the events of one revision, and drops them once they weigh more than `largeBytes`.
   static final class Builder {
-    private static final Comparator<ByteString> ORDER =
-        ByteString.unsignedLexicographicalComparator();
-
     final long revision;
     private final long largeBytes;
     private final List<StoreEvent> events = new ArrayList<>();
     private long bytes;
-    private @Nullable ByteString first;
-    private @Nullable ByteString last;
+    private KeyBlocks.@Nullable Builder large;
 
     Builder(long revision, long largeBytes) {
       this.revision = revision;
@@ -46,9 +41,9 @@ final class RevisionEvents {
       events.add(event);
       bytes += WatchEvent.weightOf(event);
       if (bytes > largeBytes) {
+        large = large == null ? new KeyBlocks.Builder() : large;
         for (StoreEvent each : events) {
-          first = first == null || ORDER.compare(each.key(), first) < 0 ? each.key() : first;
-          last = last == null || ORDER.compare(each.key(), last) > 0 ? each.key() : last;
+          large.add(new WatchEvent(each), Math.toIntExact(each.revision().sub()));
         }
         events.clear();
       }
@@ -60,12 +55,7 @@ final class RevisionEvents {
     }
 
     RevisionEvents build() {
-      return new RevisionEvents(
-          revision,
-          events,
-          first == null || last == null
-              ? null
-              : new Bounds(first.toByteArray(), last.toByteArray()));
+      return new RevisionEvents(revision, events, large == null ? null : large.build());
     }
   }
 
@@ -78,64 +68,64 @@ final class RevisionEvents {
     return builder.build();
   }
 
-  private RevisionEvents(long revision, List<StoreEvent> from, @Nullable Bounds large) {
-    this.large = large;
+  private RevisionEvents(long revision, List<StoreEvent> from, @Nullable KeyBlocks large) {
     this.revision = revision;
     this.events = new WatchEvent[from.size()];
     for (int i = 0; i < events.length; i++) {
       events[i] = new WatchEvent(from.get(i));
       assert events[i].revision() == revision : events[i].revision() + " in " + revision;
     }
+    this.keys = events.length > MAX_UNINDEXED_EVENTS ? index(events) : large;
+  }
+
+  private static KeyBlocks index(WatchEvent[] events) {
+    var builder = new KeyBlocks.Builder();
+    for (int i = 0; i < events.length; i++) {
+      builder.add(events[i], i);
+    }
+    return builder.build();
+  }
+
+  boolean isIndexed() {
+    return keys != null;
   }
 
   boolean isLarge() {
-    return large != null;
-  }
-
-  /// Whether the revision is large and may hold events for `filter`.
-  boolean isLargeFor(EventFilter filter) {
-    return large != null && filter.range().overlaps(large.first, large.last);
+    return keys != null && events.length == 0;
   }
 
   long weight() {
-    long bytes = 96L + (large == null ? 0 : large.first.length + large.last.length);
+    long bytes = 96 + (keys == null ? 0 : keys.heapBytes());
     for (WatchEvent event : events) {
       bytes += event.weight();
     }
     return bytes;
   }
 
-  /// The wire form of the events that `filter` lets through.
-  ///
-  /// @param prevKv with previous values, which are looked up in `values` unless known
-  /// @return null if they are not held here, or exceed `largeBytes` with their previous values
-  @Nullable List<EncodedEvent> wiresFor(
-      EventFilter filter,
-      boolean prevKv,
-      RecentEvents recent,
-      WatchEvent.Values values,
-      long largeBytes) {
-    if (events.length == 1 && !prevKv) {
-      return filter.wants(events[0]) ? single() : List.of();
+  /// The events held here that `filter` wants and a few others, in execution order. Read only.
+  WatchEvent[] candidates(EventFilter filter) {
+    if (keys == null || isLarge()) {
+      return events;
     }
-    if (isLargeFor(filter)) {
-      return null;
+    List<KeyBlocks.Span> spans = keys.find(filter);
+    WatchEvent[] found = new WatchEvent[KeyBlocks.events(spans)];
+    int size = 0;
+    for (KeyBlocks.Span span : spans) {
+      System.arraycopy(events, span.from(), found, size, span.to() - span.from());
+      size += span.to() - span.from();
     }
-    List<EncodedEvent> wires = new ArrayList<>();
-    long bytes = 0;
-    for (WatchEvent event : events) {
-      if (filter.wants(event)) {
-        wires.add(prevKv ? recent.wireWithPrevious(event, values) : event.wire());
-        bytes += wires.getLast().size();
-        if (bytes > largeBytes) {
-          return null;
-        }
-      }
-    }
-    return wires;
+    return found;
   }
 
-  private List<EncodedEvent> single() {
+  /// The sub revisions at which the store has the events that `filter` wants.
+  List<KeyBlocks.Span> storedSpans(EventFilter filter) {
+    return keys != null && isLarge()
+        ? keys.find(filter)
+        : List.of(new KeyBlocks.Span(0, Integer.MAX_VALUE, weight()));
+  }
+
+  /// The wire form of the only event.
+  List<EncodedEvent> single() {
     List<EncodedEvent> made = single;
     if (made == null) {
       made = List.of(events[0].wire());

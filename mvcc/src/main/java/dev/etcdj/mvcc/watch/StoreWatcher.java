@@ -31,6 +31,16 @@ final class StoreWatcher {
   /// Whether the watcher has ever been synced. If it is behind now, it did not ask for that.
   boolean following;
 
+  /// No revision above `lastMark` and up to `markedThrough` concerns the watcher. Set when it
+  // leaves
+  /// the synced group, so that it does not search those in history.
+  long lastMark;
+
+  long markedThrough;
+
+  /// The revision in the header of its latest response, which must not decrease (WATCH-48).
+  long headerRevision;
+
   boolean cancelled;
 
   /// Compaction has removed the history that it needs.
@@ -51,7 +61,7 @@ final class StoreWatcher {
   /// The heap that it takes, with its entry and its place in the group's index.
   long heapBytes() {
     WatchRange range = filter.range();
-    return 320L + range.start.length + (range.end == null ? 0 : range.end.length);
+    return 400L + range.start.length + (range.end == null ? 0 : range.end.length);
   }
 
   /// Any thread. The fields are read without synchronization, which the sending of each event would

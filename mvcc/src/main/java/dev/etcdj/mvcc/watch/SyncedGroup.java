@@ -120,7 +120,9 @@ final class SyncedGroup {
         WatchEvent event = made.isLarge() ? new WatchEvent(events.get(i)) : made.events[i];
         index.collect(event, concerned);
         for (WatcherSet set : concerned) {
-          mark(set, event);
+          if (set.takeFirst(event)) {
+            mark(set, event);
+          }
         }
         concerned.clear();
       }
@@ -221,10 +223,14 @@ final class SyncedGroup {
   }
 
   /// Takes a watcher out that is about to read history.
-  synchronized void markUnsynced(SyncedEntry entry) {
-    if (entry.isInGroup()) {
-      index.remove(entry);
+  ///
+  /// @return the revision through which its marks are complete, 0 if it had left already
+  synchronized long markUnsynced(SyncedEntry entry) {
+    if (!entry.isInGroup()) {
+      return 0;
     }
+    index.remove(entry);
+    return last;
   }
 
   /// Takes a watcher out for good.

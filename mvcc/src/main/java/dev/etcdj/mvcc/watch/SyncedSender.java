@@ -14,7 +14,7 @@ final class SyncedSender {
 
   private final ClientStream stream;
   private final SyncedGroup group;
-  private final HistorySource history;
+  private final EventSelector selector;
 
   /// Marks of watchers that may have something to send.
   private final MarksQueue ready = new MarksQueue();
@@ -27,7 +27,7 @@ final class SyncedSender {
   SyncedSender(ClientStream stream, WatchHub hub) {
     this.stream = stream;
     this.group = hub.group;
-    this.history = hub.history;
+    this.selector = new EventSelector(stream, hub);
   }
 
   /// Takes over marks from the inbox.
@@ -47,7 +47,7 @@ final class SyncedSender {
     }
     for (Marks each = ready.poll(); each != null; each = ready.poll()) {
       WatchMessage message = each.watcher.cancelled ? null : next(each, limit);
-      if (message != null || stream.waitsForMemory()) {
+      if (message != null || stream.isPaused()) {
         return message;
       }
     }
@@ -68,7 +68,8 @@ final class SyncedSender {
     }
     while (watcher.next <= to) {
       RevisionEvents at = group.recent.get(watcher.next);
-      List<EncodedEvent> wires = at == null ? null : wires(at, watcher);
+      List<EncodedEvent> wires =
+          at == null ? null : selector.select(at, true, watcher.filter, watcher.prevKv);
       if (at == null || wires == null) {
         toUnsynced(watcher);
         return null;
@@ -88,27 +89,11 @@ final class SyncedSender {
     return null;
   }
 
-  /// Null when previous values cannot be looked up because the store is being replaced, which may
-  /// take long: watch-sync waits for the new one, not the event loop. Also null for a revision that
-  /// has to be sent in parts.
-  private @Nullable List<EncodedEvent> wires(RevisionEvents at, StoreWatcher watcher) {
-    if (!watcher.prevKv) {
-      return at.wiresFor(watcher.filter, false, group.recent, history, group.largeBytes);
-    }
-    if (!history.tryHold()) {
-      return null;
-    }
-    try {
-      return at.wiresFor(watcher.filter, true, group.recent, history, group.largeBytes);
-    } finally {
-      history.release();
-    }
-  }
-
   private void toUnsynced(StoreWatcher watcher) {
     SyncedEntry entry = watcher.entry;
     if (entry != null) {
-      group.markUnsynced(entry);
+      watcher.markedThrough = group.markUnsynced(entry);
+      watcher.lastMark = entry.last();
     }
     stream.toUnsynced(watcher);
   }

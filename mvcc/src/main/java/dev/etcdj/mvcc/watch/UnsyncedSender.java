@@ -1,10 +1,6 @@
 package dev.etcdj.mvcc.watch;
 
 import dev.etcdj.proto.check.OwnedBy;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// The unsynced watchers of a stream. Sends them what they missed, one watcher after the other, a
@@ -12,35 +8,30 @@ import org.jspecify.annotations.Nullable;
 /// that they are synced. Waits for one chunk at a time.
 @OwnedBy("event-loop")
 final class UnsyncedSender {
-  /// Slices without a message after which the event loop gets its turn.
-  private static final int MAX_SLICES = 16;
+  /// What a slice counts for [ClientStream#countWork], beside its events.
+  private static final int SLICE_WORK = 4;
 
   /// Recent revisions looked through per slice.
   private static final int RECENT_SLICE = 1024;
-
-  /// The largest fragment of a [LargeRevision].
-  private static final int MAX_PART_BYTES = 1 << 20;
 
   private final ClientStream stream;
   private final WatchHub hub;
   private final SyncedGroup group;
   private final StreamInbox inbox;
   private final MarkedStream marked;
-  private final Deque<StoreWatcher> unsynced = new ArrayDeque<>();
+  private final EventSelector selector;
+  private final UnsyncedQueue unsynced = new UnsyncedQueue();
 
   /// History was asked for, and its grant was not taken from the inbox yet.
   private boolean asked;
 
-  private boolean yielded;
   private long readAheadFrom;
 
-  /// What the first of `unsynced` is being sent in parts, and whether one of them is on its way.
-  private @Nullable LargeRevision large;
+  /// The response in the making. Its watcher is not in `unsynced` meanwhile.
+  private @Nullable LargeResponse large;
 
-  private boolean sentPart;
-
-  /// How many of `unsynced` are following watchers. Other threads read it.
-  private final AtomicInteger following = new AtomicInteger();
+  /// See [#isExclusive].
+  private boolean exclusive;
 
   UnsyncedSender(ClientStream stream, WatchHub hub, StreamInbox inbox, MarkedStream marked) {
     this.stream = stream;
@@ -48,36 +39,38 @@ final class UnsyncedSender {
     this.group = hub.group;
     this.inbox = inbox;
     this.marked = marked;
+    this.selector = new EventSelector(stream, hub);
   }
 
   void add(StoreWatcher watcher) {
     unsynced.add(watcher);
-    following.addAndGet(watcher.following ? 1 : 0);
+  }
+
+  void remove(StoreWatcher watcher) {
+    unsynced.remove(watcher);
+    if (large != null && large.watcher.equals(watcher)) {
+      large.abandon();
+      endLarge();
+    }
   }
 
   /// Whether a watcher that has been synced waits here. Any thread.
   boolean hasFollowing() {
-    return following.get() > 0;
+    return unsynced.hasFollowing();
   }
 
   boolean hasWork() {
-    return !unsynced.isEmpty();
+    return large != null || !unsynced.isEmpty();
   }
 
-  /// Whether a fragment was sent and the next one is due. Clients join the fragments of a stream
-  /// without regard to their watcher, so nothing else may be sent in between.
-  boolean isBetweenParts() {
-    return sentPart && !unsynced.element().cancelled;
-  }
-
-  /// Whether there is work that [#next] would not do in one turn.
-  boolean yielded() {
-    return yielded;
+  /// Whether the stream may send nothing but a [LargeResponse]. Another message would use up the
+  /// memory that is reserved for it, and clients join fragments without regard to their watcher.
+  boolean isExclusive() {
+    return exclusive;
   }
 
   /// The next response, or the end of a watcher whose history is compacted.
   @Nullable WatchMessage next() {
-    yielded = false;
     if (!asked) {
       return slices();
     }
@@ -92,27 +85,18 @@ final class UnsyncedSender {
   }
 
   private @Nullable WatchMessage slices() {
-    for (int i = 0; i < MAX_SLICES && !asked && !stream.waitsForMemory(); i++) {
-      StoreWatcher watcher = unsynced.poll();
-      if (watcher == null) {
-        return null;
-      }
-      following.addAndGet(watcher.following ? -1 : 0);
-      if (watcher.cancelled) {
-        endLarge();
-        continue;
-      }
-      WatchMessage message = large == null ? slice(watcher) : nextPart(watcher, large);
+    while (hasWork() && !asked && !stream.isPaused()) {
+      WatchMessage message = large == null ? slice(unsynced.take()) : advance(large);
       if (message != null) {
         return message;
       }
     }
-    yielded = !asked && !stream.waitsForMemory() && !unsynced.isEmpty();
     return null;
   }
 
   private @Nullable WatchMessage slice(StoreWatcher watcher) {
-    if (tryMarkSynced(watcher)) {
+    stream.countWork(SLICE_WORK);
+    if (watcher.cancelled || tryMarkSynced(watcher)) {
       return null;
     }
     long compacted = hub.history.compactedRevision();
@@ -120,33 +104,34 @@ final class UnsyncedSender {
       watcher.compacted = true;
       return new WatchMessage.Compacted(watcher.id, compacted);
     }
-    EventBatch batch =
-        new EventBatch(watcher, hub.options.catchUpRevisions(), compacted, group.largeBytes);
+    EventBatch batch = new EventBatch(watcher, hub.options.catchUpRevisions(), compacted, selector);
     long from = watcher.next;
     boolean found = true;
     if (group.recent.get(watcher.next) != null) {
+      unsynced.fillRound(from, group.last());
       gatherRecent(watcher, batch, group.last());
     } else {
       HistoryChunk chunk = hub.cache.find(watcher.next);
       found = chunk != null;
       if (chunk != null) {
+        unsynced.fillRound(chunk.from, chunk.through);
         readAheadOnce(watcher, chunk.through + 1);
-        gather(watcher, batch, chunk);
+        gather(watcher, batch, chunk, false);
       }
     }
     if (!stream.reserve(batch.wires())) {
       watcher.next = from;
-      addFirst(watcher);
+      unsynced.addFirst(watcher);
       return null;
     }
-    if (batch.foundLarge() && batch.isEmpty()) {
-      long partBytes = Math.min(MAX_PART_BYTES, hub.options.maxResponseBytes() / 2);
-      large = new LargeRevision(watcher.next, watcher, partBytes);
+    RevisionEvents tooLarge = batch.large();
+    if (tooLarge != null && batch.isEmpty()) {
+      large = new LargeResponse(watcher, tooLarge, hub.options);
       // It reads history, like a watcher that has asked for an old revision. Writes that came
       // meanwhile would not make that faster by waiting.
       watcher.following = false;
-      addFirst(watcher);
     } else if (!found || (batch.lacksPrevious() && batch.isEmpty())) {
+      unsynced.addFirst(watcher);
       ask(watcher);
     } else if (!tryMarkSynced(watcher)) {
       add(watcher);
@@ -155,97 +140,91 @@ final class UnsyncedSender {
     return batch.isEmpty() ? null : stream.events(watcher, group.last(), batch.wires());
   }
 
-  private @Nullable WatchMessage nextPart(StoreWatcher watcher, LargeRevision reading) {
-    // Compaction is announced before it removes anything, so a part that was read before is whole.
+  private @Nullable WatchMessage advance(LargeResponse response) {
+    // Compaction is announced before it removes anything, so what was read before is complete.
     long compacted = hub.history.compactedRevision();
-    if (reading.revision < compacted) {
+    if (response.revision < compacted) {
       endLarge();
-      watcher.compacted = true;
-      return new WatchMessage.Compacted(watcher.id, compacted);
+      response.watcher.compacted = true;
+      return new WatchMessage.Compacted(response.watcher.id, compacted);
     }
-    if (!reading.hasPart()) {
-      if (stream.reserve(reading.maxPartBytes)) {
-        ask(watcher);
-      } else {
-        addFirst(watcher);
-      }
-      return null;
+    if (response.state() == LargeResponse.State.READY) {
+      return send(response);
     }
-    List<EncodedEvent> part = reading.takePart();
-    boolean more = !reading.isComplete();
-    boolean silent = part.isEmpty() && !sentPart;
-    if (more) {
-      sentPart = true;
-      addFirst(watcher);
-    } else {
+    if (response.state() == LargeResponse.State.MEASURING) {
+      ask(response.watcher);
+    } else if (!exclusive) {
+      // The next turn begins when the client has room, so the response will not wait in the heap.
+      exclusive = true;
+      stream.endTurn();
+    } else if (stream.reserve(response.messageBytes())) {
+      ask(response.watcher);
+    }
+    return null;
+  }
+
+  private @Nullable WatchMessage send(LargeResponse response) {
+    StoreWatcher watcher = response.watcher;
+    WatchMessage.PackedEvents message = response.take();
+    stream.endTurn();
+    if (!message.fragment()) {
       endLarge();
-      watcher.next = reading.revision + 1;
+      watcher.next = response.revision + 1;
       if (!tryMarkSynced(watcher)) {
         add(watcher);
       }
     }
-    watcher.sentSinceTick |= !silent;
-    return silent ? null : new WatchMessage.Events(watcher.id, reading.revision, part, more);
+    if (message.eventCount() == 0) {
+      return null;
+    }
+    watcher.sentSinceTick = true;
+    return message;
   }
 
   private void endLarge() {
     large = null;
-    sentPart = false;
+    exclusive = false;
   }
 
   private boolean tryMarkSynced(StoreWatcher watcher) {
+    if (watcher.next > watcher.lastMark) {
+      watcher.skipTo(watcher.markedThrough + 1);
+    }
     watcher.entry = group.markSynced(watcher, watcher.next, marked);
     return watcher.entry != null;
   }
 
   private void gatherRecent(StoreWatcher watcher, EventBatch batch, long last) {
     long end = Math.min(last, watcher.next + RECENT_SLICE - 1);
-    while (watcher.next <= end) {
-      RevisionEvents at = group.recent.get(watcher.next);
-      if (at == null || !batch.take(at, this::recentWithPrevious)) {
-        return;
+    boolean taken = true;
+    while (taken && watcher.next <= end) {
+      HistoryChunk segment = group.recent.segmentAt(watcher.next);
+      if (segment != null && segment.through <= last) {
+        taken = gather(watcher, batch, segment, true);
+      } else {
+        RevisionEvents at = group.recent.get(watcher.next);
+        taken = at != null && batch.take(at, true);
+        watcher.next += taken ? 1 : 0;
       }
-      watcher.next++;
     }
   }
 
-  /// Looks the previous value up here, as for a synced watcher. If watch-sync did it, newer events
-  /// would arrive meanwhile, and a watcher of a busy range would never become synced again.
-  ///
-  /// @return null while the store is being replaced
-  private @Nullable EncodedEvent recentWithPrevious(WatchEvent event) {
-    EncodedEvent known = event.knownWithPrevious();
-    if (known != null || !hub.history.tryHold()) {
-      return known;
-    }
-    try {
-      return group.recent.wireWithPrevious(event, hub.history);
-    } finally {
-      hub.history.release();
-    }
-  }
-
-  private static void gather(StoreWatcher watcher, EventBatch batch, HistoryChunk chunk) {
-    for (int i = chunk.indexOf(watcher.next); i < chunk.revisions.length; i++) {
-      RevisionEvents at = chunk.revisions[i];
-      if (!batch.take(at, WatchEvent::knownWithPrevious)) {
+  /// @return whether the batch took all of the chunk
+  private static boolean gather(
+      StoreWatcher watcher, EventBatch batch, HistoryChunk chunk, boolean recent) {
+    for (RevisionEvents at : chunk.candidates(watcher.filter.range(), watcher.next)) {
+      if (!batch.take(at, recent)) {
         watcher.next = at.revision;
-        return;
+        return false;
       }
     }
     watcher.next = chunk.through + 1;
+    return true;
   }
 
-  /// Waits for history; the watcher goes first when it comes.
   private void ask(StoreWatcher watcher) {
-    addFirst(watcher);
     asked = true;
     hub.requests.ask(request(watcher, watcher.next));
-  }
-
-  private void addFirst(StoreWatcher watcher) {
-    unsynced.addFirst(watcher);
-    following.addAndGet(watcher.following ? 1 : 0);
   }
 
   /// Lets watch-sync read the next chunk while this one is sent.

@@ -78,6 +78,11 @@ final class WatchEvent {
     return UnsafeByteOperations.unsafeWrap(ByteBuffer.wrap(keyHolder, keyFrom, keyLength));
   }
 
+  /// A copy of the key, or of its first `maxBytes`.
+  byte[] keyPrefix(int maxBytes) {
+    return Arrays.copyOfRange(keyHolder, keyFrom, keyFrom + Math.min(keyLength, maxBytes));
+  }
+
   /// The stored value, read only.
   byte[] keyValue() {
     return keyValue;
@@ -103,6 +108,16 @@ final class WatchEvent {
 
   int compareKey(byte[] other) {
     return Arrays.compareUnsigned(keyHolder, keyFrom, keyFrom + keyLength, other, 0, other.length);
+  }
+
+  int compareKey(WatchEvent other) {
+    return Arrays.compareUnsigned(
+        keyHolder,
+        keyFrom,
+        keyFrom + keyLength,
+        other.keyHolder,
+        other.keyFrom,
+        other.keyFrom + other.keyLength);
   }
 
   /// @param end exclusive; null: no end

@@ -24,8 +24,9 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
   /// @param progressIntervalNanos pause between progress notifications (WATCH-71)
   /// @param catchUpRevisions most distinct revisions in a response to an unsynced watcher
   ///     (WATCH-46)
-  /// @param largeRevisionBytes a revision whose events take more is not held in memory, and is sent
-  ///     in fragments
+  /// @param largeRevisionBytes a revision whose events take more is read from the store, not held
+  /// @param maxWholeBytes events of one revision that take more in wire form are sent in fragments
+  ///     to any watcher
   /// @param watcherBytes heap for the watchers of all streams; beyond it a create fails
   public record Options(
       long ringBytes,
@@ -34,6 +35,7 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
       long progressIntervalNanos,
       int catchUpRevisions,
       long largeRevisionBytes,
+      long maxWholeBytes,
       long watcherBytes) {
     /// For revisions of any size, and any number of watchers.
     public Options(
@@ -49,6 +51,7 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
           progressIntervalNanos,
           catchUpRevisions,
           Long.MAX_VALUE,
+          Integer.MAX_VALUE,
           Long.MAX_VALUE);
     }
   }

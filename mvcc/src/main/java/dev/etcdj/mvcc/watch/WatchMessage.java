@@ -1,11 +1,17 @@
 package dev.etcdj.mvcc.watch;
 
+import com.google.protobuf.ByteString;
 import java.util.List;
 
 /// What a stream sends to its client, in this order. `revision` goes into the response header.
 public sealed interface WatchMessage {
   /// Id of the watcher; -1 for a failed create and for a progress answer to the whole stream.
   long watchId();
+
+  /// The number of events in this message.
+  default int eventCount() {
+    return 0;
+  }
 
   /// A watcher was made (WATCH-30).
   record Created(long watchId, long revision) implements WatchMessage {}
@@ -18,6 +24,19 @@ public sealed interface WatchMessage {
   ///
   /// @param events shared between watchers
   record Events(long watchId, long revision, List<EncodedEvent> events, boolean fragment)
+      implements WatchMessage {
+    @Override
+    public int eventCount() {
+      return events.size();
+    }
+  }
+
+  /// As [Events], for so many events of one revision that an object for each would take several
+  /// times their size.
+  ///
+  /// @param encoded the field `WatchResponse.events` in wire form, with its tags
+  record PackedEvents(
+      long watchId, long revision, int eventCount, ByteString encoded, boolean fragment)
       implements WatchMessage {}
 
   /// The watcher was cancelled at the client's request (WATCH-60).

@@ -48,11 +48,9 @@ final class WatchRange {
     return single ? order == 0 : order >= 0 && event.isBelow(end);
   }
 
-  /// Whether a key from `first` through `last` may be inside.
-  boolean overlaps(byte[] first, byte[] last) {
-    boolean endsBefore =
-        single ? Arrays.compareUnsigned(start, first) < 0 : compareEnds(end, first) <= 0;
-    return !endsBefore && Arrays.compareUnsigned(start, last) <= 0;
+  /// Whether all keys inside are below `other`.
+  boolean endsBefore(byte[] other) {
+    return single ? Arrays.compareUnsigned(start, other) < 0 : compareEnds(end, other) <= 0;
   }
 
   /// Order of the range tree: by start, then by end, "no end" last.

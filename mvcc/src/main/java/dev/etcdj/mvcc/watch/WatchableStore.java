@@ -15,8 +15,8 @@ interface WatchableStore {
   /// Changes with `from` ≤ main ≤ `to` in revision order, until the visitor returns false.
   void scan(long from, long to, KvStore.HistoryVisitor visitor);
 
-  /// The changes of one revision from `fromSub` on, until the visitor returns false.
-  void scanRevision(long revision, long fromSub, KvStore.HistoryVisitor visitor);
+  /// The changes of one revision with `fromSub` ≤ sub < `toSub`, until the visitor returns false.
+  void scanRevision(long revision, long fromSub, long toSub, KvStore.HistoryVisitor visitor);
 
   /// Wire-form value of `key` at `revision`, null when absent or compacted.
   byte @Nullable [] valueAt(ByteString key, long revision, CachedValues cache);
@@ -39,8 +39,9 @@ interface WatchableStore {
       }
 
       @Override
-      public void scanRevision(long revision, long fromSub, KvStore.HistoryVisitor visitor) {
-        store.changesOf(revision, fromSub, visitor);
+      public void scanRevision(
+          long revision, long fromSub, long toSub, KvStore.HistoryVisitor visitor) {
+        store.changesOf(revision, fromSub, toSub, visitor);
       }
 
       @Override

@@ -9,6 +9,21 @@ final class WatcherSet {
   private @Nullable SyncedEntry[] items = new @Nullable SyncedEntry[2];
   private int size;
 
+  // The latest revisions in which a put and a deletion have marked these watchers.
+  private long putRevision;
+  private long deleteRevision;
+
+  /// Whether `event` is the first of its kind in its revision. Further ones mark nobody new.
+  boolean takeFirst(WatchEvent event) {
+    long before = event.isDelete() ? deleteRevision : putRevision;
+    if (event.isDelete()) {
+      deleteRevision = event.revision();
+    } else {
+      putRevision = event.revision();
+    }
+    return before != event.revision();
+  }
+
   int size() {
     return size;
   }

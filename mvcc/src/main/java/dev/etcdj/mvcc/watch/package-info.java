@@ -11,6 +11,11 @@
 /// costs positions only: its watchers leave the synced group after 128 marks and are not looked at
 /// again until it polls.
 ///
+/// A delivery costs its events plus its deliveries. A commit finds watchers in `WatcherIndex`, and
+// a
+/// watcher finds its events through `KeyBlocks` in a revision and through the index of a
+/// `HistoryChunk` in history.
+///
 /// `UnsentEvents` tells the server which watchers are behind. The server decides whether they wait
 /// for it or for their client, and whether writers should slow down.
 ///
@@ -22,8 +27,8 @@
 ///
 /// The apply loop waits for the lock of `SyncedGroup` only. An event loop waits for the leaf locks
 /// below, and for the store when a watcher with prev_kv gets a recent event whose previous value
-/// nobody has looked up yet; this happens once per event for all watchers. Only watch-sync waits
-/// for the disk.
+/// nobody has looked up yet; this happens once per event for all watchers. It also reads up to 256
+/// events of a large revision (`EventSelector`). All other reads are those of watch-sync.
 ///
 /// State that several threads change has one lock each, the monitor of its class:
 ///
@@ -44,8 +49,9 @@
 /// Bounds: recent events by revisions and bytes; chunks of history by bytes, and while streams
 /// claim all of them no further one is read, for at most 100 ms; marks by one place per watcher;
 /// requests by one per stream; control answers by [WatchStream#acceptsControl]; a response to an
-/// unsynced watcher by revisions and bytes; watchers by bytes. A revision that is too large for one
-/// response is in neither container: `LargeRevision` reads it from the store in parts.
+/// unsynced watcher by revisions and bytes; watchers by bytes. Of a large revision the containers
+// hold
+/// only the index: `LargeResponse` reads its events into memory that the stream has reserved.
 ///
 /// Invariants:
 /// - `last` of the group reaches a revision only when every synced watcher it concerns is marked.

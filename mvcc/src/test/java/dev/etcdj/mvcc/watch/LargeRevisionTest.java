@@ -9,15 +9,18 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Guarantee: a revision of any size reaches its watchers as one series of fragments (WATCH-44,
-/// WATCH-94), and neither events nor watchers take more memory than the hub was given.
+/// Guarantee: a revision of any size reaches its watchers in one response, or in one series of
+/// fragments if they asked for that or it could never fit (WATCH-44, WATCH-92, WATCH-94). Its
+// events
+/// take no more memory than the hub was given.
 class LargeRevisionTest {
-  private static final String VALUE = "v".repeat(400);
+  private static final String VALUE = "v".repeat(60_000);
 
-  /// A revision above 2,000 bytes is large, and a part holds two events with a [#VALUE].
+  /// A fragment holds two events with a [#VALUE], and a whole response five.
   private final Rig rig =
       new Rig(
-          new WatchHub.Options(10_000, 1_000, 2_000, 600 * Rig.SECOND, 1_000, 2_000, 1_000),
+          new WatchHub.Options(
+              1_000_000, 1_000, 150_000, 600 * Rig.SECOND, 1_000, 200_000, 330_000, 1_000),
           new ListHistory());
 
   private final Rig.Client client = rig.client();
@@ -35,10 +38,58 @@ class LargeRevisionTest {
   }
 
   @Test
-  void aLargeRevisionComesInFragmentsLiveAndFromHistory() {
+  void aLargeRevisionComesWholeLiveAndFromHistory() {
     client.stream.create(Rig.range("a", "z").spec());
     putFive();
-    assertTrue(rig.hub.group.recent.bytes() < 200);
+    assertEquals(List.of("events 0 @2 a=V#2 b=V#2 c=V#2 d=V#2 e=V#2"), read());
+
+    rig.write("-a", "-b", "-c", "-d", "-e");
+    read();
+    rig.hub.attach(rig.store);
+    client.stream.create(Rig.range("a", "z").from(2).prevKv(true).spec());
+    assertEquals(
+        List.of(
+            "events 1 @3 a=V#2 b=V#2 c=V#2 d=V#2 e=V#2",
+            "events 1 @3 -a#3<V#2> -b#3<V#2> -c#3<V#2> -d#3<V#2> -e#3<V#2>"),
+        read());
+  }
+
+  @Test
+  void aRevisionThatCouldNeverFitComesInFragments() {
+    putFive();
+    client.stream.create(Rig.range("a", "z").prevKv(true).spec());
+    putFive();
+    assertEquals(
+        List.of(
+            "events 0 @3 a=V#3<V#2> …",
+            "events 0 @3 b=V#3<V#2> …",
+            "events 0 @3 c=V#3<V#2> …",
+            "events 0 @3 d=V#3<V#2> …",
+            "events 0 @3 e=V#3<V#2>"),
+        read());
+  }
+
+  @Test
+  void aLargeResponseIsReadOnlyAfterItsMemoryIsReserved() {
+    long[] freeBytes = {5L * VALUE.length()};
+    WatchStream stream = rig.hub.openStream(() -> {}, bytes -> bytes <= freeBytes[0]);
+    stream.create(Rig.range("a", "z").spec());
+    assertEquals("created 0 @1", Rig.text(stream.poll()));
+    putFive();
+    assertNull(stream.poll());
+    assertNull(stream.poll());
+    assertFalse(rig.hub.doWork());
+
+    freeBytes[0] += 1_000;
+    assertNull(stream.poll());
+    assertTrue(rig.hub.doWork());
+  }
+
+  @Test
+  void aLargeRevisionComesInFragmentsLiveAndFromHistory() {
+    client.stream.create(Rig.range("a", "z").fragment().spec());
+    putFive();
+    assertTrue(rig.hub.group.recent.bytes() < 1_000);
     List<String> fragments =
         List.of("events 0 @2 a=V#2 b=V#2 …", "events 0 @2 c=V#2 d=V#2 …", "events 0 @2 e=V#2");
     assertEquals(fragments, read());
@@ -46,7 +97,7 @@ class LargeRevisionTest {
 
     rig.hub.attach(rig.store);
     Rig.Client late = rig.client();
-    late.stream.create(Rig.range("a", "z").from(2).spec());
+    late.stream.create(Rig.range("a", "z").from(2).fragment().spec());
     assertEquals(
         fragments, late.readAll().stream().skip(1).map(text -> text.replace(VALUE, "V")).toList());
   }
@@ -62,7 +113,7 @@ class LargeRevisionTest {
   @Test
   void previousValuesMakeASmallRevisionLarge() {
     Stream.of("a", "b", "c", "d", "e").forEach(key -> rig.write(key + "=" + VALUE));
-    client.stream.create(Rig.range("a", "z").prevKv(true).spec());
+    client.stream.create(Rig.range("a", "z").fragment().prevKv(true).spec());
     rig.write("-a", "-b", "-c", "-d", "-e");
     List<String> fragments =
         List.of(
@@ -73,14 +124,14 @@ class LargeRevisionTest {
 
     rig.hub.attach(rig.store);
     client.stream.cancel(0);
-    client.stream.create(Rig.range("a", "z").from(7).prevKv(true).spec());
+    client.stream.create(Rig.range("a", "z").from(7).fragment().prevKv(true).spec());
     assertEquals(
         fragments,
         read().stream().skip(1).map(text -> text.replace("events 1", "events 0")).toList());
   }
 
   private void readFirstFragment() {
-    client.stream.create(Rig.range("a", "f").spec());
+    client.stream.create(Rig.range("a", "f").fragment().spec());
     client.stream.create(Rig.key("x").spec());
     putFive();
     client.read();
@@ -128,7 +179,7 @@ class LargeRevisionTest {
       rig.write("-k" + i);
     }
     assertEquals(40, String.join("", read()).chars().filter(each -> each == '<').count());
-    assertTrue(rig.hub.group.recent.bytes() < 17_000, () -> "" + rig.hub.group.recent.bytes());
+    assertTrue(rig.hub.group.recent.bytes() < 1_700_000, () -> "" + rig.hub.group.recent.bytes());
   }
 
   @Test
@@ -152,7 +203,7 @@ class LargeRevisionTest {
   @Test
   void watchersBeyondTheirMemoryAreRefusedUntilSomeHaveGone() {
     Rig.Client other = rig.client();
-    other.stream.create(Rig.key(VALUE).spec());
+    other.stream.create(Rig.key("k".repeat(400)).spec());
     client.stream.create(Rig.key("a").spec());
     assertTrue(client.read().getFirst().contains(WatchStream.TOO_MANY_WATCHERS));
     other.stream.close();

@@ -29,6 +29,7 @@ final class ListHistory implements WatchableStore {
   private long revision = 1;
   private long compacted = -1;
   long scans;
+  long rowsRead;
   long lookups;
 
   /// Writes one revision; deletes of absent keys change nothing, and with no change there is no
@@ -137,7 +138,7 @@ final class ListHistory implements WatchableStore {
     List<StoreEvent> found = new ArrayList<>();
     synchronized (this) {
       scans++;
-      for (int i = firstAt(from); i < stored.size(); i++) {
+      for (int i = firstAt(from, 0); i < stored.size(); i++) {
         StoreEvent event = stored.get(i);
         if (event.revision().main() > to) {
           break;
@@ -146,6 +147,7 @@ final class ListHistory implements WatchableStore {
       }
     }
     for (StoreEvent event : found) {
+      rowsRead++;
       if (!visitor.visit(event)) {
         return;
       }
@@ -153,16 +155,23 @@ final class ListHistory implements WatchableStore {
   }
 
   @Override
-  public void scanRevision(long main, long fromSub, KvStore.HistoryVisitor visitor) {
-    scan(main, main, event -> event.revision().sub() < fromSub || visitor.visit(event));
+  public synchronized void scanRevision(
+      long main, long fromSub, long toSub, KvStore.HistoryVisitor visitor) {
+    for (StoreEvent event : stored.subList(firstAt(main, fromSub), firstAt(main, toSub))) {
+      rowsRead++;
+      if (!visitor.visit(event)) {
+        return;
+      }
+    }
   }
 
-  private int firstAt(long main) {
+  private int firstAt(long main, long sub) {
     int low = 0;
     int high = stored.size();
     while (low < high) {
       int middle = (low + high) >>> 1;
-      if (stored.get(middle).revision().main() < main) {
+      Revision at = stored.get(middle).revision();
+      if (at.main() < main || (at.main() == main && at.sub() < sub)) {
         low = middle + 1;
       } else {
         high = middle;

@@ -1,8 +1,11 @@
 package dev.etcdj.mvcc.watch;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.etcdj.mvcc.StoreEvent;
+import dev.etcdj.proto.etcdserverpb.WatchResponse;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -49,9 +52,13 @@ final class Rig {
     /// All there is without history, printed.
     List<String> read() {
       List<String> texts = new ArrayList<>();
-      for (WatchMessage m = stream.poll(); m != null; m = stream.poll()) {
-        texts.add(text(m));
-      }
+      int wakesBefore;
+      do {
+        wakesBefore = wakes;
+        for (WatchMessage m = stream.poll(); m != null; m = stream.poll()) {
+          texts.add(text(m));
+        }
+      } while (wakes > wakesBefore);
       return texts;
     }
 
@@ -174,6 +181,7 @@ final class Rig {
       case WatchMessage.Cancelled m -> "cancelled " + m.watchId() + " @" + m.revision();
       case WatchMessage.Compacted m -> "compacted " + m.watchId() + " at " + m.compactRevision();
       case WatchMessage.Progress m -> "progress " + m.watchId() + " @" + m.revision();
+      case WatchMessage.PackedEvents m -> text(unpack(m));
       case WatchMessage.Events m ->
           m.events().stream()
               .map(Rig::text)
@@ -183,6 +191,21 @@ final class Rig {
                       "events " + m.watchId() + " @" + m.revision() + " ",
                       m.fragment() ? " …" : ""));
     };
+  }
+
+  static WatchMessage.Events unpack(WatchMessage.PackedEvents packed) {
+    List<EncodedEvent> events = new ArrayList<>();
+    try {
+      for (var event : WatchResponse.parseFrom(packed.encoded()).getEventsList()) {
+        byte[] previous = event.hasPrevKv() ? event.getPrevKv().toByteArray() : null;
+        events.add(
+            new EncodedEvent(event.getTypeValue() == 1, event.getKv().toByteArray(), previous));
+      }
+    } catch (InvalidProtocolBufferException e) {
+      throw new AssertionError(e);
+    }
+    assertEquals(events.size(), packed.eventCount());
+    return new WatchMessage.Events(packed.watchId(), packed.revision(), events, packed.fragment());
   }
 
   static String text(EncodedEvent wire) {

@@ -71,9 +71,14 @@ final class StreamChecker {
 
   void check(WatchMessage message) {
     messages++;
+    if (open != null
+        && message instanceof WatchMessage.Compacted
+        && watched.get(message.watchId()) == open) {
+      open = null;
+    }
     if (open != null) {
       assertTrue(
-          message instanceof WatchMessage.Events e && watched.get(e.watchId()) == open,
+          message.eventCount() > 0 && watched.get(message.watchId()) == open,
           () -> "inside a fragment series: " + Rig.text(message)); // WATCH-94
     }
     switch (message) {
@@ -101,6 +106,7 @@ final class StreamChecker {
         }
       }
       case WatchMessage.Events m -> checkEvents(m);
+      case WatchMessage.PackedEvents m -> checkEvents(Rig.unpack(m));
     }
   }
 

@@ -316,8 +316,8 @@ final class WatchHandler
   }
 
   private void count(WatchMessage message) {
-    if (message instanceof WatchMessage.Events some) {
-      events += some.events().size();
+    if (message.eventCount() > 0) {
+      events += message.eventCount();
       sent = WatchTimes.Kind.EVENTS;
     } else if (events == 0) {
       sent =

@@ -59,6 +59,7 @@ public record Limits(
             budget.bytes(MemoryShare.WATCH_EVENTS),
             RING_REVISIONS,
             budget.largeRevisionBytes(),
+            budget.maxResponseBytes(),
             budget.bytes(MemoryShare.WATCHERS)),
         new Index(budget.bytes(MemoryShare.INDEX), budget.maxIndexBytes()),
         new Admission.Limits(
@@ -107,12 +108,17 @@ public record Limits(
   /// @param ringBytes bytes of encoded events
   /// @param ringRevisions revisions they belong to
   /// @param largeRevisionBytes a larger revision is not among them, and is sent in fragments
+  /// @param maxWholeBytes a revision that takes more in wire form is sent in fragments
   /// @param watcherBytes the watchers themselves
   public record Watch(
-      long ringBytes, int ringRevisions, long largeRevisionBytes, long watcherBytes) {
+      long ringBytes,
+      int ringRevisions,
+      long largeRevisionBytes,
+      long maxWholeBytes,
+      long watcherBytes) {
     /// For revisions of any size, and any number of watchers.
     public Watch(long ringBytes, int ringRevisions) {
-      this(ringBytes, ringRevisions, Long.MAX_VALUE, Long.MAX_VALUE);
+      this(ringBytes, ringRevisions, Long.MAX_VALUE, Integer.MAX_VALUE, Long.MAX_VALUE);
     }
   }
 

@@ -282,6 +282,7 @@ public final class Replica implements AutoCloseable {
         config.timing().watchProgressNotifyNanos(),
         1_000,
         limits.watch().largeRevisionBytes(),
+        limits.watch().maxWholeBytes(),
         limits.watch().watcherBytes());
   }
 

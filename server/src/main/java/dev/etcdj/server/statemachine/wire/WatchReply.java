@@ -1,7 +1,7 @@
 package dev.etcdj.server.statemachine.wire;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.WireFormat;
 import dev.etcdj.mvcc.watch.EncodedEvent;
 import dev.etcdj.mvcc.watch.WatchMessage;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
@@ -20,6 +20,7 @@ public record WatchReply(
     byte[] cancelReason,
     boolean fragment,
     List<EncodedEvent> events,
+    ByteString packedEvents,
     int size)
     implements WireMessage {
   private static final byte[] NO_REASON = new byte[0];
@@ -32,7 +33,8 @@ public record WatchReply(
       long compactRevision,
       byte[] cancelReason,
       boolean fragment,
-      List<EncodedEvent> events) {
+      List<EncodedEvent> events,
+      ByteString packedEvents) {
     this(
         header,
         watchId,
@@ -42,7 +44,17 @@ public record WatchReply(
         cancelReason,
         fragment,
         events,
-        size(header, watchId, created, canceled, compactRevision, cancelReason, fragment, events));
+        packedEvents,
+        packedEvents.size()
+            + size(
+                header,
+                watchId,
+                created,
+                canceled,
+                compactRevision,
+                cancelReason,
+                fragment,
+                events));
   }
 
   /// What `message` says, with the header that goes with it.
@@ -57,7 +69,19 @@ public record WatchReply(
               0,
               NO_REASON,
               events.fragment(),
-              events.events());
+              events.events(),
+              ByteString.EMPTY);
+      case WatchMessage.PackedEvents packed ->
+          new WatchReply(
+              headers.encode(packed.revision()),
+              packed.watchId(),
+              false,
+              false,
+              0,
+              NO_REASON,
+              packed.fragment(),
+              List.of(),
+              packed.encoded());
       case WatchMessage.Created created ->
           control(headers.encode(created.revision()), created.watchId(), true, false, NO_REASON, 0);
       case WatchMessage.CreateFailed failed ->
@@ -94,7 +118,15 @@ public record WatchReply(
       byte[] reason,
       long compactRevision) {
     return new WatchReply(
-        header, watchId, created, canceled, compactRevision, reason, false, List.of());
+        header,
+        watchId,
+        created,
+        canceled,
+        compactRevision,
+        reason,
+        false,
+        List.of(),
+        ByteString.EMPTY);
   }
 
   private static int size(
@@ -143,10 +175,10 @@ public record WatchReply(
       out.writeBool(WatchResponse.FRAGMENT_FIELD_NUMBER, true);
     }
     for (int i = 0; i < events.size(); i++) {
-      EncodedEvent event = events.get(i);
-      out.writeTag(WatchResponse.EVENTS_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-      out.writeUInt32NoTag(event.size());
-      event.writeTo(out);
+      events.get(i).writeFieldTo(out);
+    }
+    if (!packedEvents.isEmpty()) {
+      out.writeRawBytes(packedEvents);
     }
   }
 }

@@ -195,6 +195,8 @@ final class Watching extends Client {
             WHOLE,
             () -> this + " got a part of revision " + upTo);
       }
+      case WatchMessage.PackedEvents _ ->
+          throw new Broken(WHOLE, "a small revision was read as a large one");
       case WatchMessage.Cancelled _ -> create(next);
       case WatchMessage.Compacted(long _, long compacted) -> {
         Broken.unless(
