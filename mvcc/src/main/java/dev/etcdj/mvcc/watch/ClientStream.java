@@ -285,7 +285,7 @@ final class ClientStream implements WatchStream {
       syncedCreditBytes = Fragments.encodedBytes(events);
     } else if (message instanceof WatchMessage.PackedEvents packed) {
       syncedCreditBytes = packed.encoded().size();
-    } else if (isPaused()) {
+    } else if (work >= TURN_WORK) {
       // A search through history that finds no events has used a turn, too.
       syncedCreditBytes = EventBatch.MAX_BYTES;
     }
