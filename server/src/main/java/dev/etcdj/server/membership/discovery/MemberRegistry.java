@@ -84,6 +84,8 @@ final class MemberRegistry implements AutoCloseable {
         NettyChannelBuilder.forTarget("registry")
             .nameResolverFactory(
                 RegistryResolver.factory(Urls.host(url), Urls.port(url, DEFAULT_PORT), lookup))
+            // This policy dials all addresses at once, so a dead one delays nothing.
+            .defaultLoadBalancingPolicy("round_robin")
             .keepAliveTime(config.keepaliveNanos(), TimeUnit.NANOSECONDS)
             .keepAliveTimeout(config.keepaliveTimeoutNanos(), TimeUnit.NANOSECONDS)
             .withOption(

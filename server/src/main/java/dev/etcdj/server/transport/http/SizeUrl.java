@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 /// Kubernetes StatefulSet. The token and the CA are read each time, because they are rotated.
 /// Thread-safe.
 public final class SizeUrl {
-  private static final int TIMEOUT_MILLIS = 5_000;
+  /// For connecting and for reading. Both fit into the 10 s that a stopping member waits.
+  private static final int TIMEOUT_MILLIS = 4_000;
   private static final int MAX_BYTES = 64 << 10;
 
   private final URI url;

@@ -1,5 +1,6 @@
 package dev.etcdj.server.transport.tcpproxy;
 
+import dev.etcdj.server.transport.dial.ConnectRace;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
@@ -7,7 +8,6 @@ import dev.etcdj.server.transport.http.ListenPoint;
 import dev.etcdj.server.transport.http.Listener;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
@@ -18,9 +18,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -128,25 +128,31 @@ public final class TcpProxy implements AutoCloseable {
   /// Resolves the host for each connection, because a member may come back at another address.
   private Future<Channel> dial(ProxyTarget target, EventLoop loop) {
     Promise<Channel> result = loop.newPromise();
+    CompletableFuture<Channel> winner = new CompletableFuture<>();
+    var _ =
+        winner.handle(
+            (channel, failure) ->
+                failure == null ? result.setSuccess(channel) : result.setFailure(failure));
     Thread.ofVirtual()
         .name("gateway-lookup")
         .start(
             () -> {
               try {
-                Iterator<InetAddress> addresses =
-                    List.of(InetAddress.getAllByName(target.host())).iterator();
-                loop.execute(() -> connect(addresses, target.port(), loop, result));
+                ConnectRace.run(
+                    loop,
+                    ConnectRace.alternateFamilies(List.of(InetAddress.getAllByName(target.host()))),
+                    TimeUnit.MILLISECONDS.toNanos(DIAL_TIMEOUT_MILLIS),
+                    address -> connect(new InetSocketAddress(address, target.port()), loop),
+                    winner);
               } catch (UnknownHostException e) {
-                result.setFailure(e);
+                winner.completeExceptionally(e);
               }
             });
     return result;
   }
 
-  private void connect(
-      Iterator<InetAddress> addresses, int port, EventLoop loop, Promise<Channel> result) {
-    InetSocketAddress address = new InetSocketAddress(addresses.next(), port);
-    ChannelFuture connected =
+  private CompletableFuture<Channel> connect(InetSocketAddress address, EventLoop loop) {
+    return ConnectRace.attempt(
         new Bootstrap()
             .group(loop)
             .channel(loops.socketType(address))
@@ -155,17 +161,7 @@ public final class TcpProxy implements AutoCloseable {
             .option(ChannelOption.SO_KEEPALIVE, true)
             .option(ChannelOption.AUTO_READ, false)
             .handler(new ChannelInboundHandlerAdapter())
-            .connect(address);
-    connected.addListener(
-        _ -> {
-          if (connected.isSuccess()) {
-            result.setSuccess(connected.channel());
-          } else if (addresses.hasNext()) {
-            connect(addresses, port, loop, result);
-          } else {
-            result.setFailure(connected.cause());
-          }
-        });
+            .connect(address));
   }
 
   /// Stops listening and closes all connections.
