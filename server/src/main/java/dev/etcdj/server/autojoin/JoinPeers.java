@@ -142,7 +142,7 @@ final class JoinPeers {
 
   void post(int index, String path, byte[] body, long timeoutNanos, PeerCalls.Answer answer) {
     calls.post(
-        urls.get(index).getFirst(),
+        urls.get(index),
         path,
         body,
         timeoutNanos,

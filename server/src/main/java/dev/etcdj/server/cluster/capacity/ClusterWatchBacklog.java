@@ -4,6 +4,10 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.etcdj.server.admission.Backlog;
 import dev.etcdj.server.admission.Flow;
+import dev.etcdj.server.consensus.peer.MemberCalls;
+import dev.etcdj.server.consensus.peer.MemberCalls.Reply;
+import dev.etcdj.server.consensus.peer.MemberCalls.Served;
+import dev.etcdj.server.consensus.peer.MemberCalls.Unsupported;
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.membership.Member;
@@ -43,7 +47,7 @@ public final class ClusterWatchBacklog {
   private static final int BACKLOG_BYTES = Long.BYTES + Integer.BYTES + Short.BYTES;
 
   private final Membership membership;
-  private final PeerCalls peers;
+  private final MemberCalls calls;
   private final LongSupplier nanoClock;
 
   @GuardedBy("this")
@@ -59,7 +63,7 @@ public final class ClusterWatchBacklog {
 
   public ClusterWatchBacklog(Membership membership, PeerCalls peers, LongSupplier nanoClock) {
     this.membership = membership;
-    this.peers = peers;
+    this.calls = new MemberCalls(membership, peers);
     this.nanoClock = nanoClock;
   }
 
@@ -69,11 +73,7 @@ public final class ClusterWatchBacklog {
       latest = backlogs;
       notFoundNanos.values().removeIf(at -> nanoClock.getAsLong() - at > CALL_TIMEOUT_NANOS);
     }
-    for (Member member : membership.members()) {
-      if (member.id() != membership.self() && !member.learner()) {
-        send(member);
-      }
-    }
+    calls.otherVoters().forEach(this::send);
   }
 
   private void send(Member to) {
@@ -84,24 +84,19 @@ public final class ClusterWatchBacklog {
       }
       backlogs = latest;
     }
-    peers.post(
-        to.peerUrls().getFirst(),
-        PATH,
-        encode(backlogs),
-        CALL_TIMEOUT_NANOS,
-        (status, _) -> sent(to, backlogs, status));
+    calls.post(to, PATH, encode(backlogs), CALL_TIMEOUT_NANOS, reply -> sent(to, backlogs, reply));
   }
 
-  private void sent(Member to, List<Backlog> backlogs, int status) {
+  private void sent(Member to, List<Backlog> backlogs, Reply reply) {
     boolean outdated;
     synchronized (this) {
       inFlight.remove(to.id());
-      if (status == 404) {
+      if (reply instanceof Unsupported) {
         notFoundNanos.put(to.id(), nanoClock.getAsLong());
       }
       outdated = !backlogs.equals(latest);
     }
-    if (outdated && status == 200) {
+    if (outdated && reply instanceof Served) {
       send(to);
     }
   }

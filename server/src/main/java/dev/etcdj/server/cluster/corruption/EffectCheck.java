@@ -194,9 +194,8 @@ public final class EffectCheck {
   }
 
   private void ask(Member member, Comparison comparison, long[] indexes, Sums then) {
-    List<String> urls = member.peerUrls();
     peers.post(
-        urls.get(comparison.failures % urls.size()),
+        member.peerUrls(),
         PATH,
         EffectMessage.request(membership.clusterId(), member.id(), indexes),
         TIMEOUT_NANOS,

@@ -11,7 +11,6 @@ import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.transport.http.HttpCall;
 import dev.etcdj.server.transport.http.HttpReply;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +39,7 @@ public final class PeerHashes {
   /// @param error why not; empty when there was one
   record Answer(Member member, @Nullable HashResult hash, String error) {}
 
-  /// @param timeoutNanos for each URL of a member
+  /// @param timeoutNanos for each member
   public PeerHashes(Membership membership, PeerClient client, long timeoutNanos) {
     this.membership = membership;
     this.client = client;
@@ -58,25 +57,10 @@ public final class PeerHashes {
     return asked.stream().map(CompletableFuture::join).toList();
   }
 
-  /// One URL after the other, until one answers.
   private CompletableFuture<Answer> ask(Member member, long revision) {
-    CompletableFuture<Answer> answer =
-        CompletableFuture.completedFuture(new Answer(member, null, "it has no peer URL"));
-    for (String url : member.peerUrls()) {
-      answer =
-          answer.thenCompose(
-              known ->
-                  known.hash() != null
-                      ? CompletableFuture.completedFuture(known)
-                      : ask(member, url, revision));
-    }
-    return answer;
-  }
-
-  private CompletableFuture<Answer> ask(Member member, String url, long revision) {
     return client
         .call(
-            URI.create(url),
+            member.peerUrls(),
             "GET",
             PATH,
             HashMessage.request(revision),

@@ -130,7 +130,7 @@ public final class RollbackCheck {
   private CompletableFuture<Void> askAnybody(String url) {
     CompletableFuture<Void> over = new CompletableFuture<>();
     peers.post(
-        url,
+        List.of(url),
         PATH,
         reportTo(ANYBODY),
         START_TIMEOUT_NANOS,
@@ -171,13 +171,12 @@ public final class RollbackCheck {
   }
 
   private CompletableFuture<Void> exchangeWith(Member member, long timeoutNanos) {
-    String url = urlIfDue(member);
-    if (url == null) {
+    if (!isDue(member)) {
       return CompletableFuture.completedFuture(null);
     }
     CompletableFuture<Void> over = new CompletableFuture<>();
     peers.post(
-        url,
+        member.peerUrls(),
         PATH,
         reportTo(member.id()),
         timeoutNanos,
@@ -190,12 +189,10 @@ public final class RollbackCheck {
     return over;
   }
 
-  private synchronized @Nullable String urlIfDue(Member member) {
+  private synchronized boolean isDue(Member member) {
     Exchange exchange = exchangeOf(member.id());
     boolean pauses = exchange.failures > 0 && nanoClock.getAsLong() - exchange.notBeforeNanos < 0;
-    return pauses || exchange.known >= appliedIndex.getAsLong()
-        ? null
-        : member.peerUrls().get(Math.floorMod(exchange.failures, member.peerUrls().size()));
+    return !pauses && exchange.known < appliedIndex.getAsLong();
   }
 
   private synchronized void failed(long id, long pauseNanos) {

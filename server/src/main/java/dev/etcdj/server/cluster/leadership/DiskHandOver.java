@@ -3,6 +3,11 @@ package dev.etcdj.server.cluster.leadership;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.server.cluster.leadership.DiskWatch.Condition;
 import dev.etcdj.server.cluster.leadership.DiskWatch.Fault;
+import dev.etcdj.server.consensus.peer.MemberCalls;
+import dev.etcdj.server.consensus.peer.MemberCalls.Failed;
+import dev.etcdj.server.consensus.peer.MemberCalls.Reply;
+import dev.etcdj.server.consensus.peer.MemberCalls.Served;
+import dev.etcdj.server.consensus.peer.MemberCalls.Unsupported;
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.propose.Connections;
 import dev.etcdj.server.consensus.raftnode.RaftHandle;
@@ -18,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -58,10 +64,9 @@ public final class DiskHandOver {
   private final RaftHandle raft;
   private final Membership membership;
   private final Connections connections;
-  private final PeerCalls peers;
+  private final MemberCalls calls;
   private final long electionNanos;
   private final LongSupplier nanoClock;
-  private final SuccessorQuery query;
 
   @GuardedBy("this")
   private boolean asking;
@@ -109,10 +114,9 @@ public final class DiskHandOver {
     this.raft = raft;
     this.membership = membership;
     this.connections = connections;
-    this.peers = peers;
+    this.calls = new MemberCalls(membership, peers);
     this.electionNanos = electionNanos;
     this.nanoClock = nanoClock;
-    this.query = new SuccessorQuery(membership, self.appliedIndex());
     this.faultNanos = nanoClock.getAsLong();
     this.attemptNanos = faultNanos;
   }
@@ -135,8 +139,7 @@ public final class DiskHandOver {
       asking = true;
     }
     List<CompletableFuture<@Nullable Candidate>> asked =
-        membership.members().stream()
-            .filter(member -> !member.learner() && member.id() != membership.self())
+        calls.otherVoters().stream()
             .filter(member -> connections.activeSince(member.id()) != 0)
             .map(member -> ask(member, required))
             .toList();
@@ -171,38 +174,36 @@ public final class DiskHandOver {
   /// Completes with null if `member` cannot lead or does not respond.
   private CompletableFuture<@Nullable Candidate> ask(Member member, long required) {
     CompletableFuture<@Nullable Candidate> candidate = new CompletableFuture<>();
-    String url = member.peerUrls().getFirst();
-    byte[] request = query.to(member, required);
-    PeerCalls.Answer ofPriority =
-        (status, body) -> candidate.complete(fromPriority(member.id(), status, body));
-    peers.post(
-        url,
+    List<Long> arguments = List.of(required);
+    Consumer<Reply> ofPriority = reply -> candidate.complete(fromPriority(member.id(), reply));
+    calls.query(
+        member,
         PATH,
-        request,
+        arguments,
         electionNanos / 2,
-        (status, body) -> {
-          if (status == 404) {
-            peers.post(url, LeaderPriority.PATH, request, electionNanos / 2, ofPriority);
-          } else {
-            candidate.complete(status == 200 ? decode(member.id(), body) : null);
+        reply -> {
+          switch (reply) {
+            case Served(ByteBuffer body) -> candidate.complete(decode(member.id(), body));
+            case Unsupported _ ->
+                calls.query(member, LeaderPriority.PATH, arguments, electionNanos / 2, ofPriority);
+            case Failed _ -> candidate.complete(null);
           }
         });
     return candidate;
   }
 
   /// A release without [#PATH] tells its priority only while it trusts its disks.
-  private static @Nullable Candidate fromPriority(long id, int status, byte[] body) {
-    if (status == 200 && body.length == 1) {
-      return new Candidate(id, body[0], Collections.nCopies(FAULTS, DiskWatch.TRUST_NANOS));
+  private static @Nullable Candidate fromPriority(long id, Reply reply) {
+    if (reply instanceof Served(ByteBuffer body) && body.remaining() == 1) {
+      return new Candidate(id, body.get(), Collections.nCopies(FAULTS, DiskWatch.TRUST_NANOS));
     }
-    return status == 404 ? new Candidate(id, -1, List.of()) : null;
+    return reply instanceof Unsupported ? new Candidate(id, -1, List.of()) : null;
   }
 
-  private static @Nullable Candidate decode(long id, byte[] body) {
-    if (body.length < 1 + FAULTS * Long.BYTES) {
+  private static @Nullable Candidate decode(long id, ByteBuffer in) {
+    if (in.remaining() < 1 + FAULTS * Long.BYTES) {
       return null;
     }
-    ByteBuffer in = ByteBuffer.wrap(body);
     int priority = in.get();
     List<Long> freeNanos = new ArrayList<>();
     while (freeNanos.size() < FAULTS) {
@@ -213,7 +214,11 @@ public final class DiskHandOver {
 
   /// Tells a leader about this member's disks. Any thread.
   public void serve(byte[] request, PeerCalls.Answer answer) {
-    query.serve(request, answer, () -> self.corrupt().getAsBoolean() ? null : encode());
+    calls.serve(request, 1, answer, query -> canLead(query.getLong()) ? encode() : null);
+  }
+
+  private boolean canLead(long required) {
+    return self.appliedIndex().getAsLong() >= required && !self.corrupt().getAsBoolean();
   }
 
   private byte[] encode() {

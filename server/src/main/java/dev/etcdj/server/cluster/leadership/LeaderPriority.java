@@ -2,6 +2,11 @@ package dev.etcdj.server.cluster.leadership;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.server.config.TimingConfig;
+import dev.etcdj.server.consensus.peer.MemberCalls;
+import dev.etcdj.server.consensus.peer.MemberCalls.Failed;
+import dev.etcdj.server.consensus.peer.MemberCalls.Reply;
+import dev.etcdj.server.consensus.peer.MemberCalls.Served;
+import dev.etcdj.server.consensus.peer.MemberCalls.Unsupported;
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.propose.Connections;
 import dev.etcdj.server.consensus.propose.Timers;
@@ -10,6 +15,7 @@ import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.consensus.raftnode.TransferReason;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
+import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -46,11 +52,10 @@ public final class LeaderPriority {
 
   private final int own;
   private final RaftHandle raft;
-  private final Membership membership;
   private final Connections connections;
-  private final SuccessorQuery query;
+  private final LongSupplier appliedIndex;
   private final BooleanSupplier healthy;
-  private final PeerCalls peers;
+  private final MemberCalls calls;
   private final LongSupplier nanoClock;
 
   @GuardedBy("this")
@@ -82,11 +87,10 @@ public final class LeaderPriority {
       LongSupplier nanoClock) {
     this.own = own;
     this.raft = raft;
-    this.membership = membership;
     this.connections = connections;
-    this.query = new SuccessorQuery(membership, appliedIndex);
+    this.appliedIndex = appliedIndex;
     this.healthy = healthy;
-    this.peers = peers;
+    this.calls = new MemberCalls(membership, peers);
     this.nanoClock = nanoClock;
   }
 
@@ -116,8 +120,8 @@ public final class LeaderPriority {
 
   private void ask(long committed) {
     List<CompletableFuture<Candidate>> asked =
-        membership.members().stream()
-            .filter(member -> !member.learner() && isConnected(member.id()))
+        calls.otherVoters().stream()
+            .filter(member -> isConnected(member.id()))
             .map(member -> ask(member, committed))
             .toList();
     var _ =
@@ -125,7 +129,6 @@ public final class LeaderPriority {
             .thenRun(() -> choose(asked.stream().map(CompletableFuture::join).toList(), committed));
   }
 
-  /// This member itself has no connection.
   private boolean isConnected(long id) {
     long since = connections.activeSince(id);
     return since != 0 && nanoClock.getAsLong() - since >= FIRST_PAUSE_NANOS;
@@ -133,26 +136,31 @@ public final class LeaderPriority {
 
   private CompletableFuture<Candidate> ask(Member member, long committed) {
     CompletableFuture<Candidate> candidate = new CompletableFuture<>();
-    peers.post(
-        member.peerUrls().getFirst(),
+    calls.query(
+        member,
         PATH,
-        query.to(member, committed),
+        List.of(committed),
         TIMEOUT_NANOS,
-        (status, body) ->
-            candidate.complete(
-                new Candidate(
-                    member.id(),
-                    switch (status) {
-                      case 200 -> body.length == 1 ? body[0] : Candidate.NONE;
-                      case 404 -> TimingConfig.DEFAULT_LEADER_PRIORITY;
-                      default -> Candidate.NONE;
-                    })));
+        reply -> candidate.complete(new Candidate(member.id(), priority(reply))));
     return candidate;
+  }
+
+  private static int priority(Reply reply) {
+    return switch (reply) {
+      case Served(ByteBuffer body) -> body.remaining() == 1 ? body.get() : Candidate.NONE;
+      case Unsupported _ -> TimingConfig.DEFAULT_LEADER_PRIORITY;
+      case Failed _ -> Candidate.NONE;
+    };
   }
 
   /// Tells the leader this member's priority, if it can lead. Any thread.
   public void serve(byte[] request, PeerCalls.Answer answer) {
-    query.serve(request, answer, () -> healthy.getAsBoolean() ? new byte[] {(byte) own} : null);
+    calls.serve(
+        request, 1, answer, query -> canLead(query.getLong()) ? new byte[] {(byte) own} : null);
+  }
+
+  private boolean canLead(long required) {
+    return appliedIndex.getAsLong() >= required && healthy.getAsBoolean();
   }
 
   private void choose(List<Candidate> candidates, long committed) {

@@ -1,6 +1,9 @@
 package dev.etcdj.server.cluster.lease;
 
 import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.server.consensus.peer.MemberCalls;
+import dev.etcdj.server.consensus.peer.MemberCalls.Failed;
+import dev.etcdj.server.consensus.peer.MemberCalls.Served;
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.consensus.raftnode.RaftView;
@@ -27,7 +30,7 @@ public final class LeaseHandOver {
 
   private final Lessor lessor;
   private final Membership membership;
-  private final PeerCalls peers;
+  private final MemberCalls calls;
   private final Timers timers;
   private final long electionNanos;
 
@@ -42,7 +45,7 @@ public final class LeaseHandOver {
       Lessor lessor, Membership membership, PeerCalls peers, Timers timers, long electionNanos) {
     this.lessor = lessor;
     this.membership = membership;
-    this.peers = peers;
+    this.calls = new MemberCalls(membership, peers);
     this.timers = timers;
     this.electionNanos = electionNanos;
   }
@@ -84,21 +87,21 @@ public final class LeaseHandOver {
   }
 
   private void post(Member to, RemainingTimes times, int from, CompletableFuture<Void> sent) {
-    peers.post(
-        to.peerUrls().getFirst(),
+    calls.post(
+        to,
         PATH,
         times.encode(membership.clusterId(), from),
         electionNanos,
-        (status, _) -> {
+        reply -> {
           int next = from + RemainingTimes.MAX_PER_REQUEST;
-          if (status == 200 && next < times.leases().size()) {
+          if (reply instanceof Served && next < times.leases().size()) {
             post(to, times, next, sent);
             return;
           }
-          if (status != 200) {
+          if (!(reply instanceof Served)) {
             LOG.atInfo()
                 .addKeyValue("transferee-id", MemberIds.hex(to.id()))
-                .addKeyValue("status", status)
+                .addKeyValue("status", reply instanceof Failed(int status) ? status : 404)
                 .addKeyValue("leases", times.leases().size() - from)
                 .log("the next leader did not take the remaining TTLs, so these leases restart");
           }

@@ -112,19 +112,18 @@ public final class LeaseRenewals {
         });
   }
 
-  /// Null unless another member is known to lead. One with several URLs is asked by etcd's way,
-  /// which tries them in turn.
+  /// Null unless another member is known to lead.
   private @Nullable RenewalBatches batchesToLeader() {
     RaftView view = leader.raft().view();
     Member member = view.isLeader() ? null : leader.membership().member(view.leader());
-    if (member == null || member.peerUrls().size() != 1) {
+    if (member == null) {
       return null;
     }
-    String url = member.peerUrls().getFirst();
+    List<String> urls = member.peerUrls();
     RenewalBatches known = batches;
-    if (known == null || !known.reaches(url, view.term())) {
+    if (known == null || !known.reaches(urls, view.term())) {
       known =
-          new RenewalBatches(leader.forwarder(), url, view.term(), limits.electionTimeoutNanos());
+          new RenewalBatches(leader.forwarder(), urls, view.term(), limits.electionTimeoutNanos());
       batches = known;
     }
     return known;
@@ -246,7 +245,7 @@ public final class LeaseRenewals {
           again(limits.electionTimeoutNanos());
         } else {
           sawLeader = true;
-          forward(member.peerUrls(), 0);
+          forward(member);
         }
       }
     }
@@ -260,22 +259,23 @@ public final class LeaseRenewals {
       var _ = timers.after(pauseNanos, this::round);
     }
 
-    private void forward(List<String> urls, int next) {
+    /// A leader that hangs gets half of the time, so that its successor can still be asked.
+    private void forward(Member to) {
       long left = deadlineNanos - nanoClock.getAsLong();
-      if (next == urls.size() || left <= 0) {
+      if (left <= 0) {
         again(ROUND_PAUSE_NANOS);
         return;
       }
       leader
           .forwarder()
           .post(
-              urls.get(next),
+              to.peerUrls(),
               path(),
               body(),
-              left,
+              Math.min(left, limits.timeoutNanos() / 2),
               (status, body) -> {
                 if (!settles(status, body)) {
-                  forward(urls, next + 1);
+                  again(ROUND_PAUSE_NANOS);
                 }
               });
     }

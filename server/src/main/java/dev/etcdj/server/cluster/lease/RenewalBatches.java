@@ -36,7 +36,7 @@ final class RenewalBatches {
   private record Waiter(long id, LongConsumer outcome) {}
 
   private final PeerCalls calls;
-  private final String leaderUrl;
+  private final List<String> leaderUrls;
   private final long term;
   private final long timeoutNanos;
 
@@ -50,16 +50,16 @@ final class RenewalBatches {
   private volatile boolean unknownToLeader;
 
   /// @param timeoutNanos of one request
-  RenewalBatches(PeerCalls calls, String leaderUrl, long term, long timeoutNanos) {
+  RenewalBatches(PeerCalls calls, List<String> leaderUrls, long term, long timeoutNanos) {
     this.calls = calls;
-    this.leaderUrl = leaderUrl;
+    this.leaderUrls = leaderUrls;
     this.term = term;
     this.timeoutNanos = timeoutNanos;
   }
 
   /// Whether this leads to that leader.
-  boolean reaches(String url, long inTerm) {
-    return term == inTerm && leaderUrl.equals(url);
+  boolean reaches(List<String> urls, long inTerm) {
+    return term == inTerm && leaderUrls.equals(urls);
   }
 
   /// @param outcome is given the TTL in seconds or [#NOT_RENEWED], once, on any thread
@@ -103,7 +103,7 @@ final class RenewalBatches {
       ids.putLong(waiter.id());
     }
     calls.post(
-        leaderUrl,
+        leaderUrls,
         LeaseRoutes.BATCH,
         ids.array(),
         timeoutNanos,

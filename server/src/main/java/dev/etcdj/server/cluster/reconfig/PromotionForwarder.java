@@ -11,7 +11,6 @@ import dev.etcdj.server.membership.MemberJson;
 import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import io.netty.handler.codec.http.HttpHeaderNames;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.function.Consumer;
@@ -45,7 +44,7 @@ public final class PromotionForwarder {
   public interface Post {
     /// @param answer receives null when there was none; any thread
     void send(
-        URI peerUrl,
+        List<String> peerUrls,
         String path,
         @Nullable String token,
         long timeoutNanos,
@@ -53,10 +52,10 @@ public final class PromotionForwarder {
 
     /// By the peers' HTTP.
     static Post by(PeerClient client) {
-      return (url, path, token, timeoutNanos, answer) ->
+      return (urls, path, token, timeoutNanos, answer) ->
           client
               .call(
-                  url,
+                  urls,
                   "POST",
                   path,
                   new byte[0],
@@ -117,14 +116,14 @@ public final class PromotionForwarder {
         var _ = timers.after(Math.min(left, PAUSE_NANOS), this::round);
       } else {
         post.send(
-            URI.create(urls.getFirst()),
+            urls,
             PATH + Long.toUnsignedString(id),
             token,
             left,
             response -> {
               ApplyResult result = response == null ? null : result(response);
               if (result == null) {
-                ask(urls.subList(1, urls.size()));
+                ask(List.of());
               } else {
                 callback.done(result);
               }

@@ -12,7 +12,6 @@ import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.statemachine.state.DowngradeJob;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -108,20 +107,10 @@ public final class VersionMonitor {
   }
 
   private CompletableFuture<@Nullable String> ask(Member member) {
-    CompletableFuture<@Nullable String> version = CompletableFuture.completedFuture(null);
-    for (String url : member.peerUrls()) {
-      version =
-          version.thenCompose(
-              known ->
-                  known != null
-                      ? CompletableFuture.completedFuture(known)
-                      : client
-                          .call(
-                              URI.create(url), "GET", "/version", new byte[0], "", ASK_NANOS, 4096)
-                          .<@Nullable String>thenApply(VersionMonitor::serverVersion)
-                          .exceptionally(_ -> null));
-    }
-    return version;
+    return client
+        .call(member.peerUrls(), "GET", "/version", new byte[0], _ -> {}, ASK_NANOS, 4096)
+        .<@Nullable String>thenApply(VersionMonitor::serverVersion)
+        .exceptionally(_ -> null);
   }
 
   private static @Nullable String serverVersion(PeerClient.Response response) {

@@ -2,7 +2,6 @@ package dev.etcdj.server.consensus.peer;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http.DefaultHttpContent;
@@ -21,7 +20,6 @@ final class ChannelOutputStream extends OutputStream {
   private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   /// Wakes the writer. Must stand in the channel's pipeline.
-  @ChannelHandler.Sharable
   static final class Gate extends ChannelInboundHandlerAdapter {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();

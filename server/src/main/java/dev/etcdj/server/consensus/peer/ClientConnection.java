@@ -2,7 +2,6 @@ package dev.etcdj.server.consensus.peer;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http.HttpClientCodec;
@@ -22,9 +21,6 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// One client connection: one request at a time, then idle until used again or too old.
-///
-/// It is sharable because the dialer sets it up again for each address that it tries.
-@ChannelHandler.Sharable
 final class ClientConnection extends ChannelInboundHandlerAdapter {
   /// A kept connection was gone before any part of an answer came.
   static final class Stale extends IOException {

@@ -1,17 +1,17 @@
 package dev.etcdj.server.consensus.peer;
 
 import dev.etcdj.server.config.Urls;
+import dev.etcdj.server.transport.dial.ConnectRace;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.tls.Tls;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.local.LocalAddress;
+import io.netty.util.AttributeKey;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -19,18 +19,20 @@ import java.net.SocketAddress;
 import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.net.UnknownHostException;
-import java.nio.channels.ClosedChannelException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Opens connections to peer URLs. Host names are looked up off the event loops, because a slow
-/// name server would otherwise stop heartbeats to everybody. The addresses of a name are tried in
-/// turn until one accepts the connection.
+/// name server would otherwise stop heartbeats to everybody. The URLs of a member, and the
+/// addresses of each name, take part in a [ConnectRace].
 public final class Dialer {
   private static final int HTTP_PORT = 80;
   private static final int HTTPS_PORT = 443;
+
+  private static final AttributeKey<URI> URL = AttributeKey.valueOf(Dialer.class, "url");
 
   private final EventLoops loops;
   private final Tls tls;
@@ -79,122 +81,115 @@ public final class Dialer {
     return loops.group().next();
   }
 
-  /// Connects to the authority of `url` on `loop`. What is written before a TLS handshake is over
-  /// waits for it.
-  ///
-  /// @param setUp adds the handlers; called on the loop before anything is read, once for each
-  ///     address that is tried
-  /// @return the connection, or why there is none
+  /// The URL at which a dialed channel is connected.
+  static URI urlOf(Channel channel) {
+    return channel.attr(URL).get();
+  }
+
+  /// Connects to `url` for a caller that has no timeout of its own.
   CompletableFuture<Channel> dial(URI url, EventLoop loop, Consumer<Channel> setUp) {
+    return dial(List.of(url), loop, Long.MAX_VALUE, setUp);
+  }
+
+  /// Connects to one of `urls` on `loop`. What is written before a TLS handshake is over waits for
+  /// it.
+  ///
+  /// @param callerNanos the caller's timeout. An attempt gets at most three quarters of it.
+  /// @param setUp adds the handlers; called once, on the loop, when the channel is connected and
+  ///     before anything is read. The handlers may not see `channelActive`.
+  /// @return the connection, or why there is none; cancelling it stops dialing
+  CompletableFuture<Channel> dial(
+      List<URI> urls, EventLoop loop, long callerNanos, Consumer<Channel> setUp) {
+    long nanos =
+        Math.min(TimeUnit.MILLISECONDS.toNanos(timeouts.connectMillis()), callerNanos / 4 * 3);
+    CompletableFuture<Channel> connected = new CompletableFuture<>();
     CompletableFuture<Channel> result = new CompletableFuture<>();
-    if (Urls.isLocal(url)) {
-      connect(new LocalAddress(url.getRawAuthority()), loop, setUp, result);
-      return result;
+    connected.whenComplete(
+        (channel, failure) -> {
+          if (failure == null) {
+            setUp(channel, setUp, result);
+          } else {
+            result.completeExceptionally(failure);
+          }
+        });
+    result.whenComplete((_, _) -> connected.cancel(false));
+    ConnectRace.run(loop, urls, nanos, url -> connect(url, loop, nanos), connected);
+    return result;
+  }
+
+  private void setUp(Channel channel, Consumer<Channel> setUp, CompletableFuture<Channel> result) {
+    URI url = urlOf(channel);
+    try {
+      if (url.getScheme().equals("unixs")) {
+        tls.dial(channel.pipeline(), "localhost", 0);
+      } else if (url.getScheme().equals("https")) {
+        tls.dial(channel.pipeline(), Urls.host(url), port(url));
+      }
+      if (!channel.isActive()) {
+        // The caller's handlers might never see `channelInactive`.
+        throw new IOException("connection closed by the peer");
+      }
+      setUp.accept(channel);
+      if (result.complete(channel)) {
+        return;
+      }
+    } catch (IOException | RuntimeException failure) {
+      result.completeExceptionally(failure);
     }
-    boolean secure = url.getScheme().equals("https") || url.getScheme().equals("unixs");
+    channel.close();
+  }
+
+  private static int port(URI url) {
+    return Urls.port(url, url.getScheme().equals("https") ? HTTPS_PORT : HTTP_PORT);
+  }
+
+  private CompletableFuture<Channel> connect(URI url, EventLoop loop, long nanos) {
+    if (Urls.isLocal(url)) {
+      return connect(url, new LocalAddress(url.getRawAuthority()), loop, nanos);
+    }
     if (url.getScheme().startsWith("unix")) {
       String file = url.getRawAuthority() == null ? "" : url.getRawAuthority();
-      Consumer<Channel> handlers = secure ? withTls("localhost", 0, setUp) : setUp;
-      connect(UnixDomainSocketAddress.of(file + url.getPath()), loop, handlers, result);
-      return result;
+      return connect(url, UnixDomainSocketAddress.of(file + url.getPath()), loop, nanos);
     }
     if (Urls.host(url).isEmpty()) {
       return CompletableFuture.failedFuture(
           new UnknownHostException("cannot dial " + url + ": it has no host"));
     }
-    String host = Urls.host(url);
-    int port = Urls.port(url, secure ? HTTPS_PORT : HTTP_PORT);
-    Consumer<Channel> handlers = secure ? withTls(host, port, setUp) : setUp;
+    CompletableFuture<Channel> result = new CompletableFuture<>();
     names
-        .addressesOf(host)
+        .addressesOf(Urls.host(url))
         .whenComplete(
             (addresses, failure) -> {
-              if (failure == null) {
-                connectInTurn(addresses, port, loop, handlers, result);
-              } else {
+              if (failure != null) {
                 result.completeExceptionally(failure);
+                return;
               }
+              ConnectRace.run(
+                  loop,
+                  ConnectRace.alternateFamilies(addresses),
+                  nanos,
+                  address -> connect(url, new InetSocketAddress(address, port(url)), loop, nanos),
+                  result);
             });
     return result;
   }
 
-  private Consumer<Channel> withTls(String host, int port, Consumer<Channel> setUp) {
-    return channel -> {
-      setUp.accept(channel);
-      try {
-        tls.dial(channel.pipeline(), host, port);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    };
-  }
-
-  /// Fails with the error of the first address, as Go does.
-  private void connectInTurn(
-      List<InetAddress> addresses,
-      int port,
-      EventLoop loop,
-      Consumer<Channel> setUp,
-      CompletableFuture<Channel> result) {
-    CompletableFuture<Channel> first = new CompletableFuture<>();
-    first.whenComplete(
-        (channel, failure) -> {
-          if (failure == null) {
-            result.complete(channel);
-          } else if (addresses.size() == 1 || failure instanceof ClosedChannelException) {
-            // A caller gives up by closing the channel.
-            result.completeExceptionally(failure);
-          } else {
-            CompletableFuture<Channel> others = new CompletableFuture<>();
-            others.whenComplete(
-                (other, _) -> {
-                  if (other != null) {
-                    result.complete(other);
-                  } else {
-                    result.completeExceptionally(failure);
-                  }
-                });
-            connectInTurn(addresses.subList(1, addresses.size()), port, loop, setUp, others);
-          }
-        });
-    try {
-      connect(new InetSocketAddress(addresses.getFirst(), port), loop, setUp, first);
-    } catch (RuntimeException failure) {
-      first.completeExceptionally(failure);
-    }
-  }
-
-  private void connect(
-      SocketAddress address,
-      EventLoop loop,
-      Consumer<Channel> setUp,
-      CompletableFuture<Channel> result) {
+  private CompletableFuture<Channel> connect(
+      URI url, SocketAddress address, EventLoop loop, long nanos) {
+    int millis = Math.clamp(TimeUnit.NANOSECONDS.toMillis(nanos), 1, Integer.MAX_VALUE);
     Bootstrap bootstrap =
         new Bootstrap()
             .group(loop)
             .channel(loops.socketType(address))
-            .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, timeouts.connectMillis())
-            .handler(
-                new ChannelInitializer<Channel>() {
-                  @Override
-                  protected void initChannel(Channel channel) {
-                    setUp.accept(channel);
-                  }
-                });
+            .attr(URL, url)
+            .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, millis)
+            .handler(new ChannelInboundHandlerAdapter());
     if (address instanceof InetSocketAddress) {
       bootstrap.option(ChannelOption.TCP_NODELAY, true).option(ChannelOption.SO_KEEPALIVE, true);
       if (from != null) {
         bootstrap.localAddress(from, 0);
       }
     }
-    ChannelFuture connecting = bootstrap.connect(loops.forChannel(address));
-    connecting.addListener(
-        done -> {
-          if (done.isSuccess()) {
-            result.complete(connecting.channel());
-          } else {
-            result.completeExceptionally(done.cause());
-          }
-        });
+    return ConnectRace.attempt(bootstrap.connect(loops.forChannel(address)));
   }
 }

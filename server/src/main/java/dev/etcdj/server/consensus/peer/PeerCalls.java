@@ -1,13 +1,14 @@
 package dev.etcdj.server.consensus.peer;
 
-import java.net.URI;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import java.util.List;
 
 /// Posts to another member's peer port. Never blocks.
 @FunctionalInterface
 public interface PeerCalls {
-  /// @param peerUrl base URL of the member
+  /// @param peerUrls all URLs of the member; any that works is used
   /// @param timeoutNanos after which the answer no longer matters
-  void post(String peerUrl, String path, byte[] body, long timeoutNanos, Answer answer);
+  void post(List<String> peerUrls, String path, byte[] body, long timeoutNanos, Answer answer);
 
   /// Receives the one answer, on any thread. Must not block.
   @FunctionalInterface
@@ -18,14 +19,14 @@ public interface PeerCalls {
 
   /// By HTTP, with bodies in protobuf.
   static PeerCalls by(PeerClient client) {
-    return (peerUrl, path, body, timeoutNanos, answer) ->
+    return (peerUrls, path, body, timeoutNanos, answer) ->
         client
             .call(
-                URI.create(peerUrl),
+                peerUrls,
                 "POST",
                 path,
                 body,
-                PeerServer.PROTOBUF,
+                headers -> headers.set(HttpHeaderNames.CONTENT_TYPE, PeerServer.PROTOBUF),
                 timeoutNanos,
                 PeerServer.MAX_ANSWER_BYTES)
             .whenComplete(

@@ -1,17 +1,19 @@
 package dev.etcdj.server.consensus.peer;
 
 import io.netty.buffer.Unpooled;
-import io.netty.channel.EventLoop;
+import io.netty.channel.Channel;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
+import java.io.IOException;
 import java.net.URI;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -31,6 +33,7 @@ public final class PeerClient {
   static final long MAX_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(4_500);
 
   private final Dialer dialer;
+  private final UrlOrder order = new UrlOrder();
   private final Map<URI, Deque<ClientConnection>> idle = new HashMap<>();
 
   /// A client on connections of this dialer.
@@ -79,19 +82,29 @@ public final class PeerClient {
       Consumer<HttpHeaders> headers,
       long timeoutNanos,
       int maxResponseBytes) {
-    Call call = new Call(base, method, path, body, headers, maxResponseBytes);
-    ClientConnection used = takeIdle(base);
-    if (used != null) {
-      call.current = used;
-      used.send(call.request(), maxResponseBytes, true)
-          .whenComplete((response, failure) -> call.afterReuse(response, failure));
-    } else {
-      call.onFreshConnection();
+    return new Call(method, path, body, headers, timeoutNanos, maxResponseBytes)
+        .start(List.of(base));
+  }
+
+  /// Requests `path` of a member, at any of its URLs. The request is sent on the first connection
+  /// that is established, and to another URL only if that connection breaks without a response.
+  public CompletableFuture<Response> call(
+      List<String> peerUrls,
+      String method,
+      String path,
+      byte[] body,
+      Consumer<HttpHeaders> headers,
+      long timeoutNanos,
+      int maxResponseBytes) {
+    if (peerUrls.isEmpty()) {
+      return CompletableFuture.failedFuture(new IOException("the member has no peer URL"));
     }
-    if (timeoutNanos > 0) {
-      call.limit(timeoutNanos);
-    }
-    return call.result;
+    return new Call(method, path, body, headers, timeoutNanos, maxResponseBytes)
+        .start(order.sort(peerUrls.stream().map(URI::create).toList()));
+  }
+
+  UrlOrder order() {
+    return order;
   }
 
   private @Nullable ClientConnection takeIdle(URI base) {
@@ -131,106 +144,128 @@ public final class PeerClient {
     }
   }
 
-  /// One request on its way, possibly over two connections: one that was kept may turn out to
-  /// have been closed meanwhile, and then the request goes out again. Peer requests bear that: each
+  /// One request, which is sent again if its connection breaks: a kept connection may have been
+  /// closed meanwhile, and a proxy may accept connections for a URL that is dead. Each peer request
   /// means the same when it is seen twice.
   private final class Call {
-    final CompletableFuture<Response> result = new CompletableFuture<>();
-    private final URI base;
+    private final CompletableFuture<Response> result = new CompletableFuture<>();
     private final String method;
     private final String path;
     private final byte[] body;
     private final Consumer<HttpHeaders> headers;
+    private final long timeoutNanos;
     private final int maxResponseBytes;
-    // Written by the thread that opens a connection, read when time is up.
-    private volatile @Nullable ClientConnection current;
+
+    /// Completes just before the call fails for its timeout.
+    private final CompletableFuture<Void> expired = new CompletableFuture<>();
 
     Call(
-        URI base,
         String method,
         String path,
         byte[] body,
         Consumer<HttpHeaders> headers,
+        long timeoutNanos,
         int maxResponseBytes) {
-      this.base = base;
       this.method = method;
       this.path = path;
       this.body = body;
       this.headers = headers;
+      this.timeoutNanos = timeoutNanos;
       this.maxResponseBytes = maxResponseBytes;
     }
 
-    FullHttpRequest request() {
+    CompletableFuture<Response> start(List<URI> urls) {
+      URI first = urls.getFirst();
+      ClientConnection kept = takeIdle(first);
+      if (kept != null) {
+        send(kept, true, first, urls);
+      } else {
+        dial(urls);
+      }
+      if (timeoutNanos > 0) {
+        var timer =
+            dialer.nextLoop().schedule(() -> expire(first), timeoutNanos, TimeUnit.NANOSECONDS);
+        result.whenComplete((_, _) -> timer.cancel(false));
+      }
+      return result;
+    }
+
+    private void expire(URI url) {
+      expired.complete(null);
+      result.completeExceptionally(new TimeoutException(method + " " + url + path + " timed out"));
+    }
+
+    private void dial(List<URI> urls) {
+      CompletableFuture<Channel> dialed =
+          dialer.dial(
+              urls,
+              dialer.nextLoop(),
+              timeoutNanos > 0 ? timeoutNanos : Long.MAX_VALUE,
+              channel -> connected(channel, urls));
+      dialed.whenComplete(
+          (_, failure) -> {
+            if (failure != null && !expired.isDone()) {
+              result.completeExceptionally(failure);
+            }
+          });
+      expired.thenRun(() -> dialed.cancel(false));
+    }
+
+    private void connected(Channel channel, List<URI> urls) {
+      URI url = Dialer.urlOf(channel);
+      urls.subList(0, urls.indexOf(url)).forEach(order::failed);
+      ClientConnection connection =
+          new ClientConnection(used -> giveBack(url, used), closed -> forget(url, closed));
+      connection.setUp(channel);
+      send(connection, false, url, urls);
+    }
+
+    private void send(ClientConnection connection, boolean kept, URI url, List<URI> urls) {
+      CompletableFuture<Response> sent = connection.send(request(url), maxResponseBytes, kept);
+      expired.thenRun(
+          () -> {
+            if (!sent.isDone()) {
+              order.failed(url);
+              connection.close();
+            }
+          });
+      sent.whenComplete(
+          (response, failure) -> {
+            if (failure == null) {
+              if (response.status() >= 500) {
+                order.failed(url); // A proxy may have responded for a URL that is dead.
+              }
+              result.complete(response);
+            } else if (!expired.isDone()) {
+              retry(url, urls, failure);
+            }
+          });
+    }
+
+    private void retry(URI broken, List<URI> urls, Throwable failure) {
+      if (failure instanceof ClientConnection.Stale) {
+        dial(urls);
+        return;
+      }
+      order.failed(broken);
+      List<URI> others = urls.stream().filter(url -> !url.equals(broken)).toList();
+      if (others.isEmpty()) {
+        result.completeExceptionally(failure);
+      } else {
+        dial(others);
+      }
+    }
+
+    private FullHttpRequest request(URI url) {
       DefaultFullHttpRequest request =
           new DefaultFullHttpRequest(
               HttpVersion.HTTP_1_1, HttpMethod.valueOf(method), path, Unpooled.wrappedBuffer(body));
-      request.headers().set(HttpHeaderNames.HOST, Dialer.hostHeader(base));
+      request.headers().set(HttpHeaderNames.HOST, Dialer.hostHeader(url));
       if (body.length > 0 || method.equals("POST")) {
         request.headers().setInt(HttpHeaderNames.CONTENT_LENGTH, body.length);
       }
       headers.accept(request.headers());
       return request;
-    }
-
-    void afterReuse(@Nullable Response response, @Nullable Throwable failure) {
-      if (failure instanceof ClientConnection.Stale && !result.isDone()) {
-        onFreshConnection();
-      } else {
-        finish(response, failure);
-      }
-    }
-
-    void onFreshConnection() {
-      EventLoop loop = dialer.nextLoop();
-      ClientConnection fresh =
-          new ClientConnection(
-              connection -> giveBack(base, connection), connection -> forget(base, connection));
-      current = fresh;
-      dialer
-          .dial(base, loop, fresh::setUp)
-          .thenCompose(
-              channel ->
-                  result.isDone() ? abandon(fresh) : fresh.send(request(), maxResponseBytes, false))
-          .whenComplete(this::finish);
-    }
-
-    /// Time was up before the connection stood.
-    private CompletableFuture<Response> abandon(ClientConnection fresh) {
-      fresh.close();
-      return CompletableFuture.failedFuture(new TimeoutException("timed out while connecting"));
-    }
-
-    private void finish(@Nullable Response response, @Nullable Throwable failure) {
-      if (response != null) {
-        result.complete(response);
-      } else {
-        Throwable cause =
-            failure instanceof java.util.concurrent.CompletionException
-                    && failure.getCause() != null
-                ? failure.getCause()
-                : failure;
-        result.completeExceptionally(
-            cause != null ? cause : new IllegalStateException("neither answer nor failure"));
-      }
-    }
-
-    void limit(long timeoutNanos) {
-      var timer =
-          dialer
-              .nextLoop()
-              .schedule(
-                  () -> {
-                    if (result.completeExceptionally(
-                        new TimeoutException(method + " " + base + path + " timed out"))) {
-                      ClientConnection open = current;
-                      if (open != null) {
-                        open.close();
-                      }
-                    }
-                  },
-                  timeoutNanos,
-                  TimeUnit.NANOSECONDS);
-      result.whenComplete((response, failure) -> timer.cancel(false));
     }
   }
 }

@@ -15,9 +15,10 @@ final class PeerUrls {
     this.pick = new Pick(parse(urls), 0);
   }
 
-  /// Replaces all URLs, beginning with the first.
-  void replace(List<String> urls) {
-    pick = new Pick(parse(urls), 0);
+  /// Replaces all URLs, and stays with the one in use if it is among them.
+  synchronized void replace(List<String> urls) {
+    List<URI> parsed = parse(urls);
+    pick = new Pick(parsed, Math.max(0, parsed.indexOf(current())));
   }
 
   /// The URL in use.

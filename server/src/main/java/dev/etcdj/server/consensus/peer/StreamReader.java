@@ -107,6 +107,9 @@ final class StreamReader {
     channel = null;
     if (url != null) {
       peer.urls().failed(url);
+      if (established) {
+        context.client().order().streamClosed(url);
+      }
     }
     long pause = established ? FIRST_REDIAL_NANOS : REDIAL_NANOS;
     if (established) {
@@ -125,9 +128,9 @@ final class StreamReader {
     private String reason = "closed by the peer";
 
     @Override
-    public void channelActive(ChannelHandlerContext ctx) {
+    public void handlerAdded(ChannelHandlerContext ctx) {
       if (stopped) {
-        // It was stopped during the lookup, when there was no channel to close.
+        // It was stopped while it dialed, when there was no channel to close.
         ctx.close();
         return;
       }
@@ -171,8 +174,9 @@ final class StreamReader {
         ctx.close();
         return;
       }
-      if (status == 200) {
+      if (status == 200 && !established) {
         established = true;
+        context.client().order().streamOpened(Dialer.urlOf(ctx.channel()));
         ctx.pipeline().addLast(decoder()).addLast(new Sink());
         peer.readerUp(kind);
         return;

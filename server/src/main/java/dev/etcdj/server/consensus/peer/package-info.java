@@ -8,6 +8,9 @@
 /// `PostPipeline` sends messages that have no stream. `SnapshotSender` and `SnapshotReceiver`
 /// transfer snapshots.
 ///
+/// Other calls go through [PeerClient], which takes all URLs of a member. `UrlOrder` ranks them,
+/// and [Dialer] connects to the first that accepts. [MemberCalls] encodes etcd-j's own calls.
+///
 /// | thread | does | may block on |
 /// |---|---|---|
 /// | raft-loop | queues messages, and flushes once per batch | nothing |

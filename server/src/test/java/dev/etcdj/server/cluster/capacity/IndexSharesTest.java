@@ -46,9 +46,9 @@ class IndexSharesTest {
       new IndexShares(
           machine.space.index(),
           machine.membership,
-          (url, _, _, _, answer) -> {
+          (urls, _, _, _, answer) -> {
             requests++;
-            peers.getOrDefault(url, DOWN).accept(answer);
+            peers.getOrDefault(urls.getFirst(), DOWN).accept(answer);
           });
 
   private static Consumer<PeerCalls.Answer> share(long bytes) {

@@ -70,8 +70,10 @@ class RollbackCheckTest {
     return new Member(id, "m" + id, List.of(String.valueOf(id)), List.of(), false);
   }
 
-  private void post(String url, String path, byte[] body, long timeout, PeerCalls.Answer answer) {
+  private void post(
+      List<String> urls, String path, byte[] body, long timeout, PeerCalls.Answer answer) {
     assertEquals(RollbackCheck.PATH, path);
+    String url = urls.getFirst();
     called.add(url);
     Node to = running.get(Long.parseLong(url));
     if (to != null) {

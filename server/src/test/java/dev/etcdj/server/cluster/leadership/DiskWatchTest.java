@@ -61,7 +61,8 @@ class DiskWatchTest {
           raft,
           membership(1),
           _ -> 1,
-          (url, path, body, _, answer) -> follower(Long.parseLong(url)).serve(path, body, answer),
+          (urls, path, body, _, answer) ->
+              follower(Long.parseLong(urls.getFirst())).serve(path, body, answer),
           SECOND,
           nanos::get);
 

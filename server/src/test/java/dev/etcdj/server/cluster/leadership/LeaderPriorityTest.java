@@ -46,9 +46,10 @@ class LeaderPriorityTest {
 
   private final class Others implements PeerCalls {
     @Override
-    public void post(String url, String path, byte[] body, long timeoutNanos, Answer answer) {
+    public void post(
+        List<String> urls, String path, byte[] body, long timeoutNanos, Answer answer) {
       assertEquals(LeaderPriority.PATH, path);
-      Integer priority = priorities.get(Long.parseLong(url));
+      Integer priority = priorities.get(Long.parseLong(urls.getFirst()));
       if (priority == null) {
         answer.done(otherwise, new byte[0]);
       } else {

@@ -52,9 +52,9 @@ class LeaseRenewalsTest {
             machine.raft,
             machine.membership,
             leadership,
-            (url, path, body, nanos, answer) -> {
-              posts.add(url + path);
-              forwarder.post(url, path, body, nanos, answer);
+            (urls, path, body, nanos, answer) -> {
+              posts.add(String.join(",", urls) + path);
+              forwarder.post(urls, path, body, nanos, answer);
             }),
         machine.appliedWaits,
         machine.proposer,
@@ -267,25 +267,33 @@ class LeaseRenewalsTest {
   }
 
   @Test
-  void aFollowerTriesEachUrlInRounds() {
+  void aLeaderThatHangsLeavesTimeForAnotherAttempt() {
+    addLeaderTwo();
+    follow(2);
+    forwarder =
+        (_, _, _, nanos, answer) -> machine.timers.after(nanos, () -> answer.done(0, new byte[0]));
+    keepAlive(1);
+    machine.advance(Machine.SECOND);
+    forwarder = (_, _, _, _, answer) -> answer.done(200, PeerAnswers.keepAlive(1, 30));
+    for (int i = 0; i < 150; i++) {
+      machine.advance(Machine.SECOND / 20);
+    }
+    assertEquals(List.of("ttl 30"), outcomes);
+  }
+
+  @Test
+  void aFollowerAsksTheLeaderInRounds() {
     addLeaderTwo();
     follow(2);
     keepAlive(1);
-    assertEquals(List.of("http://one:2380/leases", "http://two:2380/leases"), posts);
-    forwarder =
-        (url, _, _, _, answer) -> {
-          if (url.contains("two")) {
-            answer.done(
-                200, LeaseKeepAliveResponse.newBuilder().setID(1).setTTL(30).build().toByteArray());
-          } else {
-            answer.done(500, new byte[0]);
-          }
-        };
+    String urls = "http://one:2380,http://two:2380";
+    assertEquals(List.of(urls + LeaseRoutes.BATCH, urls + "/leases"), posts);
+    forwarder = (_, _, _, _, answer) -> answer.done(200, PeerAnswers.keepAlive(1, 30));
     assertEquals(List.of(), outcomes);
     // LEASE-55: after a pause.
     machine.advance(Machine.SECOND / 20);
     assertEquals(List.of("ttl 30"), outcomes);
-    assertEquals(4, posts.size());
+    assertEquals(3, posts.size());
     // LEASE-92
     forwarder = (_, _, _, _, answer) -> answer.done(404, new byte[0]);
     keepAlive(1);

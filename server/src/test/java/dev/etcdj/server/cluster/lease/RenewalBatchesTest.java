@@ -22,7 +22,10 @@ class RenewalBatchesTest {
   private final List<String> outcomes = new ArrayList<>();
   private final RenewalBatches batches =
       new RenewalBatches(
-          (_, _, body, _, answer) -> underWay.add(new Request(body, answer)), "leader", 1, 1);
+          (_, _, body, _, answer) -> underWay.add(new Request(body, answer)),
+          List.of("leader"),
+          1,
+          1);
 
   private void renew(long... ids) {
     for (long id : ids) {

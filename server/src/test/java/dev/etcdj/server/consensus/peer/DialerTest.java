@@ -10,6 +10,7 @@ import dev.etcdj.server.config.TlsConfig;
 import dev.etcdj.server.config.Urls;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.tls.Tls;
+import dev.etcdj.testkit.BlackHole;
 import io.netty.channel.Channel;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -47,10 +48,22 @@ class DialerTest {
     }
   }
 
-  /// Nobody listens at the first address. The client's handler is set up for both connections.
+  /// Nobody listens at the first address.
   @Test
   void allAddressesOfANameAreTried() throws Exception {
     try (TestMember member = new TestMember(1)) {
+      Dialer dialer = dialer(member.loops, _ -> addresses("127.0.0.2", "127.0.0.1"));
+      URI url = URI.create("http://peer.test:" + member.url.getPort());
+      var response = new PeerClient(dialer).call(url, "GET", "/version", new byte[0], "", 0, 4096);
+      assertEquals(200, response.get(20, TimeUnit.SECONDS).status());
+    }
+  }
+
+  /// The first address's own timeout is longer than the test waits.
+  @Test
+  void anAddressThatDropsPacketsCostsOnlyItsHeadStart() throws Exception {
+    try (TestMember member = new TestMember(1);
+        var _ = new BlackHole("127.0.0.2", member.url.getPort())) {
       Dialer dialer = dialer(member.loops, _ -> addresses("127.0.0.2", "127.0.0.1"));
       URI url = URI.create("http://peer.test:" + member.url.getPort());
       var response = new PeerClient(dialer).call(url, "GET", "/version", new byte[0], "", 0, 4096);
@@ -85,7 +98,7 @@ class DialerTest {
 
   private static Dialer dialer(EventLoops loops, NameLookups.Resolver resolver) {
     Tls tls = new Tls(Tls.Kind.PEER, TlsConfig.NONE, InstantSource.system());
-    return new Dialer(loops, tls, PeerTimeouts.connecting(2_000), null, resolver);
+    return new Dialer(loops, tls, PeerTimeouts.connecting(60_000), null, resolver);
   }
 
   private static InetAddress[] addresses(String... literals) {

@@ -201,7 +201,8 @@ public final class Machine {
         proposer,
         committedWait,
         new PromotionForwarder(
-            (url, path, token, _, answer) -> answer.accept(leader.asked(url + path, token)),
+            (urls, path, token, _, answer) ->
+                answer.accept(leader.asked(urls.getFirst() + path, token)),
             raft,
             membership,
             timers,

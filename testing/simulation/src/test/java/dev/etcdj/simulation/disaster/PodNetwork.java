@@ -47,8 +47,8 @@ final class PodNetwork {
 
   PeerCalls calls(PodProcess caller) {
     Pod from = caller.pod;
-    return (url, path, body, timeoutNanos, answer) -> {
-      Pod to = podAt(url);
+    return (urls, path, body, timeoutNanos, answer) -> {
+      Pod to = podAt(urls.getFirst());
       boolean[] answered = {false};
       PeerCalls.Answer once =
           (status, response) -> {

@@ -249,8 +249,8 @@ public final class Network {
   /// Calls from `member` to others.
   public PeerCalls calls(Member member) {
     int life = member.life();
-    return (peerUrl, path, body, timeoutNanos, answer) -> {
-      Member to = world.memberAt(peerUrl);
+    return (peerUrls, path, body, timeoutNanos, answer) -> {
+      Member to = world.memberAt(peerUrls.getFirst());
       long[] answered = {0};
       PeerCalls.Answer once =
           (status, reply) -> {
