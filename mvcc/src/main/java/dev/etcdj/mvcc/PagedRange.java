@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 
 /// The answer to a [RangeQuery] of any size. It was measured at one revision, and its key-values
 /// are read at that revision a page at a time. It holds no view of the store between two pages, so
-/// its reader may wait for a client. One thread at a time.
+/// its reader may wait for a client. Thread-safe.
 public final class PagedRange {
   /// The answer to a transaction that only reads.
   public record Txn(long revision, boolean succeeded, List<PagedRange> ranges) {}
 
-  private static final int PAGE_BYTES = 256 << 10;
+  private static final int PAGE_BYTES = 64 << 10;
 
   /// A [Row] and its slot in the list.
   private static final int ROW_BYTES = 40;
@@ -37,15 +37,14 @@ public final class PagedRange {
 
   private int size;
   private long fieldBytes;
-  private int sent;
-  private ByteString from;
+  private long sortedBytes;
+  private int longest;
 
   /// Measures the answer.
   PagedRange(KvStore store, SnapshotReadTxn txn, RangeQuery asked, ReadBudget budget) {
     this.store = store;
     this.revision = txn.revision();
     this.query = asked.revision() > 0 ? asked : asked.withRevision(revision);
-    this.from = asked.key();
     this.sorted = asked.sort().isKeyOrder() ? null : new ArrayList<>();
     this.totals = new RangeReader(txn, asked, budget, new Measure(txn, budget)).run();
   }
@@ -66,7 +65,7 @@ public final class PagedRange {
       txn.pin(main, sub, one);
       count(one.size() == 0 ? 0 : one.length(0));
       if (sorted != null) {
-        budget.take(ROW_BYTES);
+        keep(ROW_BYTES);
         sorted.add(new Row(main, sub, null));
       }
     }
@@ -75,9 +74,14 @@ public final class PagedRange {
     public void add(byte[] keyValue) {
       count(keyValue.length);
       if (sorted != null) {
-        budget.take((long) ROW_BYTES + ReadBudget.ARRAY_BYTES + keyValue.length);
+        keep((long) ROW_BYTES + ReadBudget.ARRAY_BYTES + keyValue.length);
         sorted.add(new Row(0, 0, keyValue));
       }
+    }
+
+    private void keep(long bytes) {
+      budget.take(bytes);
+      sortedBytes += bytes;
     }
 
     private void count(int length) {
@@ -85,6 +89,7 @@ public final class PagedRange {
       // store again and again: the budget lasts for several times the keys that fit into the index.
       budget.take(1);
       size++;
+      longest = Math.max(longest, length);
       fieldBytes += 1L + CodedOutputStream.computeUInt32SizeNoTag(length) + length;
     }
 
@@ -114,49 +119,73 @@ public final class PagedRange {
     return fieldBytes;
   }
 
-  /// The next key-values in wire form; none after the last.
-  ///
-  /// @throws dev.etcdj.proto.status.EtcdException COMPACTED if a compaction has passed the revision
-  public List<byte[]> nextPage() {
-    if (sent == size) {
-      return List.of();
-    }
-    List<byte[]> page = sorted == null ? nextKeys() : store.read(txn -> nextRows(txn, sorted));
-    Check.that(!page.isEmpty(), "a range has lost keys at revision %d", query.revision());
-    sent += page.size();
-    return page;
+  /// The heap that holds the order of a sorted answer.
+  public long sortedBytes() {
+    return sortedBytes;
   }
 
-  private List<byte[]> nextKeys() {
-    RangeQuery rest =
-        new RangeQuery(
-            from,
-            query.rangeEnd(),
-            query.revision(),
-            size - sent,
-            query.sort(),
-            query.filter(),
-            query.keysOnly(),
-            false);
-    List<byte[]> page =
-        store.read(txn -> RangeReader.readChunk(txn, rest, PAGE_BYTES, false)).kvs();
-    if (!page.isEmpty()) {
-      byte[] last = WireKeyValue.parse(page.getLast()).keyBytes();
-      from = ByteString.copyFrom(Arrays.copyOf(last, last.length + 1));
-    }
-    return page;
+  /// The most heap that one page takes.
+  public long maxPageBytes() {
+    return (long) PAGE_BYTES + longest;
   }
 
-  private List<byte[]> nextRows(ReadTxn txn, List<Row> rows) {
-    if (query.revision() < txn.compacted()) {
-      throw RpcError.COMPACTED.exception();
+  /// Begins at the first key-value.
+  public Cursor cursor() {
+    return new Cursor();
+  }
+
+  /// One pass over the answer. One thread at a time.
+  public final class Cursor {
+    private int sent;
+    private ByteString from = query.key();
+
+    private Cursor() {}
+
+    /// The next key-values in wire form; none after the last.
+    ///
+    /// @throws dev.etcdj.proto.status.EtcdException COMPACTED if a compaction has passed the
+    ///     revision
+    public List<byte[]> nextPage() {
+      if (sent == size) {
+        return List.of();
+      }
+      List<byte[]> page = sorted == null ? nextKeys() : store.read(txn -> nextRows(txn, sorted));
+      Check.that(!page.isEmpty(), "a range has lost keys at revision %d", query.revision());
+      sent += page.size();
+      return page;
     }
-    List<byte[]> page = new ArrayList<>();
-    for (long bytes = 0; bytes < PAGE_BYTES && sent + page.size() < size; ) {
-      Row row = rows.get(sent + page.size());
-      page.add(row.keyValue != null ? row.keyValue : txn.value(row.main, row.sub));
-      bytes += ReadBudget.ARRAY_BYTES + page.getLast().length;
+
+    private List<byte[]> nextKeys() {
+      RangeQuery rest =
+          new RangeQuery(
+              from,
+              query.rangeEnd(),
+              query.revision(),
+              size - sent,
+              query.sort(),
+              query.filter(),
+              query.keysOnly(),
+              false);
+      List<byte[]> page =
+          store.read(txn -> RangeReader.readChunk(txn, rest, PAGE_BYTES, false)).kvs();
+      if (!page.isEmpty()) {
+        byte[] last = WireKeyValue.parse(page.getLast()).keyBytes();
+        from = ByteString.copyFrom(Arrays.copyOf(last, last.length + 1));
+      }
+      return page;
     }
-    return page;
+
+    private List<byte[]> nextRows(ReadTxn txn, List<Row> rows) {
+      if (query.revision() < txn.compacted()) {
+        throw RpcError.COMPACTED.exception();
+      }
+      List<byte[]> page = new ArrayList<>();
+      for (long bytes = 0; bytes < PAGE_BYTES && sent + page.size() < size; ) {
+        Row row = rows.get(sent + page.size());
+        page.add(row.keyValue != null ? row.keyValue : txn.value(row.main, row.sub));
+        bytes += ReadBudget.ARRAY_BYTES + page.getLast().length;
+      }
+      return page;
+    }
   }
 }

@@ -52,7 +52,8 @@ final class PagedRangeTest {
       RangeResult expected = store.range(query);
       PagedRange paged = store.pageRange(query, Long.MAX_VALUE);
       List<byte[]> found = new ArrayList<>();
-      for (List<byte[]> page = paged.nextPage(); !page.isEmpty(); page = paged.nextPage()) {
+      PagedRange.Cursor pages = paged.cursor();
+      for (List<byte[]> page = pages.nextPage(); !page.isEmpty(); page = pages.nextPage()) {
         found.addAll(page);
         overwrite();
       }
@@ -68,7 +69,7 @@ final class PagedRangeTest {
   @Test
   void aCompactionEndsThePages() {
     for (RangeQuery query : List.of(ALL, ALL.withSort(SortTarget.MOD, SortOrder.ASCEND))) {
-      PagedRange paged = store.pageRange(query, Long.MAX_VALUE);
+      PagedRange.Cursor paged = store.pageRange(query, Long.MAX_VALUE).cursor();
       assertFalse(paged.nextPage().isEmpty());
       overwrite();
       var _ = fixture.compact(store.revision());
@@ -96,7 +97,7 @@ final class PagedRangeTest {
       assertThrows(ReadTooLargeException.class, () -> store.pageRange(sorted, budget));
       assertArrayEquals(
           store.range(sorted).kvs().subList(0, 3).toArray(),
-          store.pageRange(sorted.withLimit(3), budget).nextPage().toArray());
+          store.pageRange(sorted.withLimit(3), budget).cursor().nextPage().toArray());
     }
   }
 

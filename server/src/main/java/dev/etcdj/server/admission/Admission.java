@@ -1,12 +1,14 @@
 package dev.etcdj.server.admission;
 
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.admission.memory.ByteCount;
+import dev.etcdj.server.admission.memory.MemoryBudget;
+import dev.etcdj.server.admission.memory.MemoryPool;
+import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import dev.etcdj.server.admission.memory.SizeLimits;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -14,8 +16,8 @@ import java.util.function.LongSupplier;
 /// Decides whether a call is served now, waits or is refused. Every transport reaches it through
 /// the pipeline, in this order:
 ///
-/// 1. [#acquire], when the call opens: a slot among the open calls.
-/// 2. [#checkRequest], when the request is there: its memory.
+/// 1. [#acquire], when the call opens: its memory in the [MemoryPool].
+/// 2. [#requests], before a long request is read: its memory.
 /// 3. [#window], before a proposal: the work that earlier writes have left.
 /// 4. [#responses], before a large response is built: its memory.
 ///
@@ -24,7 +26,8 @@ import java.util.function.LongSupplier;
 ///
 /// Thread-safe.
 public final class Admission {
-  /// A response or a message up to this size is not counted, because the open calls bound them.
+  /// A response or a message up to this size never waits for memory, because the open calls bound
+  /// them.
   public static final int UNCOUNTED_BYTES = 4 << 10;
 
   /// The period of [#sweep].
@@ -34,45 +37,16 @@ public final class Admission {
   /// shorter deadline.
   public static final long MAX_WAIT_NANOS = 60_000_000_000L;
 
-  /// @param openCalls calls on all connections together
-  /// @param requestBytes see [RequestMemory]
-  /// @param parsedRequestBytes heap for JSON bodies and for parsed transactions of many operations
-  /// @param smallResponseBytes responses up to this size do not wait in line
-  /// @param responseBytes larger responses, except those of large reads
-  /// @param largeReadBytes responses of reads that run off the event loop
+  /// A client that takes no byte for this long loses its call, if others need the memory.
+  public static final long STALL_NANOS = 10_000_000_000L;
+
+  private static final int SWEEPS_PER_STALL_CHECK = 5;
+
+  /// @param pool belongs to one member
+  /// @param smallResponseBytes responses up to this size do not wait behind larger ones
   /// @param windowBytes the bound of the [Window]
-  /// @param streamBytes messages of streams that wait for their clients; see [#unreadMessages]
   public record Limits(
-      int openCalls,
-      long requestBytes,
-      long parsedRequestBytes,
-      int smallResponseBytes,
-      long responseBytes,
-      long largeReadBytes,
-      long windowBytes,
-      long streamBytes,
-      SizeLimits sizes) {
-    /// Without limits on streams and on single requests.
-    public Limits(
-        int openCalls,
-        long requestBytes,
-        long parsedRequestBytes,
-        int smallResponseBytes,
-        long responseBytes,
-        long largeReadBytes,
-        long windowBytes) {
-      this(
-          openCalls,
-          requestBytes,
-          parsedRequestBytes,
-          smallResponseBytes,
-          responseBytes,
-          largeReadBytes,
-          windowBytes,
-          Long.MAX_VALUE,
-          SizeLimits.NONE);
-    }
-  }
+      MemoryPool pool, int smallResponseBytes, long windowBytes, SizeLimits sizes) {}
 
   /// Runs a short task later, on the timers' thread.
   @FunctionalInterface
@@ -87,16 +61,16 @@ public final class Admission {
   private final boolean revokesFirst;
   private final OpenCalls openCalls;
   private final RequestMemory requests;
-  private final ByteCount parsedRequests;
   private final Window window;
   private final WatchBacklog watchBacklog;
-  private final ResponseMemory responses;
-  private final ResponseMemory largeReads;
-  private final ByteCount smallResponses;
-  private final ByteCount unreadMessages;
-  private final ResponseMemory streamMessages;
+  private final MemoryQueue responses;
+  private final MemoryQueue largeReads;
+  private final MemoryQueue streamMessages;
   private final Semaphore[] tasks = new Semaphore[MaintenanceTask.values().length];
   private final AtomicLongArray refusals = new AtomicLongArray(RefusalReason.values().length);
+
+  private final LongSupplier nanoClock;
+  private long sweeps;
 
   /// What admission needs of the rest of the member.
   ///
@@ -110,13 +84,10 @@ public final class Admission {
   public Admission(Limits limits, boolean revokesFirst, Load load, Clock clock) {
     this.limits = limits;
     this.revokesFirst = revokesFirst;
-    this.openCalls = new OpenCalls(limits.openCalls());
-    this.requests = new RequestMemory(limits.requestBytes());
-    this.parsedRequests = new ByteCount(limits.parsedRequestBytes());
-    // What waits takes a third of the slots and half of the memory for requests. So a flood is
-    // refused by the window, which knows its flow, and not by those two, which refuse any call.
-    Window.Limits writes =
-        new Window.Limits(limits.windowBytes(), limits.requestBytes() / 2, maxWaiting());
+    this.nanoClock = clock.nanos();
+    this.openCalls = new OpenCalls(limits.pool());
+    this.requests = new RequestMemory(limits.pool());
+    Window.Limits writes = new Window.Limits(limits.windowBytes(), this::waitingBytes);
     this.window = new Window(writes, load.applyNanosPerEntry(), clock.nanos());
     this.watchBacklog =
         new WatchBacklog(
@@ -126,44 +97,44 @@ public final class Admission {
               window.report(0, backlogs);
               load.peers().accept(backlogs);
             });
-    this.responses = new ResponseMemory(limits.responseBytes(), clock.nanos());
-    this.largeReads = new ResponseMemory(limits.largeReadBytes(), clock.nanos());
-    this.smallResponses = new ByteCount(limits.responseBytes() / 2);
-    this.unreadMessages = new ByteCount(limits.streamBytes());
-    this.streamMessages = new ResponseMemory(limits.streamBytes(), clock.nanos());
+    this.responses = new MemoryQueue(limits.pool(), Use.RESPONSES, clock.nanos());
+    this.largeReads = new MemoryQueue(limits.pool(), Use.LARGE_READS, clock.nanos());
+    this.streamMessages = new MemoryQueue(limits.pool(), Use.DELAYED_MESSAGES, clock.nanos());
     Arrays.setAll(tasks, task -> new Semaphore(MaintenanceTask.values()[task].maxConcurrent));
   }
 
   /// Admits a call of a client. On the loop of its connection.
   ///
+  /// @param loop queues a task for that loop
   /// @throws EtcdException `too many requests`
-  public Permit acquire(RequestClass requestClass, ConnectionCalls connection) {
-    AtomicInteger slot = openCalls.tryAcquire(requestClass, connection);
-    if (slot == null) {
+  public Permit acquire(
+      RequestClass kind, ConnectionCalls connection, Executor loop, Permit.Owner call) {
+    if (!holder(kind, connection, loop).makeRoom(MemoryBudget.CALL_BYTES, 0)) {
       throw RefusalReason.OPEN_CALLS.exception();
     }
-    return new Permit(requestClass, connection, openCalls, slot, parsedRequests);
+    return acquireNested(kind, connection, loop, call);
   }
 
-  /// Admits a call that an admitted call makes, such as the transaction of a lock. It takes no
-  /// slot.
-  public Permit acquireNested(RequestClass requestClass, ConnectionCalls connection) {
-    return new Permit(requestClass, connection, openCalls, null, parsedRequests);
+  /// Admits a call that an admitted call makes, such as the transaction of a lock. It is never
+  /// refused.
+  public Permit acquireNested(
+      RequestClass kind, ConnectionCalls connection, Executor loop, Permit.Owner call) {
+    Permit permit = new Permit(holder(kind, connection, loop), call);
+    permit.add(MemoryBudget.CALL_BYTES);
+    return permit;
   }
 
-  /// Admits a request that has arrived whole, and that does not go through the window.
-  ///
-  /// @param wireBytes its size in the transport's buffers
-  /// @throws EtcdException `too many requests`
-  public void checkRequest(int wireBytes) {
-    if (requests.refuses(wireBytes)) {
-      throw RefusalReason.REQUEST_MEMORY.exception();
-    }
+  private OpenCalls.Holder holder(RequestClass kind, ConnectionCalls connection, Executor loop) {
+    return connection.holders.computeIfAbsent(kind, _ -> openCalls.new Holder(kind, loop));
+  }
+
+  public MemoryPool pool() {
+    return limits.pool();
   }
 
   /// Whether a proposal goes through the [#window]. Those that repair the cluster do not.
   public boolean needsWindow(Permit permit, boolean revokesLease) {
-    return revokesLease ? !revokesFirst : permit.requestClass == RequestClass.WRITE;
+    return revokesLease ? !revokesFirst : permit.holder.requestClass == RequestClass.WRITE;
   }
 
   public Window window() {
@@ -174,9 +145,16 @@ public final class Admission {
     return watchBacklog;
   }
 
+  /// What the calls in one queue may hold. It falls as the pool fills, so that a flood is refused
+  /// by its queue, which knows its flow, before [#acquire] refuses by connection.
+  private long waitingBytes() {
+    long headroom = openCalls.headroomBytes();
+    return Math.max(2 * (pool().freeBytes(Use.CALLS) - headroom), headroom / 2);
+  }
+
   /// The most calls that may wait for one thing.
   public int maxWaiting() {
-    return Math.max(1, limits.openCalls() / 3);
+    return Math.clamp(waitingBytes() / MemoryBudget.CALL_BYTES, 1, Integer.MAX_VALUE);
   }
 
   /// Admits a maintenance task. The caller must call [#end] when the work is done.
@@ -203,28 +181,17 @@ public final class Admission {
   }
 
   /// The memory for large responses, except those of large reads.
-  public ResponseMemory responses() {
+  public MemoryQueue responses() {
     return responses;
   }
 
   /// The memory for lists. It is separate so that they delay no write.
-  public ResponseMemory largeReads() {
+  public MemoryQueue largeReads() {
     return largeReads;
   }
 
-  /// Counts the responses that are not large. While it is full, they are treated as large ones.
-  public ByteCount smallResponses() {
-    return smallResponses;
-  }
-
-  /// Counts the messages of streams that their clients have not read. While it is full, a message
-  /// waits in [#streamMessages].
-  public ByteCount unreadMessages() {
-    return unreadMessages;
-  }
-
-  /// The memory for the messages that find no room in [#unreadMessages].
-  public ResponseMemory streamMessages() {
+  /// The memory for the messages of streams that find no room at once.
+  public MemoryQueue streamMessages() {
     return streamMessages;
   }
 
@@ -250,10 +217,16 @@ public final class Admission {
     responses.sweep();
     largeReads.sweep();
     streamMessages.sweep();
+    requests.queue.sweep();
+    boolean wanted =
+        responses.waiting() + largeReads.waiting() + streamMessages.waiting() > 0
+            || pool().freeBytes(Use.RESPONSES) <= 0
+            || pool().freeBytes(Use.CALLS) < 2 * openCalls.headroomBytes();
+    openCalls.sweep(nanoClock.getAsLong(), wanted && sweeps++ % SWEEPS_PER_STALL_CHECK == 0);
   }
 
   public long refusedTotal(RefusalReason reason) {
-    long streamResets = reason == RefusalReason.REQUEST_MEMORY ? requests.resetTotal() : 0;
+    long streamResets = reason == RefusalReason.REQUEST_MEMORY ? requests.resets.get() : 0;
     return refusals.get(reason.ordinal()) + streamResets;
   }
 

@@ -1,10 +1,11 @@
 package dev.etcdj.server.admission;
 
 import dev.etcdj.proto.check.OwnedBy;
+import java.util.EnumMap;
+import java.util.Map;
 
-/// Counts the reserved slots that the calls of one connection hold; see `OpenCalls`.
+/// The open calls of one connection; see `OpenCalls`.
 @OwnedBy("event-loop")
 public final class ConnectionCalls {
-  /// By [RequestClass].
-  final int[] reservedSlots = new int[RequestClass.values().length];
+  final Map<RequestClass, OpenCalls.Holder> holders = new EnumMap<>(RequestClass.class);
 }

@@ -85,7 +85,7 @@ public final class FairQueue<T> {
     /// Joins the end of its queue.
     ///
     /// @param weight above 0; it decides which queue is the longest
-    void enqueue(long weight) {
+    public void enqueue(long weight) {
       queue.waiting().entries.add(this);
       change(held, weight, false);
     }
@@ -158,7 +158,7 @@ public final class FairQueue<T> {
   /// @param kind calls of different kinds share as siblings of the flow's segments
   /// @param connection divides what one flow and kind gets, so that clients with the same keys take
   ///     turns. More connections do not get a flow more
-  Entry open(Flow flow, String kind, Object connection, T item) {
+  public Entry open(Flow flow, String kind, Object connection, T item) {
     Node node = enter(root, flow.user());
     ByteString rest = flow.prefix();
     for (int end = Flow.prefixLength(rest, 1); end > 0; end = Flow.prefixLength(rest, 1)) {
@@ -216,7 +216,7 @@ public final class FairQueue<T> {
 
   /// The newest entry of the longest queue, which is found by taking the sibling with the most
   /// weight at each level. Something must wait.
-  Entry lastOfLongest() {
+  public Entry lastOfLongest() {
     Node node = root;
     while (!node.children.isEmpty()) {
       node = node.waiting().byQueued.first();

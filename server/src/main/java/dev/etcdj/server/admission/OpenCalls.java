@@ -1,57 +1,130 @@
 package dev.etcdj.server.admission;
 
-import java.util.Arrays;
-import java.util.concurrent.atomic.AtomicInteger;
+import dev.etcdj.server.admission.memory.MemoryPool;
+import dev.etcdj.server.admission.memory.MemoryPool.Use;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
 
-/// Limits the calls that are open on all connections together. Each holds a few kilobytes of the
-/// heap for as long as its client keeps it open.
+/// The memory of open calls and their watchers, which cannot wait for it.
 ///
-/// A sixteenth of the slots is reserved for each [RequestClass], and all calls share the rest. A
-/// call has no flow before its request has arrived, so a reserve is divided by connection: each
-/// takes at most a sixteenth of what is still free. Any thread.
+/// They may take all of the pool but its last eighth. From there on the largest holder pays: it is
+/// refused, and it must give back what others take. The eighth lets those go on meanwhile. The
+/// largest holder is the connection with the most memory in the [RequestClass] with the most, so a
+/// client's flood of reads costs it neither its watchers nor its keepalives. Thread-safe.
 final class OpenCalls {
-  private static final int RESERVED_PART = 16;
+  private final MemoryPool pool;
+  private final AtomicLongArray classBytes = new AtomicLongArray(RequestClass.values().length);
+  private final Set<Holder> holders = ConcurrentHashMap.newKeySet();
 
-  private final int reservedPerClass;
-  private final int sharedSlots;
-  private final AtomicInteger shared = new AtomicInteger();
-  private final AtomicInteger[] reserved = new AtomicInteger[RequestClass.values().length];
+  /// The result of the last search, which a flood would otherwise repeat for each refusal. All
+  /// loops read and write it.
+  private volatile @Nullable Holder largest;
 
-  OpenCalls(int max) {
-    this.reservedPerClass = Math.max(1, max / RESERVED_PART);
-    this.sharedSlots = Math.max(0, max - reservedPerClass * reserved.length);
-    Arrays.setAll(reserved, _ -> new AtomicInteger());
+  OpenCalls(MemoryPool pool) {
+    this.pool = pool;
   }
 
-  /// Takes a slot.
-  ///
-  /// @return what [#release] needs; null when no slot is free
-  @Nullable AtomicInteger tryAcquire(RequestClass requestClass, ConnectionCalls connection) {
-    if (increment(shared, sharedSlots)) {
-      return shared;
+  /// The calls of one class on one connection. Their loop owns it.
+  final class Holder {
+    final RequestClass requestClass;
+    final SequencedSet<Permit> permits = new LinkedHashSet<>();
+    private final Executor loop;
+    private final AtomicLong held = new AtomicLong();
+
+    /// What other loops have asked it to give back.
+    private final AtomicLong owed = new AtomicLong();
+
+    Holder(RequestClass requestClass, Executor loop) {
+      this.requestClass = requestClass;
+      this.loop = loop;
     }
-    AtomicInteger own = reserved[requestClass.ordinal()];
-    int held = connection.reservedSlots[requestClass.ordinal()];
-    if (!increment(own, reservedPerClass - held * RESERVED_PART)) {
-      return null;
+
+    /// Whether a call that holds `ownBytes` may take `bytes` more.
+    boolean makeRoom(long bytes, long ownBytes) {
+      long free = pool.freeBytes(Use.CALLS) - bytes;
+      long headroom = headroomBytes();
+      long ofClass = classBytes.get(requestClass.ordinal());
+      // Each class has a small reserve, in which a call that is alone may take any one request.
+      if (free >= headroom || ofClass + (ofClass == ownBytes ? 0 : bytes) <= headroom / 4) {
+        return true;
+      }
+      Holder payer = largest();
+      boolean sameClass = payer != null && payer.requestClass == requestClass;
+      if (payer == null || (sameClass && payer.size() <= size() + 2 * bytes)) {
+        return false;
+      }
+      largest = null;
+      if (payer.owed.getAndAdd(bytes) == 0) {
+        payer.loop.execute(payer::pay);
+      }
+      return free >= (sameClass ? headroom / 2 : 0);
     }
-    connection.reservedSlots[requestClass.ordinal()]++;
-    return own;
+
+    void add(long bytes) {
+      pool.add(Use.CALLS, bytes);
+      classBytes.addAndGet(requestClass.ordinal(), bytes);
+      long now = held.addAndGet(bytes);
+      if (now == 0) {
+        holders.remove(this);
+      } else if (now == bytes) {
+        holders.add(this);
+      }
+    }
+
+    private long size() {
+      return held.get() - owed.get();
+    }
+
+    /// The newest of its larger calls pay first.
+    private void pay() {
+      long left = owed.getAndSet(0);
+      long mean = held.get() / Math.max(1, permits.size());
+      for (Permit permit : List.copyOf(permits).reversed()) {
+        if (left > 0 && permit.bytes() >= mean) {
+          left -= permit.owner.shed(left);
+        }
+      }
+    }
   }
 
-  void release(AtomicInteger slot, RequestClass requestClass, ConnectionCalls connection) {
-    slot.decrementAndGet();
-    if (!slot.equals(shared)) {
-      connection.reservedSlots[requestClass.ordinal()]--;
-    }
+  long headroomBytes() {
+    return pool.capacityBytes() / 8;
   }
 
-  private static boolean increment(AtomicInteger count, int max) {
-    if (count.incrementAndGet() <= max) {
-      return true;
+  private @Nullable Holder largest() {
+    Holder found = largest;
+    if (found == null || found.size() <= 0) {
+      for (Holder each : holders) {
+        if (each.size() > 0 && (found == null || isLarger(each, found))) {
+          found = each;
+        }
+      }
+      largest = found;
     }
-    count.decrementAndGet();
-    return false;
+    return found;
+  }
+
+  private boolean isLarger(Holder a, Holder b) {
+    return a.requestClass == b.requestClass
+        ? a.size() > b.size()
+        : classBytes.get(a.requestClass.ordinal()) > classBytes.get(b.requestClass.ordinal());
+  }
+
+  /// @param checksStalls whether every call checks that its client still reads
+  void sweep(long nowNanos, boolean checksStalls) {
+    largest = null;
+    if (checksStalls) {
+      for (Holder each : holders) {
+        each.loop.execute(
+            () -> List.copyOf(each.permits).forEach(call -> call.owner.endIfStalled(nowNanos)));
+      }
+    }
   }
 }

@@ -1,74 +1,58 @@
 package dev.etcdj.server.admission;
 
 import dev.etcdj.proto.check.OwnedBy;
-import dev.etcdj.server.admission.memory.ByteCount;
-import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 
-/// What [Admission] has granted to one call. [#release] gives all of it back.
+/// The memory that one open call holds. [#release] gives all of it back.
 @OwnedBy("event-loop")
 public final class Permit {
-  final RequestClass requestClass;
-  private final ConnectionCalls connection;
-  private final OpenCalls openCalls;
+  /// The call. Its methods run on its loop.
+  @FunctionalInterface
+  public interface Owner {
+    /// Frees about `bytes` for another client, if necessary by ending the call.
+    ///
+    /// @return how much is free, or will soon be
+    long shed(long bytes);
 
-  /// The counter that holds the call's slot; null for a call that runs within another call.
-  private @Nullable AtomicInteger slot;
-
-  private final ByteCount parsedRequests;
-  private long parsedBytes;
-
-  Permit(
-      RequestClass requestClass,
-      ConnectionCalls connection,
-      OpenCalls openCalls,
-      @Nullable AtomicInteger slot,
-      ByteCount parsedRequests) {
-    this.requestClass = requestClass;
-    this.connection = connection;
-    this.openCalls = openCalls;
-    this.slot = slot;
-    this.parsedRequests = parsedRequests;
+    /// Ends the call if its client has taken nothing for [Admission#STALL_NANOS].
+    default void endIfStalled(long nowNanos) {}
   }
 
-  /// What the request weighs in the [Window], whose limits are parts of the memory for requests.
-  /// The heap of a parsed request counts twice, because its share is about half as large.
-  public long weight(int wireBytes) {
-    return wireBytes + 2 * parsedBytes;
+  final OpenCalls.Holder holder;
+  final Owner owner;
+  private long bytes;
+  private boolean released;
+
+  Permit(OpenCalls.Holder holder, Owner owner) {
+    this.holder = holder;
+    this.owner = owner;
+    holder.permits.add(this);
   }
 
-  /// Reserves heap for the request, beyond what it has reserved so far.
-  ///
-  /// @throws dev.etcdj.proto.status.EtcdException `too many requests`
-  public void reserveRequestHeap(long bytes) {
-    if (bytes > 0 && !parsedRequests.takeMore(bytes, parsedBytes)) {
-      throw RefusalReason.REQUEST_MEMORY.exception();
+  public long bytes() {
+    return bytes;
+  }
+
+  /// @return false if the pool is empty, and no larger holder can pay
+  public boolean tryAdd(long more) {
+    boolean granted = more == 0 || holder.makeRoom(more, bytes);
+    if (granted) {
+      add(more);
     }
-    parsedBytes += bytes;
+    return granted;
   }
 
-  /// Gives back a part of what [#reserveRequestHeap] has reserved.
-  public void releaseRequestHeap(long bytes) {
-    long released = Math.min(bytes, parsedBytes);
-    parsedRequests.giveBack(released);
-    parsedBytes -= released;
-  }
-
-  /// The call has failed, so its slot is free already: an error needs no flow-control window, and
-  /// in a flood the errors that wait for a flush would fill all slots.
-  public void releaseSlot() {
-    if (slot != null) {
-      openCalls.release(slot, requestClass, connection);
-      slot = null;
+  /// Counts memory that is in use already. A negative number gives memory back.
+  public void add(long more) {
+    if (!released && more != 0) {
+      bytes += more;
+      holder.add(more);
     }
   }
 
   /// The call has ended. A second call does nothing.
   public void release() {
-    releaseSlot();
-    if (parsedBytes > 0) {
-      parsedRequests.giveBack(parsedBytes);
-      parsedBytes = 0;
-    }
+    add(-bytes);
+    released = true;
+    holder.permits.remove(this);
   }
 }

@@ -6,9 +6,9 @@ import java.util.Locale;
 
 /// Why a call was refused. The name is the label of a metric.
 public enum RefusalReason {
-  /// As many calls are open as the heap allows.
+  /// The pool is empty, and the call belongs to its largest holder.
   OPEN_CALLS,
-  /// The requests under way have used up their share of memory.
+  /// The pool has no room for the request, nor for letting it wait.
   REQUEST_MEMORY,
   /// A call waited for the memory of its response: in a full queue, or for too long.
   RESPONSE_MEMORY,

@@ -52,9 +52,8 @@ public final class Window {
   static final long MAX_UNSENT_NANOS = 3_000_000_000L;
 
   /// @param bytes the bound on the outstanding cost
-  /// @param waitingBytes the requests that may wait
-  /// @param waitingWrites and their number
-  public record Limits(long bytes, long waitingBytes, int waitingWrites) {}
+  /// @param waitingBytes what the writes that wait may hold at the moment
+  public record Limits(long bytes, LongSupplier waitingBytes) {}
 
   /// A write that wants to be proposed. The window asks for its flow only when it is half full.
   public interface Write extends Waiter {
@@ -196,11 +195,13 @@ public final class Window {
       ticket.waiter = write;
       ticket.delayed = true;
       ticket.sinceNanos = nanoClock.getAsLong();
-      long least = Math.max(1, limits.waitingBytes() / limits.waitingWrites());
-      entry.enqueue(Math.max(write.waitingBytes(), least));
+      entry.enqueue(Math.max(1, write.waitingBytes()));
       waiting.add(ticket);
       delayedTotal++;
-      while (flows.queued() > limits.waitingBytes() && waiting.size() > 1) {
+      // The limit follows the pool, to which a refused write gives its memory back only later.
+      long max =
+          Math.max(limits.waitingBytes().getAsLong(), flows.queued() - 2 * write.waitingBytes());
+      while (flows.queued() > max && waiting.size() > 1) {
         fail(flows.lastOfLongest().item(), RefusalReason::exception, calls);
       }
     }

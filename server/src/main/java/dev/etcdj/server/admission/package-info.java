@@ -4,9 +4,9 @@
 /// [dev.etcdj.server.admission.Permit] (what one call holds),
 /// [dev.etcdj.server.admission.Flow] and [dev.etcdj.server.admission.FairQueue] (whose turn it is),
 /// [dev.etcdj.server.admission.Window] (the bound on writes),
-/// [dev.etcdj.server.admission.WatchBacklog] (which events are late); then the limits on memory:
+/// [dev.etcdj.server.admission.WatchBacklog] (which events are late); then the users of the pool:
 /// `OpenCalls`, [dev.etcdj.server.admission.RequestMemory] and
-/// [dev.etcdj.server.admission.ResponseMemory].
+/// [dev.etcdj.server.admission.MemoryQueue].
 ///
 /// | thread        | does                                                     | may block on |
 /// |---------------|----------------------------------------------------------|--------------|

@@ -8,7 +8,7 @@ import dev.etcdj.proto.etcdserverpb.AlarmMember;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.memory.MemoryBudget;
-import dev.etcdj.server.admission.memory.MemoryShare;
+import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.api.service.ServiceContext;
 import dev.etcdj.server.consensus.raftnode.RaftLoop;
 import dev.etcdj.server.consensus.raftnode.TransferReason;
@@ -79,9 +79,11 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
       server.requestsRefused.with(reason.label()).bind(() -> admission.refusedTotal(reason));
     }
     server.writesDelayed.bind(admission::delayedTotal);
-    for (MemoryShare share : MemoryShare.values()) {
-      server.memoryShareBytes.with(share.label()).bind(() -> memory.bytes(share));
-    }
+    memory
+        .maxBytesByLabel()
+        .forEach((use, max) -> server.memoryShareBytes.with(use).bind(() -> max));
+    server.memoryPoolFreeBytes.bind(
+        () -> Math.max(0, memory.pool().freeBytes(MemoryPool.Use.CALLS)));
     server.proposalsFailed.bind(machine.proposer()::failedTotal);
     server.leaderChangesSeen.bind(() -> raft.view().leaderChanges());
     server.slowReadIndexes.bind(machine.reads()::slowTotal);

@@ -3,7 +3,6 @@ package dev.etcdj.server.member;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.admission.memory.MemoryBudget;
-import dev.etcdj.server.admission.memory.MemoryShare;
 import dev.etcdj.server.agent.AgentThreads;
 import dev.etcdj.server.api.grpc.GrpcServices;
 import dev.etcdj.server.api.login.Credentials;
@@ -112,8 +111,8 @@ final class MemberParts {
     BackendOptions backendOptions =
         BackendOptions.of(nanoClock, wakeups.backend())
             .withCadence(config.storage().backendBatchLimit(), config.storage().backendBatchNanos())
-            .withBatchBytes(memory.bytes(MemoryShare.MEMTABLE))
-            .withRecentValueBytes(memory.bytes(MemoryShare.RECENT_VALUES))
+            .withBatchBytes(memory.memtableBytes())
+            .withRecentValueBytes(memory.recentValueBytes())
             .withListener(backendEvents);
     MemberStorage storage;
     try {
@@ -122,7 +121,7 @@ final class MemberParts {
           opener.open(
               config,
               backendOptions,
-              memory.bytes(MemoryShare.RAFT_LOG),
+              memory.raftLogBytes(),
               new RemoteCluster(new PeerClient(dialer)));
     } catch (StartException | RuntimeException e) {
       peerLoops.close();
@@ -215,7 +214,8 @@ final class MemberParts {
                 serviceLimits(config),
                 Defragmentations.of(config, machine, metrics, setServing, nanoClock),
                 Reconfiguration.of(config, raft, machine, transport, memberMetrics, nanoClock),
-                new BigReads.Limits(10_000, memory.maxResponseBytes(), memory.cachedStoreBytes()),
+                new BigReads.Limits(
+                    memory.openCalls() / 2, memory.maxResponseBytes(), memory.cachedStoreBytes()),
                 slowWork.bigReads(),
                 snapshots::open,
                 new WatchClock(metrics.storage(), nanoClock)));
@@ -284,7 +284,7 @@ final class MemberParts {
                 machine.timers(),
                 log,
                 context.snapshots()),
-            memory.bytes(MemoryShare.BACKUP),
+            memory.backupBytes(),
             new ContinuousBackup.Seams(
                 System::nanoTime, InstantSource.system(), new SecureRandom()::nextLong));
     metrics.add(BackupMetrics.of(backup));

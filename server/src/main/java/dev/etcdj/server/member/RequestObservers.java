@@ -2,7 +2,6 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.server.admission.memory.MemoryBudget;
-import dev.etcdj.server.admission.memory.MemoryShare;
 import dev.etcdj.server.api.service.CallLifecycle;
 import dev.etcdj.server.api.service.InspectOperations;
 import dev.etcdj.server.api.service.Operations;
@@ -35,7 +34,7 @@ final class RequestObservers implements RequestObserver, AutoCloseable {
     this.nanoClock = nanoClock;
     this.slowWork = slowWork;
     LogConfig.Audit settings = config.logs().audit();
-    long share = memory.bytes(MemoryShare.ACCOUNTING);
+    long share = memory.accountingBytes();
     long auditBytes = settings == null ? 0 : share / 2;
     long quarter = (share - auditBytes) / 4;
     this.traffic = new Traffic(3 * quarter, nanos());

@@ -1,21 +1,27 @@
 package dev.etcdj.server.admission;
 
+import static dev.etcdj.server.admission.memory.MemoryBudget.CALL_BYTES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.admission.memory.MemoryPool;
+import dev.etcdj.server.admission.memory.MemoryPool.Use;
+import dev.etcdj.server.admission.memory.SizeLimits;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Guarantee: each limit on calls and their memory refuses at its bound and under its own reason,
-/// and no class of calls and no connection takes all slots.
+/// Guarantee: one client may use most of the pool. When it is empty, the largest holder pays.
 class AdmissionTest {
   private final ConnectionCalls connection = new ConnectionCalls();
   private final Admission admission = admission(false);
 
   private static Admission admission(boolean revokesFirst) {
     return new Admission(
-        new Admission.Limits(1_024, 100_000, 100_000, 1_000, 100_000, 100_000, 5_000),
+        new Admission.Limits(
+            new MemoryPool(1_024 * CALL_BYTES, 1 << 20), 1_000, 5_000, SizeLimits.NONE),
         revokesFirst,
         new Admission.Load(() -> 0, () -> 0, _ -> {}),
         new Admission.Clock(() -> 0, (_, _) -> {}));
@@ -35,48 +41,82 @@ class AdmissionTest {
     }
   }
 
-  private int openUntilRefused(RequestClass requestClass, ConnectionCalls client) {
-    int opened = 0;
-    while (outcome(() -> admission.acquire(requestClass, client)).equals("admitted")) {
-      opened++;
+  /// A call that stays open until it has to pay.
+  private final class Call implements Permit.Owner {
+    final Permit permit;
+
+    Call(RequestClass requestClass, ConnectionCalls client) {
+      permit = admission.acquire(requestClass, client, Runnable::run, this);
     }
+
+    @Override
+    public long shed(long bytes) {
+      permit.release();
+      return CALL_BYTES;
+    }
+  }
+
+  private List<Call> openUntilRefused(RequestClass requestClass, ConnectionCalls client) {
+    List<Call> opened = new ArrayList<>();
+    String outcome;
+    do {
+      outcome = outcome(() -> opened.add(new Call(requestClass, client)));
+    } while (outcome.equals("admitted"));
+    assertEquals("open_calls", outcome);
     return opened;
   }
 
-  /// Of 1,024 slots, 768 are shared and 64 are reserved for each class.
-  @Test
-  void noClassAndNoConnectionTakesAllSlots() {
-    Permit first = admission.acquire(RequestClass.WRITE, connection);
-    assertEquals(767 + 4, openUntilRefused(RequestClass.WRITE, connection));
-    assertEquals(4, openUntilRefused(RequestClass.READ, connection));
-    for (int i = 0; i < 25; i++) {
-      assertTrue(openUntilRefused(RequestClass.WRITE, new ConnectionCalls()) > 0);
-    }
-    first.release();
-    first.release();
-    assertEquals(1, openUntilRefused(RequestClass.WRITE, connection));
+  private static long stillOpen(List<Call> calls) {
+    return calls.stream().filter(call -> call.permit.bytes() > 0).count();
   }
 
   @Test
-  void aRequestMayGrowBeyondItsShareOnlyWhileItIsAlone() {
-    Permit first = admission.acquire(RequestClass.WRITE, connection);
-    Permit second = admission.acquire(RequestClass.WRITE, connection);
-    first.reserveRequestHeap(60_000);
-    first.reserveRequestHeap(60_000);
-    assertEquals("request_memory", outcome(() -> second.reserveRequestHeap(1)));
-    first.release();
-    assertEquals("admitted", outcome(() -> second.reserveRequestHeap(100_000)));
+  void theLargestHolderGivesUpItsNewestCallsUntilBothHaveTheSame() {
+    List<Call> first = openUntilRefused(RequestClass.WATCH, connection);
+    assertEquals(896, first.size());
+    List<Call> second = openUntilRefused(RequestClass.WATCH, new ConnectionCalls());
+    assertEquals(447, stillOpen(second));
+    assertEquals(449, stillOpen(first));
+    assertEquals(449, stillOpen(first.subList(0, 449)));
+    first.forEach(call -> call.permit.release());
+    second.forEach(call -> call.permit.release());
+    assertEquals(0, admission.pool().heldBytes(Use.CALLS));
+  }
 
-    admission.requests().begin(100_001);
-    assertEquals("request_memory", outcome(() -> admission.checkRequest(10_000)));
-    assertEquals("admitted", outcome(() -> admission.checkRequest(10)));
+  @Test
+  void aFloodOfReadsCostsItsConnectionNoOtherCall() {
+    Call watch = new Call(RequestClass.WATCH, connection);
+    var _ = openUntilRefused(RequestClass.READ, connection);
+    for (int i = 0; i < 100; i++) {
+      assertEquals("admitted", outcome(() -> new Call(RequestClass.CONTROL, connection)));
+    }
+    assertEquals(CALL_BYTES, watch.permit.bytes());
+  }
+
+  @Test
+  void manySmallHoldersOfOneClassPayForAnother() {
+    for (int i = 0; i < 2_000; i++) {
+      var _ = outcome(() -> new Call(RequestClass.WATCH, new ConnectionCalls()));
+    }
+    assertTrue(openUntilRefused(RequestClass.WRITE, connection).size() > 400);
+  }
+
+  @Test
+  void aRequestMayExceedThePoolOnlyOnceAndWhileItIsAlone() {
+    Permit first = new Call(RequestClass.WRITE, connection).permit;
+    Permit second = new Call(RequestClass.WRITE, connection).permit;
+    assertFalse(first.tryAdd(4 << 20));
+    second.release();
+    assertTrue(first.tryAdd(4 << 20));
+    assertFalse(first.tryAdd(1));
+    assertEquals("admitted", outcome(() -> new Call(RequestClass.CONTROL, connection)));
   }
 
   /// KV-24.
   @Test
   void repairsNeedNoWindowAndRevocationsOnlyWithoutPriority() {
-    Permit control = admission.acquire(RequestClass.CONTROL, connection);
-    assertTrue(admission.needsWindow(admission.acquire(RequestClass.WRITE, connection), false));
+    Permit control = new Call(RequestClass.CONTROL, connection).permit;
+    assertTrue(admission.needsWindow(new Call(RequestClass.WRITE, connection).permit, false));
     assertFalse(admission.needsWindow(control, false));
     assertTrue(admission.needsWindow(control, true));
     assertFalse(admission(true).needsWindow(control, true));

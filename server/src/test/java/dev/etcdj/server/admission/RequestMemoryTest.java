@@ -4,77 +4,66 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Guarantee: what is let in stays below the limit, everything that waits gets its turn, and a
-/// connection with much to send does not keep the others from sending.
+/// Guarantee: long requests take half of the pool, the others wait by flow, and only the longest
+/// queue is refused.
 class RequestMemoryTest {
-  private final RequestMemory memory = new RequestMemory(100);
-  private final List<String> admitted = new ArrayList<>();
+  private final RequestMemory memory = new RequestMemory(200);
+  private final List<String> outcomes = new ArrayList<>();
 
-  private RequestMemory.Rest rest(String connection, int bytes) {
-    return new RequestMemory.Rest(connection, bytes, () -> admitted.add(connection + bytes));
+  private RequestMemory.Rest rest(String connection, String key, int bytes) {
+    RequestMemory.Rest rest =
+        memory.newRest(
+            connection,
+            ByteString.copyFromUtf8(key),
+            () -> outcomes.add(key),
+            () -> outcomes.add("refused " + key));
+    if (rest.reserve(bytes)) {
+      outcomes.add(key);
+    }
+    return rest;
   }
 
   @Test
-  void connectionsTakeTurns() {
-    RequestMemory.Rest first = rest("a", 60);
-    assertTrue(memory.admit(first));
-    assertFalse(memory.admit(rest("a", 61)));
-    assertFalse(memory.admit(rest("a", 62)));
-    assertFalse(memory.admit(rest("b", 63)));
-    assertFalse(memory.admit(rest("b", 1)), "there would be room, but others wait");
+  void flowsOnOneConnectionTakeTurns() {
+    RequestMemory.Rest first = rest("a", "first", 100);
+    List.of("/flood/1", "/flood/2", "/flood/3", "/quiet/1").forEach(key -> rest("a", key, 40));
     assertTrue(memory.isWanted());
-    memory.release(first);
-    assertEquals(List.of("a61"), admitted);
+    first.release();
+    assertEquals(List.of("first", "/flood/1", "/quiet/1"), outcomes);
+    assertEquals(80, memory.bytes());
   }
 
   @Test
-  void everybodyWhoFitsGoesOnWhenRoomIsMade() {
-    RequestMemory.Rest first = rest("a", 100);
-    memory.admit(first);
-    memory.admit(rest("a", 40));
-    memory.admit(rest("b", 30));
-    memory.admit(rest("a", 50));
-    memory.admit(rest("c", 20));
-    memory.release(first);
-    assertEquals(List.of("a40", "b30", "c20"), admitted);
-    assertEquals(90, memory.bytes());
-  }
-
-  @Test
-  void whoGivesUpWaitingMakesWay() {
-    RequestMemory.Rest first = rest("a", 50);
-    memory.admit(first);
-    RequestMemory.Rest large = rest("b", 90);
-    memory.admit(large);
-    memory.admit(rest("c", 50));
-    memory.release(large);
-    assertEquals(List.of("c50"), admitted);
+  void aRequestThatStopsWaitingMakesWay() {
+    rest("a", "a", 50);
+    RequestMemory.Rest large = rest("b", "b", 90);
+    rest("c", "c", 50);
+    assertEquals(List.of("a"), outcomes, "there is room for c, but b was first");
+    large.release();
+    assertEquals(List.of("a", "c"), outcomes);
   }
 
   @Test
   void oneLargerThanTheLimitIsLetInAlone() {
-    RequestMemory.Rest huge = rest("a", 1_000);
-    assertTrue(memory.admit(huge));
-    assertFalse(memory.admit(rest("b", 1)));
-    memory.release(huge);
-    assertEquals(List.of("b1"), admitted);
+    RequestMemory.Rest huge = rest("a", "huge", 1_000);
+    rest("b", "b", 1);
+    assertEquals(List.of("huge"), outcomes);
+    huge.release();
+    assertEquals(List.of("huge", "b"), outcomes);
   }
 
   @Test
-  void whatComesUnaskedIsRefusedInTwoSteps() {
-    int heavy = RequestMemory.LIGHT_BYTES + 1;
-    assertTrue(memory.begin(100));
-    assertFalse(memory.refuses(heavy));
-    assertTrue(memory.begin(100));
-    assertTrue(memory.refuses(heavy));
-    assertFalse(memory.refuses(RequestMemory.LIGHT_BYTES));
-    assertFalse(memory.refuses(RequestMemory.WINDOW_BYTES + 1), "was let in");
-    assertFalse(memory.begin(1));
-    memory.end(101);
-    assertFalse(memory.refuses(heavy));
+  void theLongestQueueMakesRoomForWhatArrives() {
+    rest("a", "first", 100);
+    List.of("/flood/1", "/flood/2", "/quiet/1").forEach(key -> rest("a", key, 40));
+    assertTrue(memory.begin(80));
+    assertTrue(memory.begin(10));
+    assertEquals(List.of("first", "refused /flood/2"), outcomes);
+    assertFalse(memory.begin(20), "the pool is empty");
   }
 }

@@ -20,7 +20,8 @@ final class WindowTest {
   private long nanos;
   private long applyNanos;
   private final Window window =
-      new Window(new Window.Limits(8 * Window.WRITE_COST, 6_000, 6), () -> applyNanos, () -> nanos);
+      new Window(
+          new Window.Limits(8 * Window.WRITE_COST, () -> 6_000), () -> applyNanos, () -> nanos);
 
   private record Write(
       String user, Object connection, ByteString key, long waitingBytes, List<String> outcomes)
@@ -48,7 +49,8 @@ final class WindowTest {
   }
 
   private Window.Ticket write(String user, String key, int bytes) {
-    return window.enter(bytes, new Write(user, connection, copyFromUtf8(key), bytes, outcomes));
+    return window.enter(
+        bytes, new Write(user, connection, copyFromUtf8(key), Math.max(bytes, 1_000), outcomes));
   }
 
   private Window.Ticket write(String key) {

@@ -15,7 +15,7 @@ import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.v3lockpb.LockGrpc;
 import dev.etcdj.proto.v3lockpb.LockRequest;
-import dev.etcdj.server.admission.ResponseMemory;
+import dev.etcdj.server.admission.MemoryQueue;
 import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.admission.memory.ProcessMemory;
 import dev.etcdj.server.config.Feature;
@@ -128,7 +128,7 @@ class RefusalPropertyTest {
       refused += check(transport, random);
       channels.forEach(ManagedChannel::shutdownNow);
       channels.clear();
-      ResponseMemory responses = member.parts().context.admission().responses();
+      MemoryQueue responses = member.parts().context.admission().responses();
       TestMember.await(() -> responses.usedBytes() == 0 && responses.waiting() == 0);
       member.close();
     }

@@ -1,59 +1,98 @@
 package dev.etcdj.server.admission.memory;
 
-import dev.etcdj.proto.check.Check;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
-/// The size of each [MemoryShare] in one process. The constructor checks that all shares fit
-/// together when all are full. Immutable.
+/// Divides the memory of one member. Three fifths of the heap are for the index and the
+/// [MemoryPool]. The rest is reserved for what keeps the cluster alive, and for the collector.
 public final class MemoryBudget {
   /// The heap that one open call holds, measured with idle watch streams.
-  static final int CALL_BYTES = 3 << 10;
+  public static final int CALL_BYTES = 3 << 10;
 
-  /// The shares leave this much of the heap to the collector and to the member's fixed parts.
-  static final int SPARE_HEAP_PERCENT = 4;
+  /// The heap of an empty, idle member.
+  private static final long FIXED_HEAP_BYTES = 8L << 20;
 
-  /// Direct memory outside the shares: the WAL's buffer, connections to peers, and the unused parts
+  /// Direct memory outside the pool: the WAL's buffer, connections to peers, and the unused parts
   /// of the 4 MiB chunks in which Netty allocates (bench case `squeeze`).
   private static final long SPARE_DIRECT_BYTES = 18L << 20;
 
   private final long heapBytes;
   private final long directBytes;
+  private final long poolBytes;
+  private final MemoryPool pool;
 
-  /// @throws dev.etcdj.proto.check.InvariantViolation if the shares do not fit
   public MemoryBudget(ProcessMemory process) {
     this.heapBytes = process.heapBytes();
     this.directBytes =
         process.directBytes() - Math.min(process.directBytes() / 2, SPARE_DIRECT_BYTES);
-    Check.that(
-        sharedHeapBytes() <= heapBytes / 100 * (100 - SPARE_HEAP_PERCENT),
-        "the memory shares exceed the heap");
-    Check.that(sharedDirectBytes() <= directBytes, "the memory shares exceed direct memory");
+    this.poolBytes = heapPercent(60) - Math.min(heapPercent(10), FIXED_HEAP_BYTES);
+    this.pool = new MemoryPool(poolBytes, directBytes);
   }
 
-  public long bytes(MemoryShare share) {
-    return share.bytes(heapBytes, directBytes);
+  private long heapPercent(int percent) {
+    return heapBytes / 100 * percent;
   }
 
-  /// The heap that all shares take when they are full.
-  long sharedHeapBytes() {
-    long sum = 0;
-    for (MemoryShare share : MemoryShare.values()) {
-      sum += share.timesInHeap * bytes(share);
-    }
-    return sum;
+  public MemoryPool pool() {
+    return pool;
   }
 
-  /// The direct memory that all shares take when they are full.
-  long sharedDirectBytes() {
-    long sum = 0;
-    for (MemoryShare share : MemoryShare.values()) {
-      sum += (long) (share.timesInDirect * bytes(share));
-    }
-    return sum;
+  /// The key index, leases and the keys on them. Above it the member raises NOSPACE.
+  public long indexBytes() {
+    return heapPercent(40);
   }
 
-  /// The number of calls that may be open.
+  /// The reserve for proposals that wait for the raft loop.
+  public long proposalBytes() {
+    return heapPercent(3);
+  }
+
+  /// The reserve for the raft log in memory.
+  public long raftLogBytes() {
+    return Math.min(heapPercent(5), 128L << 20);
+  }
+
+  /// The reserve for each of two memtables: one fills while the other is written.
+  public long memtableBytes() {
+    return Math.min(heapPercent(3), 64L << 20);
+  }
+
+  /// The values that the store compressed last, kept uncompressed.
+  public long recentValueBytes() {
+    return Math.min(heapPercent(1), 4L << 20);
+  }
+
+  /// The reserve for the top lists, the latest slow requests, and the audit log's queue.
+  public long accountingBytes() {
+    return Math.min(heapPercent(1), 16L << 20);
+  }
+
+  /// The reserve for the entries that a continuous backup has yet to upload.
+  public long backupBytes() {
+    return Math.min(heapPercent(4), 256L << 20);
+  }
+
+  /// The most that each use may take, by its label in `etcdj_server_memory_share_bytes`.
+  public Map<String, Long> maxBytesByLabel() {
+    Map<String, Long> bytes = new TreeMap<>();
+    List.of("calls", "watchers", "parsed_requests").forEach(use -> bytes.put(use, poolBytes));
+    List.of("requests", "responses", "large_reads", "stream_messages")
+        .forEach(use -> bytes.put(use, Math.min(poolBytes, directBytes) / 2));
+    bytes.put("watch_events", poolBytes / 4);
+    bytes.put("index", indexBytes());
+    bytes.put("proposals", proposalBytes());
+    bytes.put("raft_log", raftLogBytes());
+    bytes.put("memtable", memtableBytes());
+    bytes.put("recent_values", recentValueBytes());
+    bytes.put("accounting", accountingBytes());
+    bytes.put("backup", backupBytes());
+    return bytes;
+  }
+
+  /// The number of calls that fit into the pool.
   public int openCalls() {
-    return Math.clamp(bytes(MemoryShare.CALLS) / CALL_BYTES, 1, Integer.MAX_VALUE);
+    return Math.clamp(poolBytes / CALL_BYTES, 1, Integer.MAX_VALUE);
   }
 
   /// The number of connections that clients may have, however many file descriptors there are.
@@ -66,10 +105,9 @@ public final class MemoryBudget {
     return (int) Long.highestOneBit(Math.clamp(heapBytes >> 14, 1 << 12, 1 << 16));
   }
 
-  /// The largest response of a read on a transport that cannot send it in pieces. One that exceeds
-  /// its share is sent alone.
+  /// The largest message that is sent whole, and not in pieces.
   public long maxResponseBytes() {
-    return MemoryShare.LARGE_READS.uncappedBytes(heapBytes, directBytes);
+    return directBytes / 2;
   }
 
   /// The most key-values that one write may return. They are in the heap all at once.
@@ -78,17 +116,17 @@ public final class MemoryBudget {
   }
 
   /// The limits on single requests. What those need is short-lived, and comes from the heap that
-  /// the shares are not using at the moment.
+  /// the pool is not using at the moment.
   public SizeLimits sizeLimits() {
     // Below these floors ordinary requests would be refused.
     long heap = Math.max(heapBytes, 32 << 20);
-    return new SizeLimits(heap >> 10, heap / 32, heap / 5, bytes(MemoryShare.INDEX), heap / 20);
+    return new SizeLimits(heap >> 10, heap / 32, heap / 5, indexBytes(), heap / 20);
   }
 
   /// A revision whose events take more is sent to watchers in fragments. gRPC's clients accept
   /// 4 MiB by default, so a smaller revision is always sent whole.
   public long largeRevisionBytes() {
-    return Math.max(4 << 20, bytes(MemoryShare.WATCH_EVENTS) / 2);
+    return Math.max(4 << 20, memtableBytes() / 2);
   }
 
   /// A store up to this size is taken to be in the page cache. A memory limit leaves the cache
@@ -97,7 +135,7 @@ public final class MemoryBudget {
     return Math.min(heapBytes / 2, 1L << 30);
   }
 
-  /// A member does not start on a store whose index is larger. Between its share and this size it
+  /// A member does not start on a store whose index is larger. Between its limit and this size it
   /// starts with NOSPACE, so that an operator can delete keys.
   public long maxIndexBytes() {
     return heapBytes / 4 * 3;

@@ -9,7 +9,6 @@ import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.api.service.CallLifecycle;
 import dev.etcdj.server.api.service.Operation;
 import dev.etcdj.server.api.service.Pipeline;
 import dev.etcdj.server.api.service.StreamOperation;
@@ -54,20 +53,10 @@ record GatewayMethod<Q extends MessageLite>(
     };
   }
 
-  /// A buffer for the body of `call`, whose permit pays for it.
-  JsonBody newBody(CallLifecycle call, Pipeline pipeline) {
+  /// A buffer for the body of a call.
+  JsonBody newBody(Pipeline pipeline) {
     // A third for base64, and room for names and white space.
-    return new JsonBody(
-        2 * maxBytes,
-        pipeline.admission().sizes().requestFields(),
-        bytes -> {
-          if (bytes > 0) {
-            call.permit().reserveRequestHeap(bytes);
-          } else if (operation instanceof StreamOperation) {
-            // The request of a unary call lives on in its proposal.
-            call.permit().releaseRequestHeap(-bytes);
-          }
-        });
+    return new JsonBody(2 * maxBytes, pipeline.admission().sizes().requestFields());
   }
 
   /// As [#request]; an empty body is an empty request.

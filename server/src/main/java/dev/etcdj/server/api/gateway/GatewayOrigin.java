@@ -27,6 +27,7 @@ final class GatewayOrigin implements CallOrigin {
   private final CallLoop loop = CallLoop.current();
   private @Nullable ScheduledFuture<?> deadline;
   private @Nullable ScheduledFuture<?> silence;
+  private long sentParts;
 
   GatewayOrigin(HttpHeaders headers, Route.Exchange exchange) {
     this.headers = headers;
@@ -72,6 +73,23 @@ final class GatewayOrigin implements CallOrigin {
         awaitsRest && !call.hasEnded()
             ? loop.schedule(() -> call.fail(GatewayErrors.silent()), SILENCE_NANOS)
             : null;
+  }
+
+  /// The length of the body, or `Integer.MAX_VALUE` if the client has not announced it.
+  int contentLength() {
+    return exchange instanceof WebSocketExchange || headers.contains("Transfer-Encoding")
+        ? Integer.MAX_VALUE
+        : headers.getInt("Content-Length", Integer.MAX_VALUE);
+  }
+
+  /// A part of the response has reached the socket.
+  void partSent() {
+    sentParts++;
+  }
+
+  @Override
+  public long sendProgress() {
+    return sentParts;
   }
 
   /// The call has ended.

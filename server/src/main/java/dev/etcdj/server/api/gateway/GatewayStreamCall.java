@@ -27,6 +27,7 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
   private final GatewayMeter meter;
   private final StreamLifecycle<Q> call;
   private final JsonBody body;
+  private final BodyMemory memory;
 
   private final JsonSender sender;
 
@@ -61,7 +62,8 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
     this.origin = origin;
     this.meter = meter;
     this.call = new StreamLifecycle<>(pipeline, operation, origin, this);
-    this.body = method.newBody(call, pipeline);
+    this.body = method.newBody(pipeline);
+    this.memory = new BodyMemory(pipeline.admission().requests(), body, call, origin, exchange);
     this.sender = new JsonSender(origin.loop(), this::begin, this::partSent);
     call.onClose(origin::cancelDeadline);
   }
@@ -83,6 +85,7 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
         body.complete();
         exchange.awaitEnd();
       } else if (halfClosed) {
+        memory.release();
         awaitPiece();
       }
       if (!opened) {
@@ -103,15 +106,8 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
   }
 
   @Override
-  public void buffered(int bytes) {
-    try {
-      if (admit()) {
-        body.expect(bytes);
-        origin.limitSilence(call, body.isCounted());
-      }
-    } catch (EtcdException e) {
-      failMalformed(e);
-    }
+  public boolean buffered(int bytes) {
+    return admit() && memory.mayRead(bytes);
   }
 
   /// Delivers the requests that are wanted and have arrived. A request may cause the next to be
@@ -125,6 +121,7 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
       wantedRequests--;
     }
     delivering = false;
+    var _ = memory.count(0);
   }
 
   /// @return whether there was one
@@ -145,6 +142,7 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
       failMalformed(e);
       return false;
     }
+    memory.release();
     hasRequest = true;
     meter.received(request.getSerializedSize());
     call.onRequest(request);
@@ -157,13 +155,13 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
   private void awaitPiece() {
     if (!awaitsPiece) {
       awaitsPiece = true;
-      origin.limitSilence(call, !halfClosed && body.isCounted());
-      exchange.read();
+      memory.read();
     }
   }
 
   private void halfClose() {
     halfClosed = true;
+    body.clear();
     if (!hasRequest) {
       // Nothing will ever be sent to a client that has asked for nothing.
       call.complete();
@@ -241,6 +239,7 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
   }
 
   private void partSent() {
+    origin.partSent();
     if (full && isReady()) {
       full = false;
       call.onReady();

@@ -8,6 +8,7 @@ import dev.etcdj.server.api.service.Pipeline;
 import dev.etcdj.server.api.service.UnaryLifecycle;
 import dev.etcdj.server.api.service.UnaryOperation;
 import dev.etcdj.server.api.service.UnaryTransport;
+import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.http.HttpReply;
 import dev.etcdj.server.transport.http.Route;
 import io.netty.handler.codec.http.HttpContent;
@@ -23,6 +24,7 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
   private final GatewayMeter meter;
   private final UnaryLifecycle<Q> call;
   private final JsonBody body;
+  private final BodyMemory memory;
   private final JsonSender sender;
 
   private boolean begun;
@@ -43,9 +45,11 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
     this.origin = origin;
     this.meter = meter;
     this.call = new UnaryLifecycle<>(pipeline, operation, origin, this);
-    this.body = method.newBody(call, pipeline);
+    this.body = method.newBody(pipeline);
+    this.memory = new BodyMemory(pipeline.admission().requests(), body, call, origin, exchange);
     this.sender =
-        new JsonSender(origin.loop(), room -> exchange.begin(ok(new byte[0]), room), () -> {});
+        new JsonSender(
+            origin.loop(), room -> exchange.begin(ok(new byte[0]), room), origin::partSent);
     call.onClose(origin::cancelDeadline);
     call.onClose(sender::close);
     call.onClose(meter::close);
@@ -67,8 +71,7 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
         body.complete();
         start();
       } else {
-        origin.limitSilence(call, body.isCounted());
-        exchange.read();
+        memory.read();
       }
     } catch (EtcdException e) {
       call.fail(e);
@@ -88,6 +91,8 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
     started = true;
     origin.limitSilence(call, false);
     Q request = method.requestOrEmpty(body.next());
+    body.clear();
+    memory.parsed(request.getSerializedSize());
     meter.received(request.getSerializedSize());
     origin.startDeadline(() -> call.fail(GatewayErrors.tooLate()));
     call.onRequest(request, null);
@@ -151,15 +156,9 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
   }
 
   @Override
-  public void buffered(int bytes) {
-    try {
-      if (admitted()) {
-        body.expect(bytes);
-        origin.limitSilence(call, !started && body.isCounted());
-      }
-    } catch (EtcdException e) {
-      call.fail(e);
-    }
+  public boolean buffered(int bytes) {
+    // After the request, the socket is read only to notice its end.
+    return started ? bytes <= RequestBudget.LIGHT_BYTES : admitted() && memory.mayRead(bytes);
   }
 
   @Override

@@ -1,12 +1,16 @@
 package dev.etcdj.server.api.gateway;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.admission.RefusalReason;
+import dev.etcdj.server.transport.call.RequestBudget;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.function.IntConsumer;
+import java.util.Base64;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Splits a request's body into JSON objects, in whatever pieces the body arrives. Holds what was
@@ -22,13 +26,12 @@ final class JsonBody {
   /// stream is reported at once. Checking a longer one again and again would take quadratic time.
   private static final int MAX_CHECKED_PREFIX_BYTES = 4 << 10;
 
-  /// The number of connections bounds what is shorter.
-  private static final int COUNTED_BYTES = 4 << 10;
+  /// Whole groups of base64 only, so that a key that is cut off can be decoded.
+  private static final Pattern KEY =
+      Pattern.compile("\"key\"\\s*:\\s*\"((?:[A-Za-z0-9+/]{4}){1,100})");
 
   private final int maxBytes;
   private final long maxFields;
-  private final IntConsumer reserve;
-  private int countedBytes;
   private byte[] bytes = new byte[0];
   // Of `bytes`: the value under way begins at `begin`, was looked at up to `seen`; `end` is where
   // the last piece ends.
@@ -44,17 +47,14 @@ final class JsonBody {
 
   /// @param maxBytes held at most
   /// @param maxFields values in one object, nested ones included
-  /// @param reserve reserves this many more bytes of the heap, or throws the refusal. A negative
-  ///     number gives bytes back
-  JsonBody(int maxBytes, long maxFields, IntConsumer reserve) {
+  JsonBody(int maxBytes, long maxFields) {
     this.maxFields = maxFields;
     this.maxBytes = maxBytes;
-    this.reserve = reserve;
   }
 
   /// Takes the next piece.
   ///
-  /// @throws EtcdException when what is held would exceed the bound, or the memory is used up
+  /// @throws EtcdException when what is held would exceed the bound
   void add(ByteBuf piece) {
     int more = piece.readableBytes();
     if (begin > 0) {
@@ -69,52 +69,54 @@ final class JsonBody {
           "received message larger than max (%d vs. %d)".formatted((long) end + more, maxBytes));
     }
     if (more > bytes.length - end) {
-      grow((int) Math.max(end + more, Math.min(2L * end, maxBytes)));
+      bytes = Arrays.copyOf(bytes, (int) Math.max(end + more, Math.min(2L * end, maxBytes)));
     }
     piece.readBytes(bytes, end, more);
     end += more;
   }
 
-  /// Reserves memory for a piece of which the transport holds `bytes` already.
-  ///
-  /// @throws EtcdException when the memory is used up
-  void expect(int bytes) {
-    count(end - begin + bytes);
+  int maxBytes() {
+    return maxBytes;
   }
 
-  private void grow(int size) {
-    count(size);
-    bytes = Arrays.copyOf(bytes, size);
+  int heapBytes() {
+    return bytes.length;
+  }
+
+  /// What has arrived and was not taken yet.
+  int pendingBytes() {
+    return end - begin;
+  }
+
+  /// The first key near the start of the pending request; empty if there is none.
+  ByteString firstKey() {
+    int length = Math.min(pendingBytes(), MAX_CHECKED_PREFIX_BYTES);
+    Matcher key = KEY.matcher(new String(bytes, begin, length, StandardCharsets.ISO_8859_1));
+    return key.find()
+        ? ByteString.copyFrom(Base64.getDecoder().decode(key.group(1)))
+        : ByteString.EMPTY;
+  }
+
+  /// Drops what was not taken yet.
+  void clear() {
+    begin = end;
+    seen = end;
+    shrink();
   }
 
   /// An open stream must not keep the memory of its longest request.
   private void shrink() {
-    if (countedBytes > 0 && end - begin <= COUNTED_BYTES) {
+    if (bytes.length > RequestBudget.LIGHT_BYTES && pendingBytes() <= bytes.length / 4) {
       bytes = Arrays.copyOfRange(bytes, begin, end);
       seen -= begin;
       end -= begin;
       begin = 0;
-      reserve.accept(-countedBytes);
-      countedBytes = 0;
-    }
-  }
-
-  private void count(int size) {
-    int further = size - countedBytes;
-    if (size > COUNTED_BYTES && further > 0) {
-      reserve.accept(further);
-      countedBytes = size;
     }
   }
 
   /// There are no more pieces.
   void complete() {
     complete = true;
-  }
-
-  /// Whether it has reserved memory.
-  boolean isCounted() {
-    return countedBytes > 0;
   }
 
   boolean isComplete() {

@@ -30,7 +30,7 @@ final class JsonSender {
   private static final int PIECE_BYTES = 32 << 10;
 
   /// Pieces of a paced response that may wait here.
-  private static final int WINDOW_PIECES = 16;
+  private static final int WINDOW_PIECES = 3;
 
   /// The next piece is printed while less than this waits for the socket.
   private static final int MAX_UNSENT_BYTES = 32 << 10;

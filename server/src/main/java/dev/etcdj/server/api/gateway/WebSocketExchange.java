@@ -57,6 +57,9 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
   private Route.@Nullable Body body;
   private @Nullable ChannelHandlerContext ctx;
 
+  /// Whether the rest of a frame waits in the socket for memory.
+  private boolean paused;
+
   private WebSocketExchange(ChannelHandlerContext http, boolean oneMessage) {
     this.http = http;
     this.oneMessage = oneMessage;
@@ -184,7 +187,17 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
       }
       super.decode(context, in, out);
       if (out.isEmpty() && in.isReadable() && body != null) {
-        body.buffered(in.readableBytes());
+        paused = !body.buffered(in.readableBytes());
+      }
+    }
+
+    /// A decoder that has no whole frame would ask for more by itself.
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) throws Exception {
+      if (paused && body != null) {
+        context.fireChannelReadComplete();
+      } else {
+        super.channelReadComplete(context);
       }
     }
   }
@@ -222,6 +235,7 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
 
   @Override
   public void read() {
+    paused = false;
     socket().read();
   }
 

@@ -5,7 +5,10 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.Permit;
+import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.RequestClass;
+import dev.etcdj.server.admission.memory.MemoryBudget;
+import dev.etcdj.server.transport.call.LoopScheduler;
 import dev.etcdj.server.transport.call.Statuses;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -34,14 +37,25 @@ final class LibraryCalls implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    Tracked<Q, R> tracked = new Tracked<>(call);
+    Permit.Owner owner =
+        _ -> {
+          EtcdException refusal = admission.record(RefusalReason.OPEN_CALLS.exception());
+          tracked.close(Statuses.of(refusal), new Metadata());
+          return MemoryBudget.CALL_BYTES;
+        };
     Permit permit;
     try {
-      permit = admission.acquire(RequestClass.CONTROL, CallMetadata.connectionCalls(call));
+      permit =
+          admission.acquire(
+              RequestClass.CONTROL,
+              CallMetadata.connectionCalls(call),
+              LoopScheduler.current()::enqueue,
+              owner);
     } catch (EtcdException refusal) {
       call.close(Statuses.of(admission.record(refusal)), new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    Tracked<Q, R> tracked = new Tracked<>(call);
     open.add(tracked);
     ServerCall.Listener<Q> listener = next.startCall(tracked, headers);
     // drain() may have looked before.

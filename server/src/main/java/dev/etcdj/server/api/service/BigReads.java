@@ -1,32 +1,41 @@
 package dev.etcdj.server.api.service;
 
-import com.google.protobuf.CodedOutputStream;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.mvcc.ReadTooLargeException;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
+import dev.etcdj.server.admission.FairQueue;
+import dev.etcdj.server.admission.Flow;
+import dev.etcdj.server.admission.MemoryQueue;
 import dev.etcdj.server.admission.RefusalReason;
-import dev.etcdj.server.admission.ResponseMemory;
 import dev.etcdj.server.admission.Waiter;
-import java.io.IOException;
-import java.io.OutputStream;
+import dev.etcdj.server.statemachine.wire.PagedReplies;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Runs reads of large ranges off the event loops. The reading thread also writes the response into
 /// the transport's buffers, so no loop stalls, and the read transaction never waits for the client.
 ///
-/// A read reserves a quarter of its [ResponseMemory] until it knows the size of its response. If
-/// that size does not fit, the read closes its transaction and runs again when there is room.
 /// Flows take turns, and beyond `maxWaiting` a read of the longest queue is refused.
 ///
-/// A response that would take most of the memory passes through the quarter instead: a virtual
-/// thread reads it in pages, as fast as the client takes them.
+/// A response is written whole only while memory is plentiful. Otherwise a virtual thread reads it
+/// in pages, as fast as the client takes them, so a slow client keeps nobody waiting. If not even a
+/// page has room, the read runs again when there is.
 public final class BigReads {
+  /// What the transport holds of a response that it sends in pieces.
+  static final int PIECE_BYTES = 192 << 10;
+
+  private static final int MAX_RUNNING = 4;
+
+  /// Netty keeps the direct memory that it has used once, so a large pool is not filled with lists.
+  private static final long MAX_WHOLE_BYTES = 400L << 20;
+
   /// @param maxResponseBytes the largest response on a transport that cannot send it in pieces
   /// @param cachedStoreBytes a larger store may not be in the page cache, so that each value that a
   ///     read touches may have to come from the disk
@@ -34,11 +43,6 @@ public final class BigReads {
     /// For a store that is always in memory.
     public Limits(int maxWaiting, long maxResponseBytes) {
       this(maxWaiting, maxResponseBytes, Long.MAX_VALUE);
-    }
-
-    /// These limits, with no more than `waiting` reads that wait.
-    public Limits atMost(int waiting) {
-      return new Limits(Math.min(maxWaiting, waiting), maxResponseBytes, cachedStoreBytes);
     }
   }
 
@@ -49,13 +53,19 @@ public final class BigReads {
   }
 
   private final Limits limits;
-  private final ResponseMemory memory;
+  private final MemoryQueue memory;
   private final Executor executor;
   private final ColdChunkReads coldChunks = new ColdChunkReads();
   private final BackgroundTurns turns = new BackgroundTurns();
 
+  @GuardedBy("this")
+  private final FairQueue<Job> queue = new FairQueue<>();
+
+  @GuardedBy("this")
+  private int running;
+
   /// @param executor its threads may block in the store; at most four reads are given to it at once
-  public BigReads(Limits limits, ResponseMemory memory, Executor executor) {
+  public BigReads(Limits limits, MemoryQueue memory, Executor executor) {
     this.limits = limits;
     this.memory = memory;
     this.executor = executor;
@@ -79,53 +89,76 @@ public final class BigReads {
   /// responds to it. On the call's loop.
   ///
   /// @param paged builds the same response without its key-values, which it reads when it is
-  ///     written. It is used if the response is very large, or if `read` throws
+  ///     written. It is used if memory is short, or if `read` throws
   ///     [ReadTooLargeException]
-  void submit(UnaryCall<?> call, Read read, Supplier<WireMessage> paged) {
+  void submit(UnaryCall<?> call, Read read, Supplier<PagedReplies.Reply> paged) {
     Job job = new Job(call, read, paged);
     call.onClose(job::callClosed);
-    if (job.reservation.reserve(memory.limit() / 4, 0)) {
-      job.granted();
-    } else {
-      memory.shed(limits.maxWaiting(), RefusalReason.READ_QUEUE);
+    enqueue(job);
+  }
+
+  private void enqueue(Job job) {
+    Job refused = null;
+    synchronized (this) {
+      if (!job.closed) {
+        job.place = queue.open(job.flow, "", job.connection, job);
+        job.place.enqueue(1);
+      }
+      if (queue.queued() > limits.maxWaiting()) {
+        refused = queue.lastOfLongest().item();
+        dequeue(refused);
+      }
+    }
+    if (refused != null) {
+      refused.failed(RefusalReason.READ_QUEUE.exception());
+    }
+    startNext();
+  }
+
+  private synchronized void dequeue(Job job) {
+    if (job.place != null) {
+      job.place.close();
+      job.place = null;
     }
   }
 
-  /// Runs `progress` whenever a piece of the message has been written.
-  private record Observed(WireMessage message, Runnable progress) implements WireMessage {
-    private static final int PIECE_BYTES = 128 << 10;
-
-    @Override
-    public int serializedSize() {
-      return message.serializedSize();
+  private void startNext() {
+    for (Job job = next(); job != null; job = next()) {
+      try {
+        executor.execute(job);
+      } catch (RejectedExecutionException stopping) {
+        job.failed(CallErrors.stopped());
+        finished(job);
+      }
     }
+  }
 
-    @Override
-    public void writeTo(CodedOutputStream out) throws IOException {
-      OutputStream pieces =
-          new OutputStream() {
-            @Override
-            public void write(int one) throws IOException {
-              out.writeRawByte(one);
-            }
-
-            @Override
-            public void write(byte[] bytes, int from, int length) throws IOException {
-              out.writeRawBytes(bytes, from, length);
-              progress.run();
-            }
-          };
-      CodedOutputStream buffered = CodedOutputStream.newInstance(pieces, PIECE_BYTES);
-      message.writeTo(buffered);
-      buffered.flush();
+  private synchronized @Nullable Job next() {
+    var next = running < MAX_RUNNING ? queue.peek() : null;
+    if (next == null) {
+      return null;
     }
+    Job job = next.item();
+    dequeue(job);
+    job.users.incrementAndGet();
+    running++;
+    return job;
+  }
+
+  private void finished(Job job) {
+    synchronized (this) {
+      running--;
+    }
+    job.leave();
   }
 
   private final class Job implements Waiter, Runnable {
     private final UnaryCall<?> call;
+    private final Flow flow;
+    private final Object connection;
     private final Read read;
-    private final Supplier<WireMessage> paged;
-    private final ResponseMemory.Reservation reservation;
+    private final Supplier<PagedReplies.Reply> paged;
+    private final MemoryQueue.Reservation reservation;
 
     /// One for the open call and one for each run; the last one releases the reservation. A reader
     /// that still writes the response of a closed call still uses the memory.
@@ -134,26 +167,24 @@ public final class BigReads {
     // Written by the call's loop, read by the reader.
     private volatile boolean closed;
 
+    /// Set while it waits for a thread. The lock of [BigReads] guards it.
+    private FairQueue<Job>.@Nullable Entry place;
+
     /// Whether `read` has turned out to be too large. Used by one run at a time.
     private boolean needsPages;
 
-    Job(UnaryCall<?> call, Read read, Supplier<WireMessage> paged) {
+    Job(UnaryCall<?> call, Read read, Supplier<PagedReplies.Reply> paged) {
       this.paged = paged;
       this.call = call;
+      this.flow = call.flow();
+      this.connection = call.connection();
       this.read = read;
-      this.reservation =
-          memory.newReservation(call.connection(), call::flow, call::disconnect, this);
+      this.reservation = memory.newReservation(connection, () -> flow, this);
     }
 
     @Override
     public void granted() {
-      users.incrementAndGet();
-      try {
-        executor.execute(this);
-      } catch (RejectedExecutionException stopping) {
-        call.failed(CallErrors.stopped());
-        leave();
-      }
+      enqueue(this);
     }
 
     @Override
@@ -177,7 +208,8 @@ public final class BigReads {
         reservation.release();
         call.loop().enqueue(() -> CallErrors.thrown(call, "big read", e));
       } finally {
-        leave();
+        finished(this);
+        startNext();
       }
     }
 
@@ -186,11 +218,11 @@ public final class BigReads {
         return;
       }
       needsPages = true;
-      WireMessage response = paged.get();
-      if (isSentInPieces(response)) {
+      PagedReplies.Reply response = paged.get();
+      if (isSentInPieces(response.message())) {
         sendInPieces(response);
       } else {
-        send(response);
+        send(response.message());
       }
     }
 
@@ -212,24 +244,32 @@ public final class BigReads {
     }
 
     private boolean isSentInPieces(WireMessage response) {
-      return call.canPace() && response.serializedSize() > memory.limit() / 4 * 3;
+      int bytes = response.serializedSize();
+      return call.canPace()
+          && bytes > PIECE_BYTES
+          && (memory.usedBytes() + bytes > MAX_WHOLE_BYTES
+              || !reservation.reserveIfPlentiful(bytes));
     }
 
-    private void sendInPieces(WireMessage response) {
-      // A run after a wait holds the size of the response that it saw before.
-      if (!reservation.resize(memory.limit() / 4)) {
+    private boolean reserve(long bytes) {
+      boolean reserved = !closed && reservation.reserve(bytes);
+      if (!reserved) {
+        memory.shed(limits.maxWaiting(), RefusalReason.READ_QUEUE);
+      }
+      return reserved;
+    }
+
+    private void sendInPieces(PagedReplies.Reply response) {
+      if (!reserve(PIECE_BYTES + response.heapBytes())) {
         return;
       }
       users.incrementAndGet();
-      WireMessage observed =
-          new Observed(response, reservation.sendingInPieces(response.serializedSize()));
-      Thread.ofPlatform()
-          .daemon()
+      Thread.ofVirtual()
           .name("paged-read")
           .start(
               () -> {
                 try {
-                  call.replyHere(observed, true);
+                  call.replyHere(response.message(), true);
                 } finally {
                   leave();
                 }
@@ -244,14 +284,14 @@ public final class BigReads {
             "trying to send message larger than max (%d vs. %d)"
                 .formatted(bytes, limits.maxResponseBytes()));
       }
-      if (!closed && reservation.resize(bytes)) {
+      if (reserve(bytes)) {
         call.replyHere(response, false);
-        reservation.sending();
       }
     }
 
     void callClosed() {
       closed = true;
+      dequeue(this);
       leave();
     }
 

@@ -3,6 +3,7 @@ package dev.etcdj.server.api.service;
 import com.google.common.net.InetAddresses;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.ConnectionCalls;
 import dev.etcdj.server.admission.Permit;
 import dev.etcdj.server.admission.RequestClass;
@@ -16,13 +17,19 @@ import org.jspecify.annotations.Nullable;
 ///
 /// An adapter calls [#admit] when the call opens and [#close] when the transport is done with it.
 @OwnedBy("event-loop")
-public abstract sealed class CallLifecycle implements Call permits UnaryLifecycle, StreamLifecycle {
+public abstract sealed class CallLifecycle implements Call, Permit.Owner
+    permits UnaryLifecycle, StreamLifecycle {
   final Pipeline pipeline;
   private final Operation<?> operation;
   private final CallOrigin origin;
   private @Nullable Permit permit;
   private @Nullable Runnable onClose;
   private String user = "";
+
+  /// What [#endIfStalled] saw last, and since when; null while nothing waits for the client.
+  private @Nullable Progress progress;
+
+  private record Progress(long value, long sinceNanos) {}
 
   /// Set once, by the loop or by the thread of a large read, whichever ends the call.
   private final AtomicBoolean finished = new AtomicBoolean();
@@ -38,7 +45,10 @@ public abstract sealed class CallLifecycle implements Call permits UnaryLifecycl
   /// @return false if the call was refused, and the error is sent
   public final boolean admit() {
     try {
-      permit = pipeline.admission().acquire(operation.requestClass(), origin.connectionCalls());
+      permit =
+          pipeline
+              .admission()
+              .acquire(operation.requestClass(), connectionCalls(), loop()::enqueue, this);
       return true;
     } catch (EtcdException refusal) {
       fail(refusal);
@@ -48,7 +58,8 @@ public abstract sealed class CallLifecycle implements Call permits UnaryLifecycl
 
   /// Admits a call that runs within another call.
   final void admitNested(RequestClass requestClass) {
-    permit = pipeline.admission().acquireNested(requestClass, origin.connectionCalls());
+    permit =
+        pipeline.admission().acquireNested(requestClass, connectionCalls(), loop()::enqueue, this);
   }
 
   /// The permit of a call that was admitted.
@@ -96,16 +107,29 @@ public abstract sealed class CallLifecycle implements Call permits UnaryLifecycl
     var _ = finish();
     release();
     releaseSent();
+    releasePermit();
+  }
+
+  final void releasePermit() {
     if (permit != null) {
       permit.release();
     }
   }
 
-  final void releaseSlot() {
-    if (permit != null) {
-      permit.releaseSlot();
+  @Override
+  public final void endIfStalled(long nowNanos) {
+    if (!awaitsClient()) {
+      progress = null;
+    } else if (progress == null || progress.value() != origin.sendProgress()) {
+      progress = new Progress(origin.sendProgress(), nowNanos);
+    } else if (nowNanos - progress.sinceNanos() >= Admission.STALL_NANOS) {
+      progress = null;
+      disconnect();
     }
   }
+
+  /// Whether the transport holds memory until the client reads.
+  abstract boolean awaitsClient();
 
   /// Ends what the call waits for and runs [#runCloseActions]. May be called again.
   abstract void release();

@@ -26,6 +26,11 @@ public interface CallOrigin {
   /// memory. Nothing happens where there is no connection. Any thread.
   default void disconnect() {}
 
+  /// A number that changes whenever the client takes bytes of this call. On the call's loop.
+  default long sendProgress() {
+    return 0;
+  }
+
   /// Where the call lives. Any thread.
   CallExecutor loop();
 }

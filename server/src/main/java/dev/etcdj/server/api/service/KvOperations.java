@@ -42,10 +42,18 @@ final class KvOperations {
 
   /// Responds with what `read` builds on the event loop.
   ///
-  /// @return false if the read was only estimated to be small
+  /// @return false if the read was only estimated to be small, or should be sent in pieces
   private static boolean replied(UnaryCall<?> call, Supplier<WireMessage> read) {
     try {
-      call.reply(read.get());
+      WireMessage response = read.get();
+      int bytes = response.serializedSize();
+      if (bytes > BigReads.PIECE_BYTES
+          && response.keyCount() > 1
+          && call.canPace()
+          && !call.reserveIfPlentiful(bytes)) {
+        return false;
+      }
+      call.reply(response);
       return true;
     } catch (ReadTooLargeException e) {
       return false;
@@ -121,7 +129,7 @@ final class KvOperations {
       }
     }
 
-    private WireMessage readInPages(RangeQuery query, AuthInfo who) {
+    private PagedReplies.Reply readInPages(RangeQuery query, AuthInfo who) {
       try {
         PagedRange range = context.stores().kv().pageRange(query, context.readBytes());
         Access.requireCurrent(who, context.stores());
@@ -369,7 +377,7 @@ final class KvOperations {
       }
     }
 
-    private WireMessage readInPages(dev.etcdj.mvcc.txn.Txn txn, AuthInfo who) {
+    private PagedReplies.Reply readInPages(dev.etcdj.mvcc.txn.Txn txn, AuthInfo who) {
       try {
         PagedRange.Txn result = context.stores().kv().pageTxn(txn, context.readBytes());
         Access.requireCurrent(who, context.stores());

@@ -71,9 +71,7 @@ public final class Pipeline {
   }
 
   /// Stages 2 and 3 of a unary call.
-  ///
-  /// @param wireBytes the size of the request in the transport's buffers
-  <Q extends MessageLite> void start(UnaryLifecycle<Q> call, int wireBytes) {
+  <Q extends MessageLite> void start(UnaryLifecycle<Q> call) {
     UnaryOperation<Q> operation = call.operation;
     Q request = call.request();
     long cost = operation.quotaCost(request);
@@ -84,10 +82,7 @@ public final class Pipeline {
     }
     operation.validate(request);
     UnaryOperation.Route route = operation.route(request);
-    if (route != UnaryOperation.Route.PROPOSE || !call.needsWindow()) {
-      admission.checkRequest(wireBytes);
-    }
-    call.permit().reserveRequestHeap(operation.heapCost(request));
+    call.holdRequest();
     if (route != UnaryOperation.Route.READ_LINEARIZABLE) {
       resume(call);
     } else if (operation.learners() == LearnerPolicy.SERIALIZABLE_ONLY

@@ -35,6 +35,14 @@ public interface StreamCall extends Call {
   /// The handler has no use for what it has reserved and not sent.
   void releaseUnused();
 
+  /// Counts heap that the handler keeps, such as a watcher, until [#unhold] or the end of the call.
+  ///
+  /// @return false if the pool is empty, and this client is its largest holder
+  boolean hold(long bytes);
+
+  /// Gives back a part of what [#hold] has counted.
+  void unhold(long bytes);
+
   /// Sends a message.
   void send(WireMessage message);
 

@@ -15,6 +15,10 @@ public interface StreamHandler<Q extends MessageLite> {
   /// for a turn of the loop.
   default void onReady() {}
 
+  /// Another client needs `bytes` of what this handler [holds][StreamCall#hold]. If it gives
+  /// nothing back, the stream ends.
+  default void shed(long bytes) {}
+
   /// The call has ended: by reply, by error, or because the caller is gone. Called once, and
   /// nothing after it.
   default void onEnd() {}

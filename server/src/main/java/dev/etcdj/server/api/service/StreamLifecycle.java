@@ -6,7 +6,9 @@ import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Flow;
-import dev.etcdj.server.admission.memory.ByteCount;
+import dev.etcdj.server.admission.RefusalReason;
+import dev.etcdj.server.admission.memory.MemoryPool;
+import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import org.jspecify.annotations.Nullable;
 
 /// A streaming call from its admission to its last byte, on every transport. It stands between the
@@ -36,7 +38,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
     this.transport = transport;
     this.unread = new UnreadMessages(pipeline.admission(), this, this::tellReady);
     this.records = new StreamRecords(this, operation.takesOneRequest());
-    this.messages = new Messages(unread, records, pipeline.admission().unreadMessages());
+    this.messages = new Messages(unread, records, pipeline.admission().pool());
   }
 
   // ---- from the adapter -------------------------------------------------------------------------
@@ -116,6 +118,29 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
     unread.release();
   }
 
+  @Override
+  boolean awaitsClient() {
+    return unread.holdsMemory() && (hasEnded() || !transport.isReady());
+  }
+
+  @Override
+  public long shed(long bytes) {
+    long held = permit().bytes();
+    if (handler != null) {
+      handler.shed(bytes);
+    }
+    if (permit().bytes() < held) {
+      return held - permit().bytes();
+    }
+    if (hasEnded()) {
+      // Its status waits behind messages that the client has not read.
+      disconnect();
+    } else {
+      fail(RefusalReason.OPEN_CALLS.exception());
+    }
+    return held;
+  }
+
   /// The size of all messages so far. Any thread.
   long sentBytes() {
     return records.sentBytes();
@@ -160,6 +185,16 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
   @Override
   public boolean reserve(long bytes) {
     return !hasEnded() && unread.reserve(bytes);
+  }
+
+  @Override
+  public boolean hold(long bytes) {
+    return permit().tryAdd(bytes);
+  }
+
+  @Override
+  public void unhold(long bytes) {
+    permit().add(-bytes);
   }
 
   @Override
@@ -228,12 +263,12 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
 
     private final UnreadMessages unread;
     private final StreamRecords records;
-    private final ByteCount allUnread;
+    private final MemoryPool pool;
 
-    private Messages(UnreadMessages unread, StreamRecords records, ByteCount allUnread) {
+    private Messages(UnreadMessages unread, StreamRecords records, MemoryPool pool) {
       this.unread = unread;
       this.records = records;
-      this.allUnread = allUnread;
+      this.pool = pool;
     }
 
     @Override
@@ -254,7 +289,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
     @Override
     public boolean mayFollow() {
       // While memory is short, a client that does not read gets one message and not a batch.
-      return source != null && source.mayFollow() && !allUnread.isFull();
+      return source != null && source.mayFollow() && pool.isPlentiful(Use.STREAM_MESSAGES, 0);
     }
 
     /// Keeps a message that did not fit; the next write begins with it.

@@ -30,6 +30,11 @@ public interface UnaryCall<Q extends MessageLite> extends Call, ProposalCallback
   /// proposal itself. From here on no error tells the client to try again.
   void markApplied();
 
+  /// Reserves memory for a whole response that could also be sent in pieces.
+  default boolean reserveIfPlentiful(int bytes) {
+    return true;
+  }
+
   /// Ends the call with its reply; a call that has ended already stays as it is.
   void reply(WireMessage message);
 

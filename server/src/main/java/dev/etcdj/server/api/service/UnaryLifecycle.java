@@ -8,9 +8,10 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.Flow;
+import dev.etcdj.server.admission.MemoryQueue;
 import dev.etcdj.server.admission.RefusalReason;
-import dev.etcdj.server.admission.ResponseMemory;
 import dev.etcdj.server.admission.Window;
+import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
 import dev.etcdj.server.consensus.propose.Proposal;
 import dev.etcdj.server.statemachine.state.ApplyResult;
@@ -34,13 +35,16 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   private @Nullable Proposal proposal;
   private boolean applied;
 
+  /// The heap of the parsed request beside its bytes.
+  private long parsedBytes;
+
   /// From when the call asks for the window until its proposal has an outcome.
   private Window.@Nullable Ticket ticket;
 
   private PrefixQuotas.@Nullable Reservation quota;
-  private ResponseMemory.@Nullable Reservation reservation;
+  private MemoryQueue.@Nullable Reservation reservation;
 
-  /// What the response holds of [Admission#smallResponses].
+  /// What the response holds of [Use#SMALL_RESPONSES].
   private int smallResponseBytes;
 
   /// A response that waits for memory.
@@ -73,7 +77,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     try {
       int size = bytes == null ? received.getSerializedSize() : bytes.length;
       record.received(received, size, operation.route(received));
-      pipeline.start(this, bytes == null ? 0 : bytes.length);
+      pipeline.start(this);
     } catch (RuntimeException e) {
       thrown(e);
     }
@@ -133,9 +137,35 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
       reservation.release();
     }
     if (smallResponseBytes > 0) {
-      pipeline.admission().smallResponses().giveBack(smallResponseBytes);
+      pipeline.admission().pool().add(Use.SMALL_RESPONSES, -smallResponseBytes);
       smallResponseBytes = 0;
     }
+  }
+
+  /// Counts the request. The transport has reserved what lies beyond its first window.
+  void holdRequest() {
+    parsedBytes = operation.heapCost(request());
+    if (!permit().tryAdd(Math.min(requestSize(), RequestBudget.WINDOW_BYTES) + parsedBytes)) {
+      throw RefusalReason.REQUEST_MEMORY.exception();
+    }
+  }
+
+  @Override
+  boolean awaitsClient() {
+    return hasEnded();
+  }
+
+  /// Only a call that could stay open for good is ended: its request is missing, or it waits for a
+  /// lock. The others give their memory back by themselves.
+  @Override
+  public long shed(long bytes) {
+    long held = permit().bytes();
+    if (request == null) {
+      fail(RefusalReason.OPEN_CALLS.exception());
+    } else if (operation instanceof ComposedOperation) {
+      fail(CallErrors.outcomeUnknown());
+    }
+    return held - permit().bytes();
   }
 
   // ---- for the operation ------------------------------------------------------------------------
@@ -165,7 +195,9 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   @Override
   public void fail(EtcdException why) {
     if (finish()) {
-      releaseSlot();
+      // An error needs no flow-control window, and in a flood the errors that wait for a flush
+      // would fill the pool.
+      releasePermit();
       boolean misleading = applied && CallErrors.meansNothingHappened(why);
       EtcdException sent =
           misleading ? CallErrors.outcomeUnknown() : pipeline.admission().record(why);
@@ -185,7 +217,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     if (ticket != null || !needsWindow()) {
       return true;
     }
-    ticket = pipeline.admission().window().enter(permit().weight(requestSize()), this);
+    ticket = pipeline.admission().window().enter(requestSize() + 2 * parsedBytes, this);
     return !ticket.isDelayed();
   }
 
@@ -193,11 +225,9 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     return requestBytes != null ? requestBytes.length : request().getSerializedSize();
   }
 
-  /// The port reads the rest of a longer request only when there is memory for it. So a flood of
-  /// those waits unread, and need not be refused.
   @Override
   public long waitingBytes() {
-    return permit().weight(Math.min(requestSize(), RequestBudget.WINDOW_BYTES));
+    return permit().bytes();
   }
 
   private void leaveWindow(long revision) {
@@ -253,10 +283,8 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     if (!admission.isLargeResponse(expected) || reserve(expected, Admission.MAX_WAIT_NANOS)) {
       return true;
     }
-    // A client that does not read its responses must not fill the window. Outside the window, only
-    // the memory for requests bounds what waits.
+    // A client that does not read its responses must not fill the window.
     leaveWindow(0);
-    admission.checkRequest(requestBytes == null ? 0 : requestBytes.length);
     return false;
   }
 
@@ -269,15 +297,20 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     return false;
   }
 
-  private ResponseMemory.Reservation reservation() {
+  private MemoryQueue.Reservation reservation() {
     if (reservation == null) {
-      reservation =
-          pipeline
-              .admission()
-              .responses()
-              .newReservation(connection(), this::flow, this::disconnect, this);
+      reservation = pipeline.admission().responses().newReservation(connection(), this::flow, this);
     }
     return reservation;
+  }
+
+  @Override
+  public boolean reserveIfPlentiful(int bytes) {
+    boolean reserved = reservation().reserveIfPlentiful(bytes);
+    if (!reserved) {
+      reservation().release();
+    }
+    return reserved;
   }
 
   @Override
@@ -295,7 +328,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
       send(response);
     } else if (!applied && operation.isRepeatable(request())) {
       // A read that has to wait drops its response, and reads again when there is room.
-      if (reservation == null ? reserve(bytes, 0) : reservation.resize(bytes)) {
+      if (reserve(bytes, 0)) {
         send(response);
       }
     } else {
@@ -310,10 +343,12 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
       return false;
     }
     if (bytes > Admission.UNCOUNTED_BYTES) {
-      if (!admission.smallResponses().takeIfRoom(bytes)) {
+      if (!admission.pool().tryAcquire(Use.SMALL_RESPONSES, bytes)) {
         return false;
       }
       smallResponseBytes = bytes;
+    } else {
+      permit().add(bytes);
     }
     return true;
   }
@@ -333,9 +368,6 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   private void send(WireMessage response) {
     waitingResponse = null;
     if (finish()) {
-      if (reservation != null) {
-        reservation.sending();
-      }
       record.responded(response);
       record.end(null);
       write(response, false);

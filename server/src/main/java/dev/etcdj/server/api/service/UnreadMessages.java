@@ -4,27 +4,27 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.admission.Admission;
-import dev.etcdj.server.admission.ResponseMemory;
+import dev.etcdj.server.admission.MemoryQueue;
 import dev.etcdj.server.admission.Waiter;
+import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import org.jspecify.annotations.Nullable;
 
 /// The memory of one stream's messages, from before they are made until the transport has room
 /// again.
 ///
-/// A message that finds room in [Admission#unreadMessages] is only counted. Any other waits in
-/// [Admission#streamMessages], where a client that does not read loses its connection when others
-/// need the memory.
+/// While memory is plentiful a message is only counted. Otherwise it waits in
+/// [Admission#streamMessages].
 @OwnedBy("event-loop")
 final class UnreadMessages implements Waiter {
   private final Admission admission;
   private final StreamCall call;
   private final Runnable room;
 
-  private ResponseMemory.@Nullable Reservation reservation;
+  private MemoryQueue.@Nullable Reservation reservation;
   private boolean waiting;
   private long wantedBytes;
 
-  /// What this stream holds of [Admission#unreadMessages].
+  /// What this stream holds of [Use#STREAM_MESSAGES].
   private long countedBytes;
 
   /// What was reserved in either way, and that no message has used yet.
@@ -54,7 +54,7 @@ final class UnreadMessages implements Waiter {
     if (waiting) {
       return false;
     }
-    if (admission.unreadMessages().takeIfRoom(bytes)) {
+    if (admission.pool().tryAcquire(Use.STREAM_MESSAGES, bytes)) {
       countedBytes += bytes;
       creditBytes += bytes;
       return true;
@@ -66,12 +66,10 @@ final class UnreadMessages implements Waiter {
     release();
     // Each stream takes its own turns: one that is stalled must not hold up its connection.
     reservation =
-        admission
-            .streamMessages()
-            .newReservation(this, () -> call.flow(ByteString.EMPTY), call::disconnect, this);
+        admission.streamMessages().newReservation(this, () -> call.flow(ByteString.EMPTY), this);
     wantedBytes = bytes;
     waiting = true;
-    if (reservation.reserve(bytes, 0)) {
+    if (reservation.reserve(bytes)) {
       waiting = false;
       creditBytes = bytes;
     }
@@ -122,24 +120,18 @@ final class UnreadMessages implements Waiter {
     }
     if (!unread) {
       releaseCredit();
-    } else if (reservation != null) {
-      reservation.sending();
     }
-    admission.unreadMessages().add(bytes);
+    admission.pool().add(Use.STREAM_MESSAGES, bytes);
     countedBytes += bytes;
   }
 
   /// The transport has room again. Credit that is left stays, for the fragments that follow.
   void drained() {
-    boolean wasUnread = unread;
     unread = false;
     if (creditBytes <= Admission.UNCOUNTED_BYTES && !waiting) {
       release();
     } else {
       giveBack(Math.max(0, countedBytes - creditBytes));
-      if (wasUnread && reservation != null) {
-        reservation.sending();
-      }
     }
     if (deferred) {
       deferred = false;
@@ -159,6 +151,10 @@ final class UnreadMessages implements Waiter {
     creditBytes = 0;
   }
 
+  boolean holdsMemory() {
+    return countedBytes > 0 || (reservation != null && !waiting);
+  }
+
   /// Gives everything back, and stops waiting.
   void release() {
     giveBack(countedBytes);
@@ -169,7 +165,7 @@ final class UnreadMessages implements Waiter {
 
   private void giveBack(long bytes) {
     if (bytes > 0) {
-      admission.unreadMessages().giveBack(bytes);
+      admission.pool().add(Use.STREAM_MESSAGES, -bytes);
       countedBytes -= bytes;
     }
   }

@@ -1,9 +1,7 @@
 package dev.etcdj.server.member.replica;
 
 import dev.etcdj.server.admission.Admission;
-import dev.etcdj.server.admission.Window;
 import dev.etcdj.server.admission.memory.MemoryBudget;
-import dev.etcdj.server.admission.memory.MemoryShare;
 
 /// How much of everything a replica holds at most.
 public record Limits(
@@ -33,19 +31,18 @@ public record Limits(
   /// flood, and a smaller one limits the throughput over slow disks and networks.
   private static final long WINDOW_BYTES = 2 << 20;
 
-  /// The window can fill twice, and may then take a quarter of the calls and of their memory.
+  /// The window can fill twice, and its entries must then fit into the reserve for proposals.
   private static long windowBytes(MemoryBudget budget) {
-    long calls = (long) budget.openCalls() * Window.WRITE_COST;
-    return Math.min(WINDOW_BYTES, Math.min(calls, budget.bytes(MemoryShare.REQUESTS)) / 8);
+    return Math.min(WINDOW_BYTES, budget.proposalBytes() / 8);
   }
 
   /// Those of a member that serves, within `budget`.
   public static Limits within(MemoryBudget budget) {
-    long logBytes = budget.bytes(MemoryShare.RAFT_LOG);
+    long logBytes = budget.raftLogBytes();
     // A leader's queue has room for the windows of all members.
     int raftQueue = Math.min(budget.pendingProposals(), 1 << 14);
     return new Limits(
-        new Queues(raftQueue, budget.bytes(MemoryShare.PROPOSALS), WAL_APPENDS, 64),
+        new Queues(raftQueue, budget.proposalBytes(), WAL_APPENDS, 64),
         new Requests(
             budget.pendingProposals(),
             Math.max(1 << 16, budget.openCalls()),
@@ -56,22 +53,14 @@ public record Limits(
             512,
             Math.max(logBytes / 2, 2L * APPEND_BYTES)),
         new Watch(
-            budget.bytes(MemoryShare.WATCH_EVENTS),
+            budget.memtableBytes(),
             RING_REVISIONS,
             budget.largeRevisionBytes(),
             budget.maxResponseBytes(),
-            budget.bytes(MemoryShare.WATCHERS)),
-        new Index(budget.bytes(MemoryShare.INDEX), budget.maxIndexBytes()),
+            budget.proposalBytes()),
+        new Index(budget.indexBytes(), budget.maxIndexBytes()),
         new Admission.Limits(
-            budget.openCalls(),
-            budget.bytes(MemoryShare.REQUESTS),
-            budget.bytes(MemoryShare.PARSED_REQUESTS),
-            SMALL_RESPONSE_BYTES,
-            budget.bytes(MemoryShare.RESPONSES),
-            budget.bytes(MemoryShare.LARGE_READS),
-            windowBytes(budget),
-            budget.bytes(MemoryShare.STREAM_MESSAGES),
-            budget.sizeLimits()));
+            budget.pool(), SMALL_RESPONSE_BYTES, windowBytes(budget), budget.sizeLimits()));
   }
 
   /// What waits for an agent.

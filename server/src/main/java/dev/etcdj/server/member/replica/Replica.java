@@ -189,6 +189,11 @@ public final class Replica implements AutoCloseable {
             listener);
     watches.attach(machine.state().kv());
     this.watchBacklog = new ClusterWatchBacklog(membership(), seams.calls(), clock);
+    var stores = machine.state();
+    limits
+        .admission()
+        .pool()
+        .shareWithIndex(() -> stores.kv().indexBytes() + stores.leases().heapBytes());
     this.admission =
         new Admission(
             limits.admission(),
@@ -477,10 +482,7 @@ public final class Replica implements AutoCloseable {
         machine.timers(),
         new ResponseHeaders(
             membership.clusterId(), membership.self(), machine.applier()::headerTerm),
-        new BigReads(
-            outside.bigReadLimits().atMost(admission.maxWaiting()),
-            admission.largeReads(),
-            outside.bigReadThreads()),
+        new BigReads(outside.bigReadLimits(), admission.largeReads(), outside.bigReadThreads()),
         admission,
         outside.snapshots(),
         outside.watchTimes());

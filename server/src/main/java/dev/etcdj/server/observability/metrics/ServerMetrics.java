@@ -30,6 +30,8 @@ public final class ServerMetrics {
   public final Vec<Counter> requestsRefused;
   public final Counter writesDelayed;
   public final Vec<Gauge> memoryShareBytes;
+  /// What neither the index nor clients hold of the memory pool.
+  public final Gauge memoryPoolFreeBytes;
   /// Applies slower than warning-apply-duration.
   public final Counter slowApply;
   /// Requests that the slow log has counted.
@@ -162,8 +164,12 @@ public final class ServerMetrics {
     memoryShareBytes =
         registry.gauges(
             "etcdj_server_memory_share_bytes",
-            "The size of each share of the memory budget.",
+            "The most memory that each use may take. Most uses share one pool.",
             "share");
+    memoryPoolFreeBytes =
+        registry.gauge(
+            "etcdj_server_memory_pool_free_bytes",
+            "What neither the index nor clients hold of the memory pool.");
     slowRequests =
         registry.counter(
             "etcdj_server_slow_requests_total",

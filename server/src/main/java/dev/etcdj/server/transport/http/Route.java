@@ -36,7 +36,11 @@ public sealed interface Route {
     void content(HttpContent piece);
 
     /// The transport holds `bytes` of a piece that is not whole yet, as of a WebSocket's frame.
-    default void buffered(int bytes) {}
+    ///
+    /// @return false if it must not read on before the next [Exchange#read]
+    default boolean buffered(int bytes) {
+      return true;
+    }
 
     /// The connection went away before the answer, or in the middle of it.
     void aborted();

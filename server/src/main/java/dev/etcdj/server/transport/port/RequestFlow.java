@@ -1,5 +1,6 @@
 package dev.etcdj.server.transport.port;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
@@ -22,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 /// gathered. So each stream begins with a small window, and the window for the rest of a longer
 /// message is held back until [RequestBudget] has room for it. The sender's other calls go on.
 ///
-/// A message belongs to its stream until the call has ended, because the bytes live on in the
-/// proposal. On streams that stay open it is forgotten when it is whole.
+/// The rest stays reserved until the call has ended, because the bytes live on in the proposal.
+/// On streams that stay open it is forgotten when it is whole.
 @OwnedBy("event-loop")
 final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlowController {
   private static final int WINDOW_BYTES = RequestBudget.WINDOW_BYTES;
@@ -190,35 +191,44 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
           length = length << 8 | data.getByte(at++) & 0xff;
           if (++prefixBytes == PREFIX_BYTES) {
             prefixBytes = 0;
-            begin(Integer.toUnsignedLong(length));
+            begin(Integer.toUnsignedLong(length), data.slice(at, end - at));
           }
         }
+      }
+      if (ended && missingBytes == 0) {
+        // From here on the call's permit counts these bytes.
+        endBegun();
       }
     }
 
     /// The first byte of the prefix, which tells of compression, has left `length` by now.
-    private void begin(long bytes) throws Http2Exception {
+    private void begin(long bytes, ByteBuf start) throws Http2Exception {
       forget();
       missingBytes = bytes;
-      if (bytes <= RequestBudget.LIGHT_BYTES) {
+      if (bytes <= RequestBudget.LIGHT_BYTES || (ended && bytes == start.readableBytes())) {
         return;
       }
       begunBytes = Math.min(bytes, WINDOW_BYTES);
       if (!memory.begin(begunBytes)) {
         waits = true;
-        ChannelHandlerContext ctx = context;
-        if (ctx != null) {
-          // After the frame that is being read: gRPC still expects it.
-          ctx.executor().execute(() -> refuse(ctx));
-        }
+        refuseLater();
         return;
       }
       if (bytes > WINDOW_BYTES) {
-        rest = new RequestBudget.Rest(RequestFlow.this, bytes - WINDOW_BYTES, this::admitted);
-        waits = !memory.admit(rest);
+        ByteString key = FirstKey.of(start.nioBuffer());
+        rest = memory.newRest(RequestFlow.this, key, this::admitted, this::refuseLater);
+        waits = !rest.reserve(bytes);
         if (!waits) {
           open();
         }
+      }
+    }
+
+    /// Waits for the end of the frame that is being read, which gRPC still expects. Any thread.
+    private void refuseLater() {
+      ChannelHandlerContext ctx = context;
+      if (ctx != null) {
+        ctx.executor().execute(() -> refuse(ctx));
       }
     }
 
@@ -261,15 +271,19 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
       windows.incrementWindowSize(stream, Math.max(window, WINDOW_BYTES));
     }
 
-    private void forget() {
+    private void endBegun() {
       if (begunBytes > 0) {
         memory.end(begunBytes);
         begunBytes = 0;
       }
+    }
+
+    private void forget() {
+      endBegun();
       RequestBudget.Rest held = rest;
       if (held != null) {
         rest = null;
-        memory.release(held);
+        held.release();
       }
     }
 

@@ -3,9 +3,10 @@ package dev.etcdj.server.admission.memory;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import org.junit.jupiter.api.Test;
 
-/// Guarantee: the shares fit into the process when all are full, whatever its size.
+/// Guarantee: the pool and the reserves fit into the process, whatever its size.
 class MemoryBudgetTest {
   private static final long MEBIBYTE = 1 << 20;
 
@@ -15,24 +16,40 @@ class MemoryBudgetTest {
   }
 
   @Test
-  void allSharesFitTogether() {
+  void thePoolAndTheReservesFitTogether() {
     for (long heap = 8; heap <= 1 << 16; heap += heap / 3) {
       for (long direct = 8; direct <= 1 << 16; direct += direct / 3) {
         MemoryBudget budget = of(heap, direct);
-        assertTrue(budget.sharedHeapBytes() <= heap * MEBIBYTE * 0.96, heap + " MiB of heap");
+        long reserves =
+            budget.proposalBytes()
+                + budget.raftLogBytes()
+                + 2 * budget.memtableBytes()
+                + budget.recentValueBytes()
+                + budget.accountingBytes()
+                + budget.backupBytes();
+        assertTrue(
+            budget.pool().capacityBytes() + reserves <= heap * MEBIBYTE * 0.8,
+            heap + " MiB of heap");
         long spare = Math.min(direct / 2, 18) * MEBIBYTE;
-        assertTrue(budget.sharedDirectBytes() <= direct * MEBIBYTE - spare, direct + " MiB");
+        assertTrue(
+            budget.pool().freeBytes(Use.RESPONSES) <= direct * MEBIBYTE - spare, direct + " MiB");
         assertEquals(1, Integer.bitCount(budget.pendingProposals()));
       }
     }
   }
 
   @Test
-  void aShareFollowsTheScarcerMemoryUpToItsMaximum() {
-    assertEquals(5 * MEBIBYTE, of(100, 1_000).bytes(MemoryShare.REQUESTS));
-    assertEquals(12 * MEBIBYTE, of(6_000, 118).bytes(MemoryShare.REQUESTS));
-    assertEquals(128 * MEBIBYTE, of(6_000, 118).bytes(MemoryShare.RAFT_LOG));
-    assertEquals(3_072, of(100, 1_000).openCalls());
+  void theIndexAndClientsTakeMemoryFromTheCachesAndGiveItBack() {
+    MemoryPool pool = new MemoryPool(1_000, 300);
+    assertEquals(250, pool.cacheBytes());
+    pool.shareWithIndex(() -> 400);
+    assertEquals(150, pool.cacheBytes());
+    assertEquals(300, pool.freeBytes(Use.RESPONSES));
+    pool.add(Use.CALLS, 500);
+    assertEquals(25, pool.cacheBytes());
+    assertEquals(100, pool.freeBytes(Use.RESPONSES));
+    pool.add(Use.CALLS, -500);
+    assertEquals(150, pool.cacheBytes());
   }
 
   @Test

@@ -36,7 +36,7 @@ class JsonTextTest {
   }
 
   private static Message read(String json, Message example) {
-    JsonBody body = new JsonBody(1 << 20, Long.MAX_VALUE, _ -> {});
+    JsonBody body = new JsonBody(1 << 20, Long.MAX_VALUE);
     body.add(Unpooled.wrappedBuffer(bytes(json)));
     body.complete();
     byte[] value = body.next();
@@ -132,7 +132,7 @@ class JsonTextTest {
 
   @Test
   void noPrefixOfAWellFormedObjectIsRefused() {
-    JsonBody body = new JsonBody(1 << 10, Long.MAX_VALUE, _ -> {});
+    JsonBody body = new JsonBody(1 << 10, Long.MAX_VALUE);
     for (byte next : bytes("{\"a\" : [true,false,null,-1.5e+3,0,{}],\"é\\u0041\\\\\":\"\\\"\"")) {
       body.add(Unpooled.wrappedBuffer(new byte[] {next}));
       assertNull(body.next());
@@ -186,7 +186,7 @@ class JsonTextTest {
     List<String> expected =
         List.of("{\"ID\":\"7\"}", "{}", "{\"\\\\\":[\"}\"]}", "{\"a\":{\"b\":\"\\\"}\"}}");
     for (int size = 1; size <= text.length(); size++) {
-      JsonBody body = new JsonBody(32, Long.MAX_VALUE, _ -> {});
+      JsonBody body = new JsonBody(32, Long.MAX_VALUE);
       List<String> found = new ArrayList<>();
       for (int at = 0; at < text.length(); at += size) {
         take(body, found);
@@ -231,7 +231,7 @@ class JsonTextTest {
       for (int j = random.nextInt(4); j >= 0; j--) {
         damaged[random.nextInt(damaged.length)] = signs[random.nextInt(signs.length)];
       }
-      JsonBody body = new JsonBody(1 << 20, Long.MAX_VALUE, _ -> {});
+      JsonBody body = new JsonBody(1 << 20, Long.MAX_VALUE);
       body.add(Unpooled.wrappedBuffer(damaged, 0, damaged.length - random.nextInt(2)));
       body.complete();
       try {
@@ -249,7 +249,7 @@ class JsonTextTest {
 
   @Test
   void aBodyIsHeldUpToItsBound() {
-    JsonBody body = new JsonBody(8, Long.MAX_VALUE, _ -> {});
+    JsonBody body = new JsonBody(8, Long.MAX_VALUE);
     body.add(Unpooled.wrappedBuffer(bytes("{\"a\": ")));
     assertNull(body.next());
     assertThrows(EtcdException.class, () -> body.add(Unpooled.wrappedBuffer(bytes("123"))));
@@ -267,13 +267,13 @@ class JsonTextTest {
   }
 
   @Test
-  void aLongBodyReservesItsMemoryAsItGrows() {
-    List<Integer> reserved = new ArrayList<>();
-    JsonBody body = new JsonBody(1 << 20, Long.MAX_VALUE, reserved::add);
-    body.add(Unpooled.wrappedBuffer(new byte[1_000]));
-    assertEquals(List.of(), reserved);
-    body.add(Unpooled.wrappedBuffer(new byte[59_000]));
-    body.add(Unpooled.wrappedBuffer(new byte[1]));
-    assertEquals(List.of(60_000, 60_000), reserved);
+  void anIncompleteBodyShowsItsKeyAndItsMemory() {
+    JsonBody body = new JsonBody(1 << 20, Long.MAX_VALUE);
+    body.add(Unpooled.wrappedBuffer(bytes("{\"key\": \"L2EvYi9j\", \"value\": \"")));
+    body.add(Unpooled.wrappedBuffer(bytes("A".repeat(60_000))));
+    assertEquals("/a/b/c", body.firstKey().toStringUtf8());
+    assertEquals(body.pendingBytes(), body.heapBytes());
+    body.clear();
+    assertEquals(0, body.heapBytes());
   }
 }

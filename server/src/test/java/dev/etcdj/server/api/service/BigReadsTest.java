@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
-import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Flow;
-import dev.etcdj.server.admission.ResponseMemory;
-import dev.etcdj.server.admission.Waiter;
+import dev.etcdj.server.admission.MemoryQueue;
+import dev.etcdj.server.admission.memory.MemoryPool;
+import dev.etcdj.server.statemachine.wire.PagedReplies;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,10 +21,9 @@ import org.junit.jupiter.api.Test;
 class BigReadsTest {
   private final Queue<Runnable> tasks = new ArrayDeque<>();
   private final List<String> order = new ArrayList<>();
-  private long nanos;
-  private final ResponseMemory memory = new ResponseMemory(100, () -> nanos);
+  private final MemoryQueue memory =
+      new MemoryQueue(new MemoryPool(200, 200), MemoryPool.Use.LARGE_READS, () -> 0);
   private final BigReads reads = new BigReads(new BigReads.Limits(10, 1_000), memory, tasks::add);
-  private static final int READ_SECONDS = (int) (ResponseMemory.READ_TIME_NANOS / 1_000_000_000L);
 
   private final List<WireMessage> sent = new ArrayList<>();
 
@@ -45,7 +44,7 @@ class BigReadsTest {
   private RecordingCall<RangeRequest> submit(int connection, BigReads.Read read) {
     RecordingCall<RangeRequest> call =
         new RecordingCall<>(connection, RangeRequest.getDefaultInstance(), sent);
-    reads.submit(call, read, () -> new Sized(0));
+    reads.submit(call, read, () -> new PagedReplies.Reply(new Sized(0), List.of()));
     return call;
   }
 
@@ -55,14 +54,21 @@ class BigReadsTest {
     }
   }
 
+  private void occupyAllThreads() {
+    for (int i = 0; i < 4; i++) {
+      var _ = submit(9, _ -> {});
+    }
+  }
+
   @Test
   void connectionsTakeTurns() {
+    occupyAllThreads();
     for (int i = 1; i <= 4; i++) {
       var _ = submit("greedy" + i, 1, 1);
     }
     var _ = submit("modest", 2, 1);
     var _ = submit("other", 3, 1);
-    assertEquals(3, tasks.size(), "one for each connection");
+    assertEquals(4, tasks.size());
     runAll();
     assertEquals(List.of("greedy1", "modest", "other", "greedy2", "greedy3", "greedy4"), order);
     assertEquals(0, memory.waiting());
@@ -70,9 +76,10 @@ class BigReadsTest {
 
   @Test
   void flowsOnOneConnectionTakeTurnsAndTheLongestQueueIsRefused() {
+    occupyAllThreads();
     List<RecordingCall<RangeRequest>> calls = new ArrayList<>();
-    for (int i = 0; i < 12; i++) {
-      String key = i < 11 ? "/lister/" + i + "/" : "/quiet/";
+    for (int i = 0; i < 11; i++) {
+      String key = i < 10 ? "/lister/" + i + "/" : "/quiet/";
       var call = new RecordingCall<>(1, RangeRequest.getDefaultInstance(), sent);
       call.flow = Flow.of("", ByteString.copyFromUtf8(key));
       reads.submit(
@@ -81,12 +88,12 @@ class BigReadsTest {
             order.add(key);
             send.accept(new Sized(1));
           },
-          () -> new Sized(0));
+          () -> new PagedReplies.Reply(new Sized(0), List.of()));
       calls.add(call);
     }
-    assertEquals(List.of("etcdserver: too many requests"), calls.get(10).errors);
+    assertEquals(List.of("etcdserver: too many requests"), calls.get(9).errors);
     runAll();
-    assertEquals(List.of("/lister/0/", "/quiet/"), order.subList(0, 2));
+    assertEquals(List.of("/quiet/", "/lister/0/"), order.subList(0, 2));
   }
 
   @Test
@@ -99,7 +106,7 @@ class BigReadsTest {
     assertEquals(List.of(new Sized(60)), sent);
     first.end();
     runAll();
-    assertEquals(List.of("a", "b", "b", "c"), order);
+    assertEquals(List.of("a", "b", "c", "b", "c"), order);
     assertEquals(3, sent.size());
     // A client that goes away gives back, too; only once.
     second.end();
@@ -111,7 +118,7 @@ class BigReadsTest {
 
   @Test
   void aConnectionThatReadsNothingHoldsUpOnlyItself() {
-    var stuck = submit("stuck", 1, 25);
+    var stuck = submit("stuck", 1, 60);
     var _ = submit("behind it", 1, 25);
     for (int i = 0; i < 5; i++) {
       var other = submit("other", 2, 25);
@@ -119,60 +126,9 @@ class BigReadsTest {
       other.end();
     }
     assertEquals(6, sent.size());
-    pass(10 * READ_SECONDS);
-    assertEquals(List.of(), stuck.errors, "nobody needs its room");
     stuck.end();
     runAll();
     assertEquals("behind it", order.getLast());
-  }
-
-  @Test
-  void anUnreadAnswerMakesRoomWhenItsTimeIsOver() {
-    var oldest = submit("a", 1, 40);
-    var younger = submit("b", 2, 40);
-    runAll();
-    var _ = submit("c", 3, 40);
-    pass(READ_SECONDS);
-    assertEquals(2, sent.size());
-    pass(3);
-    assertEquals(3, sent.size());
-    assertEquals(List.of("disconnected"), oldest.errors);
-    assertEquals(List.of(), younger.errors);
-  }
-
-  @Test
-  void aResponseInPiecesKeepsItsMemoryOnlyWhileItMoves() {
-    var streamed = new RecordingCall<>(1, RangeRequest.getDefaultInstance(), sent);
-    ResponseMemory.Reservation held =
-        memory.newReservation(1, () -> Flow.NONE, streamed::disconnect, new IdleWaiter());
-    streamed.onClose(held::release);
-    assertEquals(true, held.reserve(25, 0));
-    Runnable progress = held.sendingInPieces(1L << 30);
-    var _ = submit("waits", 2, 100);
-    for (int i = 0; i < 3; i++) {
-      pass(READ_SECONDS);
-      progress.run();
-    }
-    assertEquals(List.of(), streamed.errors);
-    pass(READ_SECONDS + 1);
-    assertEquals(List.of("disconnected"), streamed.errors);
-    assertEquals(1, sent.size());
-  }
-
-  private static final class IdleWaiter implements Waiter {
-    @Override
-    public void granted() {}
-
-    @Override
-    public void failed(EtcdException why) {}
-  }
-
-  private void pass(int seconds) {
-    for (int i = 0; i < seconds; i++) {
-      nanos += 1_000_000_000L;
-      memory.sweep();
-      runAll();
-    }
   }
 
   @Test
@@ -222,11 +178,12 @@ class BigReadsTest {
 
   @Test
   void atTheLimitReadsAreRefused() {
-    for (int i = 0; i < 11; i++) {
+    occupyAllThreads();
+    for (int i = 0; i < 10; i++) {
       var _ = submit("r", 1, 1);
     }
     assertEquals(List.of("etcdserver: too many requests"), submit("late", 1, 1).errors);
     runAll();
-    assertEquals(11, order.size());
+    assertEquals(10, order.size());
   }
 }

@@ -101,11 +101,15 @@ class PipelineTest {
 
   /// A crowd of them filled the heap, although each came in a few kilobytes.
   @Test
-  void transactionsOfManyOperationsHaveRoomForAFewAtATime() {
+  void transactionsOfManyOperationsCountAgainstThePool() {
     var txn = new KvOperations.Txn(member.context);
     TxnRequest many = reads(100);
     TestClient.Exchange first = client().call(txn, many);
     assertEquals("", first.error);
+    // Each takes 55 KB, so that 66 fill seven eighths of the pool.
+    for (int i = 1; i < 66; i++) {
+      assertEquals("", client().call(txn, many).error);
+    }
     assertEquals(List.of(RpcError.REQUEST_TOO_MANY_REQUESTS.text()), errors(txn, many));
     assertEquals(List.of(), errors(txn, reads(4)), "a small one");
     assertEquals(1, member.admission.refusedTotal(RefusalReason.REQUEST_MEMORY));

@@ -22,7 +22,8 @@ import dev.etcdj.mvcc.txn.Txn;
 import dev.etcdj.mvcc.txn.TxnOp;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.admission.ResponseMemory;
+import dev.etcdj.server.admission.MemoryQueue;
+import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.api.grpc.GrpcBytes;
 import dev.etcdj.server.statemachine.wire.PagedReplies;
 import dev.etcdj.server.statemachine.wire.Replies;
@@ -202,7 +203,10 @@ class RangeInPlaceTest {
     sync();
     Queue<Runnable> tasks = new ArrayDeque<>();
     BigReads reads =
-        new BigReads(new BigReads.Limits(10, 1 << 30), new ResponseMemory(4, () -> 0), tasks::add);
+        new BigReads(
+            new BigReads.Limits(10, 1 << 30),
+            new MemoryQueue(new MemoryPool(8, 8), MemoryPool.Use.LARGE_READS, () -> 0),
+            tasks::add);
     for (int i = 0; i < 20 * MAX_READERS; i++) {
       boolean cancelsWhileRead = i % 2 == 0;
       List<WireMessage> sent = new ArrayList<>();

@@ -14,6 +14,8 @@ import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.server.admission.Admission;
+import dev.etcdj.server.admission.memory.MemoryPool;
+import dev.etcdj.server.admission.memory.SizeLimits;
 import dev.etcdj.server.api.login.Credentials;
 import dev.etcdj.server.api.login.TokenOptions;
 import dev.etcdj.server.cluster.lease.LeadershipCheck;
@@ -61,7 +63,8 @@ final class ServiceFixture {
         new LeadershipCheck(raft, machine.reads, machine.nanos::get, Machine.SECOND / 10);
     admission =
         new Admission(
-            new Admission.Limits(1_000, 1 << 20, 100_000, 1_000, 800_000, 64 << 20, WINDOW_BYTES),
+            new Admission.Limits(
+                new MemoryPool(4 << 20, 1_600_000), 1_000, WINDOW_BYTES, SizeLimits.NONE),
             false,
             new Admission.Load(() -> 0, watches::revision, _ -> {}),
             new Admission.Clock(machine.nanos::get, machine.timers::after));

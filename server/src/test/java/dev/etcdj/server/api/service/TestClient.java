@@ -13,6 +13,7 @@ final class TestClient implements CallOrigin {
   boolean requiresLeader;
   byte[] apiVersion;
   boolean disconnected;
+  long takenBytes;
 
   TestClient(Pipeline pipeline) {
     this.pipeline = pipeline;
@@ -87,5 +88,10 @@ final class TestClient implements CallOrigin {
   @Override
   public CallExecutor loop() {
     return RecordingCall.HERE;
+  }
+
+  @Override
+  public long sendProgress() {
+    return takenBytes;
   }
 }

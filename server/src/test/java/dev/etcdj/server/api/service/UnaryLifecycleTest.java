@@ -20,8 +20,9 @@ import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.v3lockpb.LockRequest;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.Backlog;
+import dev.etcdj.server.admission.MemoryQueue;
 import dev.etcdj.server.admission.RefusalReason;
-import dev.etcdj.server.admission.ResponseMemory;
+import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import dev.etcdj.server.statemachine.apply.Machine;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +41,7 @@ class UnaryLifecycleTest {
   private final Pipeline pipeline = member.pipeline();
   private final KvOperations.Txn txn = new KvOperations.Txn(member.context);
   private final KvOperations.Range range = new KvOperations.Range(member.context);
-  private final ResponseMemory memory = member.admission.responses();
+  private final MemoryQueue memory = member.admission.responses();
 
   private static ByteString key(String key) {
     return ByteString.copyFromUtf8(key);
@@ -133,6 +134,7 @@ class UnaryLifecycleTest {
   @Test
   void anUnexpectedResponseWaitsAndAtTheLimitItsOutcomeIsUnknown() {
     List<TestClient.Exchange> unread = fillTheMemory();
+    member.admission.pool().add(Use.CALLS, 2_600_000);
     List<TestClient.Exchange> late = new ArrayList<>();
     for (String key : List.of("x", "y", "z")) {
       late.add(putAndGet(key, VALUE_BYTES, key));
@@ -161,12 +163,34 @@ class UnaryLifecycleTest {
 
   @Test
   void aClientThatDoesNotReadDelaysOnlyItself() {
-    store("large", VALUE_BYTES);
+    store("large", 250_000);
     TestClient stalled = new TestClient(pipeline);
     for (int i = 0; i < 10; i++) {
-      assertEquals(i == 0, stalled.call(range, get("large")).response != null);
+      assertEquals(i < 2, stalled.call(range, get("large")).response != null);
     }
     assertNotNull(putAndGet("c", 1, "large").response);
+  }
+
+  @Test
+  void onlyAClientThatTakesNothingIsCutOffAndOnlyWhenOthersWait() {
+    store("large", VALUE_BYTES);
+    TestClient slow = new TestClient(pipeline);
+    TestClient stalled = new TestClient(pipeline);
+    slow.call(range, get("large"));
+    stalled.call(range, get("large"));
+    for (int second = 0; second < 120; second++) {
+      if (second == 60) {
+        assertNull(new TestClient(pipeline).call(range, get("large")).response);
+      }
+      if (second < 70) {
+        assertFalse(stalled.disconnected);
+      }
+      slow.takenBytes = second / 5;
+      member.machine.advance(Machine.SECOND);
+      member.machine.run();
+    }
+    assertTrue(stalled.disconnected);
+    assertFalse(slow.disconnected);
   }
 
   /// Fills the window with two writes under `/a/` whose events are not sent.
@@ -210,14 +234,15 @@ class UnaryLifecycleTest {
     assertEquals(0, member.admission.window().outstanding());
   }
 
-  /// Half a mebibyte of requests may wait.
+  /// What waits may take more than half of the pool, at 64 KiB for a long request.
   @Test
-  void onlyTheFirstWindowOfALongRequestCountsAsWaiting() {
+  void aFloodIsRefusedByItsQueueWhileOthersStillFindMemory() {
     fallBehind();
-    for (int i = 0; i < 9; i++) {
-      assertEquals(i < 8 ? "" : TOO_MANY, putAndGet("/a/" + i, VALUE_BYTES, "x").error);
+    for (int i = 0; i < 36; i++) {
+      assertEquals(i < 35 ? "" : TOO_MANY, putAndGet("/a/" + i, VALUE_BYTES, "x").error);
     }
-    assertEquals(1, member.admission.refusedTotal(RefusalReason.WATCH_BACKLOG));
+    assertNotNull(putAndGet("/b/1", 10_000, "x").response);
+    assertTrue(member.admission.refusedTotal(RefusalReason.WATCH_BACKLOG) > 0);
   }
 
   @Test

@@ -18,6 +18,8 @@ import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.Backlog;
 import dev.etcdj.server.admission.Flow;
+import dev.etcdj.server.admission.memory.MemoryPool;
+import dev.etcdj.server.admission.memory.SizeLimits;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +44,7 @@ final class WatchHandlerTest {
 
   private final Admission admission =
       new Admission(
-          new Admission.Limits(1_000, 1 << 20, 1 << 20, 1_000, 1 << 20, 1 << 20, 1 << 20),
+          new Admission.Limits(new MemoryPool(1 << 30, 1 << 30), 1_000, 1 << 20, SizeLimits.NONE),
           false,
           new Admission.Load(() -> 0, () -> this.hub.revision(), late -> backlogs = late),
           new Admission.Clock(() -> nowNanos, (_, sample) -> this.samples.add(sample)));

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.server.admission.memory.MemoryBudget;
-import dev.etcdj.server.admission.memory.MemoryShare;
 import dev.etcdj.server.admission.memory.ProcessMemory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,8 +25,7 @@ class IndexMemoryTest {
     long heap = IndexMemory.heapBytes(limitMebibytes << 20);
     assertTrue(options.contains("-Xmx" + (heap >> 20) + "m"), options);
     assertEquals(
-        new MemoryBudget(new ProcessMemory(heap, heap)).bytes(MemoryShare.INDEX),
-        IndexMemory.shareBytes(heap));
+        new MemoryBudget(new ProcessMemory(heap, heap)).indexBytes(), IndexMemory.shareBytes(heap));
   }
 
   @Test

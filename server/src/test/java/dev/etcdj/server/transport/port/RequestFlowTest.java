@@ -86,7 +86,7 @@ class RequestFlowTest {
 
   @Test
   void largeRequestsTakeTurns() throws Exception {
-    open(LIMIT);
+    open(5 * LIMIT);
     List<ListenableFuture<PutResponse>> answers = new ArrayList<>();
     for (int i = 0; i < 60; i++) {
       answers.add(put(i, 300_000));
@@ -96,7 +96,7 @@ class RequestFlowTest {
       assertNotNull(answer.get());
     }
     assertEquals(61, kv.served.get());
-    assertTrue(kv.mostGranted.get() <= LIMIT, () -> kv.mostGranted + " bytes let in");
+    assertTrue(kv.mostGranted.get() <= 5 * LIMIT / 2, () -> kv.mostGranted + " bytes let in");
     awaitNothingHeld();
   }
 
@@ -114,7 +114,7 @@ class RequestFlowTest {
       Thread.sleep(5);
     }
     // Those that came in the same turn as the refused ones go, too.
-    while (memory.bytes() > 3 * LIMIT) {
+    while (memory.bytes() > LIMIT) {
       Thread.sleep(5);
     }
     kv.holding = false;
@@ -154,20 +154,20 @@ class RequestFlowTest {
   /// The first windows of these requests add up to more than the connection's window.
   @Test
   void requestsThatWaitForMemoryDoNotBlockTheirConnection() throws Exception {
-    open(16 << 20);
-    RequestBudget.Rest allMemory = new RequestBudget.Rest(this, 16 << 20, () -> {});
-    assertTrue(memory.admit(allMemory));
+    open(64 << 20);
+    RequestBudget.Rest allMemory = memory.newRest(this, ByteString.EMPTY, () -> {}, () -> {});
+    assertTrue(allMemory.reserve(32 << 20));
     List<ListenableFuture<PutResponse>> waiting = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
       waiting.add(put(0, 70_000));
     }
-    while (memory.bytes() < (16 << 20) + 200L * RequestBudget.WINDOW_BYTES) {
+    while (memory.bytes() < (32 << 20) + 200L * RequestBudget.WINDOW_BYTES) {
       Thread.sleep(5);
     }
     assertNotNull(put(0, 60_000).get());
     assertEquals(1, kv.served.get());
 
-    memory.release(allMemory);
+    allMemory.release();
     assertEquals(200, Futures.allAsList(waiting).get().size());
   }
 
@@ -179,7 +179,7 @@ class RequestFlowTest {
     for (int i = 0; i < 8; i++) {
       var _ = put(i, 300_000);
     }
-    while (memory.bytes() < LIMIT) {
+    while (memory.bytes() < LIMIT / 4) {
       Thread.sleep(5);
     }
     channels.forEach(ManagedChannel::shutdownNow);

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.Window;
+import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.simulation.world.Timeline;
 import java.util.ArrayList;
@@ -120,7 +121,7 @@ final class Writers {
 
     @Override
     public long waitingBytes() {
-      return Math.min(bytes, RequestBudget.WINDOW_BYTES);
+      return MemoryBudget.CALL_BYTES + Math.min(bytes, RequestBudget.WINDOW_BYTES);
     }
 
     @Override

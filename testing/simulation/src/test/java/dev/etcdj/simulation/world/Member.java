@@ -133,7 +133,7 @@ public final class Member {
     replica =
         new Replica(
             config,
-            world.scenario().limits(),
+            world.scenario().newMemberLimits(),
             storage,
             wakeups,
             new Replica.Seams(

@@ -1,6 +1,8 @@
 package dev.etcdj.simulation.world;
 
 import dev.etcdj.server.admission.Admission;
+import dev.etcdj.server.admission.memory.MemoryPool;
+import dev.etcdj.server.admission.memory.SizeLimits;
 import dev.etcdj.server.member.replica.Limits;
 import java.util.random.RandomGenerator;
 
@@ -159,14 +161,22 @@ public record Scenario(
             tight ? 1_024 : 0),
         new Limits.Watch(1 << 20, 4 << random.nextInt(5)),
         new Limits.Index(Long.MAX_VALUE, Long.MAX_VALUE),
-        // With tight limits every response needs a reservation, and only one has room.
-        new Admission.Limits(
-            128,
-            1 << 20,
-            1 << 20,
-            tight ? 0 : 64 << 10,
-            tight ? 8 : 1 << 20,
-            1 << 20,
-            tight ? 2_000 : 1 << 20));
+        admission(tight));
+  }
+
+  /// With tight limits every response needs a reservation, and only one has room.
+  private static Admission.Limits admission(boolean tight) {
+    return new Admission.Limits(
+        new MemoryPool(4 << 20, tight ? 16 : 4 << 20),
+        tight ? 0 : 64 << 10,
+        tight ? 2_000 : 1 << 20,
+        SizeLimits.NONE);
+  }
+
+  /// The limits for one run of one member, with a memory pool of its own.
+  Limits newMemberLimits() {
+    Admission.Limits own = admission(limits.admission().smallResponseBytes() == 0);
+    return new Limits(
+        limits.queues(), limits.requests(), limits.raft(), limits.watch(), limits.index(), own);
   }
 }

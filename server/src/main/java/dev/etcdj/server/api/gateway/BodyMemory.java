@@ -1,0 +1,127 @@
+package dev.etcdj.server.api.gateway;
+
+import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.server.admission.RefusalReason;
+import dev.etcdj.server.api.service.Call;
+import dev.etcdj.server.transport.call.RequestBudget;
+import dev.etcdj.server.transport.http.Route;
+import org.jspecify.annotations.Nullable;
+
+/// Reads the body of one call no faster than there is memory for it. As with gRPC, the first bytes
+/// of a request are counted, and the rest of a long one waits in the socket until it has room.
+@OwnedBy("event-loop")
+final class BodyMemory {
+  private final RequestBudget budget;
+  private final JsonBody body;
+  private final Call call;
+  private final GatewayOrigin origin;
+  private final Route.Exchange exchange;
+
+  private long countedBytes;
+  private RequestBudget.@Nullable Rest rest;
+  private boolean waiting;
+
+  /// Numbers the requests of a stream, so that a late grant is not taken for the next one's.
+  private int request;
+
+  BodyMemory(
+      RequestBudget budget,
+      JsonBody body,
+      Call call,
+      GatewayOrigin origin,
+      Route.Exchange exchange) {
+    this.budget = budget;
+    this.body = body;
+    this.call = call;
+    this.origin = origin;
+    this.exchange = exchange;
+    call.onClose(this::release);
+  }
+
+  /// Asks for more of an incomplete request, now or when it has memory.
+  void read() {
+    if (mayRead(0)) {
+      exchange.read();
+    }
+  }
+
+  /// Whether the transport may read on. If not, the call has failed, or reading resumes later.
+  ///
+  /// @param bufferedBytes what the transport holds of a piece that is not whole yet
+  boolean mayRead(int bufferedBytes) {
+    int arrived = body.pendingBytes() + bufferedBytes;
+    if (arrived == 0) {
+      // White space between the requests of a stream must not keep a reservation.
+      body.clear();
+      release();
+    }
+    if (rest == null && count(bufferedBytes) && arrived >= RequestBudget.WINDOW_BYTES / 2) {
+      int number = request;
+      rest =
+          budget.newRest(
+              call.connection(),
+              body.firstKey(),
+              () -> call.loop().enqueue(() -> endWait(number, this::read)),
+              () -> call.loop().enqueue(() -> endWait(number, this::refuse)));
+      // The body's array grows by doubling.
+      waiting = !rest.reserve(Math.min(2L * origin.contentLength(), body.maxBytes()));
+    }
+    origin.limitSilence(call, !waiting && (rest != null || arrived > RequestBudget.LIGHT_BYTES));
+    return !waiting && !call.hasEnded();
+  }
+
+  private void endWait(int number, Runnable then) {
+    if (waiting && number == request) {
+      waiting = false;
+      then.run();
+    }
+  }
+
+  /// Counts what has arrived, and ends the call if that has no room.
+  ///
+  /// @return whether the call goes on
+  boolean count(int bufferedBytes) {
+    if (call.hasEnded()) {
+      return false;
+    }
+    long bytes = (long) body.heapBytes() + bufferedBytes;
+    long more = bytes - countedBytes;
+    if (rest == null && bytes > RequestBudget.LIGHT_BYTES && more > 0) {
+      countedBytes = bytes;
+      if (!budget.begin(more)) {
+        refuse();
+      }
+    }
+    return !call.hasEnded();
+  }
+
+  private void refuse() {
+    call.fail(RefusalReason.REQUEST_MEMORY.exception());
+  }
+
+  /// The request of a unary call is parsed. Its `bytes` live on in the proposal.
+  void parsed(int bytes) {
+    if (rest == null || waiting) {
+      release();
+    } else {
+      uncount();
+      var _ = rest.reserve(bytes);
+    }
+  }
+
+  /// A request of a stream was delivered, or the call has ended.
+  void release() {
+    uncount();
+    request++;
+    waiting = false;
+    if (rest != null) {
+      rest.release();
+      rest = null;
+    }
+  }
+
+  private void uncount() {
+    budget.end(countedBytes);
+    countedBytes = 0;
+  }
+}
