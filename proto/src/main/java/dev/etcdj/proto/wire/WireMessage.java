@@ -22,7 +22,7 @@ public interface WireMessage {
     return 0;
   }
 
-  /// Writes the wire form.
+  /// Writes the wire form. Each call writes the same bytes.
   void writeTo(CodedOutputStream out) throws IOException;
 
   /// The wire form by itself.

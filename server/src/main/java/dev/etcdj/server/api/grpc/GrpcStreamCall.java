@@ -9,6 +9,7 @@ import dev.etcdj.server.api.service.StreamLifecycle;
 import dev.etcdj.server.api.service.StreamOperation;
 import dev.etcdj.server.api.service.StreamTransport;
 import dev.etcdj.server.transport.call.ConnectionAttributes;
+import dev.etcdj.server.transport.call.Gzip;
 import dev.etcdj.server.transport.call.Statuses;
 import dev.etcdj.server.transport.grpcnetty.MessageBuffers;
 import dev.etcdj.server.transport.grpcnetty.PackedMessages;
@@ -37,7 +38,8 @@ final class GrpcStreamCall<Q extends MessageLite> extends GrpcOrigin<Q> implemen
     this.lifecycle = new StreamLifecycle<>(pipeline, operation, this, this);
     this.method = operation.name();
     this.meter = meter;
-    this.packs = MessageBuffers.serve(call);
+    // grpc-java would compress the packed messages as one.
+    this.packs = MessageBuffers.serve(call) && !Gzip.isUsed(metadata);
     this.readPauses = ConnectionAttributes.readPauses(call);
   }
 

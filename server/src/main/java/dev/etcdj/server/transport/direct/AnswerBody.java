@@ -10,13 +10,11 @@ import io.netty.handler.codec.http2.Http2Stream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// An encoded answer behind gRPC's prefix. One thread at a time.
@@ -24,30 +22,43 @@ abstract sealed class AnswerBody extends OutputStream {
   /// Of each message: whether it is compressed, and its length.
   static final int PREFIX_BYTES = 5;
 
+  /// The size of the buffers of a long response, unless its [Sink] wants another.
+  static final int PIECE_BYTES = 512 << 10;
+
   private final int messageBytes;
 
   private AnswerBody(int messageBytes) {
     this.messageBytes = messageBytes;
   }
 
+  /// Takes each buffer of a long response but the last, as soon as it is full.
+  interface Sink {
+    /// The size of the buffers.
+    int pieceBytes();
+
+    void send(ByteBuf piece);
+  }
+
   /// @param message knows its length and can be drained, as all of protobuf's and ours
-  /// @param sink if not null, it takes each buffer but the last as soon as that is full
+  /// @param compressed what the prefix says about `message`
+  /// @param sink null to keep all buffers
   static AnswerBody of(
-      InputStream message, ByteBufAllocator allocator, @Nullable Consumer<ByteBuf> sink) {
+      InputStream message, boolean compressed, ByteBufAllocator allocator, @Nullable Sink sink)
+      throws IOException {
     try (message) {
       int bytes = message.available();
       AnswerBody body =
           bytes <= Framed.MAX_BYTES ? new Framed(bytes) : new Pieces(bytes, allocator, sink);
       try {
-        body.write(putInt(new byte[PREFIX_BYTES], 1, bytes));
+        byte[] prefix = putInt(new byte[PREFIX_BYTES], 1, bytes);
+        prefix[0] = (byte) (compressed ? 1 : 0);
+        body.write(prefix);
         ((Drainable) message).drainTo(body);
         return body;
       } catch (IOException | RuntimeException | Error failure) {
         body.release();
         throw failure;
       }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
   }
 
@@ -153,15 +164,13 @@ abstract sealed class AnswerBody extends OutputStream {
 
   /// A longer answer, in the transport's buffers. Each is free again as soon as it was sent.
   private static final class Pieces extends AnswerBody {
-    private static final int PIECE_BYTES = 512 << 10;
-
     private final ByteBufAllocator allocator;
     private final List<ByteBuf> pieces = new ArrayList<>();
-    private final @Nullable Consumer<ByteBuf> sink;
+    private final @Nullable Sink sink;
     private ByteBuf last = Unpooled.EMPTY_BUFFER;
     private int allocatedBytes;
 
-    Pieces(int messageBytes, ByteBufAllocator allocator, @Nullable Consumer<ByteBuf> sink) {
+    Pieces(int messageBytes, ByteBufAllocator allocator, @Nullable Sink sink) {
       super(messageBytes);
       this.allocator = allocator;
       this.sink = sink;
@@ -171,10 +180,16 @@ abstract sealed class AnswerBody extends OutputStream {
     public void write(byte[] bytes, int from, int length) {
       for (int done = 0; done < length; ) {
         if (!last.isWritable()) {
-          if (sink != null && !pieces.isEmpty()) {
-            sink.accept(pieces.removeLast());
+          if (allocatedBytes == dataBytes()) {
+            throw new IllegalStateException("a response is longer than it has announced");
           }
-          int size = Math.min(PIECE_BYTES, dataBytes() - allocatedBytes);
+          if (sink != null && !pieces.isEmpty()) {
+            last = Unpooled.EMPTY_BUFFER;
+            sink.send(pieces.removeLast());
+          }
+          int size =
+              Math.min(
+                  sink == null ? PIECE_BYTES : sink.pieceBytes(), dataBytes() - allocatedBytes);
           allocatedBytes += size;
           last = allocator.directBuffer(size, size);
           pieces.add(last);

@@ -1,6 +1,7 @@
 package dev.etcdj.server.transport.direct;
 
 import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.server.transport.call.Gzip;
 import dev.etcdj.server.transport.grpcnetty.RawMetadata;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
@@ -32,6 +33,15 @@ final class AnswerWriter implements Runnable {
           AsciiString.of("200"),
           AsciiString.of("content-type"),
           AsciiString.of("application/grpc"));
+
+  private static final Http2Headers GZIP_HEADERS =
+      ReadOnlyHttp2Headers.serverHeaders(
+          false,
+          AsciiString.of("200"),
+          AsciiString.of("content-type"),
+          AsciiString.of("application/grpc"),
+          AsciiString.of("grpc-encoding"),
+          AsciiString.of(Gzip.NAME));
 
   private final ChannelHandlerContext context;
   private final EventExecutor loop;
@@ -103,35 +113,34 @@ final class AnswerWriter implements Runnable {
     }
     if (status.isOk() && body instanceof AnswerBody.Framed whole && takeWindow(stream, whole)) {
       if (codecIsDue) {
-        var _ = writeHeaders(stream, HEADERS, false);
+        writeHeadersOnce(stream, HEADERS);
       }
       ChannelFuture written = context.write(whole.frames(stream));
       codec.closeStreamLocal(stream.headersSent(false), written);
       return written.addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
     }
-    writeHeadersOnce(stream);
+    writeHeadersOnce(stream, HEADERS);
     var _ = writeData(stream, body);
     return writeHeaders(stream, RawMetadata.trailers(status), true);
   }
 
-  /// Sends the next bytes of a unary response. [#write] sends the rest.
+  /// Sends the next bytes of a unary response, after [#open]. [#write] sends the rest.
   ///
   /// @return done when they have reached the socket
   ChannelFuture writePart(Http2Stream stream, ByteBuf part) {
-    writeHeadersOnce(stream);
     flushSoon();
     return writeData(stream, part);
   }
 
-  private void writeHeadersOnce(Http2Stream stream) {
+  private void writeHeadersOnce(Http2Stream stream, Http2Headers headers) {
     if (!stream.isHeadersSent()) {
-      var _ = writeHeaders(stream, HEADERS, false);
+      var _ = writeHeaders(stream, headers, false);
     }
   }
 
-  /// Begins the answer of a stream.
-  void open(Http2Stream stream) {
-    var _ = writeHeaders(stream, HEADERS, false);
+  /// Sends the response headers, unless they were sent.
+  void open(Http2Stream stream, boolean compressed) {
+    writeHeadersOnce(stream, compressed ? GZIP_HEADERS : HEADERS);
     flushSoon();
   }
 

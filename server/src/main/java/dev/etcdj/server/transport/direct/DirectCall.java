@@ -1,7 +1,10 @@
 package dev.etcdj.server.transport.direct;
 
+import dev.etcdj.server.transport.call.Gzip;
 import io.grpc.Attributes;
+import io.grpc.Context;
 import io.grpc.KnownLength;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
@@ -11,7 +14,9 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufInputStream;
 import io.netty.channel.ChannelFuture;
 import io.netty.handler.codec.http2.Http2Stream;
-import java.util.function.Consumer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,11 +29,19 @@ abstract sealed class DirectCall<Q, R> extends ServerCall<Q, R>
     permits DirectUnaryCall, DirectStreamCall {
   private static final Logger LOG = LoggerFactory.getLogger(DirectCall.class);
 
+  /// An event loop needs some 10 ms to compress this much. Larger responses would stall its calls.
+  private static final int MAX_COMPRESSED_ON_LOOP_BYTES = 1 << 20;
+
   final Http2Stream stream;
   final AnswerWriter answers;
   private final ServerMethodDefinition<Q, R> method;
   private final Attributes attributes;
   private final ServerStreamTracer tracer;
+  private final DirectMethods methods;
+  private final RequestReader requests = new RequestReader(this);
+
+  /// Whether the call uses gzip. It is set before the handler starts.
+  boolean compressed;
 
   /// Set by whoever closes the call.
   @Nullable Status status;
@@ -50,7 +63,9 @@ abstract sealed class DirectCall<Q, R> extends ServerCall<Q, R>
       Http2Stream stream,
       Attributes attributes,
       ServerStreamTracer tracer,
-      AnswerWriter answers) {
+      AnswerWriter answers,
+      DirectMethods methods) {
+    this.methods = methods;
     this.method = method;
     this.stream = stream;
     this.attributes = attributes;
@@ -58,12 +73,32 @@ abstract sealed class DirectCall<Q, R> extends ServerCall<Q, R>
     this.answers = answers;
   }
 
-  /// Has the handler take the call, or refuse it.
-  final Listener<Q> begin(RequestHead head) {
-    tracer.serverCallStarted(new Info());
-    Listener<Q> handler = method.getServerCallHandler().startCall(this, head.metadata());
-    listener = handler;
-    return handler;
+  /// Starts the handler, in the context that the tracers want.
+  final void start(Metadata metadata) {
+    Context context = tracer.filterContext(Context.ROOT);
+    if (context.equals(Context.ROOT)) {
+      startHandler(metadata);
+    } else {
+      context.run(() -> startHandler(metadata));
+    }
+  }
+
+  private void startHandler(Metadata metadata) {
+    try {
+      tracer.serverCallStarted(new Info());
+      Listener<Q> handler = method.getServerCallHandler().startCall(this, metadata);
+      listener = handler;
+      if (this instanceof DirectStreamCall) {
+        handler.onReady();
+      }
+    } catch (RuntimeException bug) {
+      failed(bug);
+    }
+  }
+
+  @Override
+  public final void setCompression(String encoding) {
+    compressed = encoding.equals(Gzip.NAME);
   }
 
   private final class Info extends ServerStreamTracer.ServerCallInfo<Q, R> {
@@ -83,14 +118,60 @@ abstract sealed class DirectCall<Q, R> extends ServerCall<Q, R>
     }
   }
 
-  /// Reads a request of `length` bytes, and moves `from` behind it.
-  final Q parse(ByteBuf from, int length) {
+  /// Takes the contents of a DATA frame, which the caller releases.
+  final void received(ByteBuf data, int padding, boolean ends) {
+    requests.received(data, padding, ends);
+  }
+
+  @Override
+  public final void request(int messages) {
+    requests.request(messages);
+  }
+
+  /// Whether the handler still takes requests.
+  final boolean isOpen() {
+    return status == null && listener != null;
+  }
+
+  /// Checks the prefix of a request, and closes the call if it is refused.
+  final boolean accept(int flags, long length) {
+    Status refusal = methods.refusal(flags, length, compressed);
+    if (refusal != null) {
+      finish(refusal);
+    }
+    return refusal == null;
+  }
+
+  /// Gives the handler a request of `length` bytes, and moves `from` behind it.
+  final void deliver(ByteBuf from, int length, boolean gzipped) {
     int end = from.readerIndex() + length;
     tracer.inboundMessage(0);
     tracer.inboundWireSize(length);
-    Q request = getMethodDescriptor().parseRequest(new Request(from, length));
-    from.readerIndex(end);
-    return request;
+    try {
+      InputStream bytes = new Request(from, length);
+      Q request = getMethodDescriptor().parseRequest(gzipped ? Gzip.FAST.decompress(bytes) : bytes);
+      from.readerIndex(end);
+      if (listener != null) {
+        listener.onMessage(request);
+      }
+    } catch (RuntimeException bug) {
+      failed(bug);
+    }
+  }
+
+  /// The client has ended its side of the stream.
+  ///
+  /// @param truncated whether it did so in the middle of a message
+  final void halfClosed(boolean truncated) {
+    try {
+      if (truncated) {
+        finish(Status.INTERNAL.withDescription("unexpected EOF"));
+      } else if (listener != null) {
+        listener.onHalfClose();
+      }
+    } catch (RuntimeException bug) {
+      failed(bug);
+    }
   }
 
   private static final class Request extends ByteBufInputStream implements KnownLength {
@@ -102,13 +183,19 @@ abstract sealed class DirectCall<Q, R> extends ServerCall<Q, R>
   /// Null when there is no memory for it; the call is closed then.
   ///
   /// @param sink see [AnswerBody#of]
-  final @Nullable AnswerBody encode(R message, @Nullable Consumer<ByteBuf> sink) {
+  final @Nullable AnswerBody encode(R message, AnswerBody.@Nullable Sink sink) {
     try {
+      InputStream plain = getMethodDescriptor().streamResponse(message);
+      // As in grpc-go, an empty message is not compressed.
       AnswerBody body =
-          AnswerBody.of(getMethodDescriptor().streamResponse(message), answers.allocator(), sink);
+          compressed && plain.available() > 0
+              ? AnswerBody.of(compress(message, plain.available()), true, answers.allocator(), sink)
+              : AnswerBody.of(plain, false, answers.allocator(), sink);
       tracer.outboundMessage(0);
       tracer.outboundWireSize(body.messageBytes());
       return body;
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
     } catch (OutOfMemoryError noBuffers) {
       LOG.atError().addKeyValue("error", noBuffers.getMessage()).log("no memory for a response");
       finish(Status.INTERNAL.withDescription("no memory for the response"));
@@ -116,11 +203,24 @@ abstract sealed class DirectCall<Q, R> extends ServerCall<Q, R>
     }
   }
 
+  private InputStream compress(R message, int bytes) throws IOException {
+    boolean stalls = bytes > MAX_COMPRESSED_ON_LOOP_BYTES && answers.loop().inEventLoop();
+    return new CompressedMessage(
+        () -> getMethodDescriptor().streamResponse(message),
+        stalls ? Gzip.STORED : Gzip.FAST,
+        this::isCancelled);
+  }
+
+  @Override
+  public final void close(Status outcome, Metadata trailers) {
+    finish(outcome);
+  }
+
   /// Closes the call, unless it is closed.
   abstract void finish(Status outcome);
 
   /// The handler has thrown.
-  final void failed(RuntimeException bug) {
+  private void failed(RuntimeException bug) {
     LOG.error("a call failed", bug);
     finish(Status.UNKNOWN);
   }
@@ -139,16 +239,19 @@ abstract sealed class DirectCall<Q, R> extends ServerCall<Q, R>
     return sent != null;
   }
 
-  /// The status has reached the socket, or never will.
-  void streamClosed() {
-    if (status != null && sent != null && sent.isSuccess()) {
+  final void streamClosed() {
+    requests.discard();
+    if (sent != null && !sent.isDone()) {
+      // The client's last frame may close the stream before the status is flushed.
+      sent.addListener(_ -> streamClosed());
+    } else if (status != null && sent != null && sent.isSuccess()) {
       end(status, true);
     } else {
       end(abortedWith, false);
     }
   }
 
-  final void end(Status outcome, boolean answered) {
+  private void end(Status outcome, boolean answered) {
     if (ended) {
       return;
     }

@@ -2,56 +2,36 @@ package dev.etcdj.server.transport.direct;
 
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
+import dev.etcdj.server.transport.grpcnetty.RawMetadata;
 import io.grpc.Attributes;
+import io.grpc.Metadata;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
-import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
-import java.util.Collections;
-import java.util.HashMap;
-import java.util.List;
+import io.netty.util.AsciiString;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
-/// Picks from a connection's frames the streams of keepalives, and the unary calls whose request is
-/// one frame. It holds a unary call's headers back until the next frame of the stream tells; all
-/// other calls then begin in gRPC's server as if nothing stood between.
-///
-/// grpc-java often ends the stream with an empty frame of its own, so a short request is held too.
-///
-/// Holds [#MAX_HELD] calls at most, each for [#HOLD_MILLIS] to twice that. Beyond
-/// either, a call goes to gRPC's server.
+/// Takes the frames of the calls whose method is in [DirectMethods]. The frames of all other calls
+/// pass through to grpc-java's server. The port has already checked the headers.
 @OwnedBy("event-loop")
 public final class DirectCalls extends Http2FrameListenerDecorator {
-  private static final int MAX_HELD = 128;
-  private static final long HOLD_MILLIS = 100;
-  private static final int MAX_HELD_REQUEST_BYTES = 4 << 10;
-
-  /// @param request a copy on the heap, which needs no release. Flow control counts it as
-  ///     unconsumed
-  private record Held(RequestHead head, @Nullable ByteBuf request) {}
-
-  private final ChannelHandlerContext context;
-  private final Http2ConnectionHandler codec;
   private final Http2Connection connection;
   private final DirectMethods methods;
   private final Attributes attributes;
   private final AnswerWriter answers;
   private final Http2Connection.PropertyKey callKey;
-  private final Map<Integer, Held> held = new HashMap<>();
-  private boolean timing;
 
   private DirectCalls(
       ChannelHandlerContext context,
@@ -59,8 +39,6 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
       DirectMethods methods,
       Attributes attributes) {
     super(codec.decoder().frameListener());
-    this.context = context;
-    this.codec = codec;
     this.connection = codec.connection();
     this.methods = methods;
     this.attributes = attributes;
@@ -100,128 +78,60 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
       int padding,
       boolean ends)
       throws Http2Exception {
-    if (ends && callOf(id) != null) {
-      throw Http2Exception.streamError(id, Http2Error.PROTOCOL_ERROR, "a request has no trailers");
-    }
-    RequestHead head = ends ? null : RequestHead.of(methods, headers);
-    if (head != null && !head.isUnary()) {
-      startStream(connection.stream(id), head);
-      return;
-    }
-    if (head == null || held.size() == MAX_HELD) {
-      passOn(id, held.remove(id));
+    ServerMethodDefinition<?, ?> method = methods.at(headers.path());
+    if (method == null) {
       listener.onHeadersRead(ctx, id, headers, dependency, weight, exclusive, padding, ends);
       return;
     }
-    held.put(id, new Held(head, null));
-    if (!timing) {
-      passOnLater(id);
+    Http2Stream stream = connection.stream(id);
+    Metadata metadata = metadata(headers);
+    ServerStreamTracer tracer = methods.tracer(method.getMethodDescriptor(), metadata);
+    DirectCall<?, ?> call =
+        DirectMethods.isUnary(method)
+            ? new DirectUnaryCall<>(method, stream, attributes, tracer, answers, methods)
+            : new DirectStreamCall<>(method, stream, attributes, tracer, answers, methods);
+    stream.setProperty(callKey, call);
+    call.start(metadata);
+    if (ends) {
+      call.received(Unpooled.EMPTY_BUFFER, 0, true);
     }
   }
 
   @Override
   public int onDataRead(ChannelHandlerContext ctx, int id, ByteBuf data, int padding, boolean ends)
       throws Http2Exception {
-    Held begun = held.remove(id);
-    if (begun == null && callOf(id) instanceof DirectStreamCall<?, ?> call) {
-      call.received(data, padding, ends);
-      return 0;
+    DirectCall<?, ?> call = connection.stream(id).getProperty(callKey);
+    if (call == null) {
+      return listener.onDataRead(ctx, id, data, padding, ends);
     }
-    if (begun != null) {
-      ByteBuf request = begun.request();
-      if (request != null && ends && !data.isReadable()) {
-        return startUnary(id, begun.head(), request) + padding;
-      }
-      if (request == null && isOnePlainMessage(data)) {
-        if (ends) {
-          return startUnary(id, begun.head(), data) + padding;
-        }
-        if (data.readableBytes() <= MAX_HELD_REQUEST_BYTES) {
-          held.put(id, new Held(begun.head(), Unpooled.wrappedBuffer(ByteBufUtil.getBytes(data))));
-          return padding;
+    call.received(data, padding, ends);
+    return 0;
+  }
+
+  /// Leaves out binary headers and those that come with every call, because no handler reads them.
+  private static Metadata metadata(Http2Headers headers) {
+    byte[][] pairs = new byte[2 * headers.size()][];
+    int filled = 0;
+    for (Map.Entry<CharSequence, CharSequence> header : headers) {
+      String name = header.getKey().toString();
+      switch (name) {
+        case ":path", ":method", ":scheme", ":authority", "te" -> {}
+        case "content-type", "user-agent", "grpc-accept-encoding" -> {}
+        default -> {
+          if (!name.endsWith(Metadata.BINARY_HEADER_SUFFIX)) {
+            pairs[filled++] = name.getBytes(StandardCharsets.ISO_8859_1);
+            pairs[filled++] = AsciiString.of(header.getValue()).toByteArray();
+          }
         }
       }
     }
-    passOn(id, begun);
-    return listener.onDataRead(ctx, id, data, padding, ends);
-  }
-
-  /// @return the bytes consumed
-  private int startUnary(int id, RequestHead head, ByteBuf data) {
-    int consumed = data.readableBytes();
-    Http2Stream stream = connection.stream(id);
-    var tracer = methods.tracer(head.method().getMethodDescriptor(), head.metadata());
-    var call = new DirectUnaryCall<>(head.method(), stream, attributes, tracer, answers);
-    stream.setProperty(callKey, call);
-    call.start(head, data.skipBytes(AnswerBody.PREFIX_BYTES));
-    return consumed;
-  }
-
-  private void startStream(Http2Stream stream, RequestHead head) {
-    var tracer = methods.tracer(head.method().getMethodDescriptor(), head.metadata());
-    var call = new DirectStreamCall<>(head.method(), stream, attributes, tracer, answers, methods);
-    stream.setProperty(callKey, call);
-    call.start(head);
-  }
-
-  private @Nullable DirectCall<?, ?> callOf(int id) {
-    Http2Stream stream = connection.stream(id);
-    return stream == null ? null : stream.getProperty(callKey);
+    return RawMetadata.of(filled / 2, pairs);
   }
 
   private void aborted(Http2Stream stream, Status why) {
     DirectCall<?, ?> call = stream.getProperty(callKey);
     if (call != null) {
       call.aborted(why);
-    }
-  }
-
-  private static boolean isOnePlainMessage(ByteBuf data) {
-    int length = data.readableBytes() - AnswerBody.PREFIX_BYTES;
-    int at = data.readerIndex();
-    return length >= 0 && data.getByte(at) == 0 && data.getInt(at + 1) == length;
-  }
-
-  private void passOn(int id, @Nullable Held begun) throws Http2Exception {
-    // gRPC would never hear of the end of a stream that was reset before it knew it.
-    if (begun == null || connection.stream(id).isResetSent()) {
-      return;
-    }
-    listener.onHeadersRead(
-        context,
-        id,
-        begun.head().headers(),
-        0,
-        Http2CodecUtil.DEFAULT_PRIORITY_WEIGHT,
-        false,
-        0,
-        false);
-    if (begun.request() != null) {
-      // gRPC returns the bytes to the window itself, when it has read them.
-      var _ = listener.onDataRead(context, id, begun.request(), 0, false);
-    }
-  }
-
-  /// A stream with a higher ID begins later, so its time is not over yet.
-  private void passOnLater(int lastId) {
-    timing = true;
-    var _ =
-        context.executor().schedule(() -> passOnUpTo(lastId), HOLD_MILLIS, TimeUnit.MILLISECONDS);
-  }
-
-  private void passOnUpTo(int lastId) {
-    timing = false;
-    for (int id : List.copyOf(held.keySet())) {
-      try {
-        if (id <= lastId) {
-          passOn(id, held.remove(id));
-        }
-      } catch (Http2Exception failure) {
-        codec.onError(context, false, failure);
-      }
-    }
-    if (!held.isEmpty()) {
-      passOnLater(Collections.max(held.keySet()));
     }
   }
 
@@ -242,8 +152,6 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
     DirectCall<?, ?> call = stream.getProperty(callKey);
     if (call != null) {
       call.streamClosed();
-    } else {
-      held.remove(stream.id());
     }
   }
 }

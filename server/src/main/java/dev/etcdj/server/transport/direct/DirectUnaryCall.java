@@ -17,9 +17,12 @@ import org.jspecify.annotations.Nullable;
 /// response, the event loop sends the first buffers meanwhile.
 ///
 /// One thread at a time may answer; all else is the event loop's.
-final class DirectUnaryCall<Q, R> extends DirectCall<Q, R> implements SendWindow.Paced {
+final class DirectUnaryCall<Q, R> extends DirectCall<Q, R>
+    implements SendWindow.Paced, AnswerBody.Sink {
   /// Buffers of a paced response that may wait for the client.
-  private static final int WINDOW_PIECES = 2;
+  private static final int WINDOW_PIECES = 4;
+
+  private static final int PACED_PIECE_BYTES = 32 << 10;
 
   /// Null unless the response is paced. Set by whoever answers, read by the event loop.
   private volatile @Nullable SendWindow window;
@@ -32,33 +35,17 @@ final class DirectUnaryCall<Q, R> extends DirectCall<Q, R> implements SendWindow
       Http2Stream stream,
       Attributes attributes,
       ServerStreamTracer tracer,
-      AnswerWriter answers) {
-    super(method, stream, attributes, tracer, answers);
+      AnswerWriter answers,
+      DirectMethods methods) {
+    super(method, stream, attributes, tracer, answers, methods);
   }
-
-  /// Gives the handler the whole request.
-  void start(RequestHead head, ByteBuf message) {
-
-    try {
-      Listener<Q> handler = begin(head);
-      if (status == null) {
-        handler.onMessage(parse(message, message.readableBytes()));
-        handler.onHalfClose();
-      }
-    } catch (RuntimeException bug) {
-      failed(bug);
-    }
-  }
-
-  @Override
-  public void request(int messages) {}
 
   @Override
   public void sendHeaders(Metadata headers) {}
 
   @Override
   public void sendMessage(R message) {
-    AnswerBody encoded = encode(message, answers.loop().inEventLoop() ? null : this::sendPart);
+    AnswerBody encoded = encode(message, answers.loop().inEventLoop() ? null : this);
     if (encoded != null) {
       body = encoded;
     }
@@ -69,9 +56,15 @@ final class DirectUnaryCall<Q, R> extends DirectCall<Q, R> implements SendWindow
     window = new SendWindow(WINDOW_PIECES);
   }
 
+  @Override
+  public int pieceBytes() {
+    return window == null ? AnswerBody.PIECE_BYTES : PACED_PIECE_BYTES;
+  }
+
   /// Waits for the client only if the response is paced. Otherwise the caller may hold a read
   /// transaction, and its reservation for the whole response bounds the buffers that queue up.
-  private void sendPart(ByteBuf part) {
+  @Override
+  public void send(ByteBuf part) {
     SendWindow pace = window;
     try {
       if (pace != null) {
@@ -91,6 +84,7 @@ final class DirectUnaryCall<Q, R> extends DirectCall<Q, R> implements SendWindow
       drop(part, pace);
       return;
     }
+    answers.open(stream, compressed);
     ChannelFuture written = answers.writePart(stream, part);
     if (pace != null) {
       // After a failure the next part finds the stream closed.
@@ -111,11 +105,6 @@ final class DirectUnaryCall<Q, R> extends DirectCall<Q, R> implements SendWindow
   }
 
   @Override
-  public void close(Status outcome, Metadata trailers) {
-    finish(outcome);
-  }
-
-  @Override
   void finish(Status outcome) {
     if (status == null) {
       status = outcome;
@@ -130,6 +119,9 @@ final class DirectUnaryCall<Q, R> extends DirectCall<Q, R> implements SendWindow
   /// The turn of its answer has come.
   void write() {
     if (status != null && isWritable()) {
+      if (compressed && body != null) {
+        answers.open(stream, true);
+      }
       sent = answers.write(stream, body, status);
       body = null;
     }

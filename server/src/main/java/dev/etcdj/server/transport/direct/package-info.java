@@ -2,8 +2,8 @@
 /// avoids the streams, contexts and write queue of grpc-java's server (ADR 14). Handlers see no
 /// difference.
 ///
-/// Read in this order: [DirectCalls] (selects the calls for this path), `RequestHead`, `DirectCall`
-/// and its two subclasses, `AnswerWriter`, `AnswerBody`.
+/// Read in this order: [DirectCalls] (selects calls by their method), `DirectCall` and its two
+/// subclasses, `RequestReader`, `AnswerWriter`, `AnswerBody`, `CompressedMessage`.
 ///
 /// The code runs on the connection's event loop. Only a unary response may come from another
 /// thread.

@@ -15,6 +15,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
 import java.io.IOException;
@@ -80,6 +81,7 @@ public final class GrpcCodec {
     previous.fireUserEventTriggered(
         InternalProtocolNegotiationEvent.withAttributes(
             InternalProtocolNegotiationEvent.getDefault(), attributes));
+    handler.encoder().lifecycleManager(new MalformedHeaders(this));
     return previous.pipeline().context(handler);
   }
 
@@ -97,6 +99,16 @@ public final class GrpcCodec {
     handler.onError(
         ctx, false, Http2Exception.streamError(stream.id(), code, new Aborted(status), "aborted"));
     handler.flush(ctx);
+  }
+
+  /// Responds to a request for which no call begins. grpc-java ignores its further frames. The
+  /// codec flushes the response at the end of the current read.
+  public void refuse(ChannelHandlerContext ctx, int streamId, int httpStatus, Status status) {
+    Http2Headers response =
+        RawMetadata.trailers(status)
+            .status(Integer.toString(httpStatus))
+            .set("content-type", "application/grpc");
+    var _ = handler.encoder().writeHeaders(ctx, streamId, response, 0, true, ctx.newPromise());
   }
 
   /// Whether grpc-java gave a call this status because its connection was lost.

@@ -6,6 +6,7 @@ import dev.etcdj.server.transport.call.Statuses;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
 import dev.etcdj.server.transport.grpcnetty.RawMetadata;
 import io.grpc.Status;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
@@ -16,6 +17,7 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
+import io.netty.util.concurrent.ScheduledFuture;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +33,10 @@ import java.util.concurrent.TimeUnit;
 final class CallDeadlines extends Http2FrameListenerDecorator {
   private static final AsciiString TIMEOUT = AsciiString.of("grpc-timeout");
   private static final int MAX_TIMEOUT_DIGITS = 8;
-  private static final long MALFORMED = -1;
+
+  /// Decoding the headers takes longer than this, so such a deadline has passed on arrival.
+  private static final long PASSED_NANOS = 1_000;
+
   private static final Status EXCEEDED =
       Statuses.of(RpcError.CONTEXT_DEADLINE_EXCEEDED.exception());
 
@@ -78,17 +83,46 @@ final class CallDeadlines extends Http2FrameListenerDecorator {
       boolean ends)
       throws Http2Exception {
     CharSequence timeout = headers.get(TIMEOUT);
-    long nanos = timeout == null ? MALFORMED : nanos(timeout);
-    Http2Stream stream = connection.stream(id);
-    // grpc-java refuses a malformed header.
-    if (nanos != MALFORMED && stream.getProperty(timerKey) == null) {
-      headers.remove(TIMEOUT);
-      boolean unary = unaryPaths.contains(headers.path());
-      stream.setProperty(
-          timerKey,
-          ctx.executor().schedule(() -> expire(ctx, stream, unary), nanos, TimeUnit.NANOSECONDS));
+    if (timeout == null || startTimer(ctx, id, headers, timeout)) {
+      listener.onHeadersRead(ctx, id, headers, dependency, weight, exclusive, padding, ends);
     }
-    listener.onHeadersRead(ctx, id, headers, dependency, weight, exclusive, padding, ends);
+  }
+
+  /// @return false if the call was refused
+  private boolean startTimer(
+      ChannelHandlerContext ctx, int id, Http2Headers headers, CharSequence timeout) {
+    long nanos;
+    try {
+      nanos = nanos(timeout);
+    } catch (IllegalArgumentException malformed) {
+      codec.refuse(
+          ctx,
+          id,
+          400,
+          Status.INTERNAL.withDescription("malformed grpc-timeout: " + malformed.getMessage()));
+      return false;
+    }
+    if (nanos <= PASSED_NANOS) {
+      codec.refuse(ctx, id, 200, EXCEEDED);
+      return false;
+    }
+    headers.remove(TIMEOUT);
+    Http2Stream stream = connection.stream(id);
+    boolean unary = unaryPaths.contains(headers.path());
+    stream.setProperty(
+        timerKey,
+        ctx.executor().schedule(() -> expire(ctx, stream, unary), nanos, TimeUnit.NANOSECONDS));
+    return true;
+  }
+
+  /// Drops a request that arrives after its deadline. The loop reads before it runs the timer.
+  @Override
+  public int onDataRead(ChannelHandlerContext ctx, int id, ByteBuf data, int padding, boolean ends)
+      throws Http2Exception {
+    ScheduledFuture<?> timer = connection.stream(id).getProperty(timerKey);
+    return timer != null && timer.getDelay(TimeUnit.NANOSECONDS) <= 0
+        ? data.readableBytes() + padding
+        : listener.onDataRead(ctx, id, data, padding, ends);
   }
 
   private void expire(ChannelHandlerContext ctx, Http2Stream stream, boolean unary) {
@@ -114,27 +148,38 @@ final class CallDeadlines extends Http2FrameListenerDecorator {
   }
 
   /// Parses digits and a unit. Source: gRPC over HTTP/2, "Requests".
+  ///
+  /// @throws IllegalArgumentException with grpc-go's text
   private static long nanos(CharSequence timeout) {
     int digits = timeout.length() - 1;
     if (digits < 1 || digits > MAX_TIMEOUT_DIGITS) {
-      return MALFORMED;
+      throw malformed(digits < 1 ? "string is too short" : "string is too long", timeout);
     }
+    TimeUnit unit =
+        switch (timeout.charAt(digits)) {
+          case 'n' -> TimeUnit.NANOSECONDS;
+          case 'u' -> TimeUnit.MICROSECONDS;
+          case 'm' -> TimeUnit.MILLISECONDS;
+          case 'S' -> TimeUnit.SECONDS;
+          case 'M' -> TimeUnit.MINUTES;
+          case 'H' -> TimeUnit.HOURS;
+          default -> throw malformed("unit is not recognized", timeout);
+        };
     long count = 0;
     for (int at = 0; at < digits; at++) {
       int digit = timeout.charAt(at) - '0';
       if (digit < 0 || digit > 9) {
-        return MALFORMED;
+        String number = CallHeaders.quote(timeout.subSequence(0, digits));
+        throw new IllegalArgumentException(
+            "strconv.ParseUint: parsing " + number + ": invalid syntax");
       }
       count = 10 * count + digit;
     }
-    return switch (timeout.charAt(digits)) {
-      case 'n' -> count;
-      case 'u' -> TimeUnit.MICROSECONDS.toNanos(count);
-      case 'm' -> TimeUnit.MILLISECONDS.toNanos(count);
-      case 'S' -> TimeUnit.SECONDS.toNanos(count);
-      case 'M' -> TimeUnit.MINUTES.toNanos(count);
-      case 'H' -> TimeUnit.HOURS.toNanos(count);
-      default -> MALFORMED;
-    };
+    return unit.toNanos(count);
+  }
+
+  private static IllegalArgumentException malformed(String why, CharSequence timeout) {
+    return new IllegalArgumentException(
+        "transport: timeout " + why + ": " + CallHeaders.quote(timeout));
   }
 }

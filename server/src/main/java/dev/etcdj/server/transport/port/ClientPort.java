@@ -1,6 +1,7 @@
 package dev.etcdj.server.transport.port;
 
 import dev.etcdj.server.config.GrpcConfig;
+import dev.etcdj.server.transport.call.Gzip;
 import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.direct.DirectMethods;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
@@ -11,6 +12,8 @@ import dev.etcdj.server.transport.http.HttpServerOptions;
 import dev.etcdj.server.transport.http.ListenPoint;
 import dev.etcdj.server.transport.http.Router;
 import dev.etcdj.server.transport.tls.Tls;
+import io.grpc.CompressorRegistry;
+import io.grpc.DecompressorRegistry;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
@@ -29,7 +32,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// The port clients use: gRPC and HTTP/1.1 on the same sockets, told apart by their first bytes.
+/// The port clients use: gRPC and HTTP on the same sockets.
 /// Services run on the event loops and must not block there.
 public final class ClientPort implements AutoCloseable {
   /// How long the head of an HTTP/1 request may take (LIM-12).
@@ -77,10 +80,10 @@ public final class ClientPort implements AutoCloseable {
 
   /// What is served.
   ///
-  /// @param router for HTTP/1.1; null when there are other ports for that
+  /// @param router for HTTP; null when there are other ports for that
   /// @param tracers are told of each call
   /// @param memory for the requests that gRPC connections read
-  /// @param fastPath whether simple calls bypass grpc-java's server
+  /// @param fastPath whether unary calls and keepalives bypass grpc-java's server
   public record Served(
       List<ServerServiceDefinition> services,
       @Nullable Router router,
@@ -163,6 +166,11 @@ public final class ClientPort implements AutoCloseable {
     if (point.shared()) {
       builder.withOption(loops.sharedPort(), true);
     }
+    CompressorRegistry compressors = CompressorRegistry.newEmptyInstance();
+    compressors.register(Gzip.FAST);
+    builder
+        .compressorRegistry(compressors)
+        .decompressorRegistry(DecompressorRegistry.getDefaultInstance().with(Gzip.FAST, true));
     bound(builder, limits.grpc);
     builder.addServices(services);
     served.tracers.forEach(builder::addStreamTracerFactory);

@@ -1,6 +1,8 @@
 package dev.etcdj.server.transport.port;
 
+import dev.etcdj.server.transport.call.Gzip;
 import io.grpc.HandlerRegistry;
+import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -9,6 +11,8 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashSet;
@@ -18,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Makes a gRPC server answer as a Go one where clients can tell the difference before any
 /// service is reached: unknown services and methods, requests that do not parse, requests that
-/// are too long (errors.tsv, grpc-runtime).
+/// are too long (errors.tsv, grpc-runtime). A compressed call gets compressed responses.
 final class GoStyleServices {
 
   private GoStyleServices() {}
@@ -51,8 +55,13 @@ final class GoStyleServices {
     ServerCallHandler<Q, R> handler = method.getServerCallHandler();
     return ServerMethodDefinition.create(
         descriptor.toBuilder(requests, descriptor.getResponseMarshaller()).build(),
-        (call, headers) ->
-            new RequestListener<>(call, handler.startCall(RequestListener.typed(call), headers)));
+        (call, headers) -> {
+          if (Gzip.isUsed(headers)) {
+            call.setCompression(Gzip.NAME);
+          }
+          return new RequestListener<>(
+              call, handler.startCall(RequestListener.typed(call), headers));
+        });
   }
 
   /// The refusal of a request of `bytes`; null when it may be so long.
@@ -77,6 +86,31 @@ final class GoStyleServices {
 
     @Override
     public Object parse(InputStream stream) {
+      // Only a compressed message has no known length.
+      return stream instanceof KnownLength ? parsePlain(stream) : parseCompressed(stream);
+    }
+
+    private Object parseCompressed(InputStream stream) {
+      try (stream) {
+        byte[] bytes = stream.readNBytes(maxBytes);
+        return stream.read() < 0
+            ? parsePlain(new ByteArrayInputStream(bytes))
+            : new Unreadable(
+                Status.RESOURCE_EXHAUSTED.withDescription(
+                    "grpc: received message after decompression larger than max " + maxBytes));
+      } catch (IOException malformed) {
+        String step =
+            malformed instanceof Gzip.InvalidHeaderException
+                ? "decompress the message"
+                : "read decompressed data";
+        String cause =
+            malformed instanceof EOFException ? "unexpected EOF" : malformed.getMessage();
+        return new Unreadable(
+            Status.INTERNAL.withDescription("grpc: failed to " + step + ": " + cause));
+      }
+    }
+
+    private Object parsePlain(InputStream stream) {
       Status refusal = tooLong(lengthOf(stream), maxBytes);
       if (refusal != null) {
         return new Unreadable(refusal);

@@ -71,6 +71,7 @@ final class GrpcConnections {
     // Each frame listener stands in front of those installed before it.
     DirectCalls.install(context, codec, direct, attributes);
     CallDeadlines.install(codec, unaryPaths);
+    CallHeaders.install(codec);
     if (routes != null) {
       HttpStreams.install(codec, httpKey, routes, requests, reads.allowance());
     }

@@ -20,7 +20,6 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.netty.util.AsciiString;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +40,6 @@ final class HttpStreams extends Http2FrameListenerDecorator {
   private static final int MAX_HEADER_BYTES = 64 << 10;
 
   private static final int FIELD_OVERHEAD_BYTES = 32;
-  private static final AsciiString GRPC = AsciiString.of("application/grpc");
 
   private final GrpcCodec codec;
   private final Http2Connection connection;
@@ -106,7 +104,7 @@ final class HttpStreams extends Http2FrameListenerDecorator {
     if (channel == null) {
       boolean trailers = id <= lastStreamId;
       lastStreamId = Math.max(lastStreamId, id);
-      if (trailers || isGrpc(headers)) {
+      if (trailers || CallHeaders.hasGrpcPrefix(headers.get(HttpHeaderNames.CONTENT_TYPE))) {
         listener.onHeadersRead(ctx, id, headers, dependency, weight, exclusive, padding, ends);
         return;
       }
@@ -137,12 +135,6 @@ final class HttpStreams extends Http2FrameListenerDecorator {
 
   private @Nullable HttpStreamChannel channelOf(int id) {
     return openStreams == 0 ? null : connection.stream(id).getProperty(channelKey);
-  }
-
-  private static boolean isGrpc(Http2Headers headers) {
-    CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
-    return GRPC.equals(type)
-        || AsciiString.regionMatchesAscii(type, true, 0, GRPC, 0, GRPC.length());
   }
 
   private HttpStreamChannel open(

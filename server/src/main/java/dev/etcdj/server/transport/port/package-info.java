@@ -2,7 +2,8 @@
 ///
 /// Read in this order: [ClientPort], `PortNegotiator` (detects the protocol from the first bytes),
 /// `GrpcConnections` (builds the Netty pipeline of an HTTP/2 connection), `HttpStreams` (serves its
-/// streams that are not gRPC), `GoStyleServices` (returns etcd's errors where grpc-java's differ).
+/// streams that are not gRPC), `CallHeaders` and `GoStyleServices` (return etcd's errors where
+/// grpc-java's differ).
 ///
 /// Several handlers keep one connection from harming others. `FrameBatches` and `SmallWrites` keep
 /// it within its slices of the event loop, `FrameAllowance` closes it in a flood, `RequestFlow`

@@ -2,12 +2,13 @@ package dev.etcdj.server.transport.port;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.primitives.Bytes;
+import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: a unary call that takes the short way keeps every rule of HTTP/2 and gRPC, and ends
@@ -101,16 +103,25 @@ class DirectCallsTest {
 
   @BeforeEach
   void open() throws IOException {
+    open(true);
+  }
+
+  private void open(boolean fastPath) throws IOException {
     ServerServiceDefinition kv =
         ServerServiceDefinition.builder(KVGrpc.SERVICE_NAME)
             .addMethod(KVGrpc.getRangeMethod(), this::serve)
             .build();
-    port = open(loops, kv);
+    port = open(loops, kv, fastPath);
     number = ((InetSocketAddress) port.addresses().getFirst()).getPort();
     client = new RawHttp2(number);
   }
 
   static ClientPort open(EventLoops loops, ServerServiceDefinition service) throws IOException {
+    return open(loops, service, true);
+  }
+
+  static ClientPort open(EventLoops loops, ServerServiceDefinition service, boolean fastPath)
+      throws IOException {
     ConnectionLimit few = new ConnectionLimit("client", 9, ConnectionCounts.NONE);
     List<ListenPoint> any = ListenPoint.of(List.of(URI.create("http://127.0.0.1:0")));
     ClientPort.Limits limits = new ClientPort.Limits(few, 1 << 20, GrpcConfig.DEFAULT);
@@ -118,7 +129,8 @@ class DirectCallsTest {
         loops,
         any,
         null,
-        new ClientPort.Served(List.of(service), null, List.of(), new RequestMemory(64 << 20), true),
+        new ClientPort.Served(
+            List.of(service), null, List.of(), new RequestMemory(64 << 20), fastPath),
         limits);
   }
 
@@ -152,8 +164,11 @@ class DirectCallsTest {
         NettyChannelBuilder.forAddress("127.0.0.1", number).usePlaintext().build();
     for (int bytes : new int[] {0, 1, 3_994, 3_995, 16_384, 524_275, 524_276, 3 << 20, 7}) {
       assertEquals(answer(bytes), KVGrpc.newBlockingStub(grpc).range(request(bytes)));
+      assertEquals(
+          answer(bytes),
+          KVGrpc.newBlockingStub(grpc).withCompression("gzip").range(request(bytes)));
     }
-    assertTrue(events.contains("direct"));
+    assertFalse(events.contains("library"));
     grpc.shutdownNow();
   }
 
@@ -223,17 +238,16 @@ class DirectCallsTest {
   @ParameterizedTest
   @ValueSource(strings = {"direct", "library"})
   void aDeadlineInTheMiddleOfAResponseResetsTheStreamAsCancelled(String path) throws Exception {
+    client.close();
+    port.close();
+    open(path.equals("direct"));
     byte[] deadline = "\0\fgrpc-timeout\u00021S".getBytes(StandardCharsets.US_ASCII);
     client.write(
         RawHttp2.HEADERS,
         RawHttp2.END_HEADERS,
         1,
         Bytes.concat(RawHttp2.headersOf(RANGE), deadline));
-    if (path.equals("library")) {
-      writeInPieces(request(1 << 20));
-    } else {
-      client.message(1, request(1 << 20).toByteArray(), true);
-    }
+    client.message(1, request(1 << 20).toByteArray(), true);
     client.flush();
     assertEquals(FIRST_WINDOW_BYTES, readData(FIRST_WINDOW_BYTES));
 
@@ -246,12 +260,6 @@ class DirectCallsTest {
     expect(path, "cancel");
   }
 
-  private void writeInPieces(RangeRequest request) throws IOException {
-    byte[] prefix = {0, 0, 0, 0, (byte) request.getSerializedSize()};
-    client.write(RawHttp2.DATA, 0, 1, prefix);
-    client.write(RawHttp2.DATA, RawHttp2.END_STREAM, 1, request.toByteArray());
-  }
-
   @Test
   void theEndOfTheStreamMayComeInAFrameOfItsOwn() throws Exception {
     client.call(1, RANGE);
@@ -262,53 +270,38 @@ class DirectCallsTest {
     expect("direct", "complete");
   }
 
-  @Test
-  void aHeldRequestWhoseStreamEndsLateReachesTheLibrary() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3, 5, 6, 4_000, 16_384})
+  void aRequestInAnyFramesTakesTheFastPath(int frameBytes) throws Exception {
+    byte[] message =
+        request(7).toBuilder()
+            .setKey(ByteString.copyFrom(new byte[3 * frameBytes]))
+            .build()
+            .toByteArray();
+    byte[] data = Bytes.concat(new byte[1], Ints.toByteArray(message.length), message);
     client.call(1, RANGE);
-    client.message(1, request(7).toByteArray(), false);
     client.flush();
-    expect("library");
-    client.write(RawHttp2.DATA, RawHttp2.END_STREAM, 1, new byte[0]);
-    client.flush();
+    expect("direct");
+    for (int at = 0; at < data.length; at += frameBytes) {
+      send(RawHttp2.DATA, 1, Arrays.copyOfRange(data, at, Math.min(data.length, at + frameBytes)));
+    }
     assertEquals(5 + answer(7).getSerializedSize(), readData(1));
     expect("complete");
   }
 
-  @Test
-  void aRequestInPiecesGoesToTheLibrary() throws Exception {
-    client.call(1, RANGE);
-    writeInPieces(request(1));
-    client.flush();
-    expect("library", "complete");
-  }
-
-  @Test
-  void soDoThoseThatAreLate() throws Exception {
-    client.call(1, RANGE);
-    client.call(3, RANGE);
-    client.flush();
-    expect("library", "library");
-    client.message(1, request(1).toByteArray(), true);
-    client.flush();
-    expect("complete");
-  }
-
-  /// The library cannot send a large response in pieces, so the path must not be left to chance.
-  @Test
-  void theTimerOfAnEarlierCallDoesNotMakeARequestLate() throws Exception {
-    for (int stream = 1, inTime = 0; inTime < 10; stream += 2) {
-      long began = System.nanoTime();
-      client.call(stream, RANGE);
-      client.flush();
-      Thread.sleep(30);
-      client.message(stream, request(1).toByteArray(), true);
-      client.flush();
-      String path = events.take();
-      if (System.nanoTime() - began < TimeUnit.MILLISECONDS.toNanos(100)) {
-        assertEquals("direct", path);
-        inTime++;
-      }
-      expect("complete");
+  @ParameterizedTest
+  @CsvSource({
+    "content-type,application/grpc+proto",
+    "grpc-encoding,identity",
+    "grpc-encoding,gzip",
+    "grpc-trace-bin,AAAA",
+    "host,test"
+  })
+  void aRequestWithAnyLegalHeaderTakesTheFastPath(String name, String value) throws Exception {
+    try (FrameClient other = new FrameClient(port)) {
+      var response = other.exchange(FrameClient.grpc(RANGE).set(name, value), new byte[5]);
+      assertEquals("0", response.headers.get("grpc-status"));
+      expect("direct", "complete");
     }
   }
 
@@ -329,13 +322,15 @@ class DirectCallsTest {
     expect("cancel");
   }
 
-  /// The reset cannot be sent, so the stream stays while its headers are held.
+  /// The reset cannot be sent, so the stream stays open until the connection closes.
   @Test
-  void noCallBeginsOnAStreamThatWasReset() throws Exception {
+  void aCallOnAStreamThatWasResetEndsWithItsConnection() throws Exception {
     clogWithAnAnswer(new byte[0]);
     client.call(3, RANGE);
     send(RawHttp2.WINDOW_UPDATE, 3, new byte[4]);
-    assertNull(events.poll(500, TimeUnit.MILLISECONDS));
+    expect("direct");
+    client.close();
+    expect("cancel", "cancel");
   }
 
   @Test

@@ -16,7 +16,6 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-import io.netty.buffer.PooledByteBufAllocator;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -203,8 +202,8 @@ class DirectStreamsTest {
             .putInt(4 + 32_768)
             .putInt(0x7a808002)
             .array();
-    long before = PooledByteBufAllocator.DEFAULT.pinnedDirectMemory();
-    int streams = 100;
+    long before = liveHeapBytes();
+    int streams = 1_000;
     for (int stream = 1; stream < 2 * streams; stream += 2) {
       client.call(stream, KEEP_ALIVE);
       for (int at = 0; at < data.length; at += 16_000) {
@@ -216,8 +215,13 @@ class DirectStreamsTest {
       }
       assertNotNull(client.await(RawHttp2.DATA));
     }
-    long held = PooledByteBufAllocator.DEFAULT.pinnedDirectMemory() - before;
+    long held = liveHeapBytes() - before;
     assertTrue(held < streams * 16_000, held + " bytes are held");
+  }
+
+  private static long liveHeapBytes() {
+    System.gc();
+    return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
   }
 
   @Test
