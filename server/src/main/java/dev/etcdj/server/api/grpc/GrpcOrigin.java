@@ -7,6 +7,7 @@ import dev.etcdj.server.api.eventloop.CallLoop;
 import dev.etcdj.server.api.service.CallOrigin;
 import dev.etcdj.server.api.service.Caller;
 import dev.etcdj.server.transport.call.ConnectionAttributes;
+import dev.etcdj.server.transport.call.ConnectionStreams;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import org.jspecify.annotations.Nullable;
@@ -15,12 +16,19 @@ import org.jspecify.annotations.Nullable;
 abstract class GrpcOrigin<Q extends MessageLite> extends ServerCall.Listener<Incoming<Q>>
     implements CallOrigin {
   final ServerCall<Incoming<Q>, WireMessage> call;
-  private final Metadata metadata;
+  final Metadata metadata;
+
+  /// Null if the call did not arrive on a client port.
+  private final @Nullable ConnectionStreams streams;
+
+  private final int streamId;
   private final CallLoop loop = CallLoop.current();
 
   GrpcOrigin(ServerCall<Incoming<Q>, WireMessage> call, Metadata metadata) {
     this.call = call;
     this.metadata = metadata;
+    this.streams = call.getAttributes().get(ConnectionAttributes.STREAMS);
+    this.streamId = streams == null ? 0 : streams.newestId();
   }
 
   @Override
@@ -51,7 +59,14 @@ abstract class GrpcOrigin<Q extends MessageLite> extends ServerCall.Listener<Inc
 
   @Override
   public final void disconnect() {
-    ConnectionAttributes.disconnect(call);
+    if (streams != null) {
+      streams.abort(streamId);
+    }
+  }
+
+  @Override
+  public final long sendProgress() {
+    return streams == null ? 0 : streams.sendProgress(streamId);
   }
 
   @Override

@@ -18,8 +18,10 @@ public final class ConnectionAttributes {
   public static final Attributes.Key<LongSupplier> READ_PAUSES =
       Attributes.Key.create("read-pauses");
 
+  /// The streams of the connection.
+  public static final Attributes.Key<ConnectionStreams> STREAMS = Attributes.Key.create("streams");
+
   private static final Attributes.Key<Attachment> ATTACHMENT = Attributes.Key.create("attachment");
-  private static final Attributes.Key<Runnable> DISCONNECT = Attributes.Key.create("disconnect");
 
   @OwnedBy("event-loop")
   private static final class Attachment {
@@ -29,20 +31,8 @@ public final class ConnectionAttributes {
   private ConnectionAttributes() {}
 
   /// Returns the attributes of a new connection that allocates from [MessageBuffers].
-  ///
-  /// @param disconnect closes the connection; any thread may run it
-  public static Attributes.Builder of(Runnable disconnect) {
-    return MessageBuffers.ATTRIBUTES.toBuilder()
-        .set(ATTACHMENT, new Attachment())
-        .set(DISCONNECT, disconnect);
-  }
-
-  /// Closes the connection of `call`.
-  public static void disconnect(ServerCall<?, ?> call) {
-    Runnable disconnect = call.getAttributes().get(DISCONNECT);
-    if (disconnect != null) {
-      disconnect.run();
-    }
+  public static Attributes.Builder builder() {
+    return MessageBuffers.ATTRIBUTES.toBuilder().set(ATTACHMENT, new Attachment());
   }
 
   /// Returns [#READ_PAUSES] of the connection of `call`, for use on its event loop.

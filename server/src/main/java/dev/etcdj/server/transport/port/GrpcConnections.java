@@ -57,7 +57,10 @@ final class GrpcConnections {
     LoopScheduler.ConnectionSlices slices = LoopScheduler.of(first.executor()).newConnection();
     FrameBatches reads = new FrameBatches(http2, slices, LoopClock.of(first.executor()));
     Attributes attributes =
-        ofPort.toBuilder().set(ConnectionAttributes.READ_PAUSES, reads::pauses).build();
+        ofPort.toBuilder()
+            .set(ConnectionAttributes.READ_PAUSES, reads::pauses)
+            .set(ConnectionAttributes.STREAMS, SendProgress.install(codec, first.channel()))
+            .build();
     ChannelPipeline pipeline = first.pipeline();
     Http2Connection.PropertyKey httpKey = http2.connection().newKey();
     RequestFlow.install(codec, requests, httpKey);

@@ -15,6 +15,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.util.concurrent.Future;
@@ -30,6 +31,10 @@ final class PortNegotiator {
   // The preface and the head of the frame that follows it. A client sends both without waiting;
   // one that stops in between has not said what it speaks.
   private static final int MIN_HTTP2_BYTES = 24 + 9;
+
+  /// What the kernel may hold beyond the bytes in flight. With its whole send buffer of several
+  /// megabytes, a slow client would show no progress for many seconds.
+  private static final long UNSENT_BYTES = 256 << 10;
 
   private final ListenPoint point;
   private final @Nullable Tls tls;
@@ -103,6 +108,7 @@ final class PortNegotiator {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
+      ctx.channel().config().setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, UNSENT_BYTES);
       if (tls != null && point.takesTls()) {
         tls.acceptGrpc(ctx.pipeline(), point.takesPlain());
       }
@@ -146,8 +152,7 @@ final class PortNegotiator {
 
     private Attributes attributes(ChannelHandlerContext ctx) {
       Attributes.Builder all =
-          ConnectionAttributes.of(
-                  () -> ConnectionLimit.end(ctx.channel(), ConnectionCounts.End.UNREAD))
+          ConnectionAttributes.builder()
               .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, ctx.channel().remoteAddress())
               .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, ctx.channel().localAddress());
       String name = tls == null ? null : tls.identity(ctx.pipeline());
