@@ -4,15 +4,21 @@ import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupRestore;
 import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.backup.archive.RestorePlan.Restored;
+import dev.etcdj.server.backup.archive.RestoreRevision;
 import dev.etcdj.server.backup.archive.RestoreTarget;
 import dev.etcdj.server.config.ConfigException;
+import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.RecoveryRevision;
 import dev.etcdj.server.durable.StartException;
 import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneId;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -88,19 +94,38 @@ final class UtlBackupRestore implements UtlCommand {
                 : restore.intoDataDir(member.config(), _ -> bump);
         report(root, json, restored, restored.point().revision() + bump, highest);
       } else {
-        long raised =
-            isAlone
-                ? RecoveryRevision.above(highest, InstantSource.system().millis())
-                : BackupRevisions.roundedAbove(highest);
-        // Members whose restores differ in the revision get different cluster IDs, and do not meet.
-        member.token += "-" + raised;
+        InitialCluster cluster = InitialCluster.of(member.config());
+        boolean reserves = !belongsToAnotherUser();
+        AtomicLong raised = new AtomicLong();
         Restored restored =
-            restore.intoDataDir(member.config(), point -> raised - point.revision());
-        report(root, json, restored, raised, highest);
+            restore
+                .withUniqueToken()
+                .intoDataDir(
+                    member.config(),
+                    point -> {
+                      long nowMillis = InstantSource.system().millis();
+                      raised.set(
+                          RestoreRevision.choose(backup, cluster, point, nowMillis, reserves));
+                      return raised.get() - point.revision();
+                    });
+        report(root, json, restored, raised.get(), highest);
       }
     } catch (StartException e) {
       throw UtlNewMember.refused(e);
     }
+  }
+
+  /// The members could not write to a folder that root has made in their backup directory.
+  private boolean belongsToAnotherUser() throws ConfigException, IOException {
+    URI url =
+        ServerConfig.builder().backup(backup -> backup.url(location.url)).build().backup().url();
+    if (url == null || !url.getScheme().equals("file")) {
+      return false;
+    }
+    Path log = Path.of(url).resolve("log");
+    return "root".equals(System.getProperty("user.name"))
+        && Files.exists(log)
+        && !Files.getOwner(log).getName().equals("root");
   }
 
   private boolean isGiven(String flag) {
@@ -141,7 +166,8 @@ final class UtlBackupRestore implements UtlCommand {
                   snapshotFile.equals(UtlCommands.NO_PATH)
                       ? "without --bump-revision it would not"
                       : "give `snapshot restore` --mark-compacted --bump-revision "
-                          + (BackupRevisions.roundedAbove(highest) - restoredRevision)));
+                          + (RecoveryRevision.above(highest, InstantSource.system().millis())
+                              - restoredRevision)));
     }
   }
 

@@ -8,11 +8,11 @@ import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// Asks a member that runs with `--auto-join` to continue alone, and prints its answer.
+/// Makes a member continue alone, and prints the outcome.
 @Command(
     name = "recover-quorum",
     customSynopsis = "--data-dir {dir} [flags]",
-    description = "Makes a running --auto-join member without a quorum the only voter")
+    description = "Makes a member without a quorum the only voter")
 final class UtlRecoverQuorum implements UtlCommand {
   @Option(
       names = "--data-dir",
@@ -24,7 +24,7 @@ final class UtlRecoverQuorum implements UtlCommand {
   @Option(
       names = "--force",
       description =
-          "Recover although the member advises otherwise; on two members this gives two clusters")
+          "Recover a stopped member, or one that advises otherwise; on two members this gives two clusters")
   boolean force;
 
   @Override

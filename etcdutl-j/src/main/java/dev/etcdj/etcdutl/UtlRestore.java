@@ -1,11 +1,14 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.etcdutl.offline.BackupStatus;
 import dev.etcdj.etcdutl.offline.Restore;
 import dev.etcdj.etcdutl.offline.StoreLock;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.RecoveryRevision;
 import dev.etcdj.server.durable.StartException;
 import java.io.Console;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -38,12 +41,30 @@ final class UtlRestore implements UtlCommand {
       description = "Ignore snapshot integrity hash value (required if copied from data directory)")
   boolean skipHashCheck;
 
+  @Option(
+      names = "--raise-revision",
+      description =
+          "Raise the revision as every recovery does, and use a new cluster ID; for a cluster of one, which the others join")
+  boolean raisesRevision;
+
   @Override
   public void run(UtlRoot root) throws Exception {
     Path backup = UtlCommands.onlyFile("snapshot restore", files);
     long bump = member.bump();
     ServerConfig config = member.config();
+    if (raisesRevision && (bump > 0 || config.cluster().initialMembers().size() > 1)) {
+      throw new UtlFailure(
+          UtlFailure.BAD_ARGUMENTS,
+          "--raise-revision excludes --bump-revision, and needs an --initial-cluster of one member");
+    }
     try (StoreLock _ = root.lock(backup)) {
+      if (raisesRevision) {
+        long revision = BackupStatus.of(backup).revision();
+        long raised = RecoveryRevision.above(revision, InstantSource.system().millis());
+        bump = raised - revision;
+        member.token += "-" + raised;
+        config = member.config();
+      }
       new Restore(config, backup, bump).onProgress(progress()).run(!skipHashCheck);
     } catch (StartException e) {
       throw UtlNewMember.refused(e);

@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "set-aside",
     customSynopsis = "--data-dir {dir} [flags]",
-    description = "Renames the data of an --auto-join member, which then starts as an empty one")
+    description = "Renames the data of a member, which then starts as an empty one")
 final class UtlSetAside implements UtlCommand {
   @Option(
       names = "--data-dir",

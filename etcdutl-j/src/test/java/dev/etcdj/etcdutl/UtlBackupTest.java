@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.server.durable.RecoveryRevision;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -81,7 +82,7 @@ class UtlBackupTest {
     String text = restore(0, "--revision", "4");
     assertTrue(text.matches("(?s).*That state is [0-9hms]+ (old|ahead).*"), text);
     assertHas("Beyond it, the backup's log goes on to revision 7 ", text);
-    assertHas("--mark-compacted --bump-revision 1999999996", text);
+    assertHas("--mark-compacted --bump-revision ", text);
     Files.delete(file);
     assertHas(",\"beyond\":null,\"newRevision\":7}", restore(0, "-w", "json"));
   }
@@ -95,13 +96,57 @@ class UtlBackupTest {
 
     String two = "--initial-cluster=default=http://localhost:2380,b=http://localhost:2381";
     restoreDir(0, "first", "--revision=4", two);
-    assertEquals("8000002000000000, 8000002000000000\n", revisions("first"));
+    assertEquals("8000002000000007, 8000002000000007\n", revisions("first"));
     assertHas("each member another state", restoreDir(128, "second", "--time=10m", two));
 
     assertHas(
-        "Warning: clients may have seen revision 8000000000000007",
+        "Warning: clients may have seen revision 8000002000000007",
         restoreDir(0, "exact", "--bump-revision=0"));
     assertEquals("7, 3\n", revisions("exact"));
+  }
+
+  @Test
+  void severalMembersGetOneRevisionAndTheirSecondRestoreAHigherOne() {
+    long first = restoreOneOfTwo("a", "a1");
+    assertEquals(first, restoreOneOfTwo("b", "b1"));
+    long second = restoreOneOfTwo("b", "b2");
+    assertEquals(second, restoreOneOfTwo("a", "a2"));
+    assertTrue(RecoveryRevision.isLater(second, first) && second < RecoveryRevision.LIMIT);
+  }
+
+  @Test
+  void severalMembersGetOneRevisionFromABackupThatTakesNoWrites() throws IOException {
+    Files.createFile(backup.resolve("restores"));
+    assertEquals(2_000_000_000L, restoreOneOfTwo("a", "a"));
+    assertEquals(2_000_000_000L, restoreOneOfTwo("b", "b"));
+  }
+
+  private long restoreOneOfTwo(String name, String dir) {
+    restoreDir(
+        0,
+        dir,
+        "--name=" + name,
+        "--initial-cluster=a=http://a:1,b=http://b:1",
+        "--initial-advertise-peer-urls=http://" + name + ":1");
+    return compactRevision(dir);
+  }
+
+  private long compactRevision(String dir) {
+    return Long.parseLong(revisions(dir).split(", ", 2)[1].strip());
+  }
+
+  @Test
+  void aSnapshotFileIsRestoredByTheSameRuleBesideDataThatWasSetAside() {
+    restore(0);
+    restoreDir(0, "m", "--bump-revision=0");
+    String dataDir = "--data-dir=" + folder.resolve("m");
+    List<String> line =
+        List.of("snapshot", "restore", file.toString(), dataDir, "--raise-revision");
+    assertHas("not empty", run(1, line));
+    assertHas("would take the revision back", run(0, List.of("set-aside", dataDir)));
+    long least = RecoveryRevision.above(7, System.currentTimeMillis());
+    run(0, line);
+    assertTrue(compactRevision("m") >= least && compactRevision("m") < RecoveryRevision.LIMIT);
   }
 
   @Test

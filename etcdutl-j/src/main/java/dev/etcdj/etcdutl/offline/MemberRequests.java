@@ -5,14 +5,18 @@ import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.autojoin.AutoJoinFiles;
 import dev.etcdj.server.autojoin.OperatorRequest;
 import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.RecoveryMark;
+import dev.etcdj.server.durable.RefetchMark;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
-/// The operator's requests to a member with `--auto-join`. Each returns the outcome in words.
+/// The operator's requests to a stopped member, or to one that runs with `--auto-join`. Each
+/// returns the outcome in words.
 public final class MemberRequests {
   private static final long PAUSE_NANOS = 100_000_000L;
   private static final int PAUSES_PER_SECOND = 10;
@@ -33,9 +37,30 @@ public final class MemberRequests {
     this.files = new AutoJoinFiles(new RealFileStore(), dataDir);
   }
 
+  /// Asks a running member. With `force` it marks a stopped one, which cannot ask its peers.
+  ///
   /// @throws OfflineException if the member refuses, or does not answer
   public String recoverQuorum(boolean force) throws IOException, OfflineException, StartException {
-    return ask(OperatorRequest.RECOVER_QUORUM, force);
+    try (LmdbBackend.Hold stopped = force && Files.exists(dir.db()) ? holdIfStopped() : null) {
+      if (stopped == null) {
+        return ask(OperatorRequest.RECOVER_QUORUM, force);
+      }
+      if (RefetchMark.exists(dir.root())) {
+        throw new OfflineException(
+            "this member is marked to refetch its data: recover another one");
+      }
+      new RecoveryMark(new RealFileStore(), dir).write(0);
+      return "At its next start the member continues as the only voter, and raises the revision. Set the data of all other members aside first.";
+    }
+  }
+
+  /// Keeps a member from starting; null if one runs.
+  private LmdbBackend.@Nullable Hold holdIfStopped() {
+    try {
+      return Files.isDirectory(dir.snap()) ? LmdbBackend.hold(dir.snap()) : () -> {};
+    } catch (StorageException inUse) {
+      return null;
+    }
   }
 
   /// Renames the data of a stopped member, or asks a running one to do so.
@@ -46,14 +71,11 @@ public final class MemberRequests {
     if (!Files.isDirectory(dir.snap()) && !files.hasData()) {
       return dir.root() + " holds no data.";
     }
-    LmdbBackend.Hold stopped;
-    try {
-      stopped = Files.isDirectory(dir.snap()) ? LmdbBackend.hold(dir.snap()) : () -> {};
-    } catch (StorageException inUse) {
-      return ask(OperatorRequest.SET_ASIDE, force);
-    }
-    try (stopped) {
-      return "The data is in %s.".formatted(files.setAside());
+    try (LmdbBackend.Hold stopped = holdIfStopped()) {
+      return stopped == null
+          ? ask(OperatorRequest.SET_ASIDE, force)
+          : ("The data is in %s.\nRenaming it back would take the revision back. To return to it, also run `etcdutl-j recover-quorum --force`: see \"Set data aside\" in \"What to do when\".")
+              .formatted(files.setAside());
     }
   }
 
@@ -71,7 +93,7 @@ public final class MemberRequests {
       if (pauses >= TAKE_SECONDS * PAUSES_PER_SECOND && files.isPending(request)) {
         files.withdraw(request);
         throw new OfflineException(
-            "no member has taken the request, so nothing was changed: start the member on %s with --auto-join, and try again"
+            "no member has taken the request, so nothing was changed: start the member on %s with --auto-join, and try again; without --auto-join, stop the member and add --force"
                 .formatted(dir.root()));
       }
       LockSupport.parkNanos(PAUSE_NANOS);

@@ -1,5 +1,6 @@
 package dev.etcdj.etcdutl.offline;
 
+import dev.etcdj.server.autojoin.AutoJoinFiles;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.InitialCluster;
@@ -58,9 +59,9 @@ public final class Restore {
     requireFree(target);
     log("restoring snapshot", target);
     BackupFile.require(backup, "open");
-    try (RestoredDataDir restored = new RestoredDataDir(config.storage(), cluster)) {
+    try (RestoredDataDir restored = new RestoredDataDir(config.storage())) {
       fill(cluster, restored.begin(), checkDigest);
-      restored.finish();
+      restored.finish(cluster);
     } catch (IOException e) {
       throw new OfflineException("cannot write " + target.root() + ": " + e.getMessage(), e);
     }
@@ -68,14 +69,14 @@ public final class Restore {
     if (bump == 0) {
       LOG.warn(
           "the revision was not raised, so clients that have seen a later one miss changes; if there"
-              + " are any, restore with --bump-revision and --mark-compacted");
+              + " are any, restore with --raise-revision, or --bump-revision and --mark-compacted");
     }
   }
 
   private void requireFree(DataDir target) throws OfflineException {
     if (Files.exists(target.root())) {
       try (Stream<Path> contents = Files.list(target.root())) {
-        if (contents.anyMatch(path -> !FileStore.belongsToVolume(path.getFileName().toString()))) {
+        if (contents.anyMatch(path -> !mayStay(path.getFileName().toString()))) {
           throw new OfflineException(
               "data-dir \"%s\" not empty or could not be read".formatted(target.root()));
         }
@@ -87,6 +88,10 @@ public final class Restore {
     if (Files.isRegularFile(target.wal()) || !Wal.otherFiles(files, target.wal()).isEmpty()) {
       throw new OfflineException("wal-dir \"%s\" exists".formatted(target.wal()));
     }
+  }
+
+  private static boolean mayStay(String name) {
+    return FileStore.belongsToVolume(name) || AutoJoinFiles.isLeftover(name);
   }
 
   private void fill(InitialCluster cluster, DataDir parts, boolean checkDigest)

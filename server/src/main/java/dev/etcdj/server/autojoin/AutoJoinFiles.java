@@ -62,7 +62,13 @@ public final class AutoJoinFiles {
     return Wal.exists(files, dir.wal()) || refetches() || (!isJoining() && files.exists(dir.db()));
   }
 
-  boolean refetches() {
+  /// Whether an entry of a data directory can remain after [#setAside], and is no member's data.
+  public static boolean isLeftover(String name) {
+    return name.matches("set-aside-\\d+|joining|(set-aside|recover-quorum)\\.answer")
+        || REMOVED.matcher(name).matches();
+  }
+
+  private boolean refetches() {
     return files.exists(RefetchMark.path(dir.root()));
   }
 

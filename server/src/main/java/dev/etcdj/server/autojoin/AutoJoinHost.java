@@ -5,7 +5,6 @@ import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
-import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -14,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Gives auto-join the real disk, backup, clock and threads, and has the two steps that block: the
+/// Gives auto-join the real disk, backup and threads, and has the two steps that block: the
 /// wait of an empty member, and the wait of a member that leaves.
 public final class AutoJoinHost {
   private static final Logger LOG = LoggerFactory.getLogger(AutoJoinHost.class);
@@ -62,7 +61,7 @@ public final class AutoJoinHost {
   private JoinContext context(Executor blocking) {
     JoinBackup backup =
         config.backup().enabled() ? new ConfiguredBackup(config.backup()) : JoinBackup.NONE;
-    return new JoinContext(files, size, backup, blocking, InstantSource.system(), _ -> {});
+    return new JoinContext(files, size, backup, blocking, _ -> {});
   }
 
   /// Blocks until the member is removed, if the wanted size excludes it. The first step of a

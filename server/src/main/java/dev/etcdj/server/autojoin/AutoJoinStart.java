@@ -1,7 +1,6 @@
 package dev.etcdj.server.autojoin;
 
 import dev.etcdj.server.autojoin.Joiner.Decision;
-import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.propose.Timers;
@@ -75,9 +74,7 @@ public final class AutoJoinStart {
             .log("auto-join: ignored a request that was made before this member started");
       }
     }
-    ClusterConfig cluster = config.cluster().existing();
-    boolean recovers = files.recoveryMark().exists() && !files.refetches();
-    return new StartPlan(config.withCluster(recovers ? cluster.forcingNew() : cluster), null);
+    return new StartPlan(config.withCluster(config.cluster().existing()), null);
   }
 
   /// Begins the sequence. Call it once, before the timers run.

@@ -66,8 +66,6 @@ final class ClusterMonitor {
   /// The operator's request, until a round that began after it has answered it.
   private @Nullable Taken request;
 
-  private long highestInBackup;
-
   ClusterMonitor(
       ServerConfig config,
       JoinPeers peers,
@@ -149,7 +147,6 @@ final class ClusterMonitor {
 
   private void requested(MemberActions.Requested found) {
     request = found.taken();
-    highestInBackup = found.highestInBackup();
     backupRevision = Math.max(backupRevision, found.newestInBackup());
   }
 
@@ -303,7 +300,7 @@ final class ClusterMonitor {
     } else if (wanted == OperatorRequest.SET_ASIDE) {
       actions.restartEmpty();
     } else {
-      actions.recover(Math.max(survey.highestRevision(), highestInBackup), backupRevision);
+      actions.recover(survey.highestRevision(), backupRevision);
     }
   }
 }

@@ -2,7 +2,6 @@ package dev.etcdj.server.autojoin;
 
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupPoint;
-import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.backup.archive.FoundingRestore;
 import dev.etcdj.server.config.BackupConfig;
 import dev.etcdj.server.config.ServerConfig;
@@ -26,20 +25,6 @@ final class ConfiguredBackup implements JoinBackup {
   public long newestRevision() throws IOException {
     try (Backup backup = open()) {
       return backup.newest().map(BackupPoint::revision).orElse(0L);
-    }
-  }
-
-  @Override
-  public long highestRevision() throws IOException {
-    try (Backup backup = open()) {
-      return BackupRevisions.highest(backup);
-    }
-  }
-
-  @Override
-  public void reserve(long revision) throws IOException {
-    try (Backup backup = open()) {
-      BackupRevisions.reserve(backup, revision);
     }
   }
 

@@ -17,14 +17,6 @@ public interface JoinBackup {
         public long newestRevision() {
           return 0;
         }
-
-        @Override
-        public long highestRevision() {
-          return 0;
-        }
-
-        @Override
-        public void reserve(long revision) {}
       };
 
   /// Restores the newest state into the data directory. Does nothing if the backup is empty.
@@ -36,10 +28,4 @@ public interface JoinBackup {
 
   /// The newest revision that can be restored, or 0.
   long newestRevision() throws IOException;
-
-  /// The highest revision that the backup has heard of, or 0.
-  long highestRevision() throws IOException;
-
-  /// Records that clients may see this revision, so that a later restore goes above it.
-  void reserve(long revision) throws IOException;
 }

@@ -2,7 +2,6 @@ package dev.etcdj.server.autojoin;
 
 import dev.etcdj.server.autojoin.AutoJoinFiles.Outcome;
 import dev.etcdj.server.autojoin.AutoJoinFiles.Taken;
-import dev.etcdj.server.durable.RecoveryRevision;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.function.Consumer;
@@ -16,8 +15,8 @@ final class MemberActions {
   private static final Logger LOG = LoggerFactory.getLogger(MemberActions.class);
   private static final long LOOK_PERIOD_NANOS = 500_000_000L;
 
-  /// A request, with the revisions that the backup had just then; 0 if unknown or not needed.
-  record Requested(Taken taken, long newestInBackup, long highestInBackup) {}
+  /// A request, with the revision that the backup had just then; 0 if unknown or not needed.
+  record Requested(Taken taken, long newestInBackup) {}
 
   private interface FileWork {
     void run() throws IOException;
@@ -109,13 +108,12 @@ final class MemberActions {
     }
     if (taken.request() == OperatorRequest.RECOVER_QUORUM) {
       try {
-        long highest = context.backup().highestRevision();
-        return new Requested(taken, context.backup().newestRevision(), highest);
+        return new Requested(taken, context.backup().newestRevision());
       } catch (IOException | RuntimeException e) {
         warn("tell whether the backup has more than this member", e);
       }
     }
-    return new Requested(taken, 0, 0);
+    return new Requested(taken, 0);
   }
 
   void refuse(OperatorRequest request, String reason) {
@@ -148,20 +146,18 @@ final class MemberActions {
 
   /// Restarts the member as the only voter.
   ///
-  /// @param highestKnown the highest revision of any member and of the backup
+  /// @param highestKnown the highest revision of any member
   void recover(long highestKnown, long backupRevision) {
     long own = parts.revision().getAsLong();
-    long revision = RecoveryRevision.above(highestKnown, context.wallClock().millis());
     String text =
-        "The member continues as the only voter with the keys of revision %d, and raises the revision to %d%s."
-            .formatted(own, revision, Survey.backupNote(own, backupRevision));
+        "The member continues as the only voter with the keys of revision %d, and raises the revision%s."
+            .formatted(own, Survey.backupNote(own, backupRevision));
     LOG.atWarn().addKeyValue("outcome", text).log("auto-join: recovering the quorum");
     stop(
         "the operator has asked to recover the quorum",
         () -> {
-          files.recoveryMark().write(revision);
+          files.recoveryMark().write(highestKnown);
           answer(OperatorRequest.RECOVER_QUORUM, true, text);
-          bestEffort("record the revision in the backup", () -> context.backup().reserve(revision));
         });
   }
 

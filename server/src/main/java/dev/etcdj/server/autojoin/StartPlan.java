@@ -36,6 +36,11 @@ public record StartPlan(ServerConfig config, @Nullable InitialCluster cluster) {
       public RunningCluster running() {
         return peers.running();
       }
+
+      @Override
+      public MemberStorage.Revisions revisions() {
+        return peers.revisions();
+      }
     };
   }
 }

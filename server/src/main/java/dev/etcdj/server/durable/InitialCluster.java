@@ -57,6 +57,20 @@ public record InitialCluster(long self, long clusterId, List<Member> members) {
     return new InitialCluster(self, MemberIds.cluster(ids), List.copyOf(members));
   }
 
+  /// The same members with the IDs that another `--initial-cluster-token` gives them.
+  public InitialCluster withToken(String token) {
+    List<Member> renamed = new ArrayList<>();
+    long own = 0;
+    for (Member member : members) {
+      long id = MemberIds.member(member.peerUrls(), token);
+      own = member.id() == self ? id : own;
+      renamed.add(new Member(id, member.name(), member.peerUrls(), List.of(), false));
+    }
+    renamed.sort(Comparator.comparing(Member::id, Long::compareUnsigned));
+    return new InitialCluster(
+        own, MemberIds.cluster(renamed.stream().map(Member::id).toList()), List.copyOf(renamed));
+  }
+
   /// Peer URLs by name, wherever they are to be had.
   private static SequencedMap<String, List<URI>> listed(ServerConfig config) throws StartException {
     ClusterConfig cluster = config.cluster();

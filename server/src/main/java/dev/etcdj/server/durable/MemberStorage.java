@@ -29,6 +29,7 @@ import dev.etcdj.wal.io.RealFileStore;
 import dev.etcdj.wal.record.WalMetadata;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -53,6 +54,15 @@ public record MemberStorage(
 
   private static final long MIN_REPLAYED_BYTES = 8 << 20;
 
+  /// Chooses the revision of a member that recovers the quorum. It may block.
+  @FunctionalInterface
+  public interface Revisions {
+    /// For a member without a backup.
+    Revisions BY_CLOCK = known -> RecoveryRevision.above(known, InstantSource.system().millis());
+
+    long above(long highestKnown);
+  }
+
   /// Asks the members that may be running already.
   public interface Joining {
     /// Who this member is in a running cluster (CLUS-14).
@@ -65,6 +75,11 @@ public record MemberStorage(
 
     /// For a member that begins anew.
     RunningCluster running();
+
+    /// For a member that recovers the quorum.
+    default Revisions revisions() {
+      return Revisions.BY_CLOCK;
+    }
   }
 
   /// @param logBytes data that the log may take in memory, beyond what the store does not hold yet
@@ -118,7 +133,8 @@ public record MemberStorage(
               .log(
                   "the store has an older format without compression; a defragmentation converts it");
         }
-        return open(config, cluster, files, walConfig, logBytes, backend, install);
+        return open(
+            config, cluster, files, walConfig, logBytes, backend, install, joining.revisions());
       } catch (StartException | RuntimeException e) {
         backend.close();
         throw e;
@@ -161,11 +177,25 @@ public record MemberStorage(
       Backend backend,
       SnapshotInstall install)
       throws StartException {
+    return open(config, cluster, files, walConfig, logBytes, backend, install, Revisions.BY_CLOCK);
+  }
+
+  /// The same with another source for the revision after a recovery.
+  public static MemberStorage open(
+      ServerConfig config,
+      @Nullable InitialCluster cluster,
+      FileStore files,
+      WalConfig walConfig,
+      long logBytes,
+      Backend backend,
+      SnapshotInstall install,
+      Revisions revisions)
+      throws StartException {
     DataDir dir = DataDir.of(config.storage());
     if (cluster != null) {
       return create(config, files, dir, walConfig, backend, install, cluster);
     }
-    MemberLog log = recover(config, files, walConfig, logBytes, backend, install);
+    MemberLog log = recover(config, files, walConfig, logBytes, backend, install, revisions);
     if (log.promised() || config.cluster().state() == ClusterConfig.State.EXISTING) {
       return new MemberStorage(backend, log, install, Watermarks.read(files, dir.snap()), null);
     }
@@ -239,7 +269,8 @@ public record MemberStorage(
       WalConfig walConfig,
       long logBytes,
       Backend backend,
-      SnapshotInstall install)
+      SnapshotInstall install,
+      Revisions revisions)
       throws StartException {
     DataDir dir = DataDir.of(config.storage());
     long stored;
@@ -261,7 +292,7 @@ public record MemberStorage(
         requireSameMember(recovery, members, view, dir);
         requireFewLearners(members, config);
       }
-      WalRecovery log = new QuorumRecovery(config, files, backend).run(recovery);
+      WalRecovery log = new QuorumRecovery(config, files, backend, revisions).run(recovery);
       try (ReadView view = backend.read()) {
         return MemberLog.recovered(
             dir.wal(),

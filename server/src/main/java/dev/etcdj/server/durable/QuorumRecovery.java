@@ -25,11 +25,11 @@ import dev.etcdj.wal.WalRecovery;
 import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.record.WalSnapshot;
 import java.io.IOException;
-import java.time.InstantSource;
 import java.util.List;
 
-/// Carries out `--force-new-cluster` or a [RecoveryMark] while the member starts: [LoneMember]
-/// removes the other members, and the revision is raised and marked compacted.
+/// Carries out `recover-quorum` and `--force-new-cluster` while the member starts. Both write a
+/// [RecoveryMark]. [LoneMember] then removes the other members, and the revision is raised and
+/// marked compacted.
 ///
 /// The committed entries are applied first, so that they keep the revisions that clients were told.
 /// No entry describes the new revision. The log therefore begins anew behind a snapshot record, and
@@ -41,9 +41,12 @@ final class QuorumRecovery {
   private final ServerConfig config;
   private final Backend backend;
   private final RecoveryMark mark;
+  private final MemberStorage.Revisions revisions;
 
   /// @param backend has no thread that commits yet
-  QuorumRecovery(ServerConfig config, FileStore files, Backend backend) {
+  QuorumRecovery(
+      ServerConfig config, FileStore files, Backend backend, MemberStorage.Revisions revisions) {
+    this.revisions = revisions;
     this.config = config;
     this.backend = backend;
     this.mark = new RecoveryMark(files, DataDir.of(config.storage()));
@@ -81,25 +84,27 @@ final class QuorumRecovery {
     if (!mark.exists()
         && lone.changesMembers()
         && config.features().has(Feature.FORCE_NEW_CLUSTER_BUMP)) {
-      mark.write(RecoveryRevision.above(0, InstantSource.system().millis()));
+      mark.write(0);
     }
     WalRecovery forced = lone.write();
     return mark.exists() ? raiseRevision(forced, applied) : forced;
   }
 
   private StartException refusal(String reason) {
-    long revision = OfflineKeys.open(backend).revision();
-    long bump = RecoveryRevision.above(revision, InstantSource.system().millis()) - revision;
+    // A mark that stayed would refuse every later start too.
+    if (mark.exists()) {
+      mark.remove();
+    }
     return new StartException(
         ("cannot force a new cluster: %s. Keep this data directory, which may be the last copy. If no"
                 + " other member has the data, run `etcdutl-j snapshot restore %s --skip-hash-check"
-                + " --bump-revision %d --mark-compacted` with a new --data-dir")
-            .formatted(reason, DataDir.of(config.storage()).db(), bump));
+                + " --raise-revision` with a new --data-dir")
+            .formatted(reason, DataDir.of(config.storage()).db()));
   }
 
   private WalRecovery raiseRevision(WalRecovery log, long applied) {
     long revision = apply(log, applied);
-    RestoredDataDir.bumpTo(revision, RecoveryRevision.atLeast(revision, mark.read()), backend);
+    RestoredDataDir.bumpTo(revision, revisions.above(Math.max(revision, mark.read())), backend);
     commit();
     WalSnapshot begin = log.snapshot();
     if (!log.entries().isEmpty()) {

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 
 /// The file `member/snap/recovering`, which holds a revision in decimal. The member that starts
-/// with it becomes the only one of its cluster, and continues at that revision or a higher one.
+/// with it becomes the only one of its cluster, and continues above that revision and its own.
 ///
 /// The file is durable before the log or the store changes, and is deleted when both are durable.
 /// So no crash leaves a member that has removed the others but kept its revision, or the reverse.
@@ -40,7 +40,10 @@ public final class RecoveryMark {
     try {
       // A store in memory has no durable folder.
       files.createDirectories(folder);
-      files.syncDirectory(Objects.requireNonNull(folder.getParent()));
+      Path member = Objects.requireNonNull(folder.getParent());
+      files.syncDirectory(member);
+      // The operator may just have renamed data that was set aside.
+      files.syncDirectory(Objects.requireNonNull(member.toAbsolutePath().getParent()));
       files.delete(temporary);
       try (StoredFile file = files.open(temporary, FileStore.Access.CREATE)) {
         var _ = file.write(US_ASCII.encode(revision + "\n"), 0);

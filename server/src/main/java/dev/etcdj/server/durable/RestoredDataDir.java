@@ -41,16 +41,14 @@ public final class RestoredDataDir implements AutoCloseable {
   private static final long TERM = 1;
 
   private final StorageConfig storage;
-  private final InitialCluster cluster;
   private final DataDir target;
   private final DataDir parts;
   private final boolean makesRoot;
   private final FileStore files = new RealFileStore();
   private @Nullable RestoreScratch scratch;
 
-  public RestoredDataDir(StorageConfig storage, InitialCluster cluster) {
+  public RestoredDataDir(StorageConfig storage) {
     this.storage = storage;
-    this.cluster = cluster;
     this.target = DataDir.of(storage);
     this.parts = new DataDir(target.restoring());
     this.makesRoot = !Files.exists(target.root());
@@ -90,6 +88,9 @@ public final class RestoredDataDir implements AutoCloseable {
         .addKeyValue("bump-amount", revision - latest)
         .addKeyValue("new-latest-revision", revision)
         .log("bumping latest revision");
+    if (revision >= RecoveryRevision.LIMIT) {
+      LOG.warn("the revision has more than 14 digits, so clients written in Lua miss watch events");
+    }
     WriteBatch row = backend.begin();
     row.put(Bucket.KEY, RevisionKey.encode(revision, 0, false), new byte[0]);
     row.publish();
@@ -102,7 +103,7 @@ public final class RestoredDataDir implements AutoCloseable {
   }
 
   /// Writes the WAL and puts everything in place. It is durable on return.
-  public void finish() throws IOException, StartException {
+  public void finish(InitialCluster cluster) throws IOException, StartException {
     for (Member member : cluster.members()) {
       LOG.atInfo()
           .addKeyValue("cluster-id", MemberIds.hex(cluster.clusterId()))

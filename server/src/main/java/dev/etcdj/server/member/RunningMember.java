@@ -114,7 +114,9 @@ public final class RunningMember implements AutoCloseable {
         config.cluster().autoJoin().enabled() ? new AutoJoinWiring(config, lifecycle) : null;
     StorageOpener opener = autoJoin == null ? storage : autoJoin.awaitDecision(storage);
     Backup objects = config.backup().enabled() ? ContinuousBackup.open(config) : null;
-    MemberParts parts = new MemberParts(config, tokens, memory, nanoClock, opener, lifecycle);
+    MemberParts parts =
+        new MemberParts(
+            config, tokens, memory, nanoClock, JoiningWithBackup.around(opener), lifecycle);
     ContinuousBackup backup = objects == null ? null : parts.attachBackup(config, objects, memory);
     if (autoJoin != null) {
       autoJoin.attach(parts, nanoClock);

@@ -17,7 +17,6 @@ import dev.etcdj.wal.io.MemoryFileStore;
 import dev.etcdj.wal.record.WalMetadata;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -50,16 +49,6 @@ class AutoJoinStartTest {
     public long newestRevision() throws IOException {
       throw new IOException();
     }
-
-    @Override
-    public long highestRevision() throws IOException {
-      throw new IOException();
-    }
-
-    @Override
-    public void reserve(long revision) throws IOException {
-      throw new IOException();
-    }
   }
 
   private CompletableFuture<StartPlan> start(JoinBackup backup) throws Exception {
@@ -72,8 +61,7 @@ class AutoJoinStartTest {
             .storage(c -> c.dataDir(ROOT))
             .build();
     JoinContext context =
-        new JoinContext(
-            files, size -> size.accept(1), backup, Runnable::run, () -> Instant.EPOCH, advice::add);
+        new JoinContext(files, size -> size.accept(1), backup, Runnable::run, advice::add);
     var plan = new AutoJoinStart(config, context, (_, _, _, _, _) -> {}, timers, () -> 1).run();
     runForAMinute();
     return plan;
@@ -141,7 +129,8 @@ class AutoJoinStartTest {
   void aRequestToAStoppedMemberIsRefused() throws Exception {
     createWal();
     files.request(OperatorRequest.RECOVER_QUORUM, true);
-    assertFalse(start(JoinBackup.NONE).resultNow().config().cluster().forceNew());
+    assertTrue(start(JoinBackup.NONE).isDone());
+    assertFalse(files.recoveryMark().exists());
     assertNull(files.takeRequest());
     AutoJoinFiles.Outcome answer = files.takeAnswer(OperatorRequest.RECOVER_QUORUM);
     assertTrue(answer != null && !answer.done());

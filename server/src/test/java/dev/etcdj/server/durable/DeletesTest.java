@@ -19,7 +19,7 @@ class DeletesTest {
 
   private RestoredDataDir restore() throws Exception {
     ServerConfig config = ServerConfig.builder().storage(c -> c.dataDir(root())).build();
-    return new RestoredDataDir(config.storage(), InitialCluster.of(config));
+    return new RestoredDataDir(config.storage());
   }
 
   private Path root() {

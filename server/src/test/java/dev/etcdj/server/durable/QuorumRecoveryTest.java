@@ -33,6 +33,7 @@ import dev.etcdj.wal.WalRecovery;
 import dev.etcdj.wal.io.MemoryFileStore;
 import dev.etcdj.wal.record.WalMetadata;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +53,7 @@ class QuorumRecoveryTest {
   private MemoryFileStore files = new MemoryFileStore();
   private MemoryBackend backend = new MemoryBackend(OPTIONS);
   private long self;
+  private long highestInBackup;
 
   private static ServerConfig config(Consumer<ServerConfig.Builder> settings) throws Exception {
     ServerConfig.Builder builder =
@@ -88,7 +90,16 @@ class QuorumRecoveryTest {
   private MemberLog open(Consumer<ServerConfig.Builder> settings) throws Exception {
     SnapshotInstall install = new SnapshotInstall(backend, new SnapshotFiles(DIR.snap()), () -> {});
     MemberLog log =
-        MemberStorage.open(config(settings), null, files, WAL, 1 << 20, backend, install).log();
+        MemberStorage.open(
+                config(settings),
+                null,
+                files,
+                WAL,
+                1 << 20,
+                backend,
+                install,
+                known -> RecoveryRevision.above(Math.max(known, highestInBackup), 0))
+            .log();
     log.wal().close();
     return log;
   }
@@ -126,7 +137,7 @@ class QuorumRecoveryTest {
       try {
         var _ = open(_ -> {});
         failed = false;
-        assertEquals(FLOOR, OfflineKeys.open(backend).revision());
+        assertEquals(FLOOR + RecoveryRevision.BUMP, OfflineKeys.open(backend).revision());
         assertTrue(sync >= 2, "the entries and the snapshot record are synced");
       } catch (StorageException expected) {
         // The member stops.
@@ -186,10 +197,41 @@ class QuorumRecoveryTest {
   @Test
   void aSecondRecoveryGoesAboveOneThatLeftNoTrace() {
     long now = 1_800_000_000_000L;
-    long seen = RecoveryRevision.above(12, now) + 100_000;
+    long seen = RecoveryRevision.above(12, now) + 49_999;
     assertTrue(RecoveryRevision.above(12, now + 1_000) > seen);
     for (long wrongClock : new long[] {-1, 0, now, Long.MAX_VALUE}) {
       assertEquals(seen + RecoveryRevision.BUMP, RecoveryRevision.above(seen, wrongClock));
     }
+  }
+
+  @Test
+  void theFlagGoesAboveTheBackupToo() throws Exception {
+    createLog(false);
+    highestInBackup = FLOOR;
+    assertEquals(FLOOR + RecoveryRevision.BUMP, assertRecovered(open(QuorumRecoveryTest::forced)));
+  }
+
+  @Test
+  void noClockGivesARevisionThatLuaRounds() {
+    for (int year = 1970; year < 2300; year++) {
+      long millis = Instant.parse(year + "-07-01T00:00:00Z").toEpochMilli();
+      long revision = 12;
+      for (int recovery = 0; recovery < 100; recovery++) {
+        long raised = RecoveryRevision.above(revision, millis);
+        assertTrue(
+            RecoveryRevision.isLater(raised, revision) && raised < 100_000_000_000_000L,
+            "in " + year);
+        revision = raised;
+      }
+    }
+  }
+
+  @Test
+  void aClusterWith16DigitsStillGoesAboveARecoveryThatLeftNoTrace() {
+    long now = 1_800_000_000_000L;
+    long known = (now - 60_000) * 1_000;
+    assertTrue(
+        RecoveryRevision.isLater(
+            RecoveryRevision.above(known, now + 1_000), RecoveryRevision.above(known, now)));
   }
 }

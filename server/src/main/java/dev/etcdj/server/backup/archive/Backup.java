@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// snapshots/<sequence>       a SnapshotManifest
 /// parts/<sequence>-<number>  a part of that snapshot
 /// revisions/<revision>       see BackupRevisions
+/// restores/<number>          see RestoreRevision
 /// ```
 public final class Backup implements AutoCloseable {
   /// The format that this release writes.

@@ -44,6 +44,7 @@ public final class BackupRestore {
   private final Backup backup;
   private final RestoreTarget target;
   private BackupProgress progress = (_, _, _) -> {};
+  private boolean isTokenUnique;
 
   /// Decides how much the revision of a restored cluster grows.
   @FunctionalInterface
@@ -69,6 +70,13 @@ public final class BackupRestore {
     return this;
   }
 
+  /// Appends the new revision to the cluster's token. Members whose restores differ then have
+  /// different cluster IDs, and do not meet.
+  public BackupRestore withUniqueToken() {
+    isTokenUnique = true;
+    return this;
+  }
+
   /// Makes the data directory of one member of the new cluster that `config` lists, which may
   /// continue the backup with a new timeline. It is durable on return.
   ///
@@ -80,14 +88,19 @@ public final class BackupRestore {
     if (Files.exists(dir.root().resolve("member"))) {
       throw new StartException("data-dir \"%s\" holds a member".formatted(dir.root()));
     }
-    try (RestoredDataDir made = new RestoredDataDir(config.storage(), cluster)) {
+    try (RestoredDataDir made = new RestoredDataDir(config.storage())) {
       DataDir parts = made.begin();
       Restored restored;
       try (NewStore store = new NewStore(parts.snap(), parts.root(), StateHash.NONE)) {
         restored = store.restore();
         store.replay().close();
-        RestoredDataDir.resetCluster(
-            store.backend(), cluster.members(), bump.after(restored.point()));
+        long added = bump.after(restored.point());
+        if (isTokenUnique) {
+          cluster =
+              cluster.withToken(
+                  config.cluster().token() + "-" + (restored.point().revision() + added));
+        }
+        RestoredDataDir.resetCluster(store.backend(), cluster.members(), added);
         store.commit();
       }
       sync(parts.db());
@@ -95,7 +108,7 @@ public final class BackupRestore {
       if (head != null) {
         TimelineClaim.successor(head.timelineId()).write(parts);
       }
-      made.finish();
+      made.finish(cluster);
       return restored;
     }
   }

@@ -2,6 +2,9 @@ package dev.etcdj.server.backup.archive;
 
 import dev.etcdj.server.durable.RecoveryRevision;
 import java.io.IOException;
+import java.time.InstantSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Tells which revisions the clusters of a backup have used, so that a recovery can go above them.
 ///
@@ -9,8 +12,7 @@ import java.io.IOException;
 /// timeline may have lower revisions. So recoveries leave objects in `revisions/`, which never
 /// expire.
 public final class BackupRevisions {
-  /// More revisions than a cluster can have used after its last upload.
-  public static final long MARGIN = RecoveryRevision.BUMP;
+  private static final Logger LOG = LoggerFactory.getLogger(BackupRevisions.class);
 
   private static final String FOLDER = "revisions";
   private static final String NAME = "[0-8][0-9]{18}";
@@ -31,10 +33,31 @@ public final class BackupRevisions {
     return head == null ? highest : Math.max(highest, head.end().revision());
   }
 
-  /// Returns the revision at which a cluster of several restored members begins. It depends neither
-  /// on a clock nor on the last few uploads, so that each member's restore gives the same.
-  public static long roundedAbove(long highest) {
-    return (highest / MARGIN + 2) * MARGIN;
+  /// Chooses and records the revision of a recovered quorum, which an object store that fails must
+  /// not prevent.
+  ///
+  /// @param known the highest revision of any member
+  public static long raise(Backup backup, long known, InstantSource clock) {
+    long highest = known;
+    try {
+      highest = Math.max(known, highest(backup));
+    } catch (IOException e) {
+      LOG.atWarn().addKeyValue("error", e.getMessage()).log("cannot read the backup's revisions");
+    }
+    long revision = RecoveryRevision.above(highest, clock.millis());
+    tryReserve(backup, revision);
+    return revision;
+  }
+
+  /// As [#reserve], but a failure is only logged. The member tries again when it runs.
+  static void tryReserve(Backup backup, long revision) {
+    try {
+      reserve(backup, revision);
+    } catch (IOException e) {
+      LOG.atWarn()
+          .addKeyValue("error", e.getMessage())
+          .log("cannot record the new revision in the backup");
+    }
   }
 
   /// Records that clients may see `revision`. It is durable on return.

@@ -4,7 +4,8 @@
 ///
 /// - the objects: `Envelope`, [LogHeader], [SnapshotManifest], [Backup]
 /// - a restore: [RestorePlan], `TimeCut`, `LogWalk`, [BackupReplay], [BackupRestore]
-/// - a restore by auto-join: [FoundingRestore], [BackupRevisions]
+/// - a restore by auto-join: [FoundingRestore]
+/// - the revision afterwards: [BackupRevisions], [RestoreRevision]
 /// - checks and expiry: [ChainCheck], [BackupVerification], [BackupRetention]
 /// - the data directory: [TimelineClaim], [ClaimFiles]
 ///

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.backup.archive.FoundingRestore;
 import dev.etcdj.server.backup.upload.BackupHealth.State;
+import dev.etcdj.server.durable.RecoveryRevision;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
@@ -163,11 +164,11 @@ class BackupClaimTest extends BackupWorld {
   void aSecondRestoreGoesAboveAFirstThatNeverUploaded() throws IOException {
     run(3, new Node(1, "a").leads());
     FoundingRestore.Plan first = FoundingRestore.plan(reader(), 0).orElseThrow();
-    assertEquals(3 + BackupRevisions.MARGIN, first.newRevision());
+    assertEquals(3 + RecoveryRevision.BUMP, first.newRevision());
     first.reserve(reader());
     FoundingRestore.Plan second = FoundingRestore.plan(reader(), 0).orElseThrow();
     assertEquals(first.target(), second.target());
-    assertEquals(3 + 2 * BackupRevisions.MARGIN, second.newRevision());
+    assertEquals(3 + 2 * RecoveryRevision.BUMP, second.newRevision());
   }
 
   @Test

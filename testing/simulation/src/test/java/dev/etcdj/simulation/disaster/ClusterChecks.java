@@ -98,7 +98,7 @@ final class ClusterChecks {
     leaders.clear();
   }
 
-  private void recovered() {
+  void recovered() {
     mayLoseWrites = true;
     settledNanos = Long.MAX_VALUE;
     recoveryNanos.add(world.time.now());
@@ -177,6 +177,8 @@ final class ClusterChecks {
     stepped(process);
     world.count("writes");
     write.acknowledgedNanos = world.time.now();
+    world.require(
+        write.revision < 100_000_000_000_000L, Rule.REVISIONS, () -> "Lua rounds " + write);
     if (newest == null || write.includes(newest)) {
       newest = write;
     } else if (!newest.includes(write)) {

@@ -3,7 +3,6 @@ package dev.etcdj.simulation.disaster;
 import dev.etcdj.server.autojoin.JoinBackup;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupPoint;
-import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.backup.archive.FoundingRestore;
 import dev.etcdj.server.backup.archive.UnreachableTargetException;
 import dev.etcdj.server.config.ServerConfig;
@@ -36,15 +35,5 @@ record FoundingBackup(PodProcess process, Share share) implements JoinBackup {
   @Override
   public long newestRevision() throws IOException {
     return share.open(process).newest().map(BackupPoint::revision).orElse(0L);
-  }
-
-  @Override
-  public long highestRevision() throws IOException {
-    return BackupRevisions.highest(share.open(process));
-  }
-
-  @Override
-  public void reserve(long revision) throws IOException {
-    BackupRevisions.reserve(share.open(process), revision);
   }
 }

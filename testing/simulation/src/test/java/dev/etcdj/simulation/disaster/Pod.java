@@ -171,7 +171,7 @@ final class Pod {
 
   /// Mounts the volume under a process that has not opened its storage, and else restarts it.
   void mount() {
-    if (replica() != null) {
+    if (process != null && process.data != null) {
       crash();
     }
     volume = unmounted;

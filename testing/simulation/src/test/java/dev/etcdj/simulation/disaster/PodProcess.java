@@ -15,11 +15,13 @@ import dev.etcdj.server.autojoin.JoinBackup;
 import dev.etcdj.server.autojoin.JoinContext;
 import dev.etcdj.server.autojoin.JoinMessages;
 import dev.etcdj.server.autojoin.StartPlan;
+import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberStorage;
+import dev.etcdj.server.durable.RecoveryRevision;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.snapshot.SnapshotInstall;
 import dev.etcdj.server.member.replica.Replica;
@@ -86,7 +88,6 @@ final class PodProcess implements AutoJoin.Host {
             this::readSize,
             share == null ? JoinBackup.NONE : new FoundingBackup(this, share),
             this::execute,
-            pod.clock,
             advice -> world.operator.read(pod, advice));
   }
 
@@ -150,7 +151,7 @@ final class PodProcess implements AutoJoin.Host {
         new AutoJoinStart(pod.config, context, world.network.calls(this), timers, random::nextLong);
     CompletableFuture<StartPlan> plan = start.run();
     if (plan.isDone()) {
-      open(plan.join());
+      unlessEnded(() -> open(plan.join()));
       return;
     }
     routes.put(JoinMessages.STATUS_PATH, start::serveStatus);
@@ -179,7 +180,8 @@ final class PodProcess implements AutoJoin.Host {
     MemberStorage storage;
     try {
       storage =
-          MemberStorage.open(plan.config(), created, volume.files, WAL, 1 << 20, backend, install);
+          MemberStorage.open(
+              plan.config(), created, volume.files, WAL, 1 << 20, backend, install, this::raise);
     } catch (StartException refused) {
       throw new Broken("a member restarts on what its disk holds", refused);
     }
@@ -188,14 +190,24 @@ final class PodProcess implements AutoJoin.Host {
     data.hasEntries = storage.log().memory().lastIndex() > 0;
     if (isNew) {
       world.checks.created(pod, data, plan.config().cluster().state() == ClusterConfig.State.NEW);
-    } else if (plan.config().cluster().forceNew()) {
-      world.checks.recoversQuorum(pod);
     }
     assemble(plan, storage, wakeups);
     var _ =
         replica
             .findLostEntries()
             .thenAccept(lost -> after(0, () -> lost.ifPresentOrElse(this::failed, this::run)));
+  }
+
+  private long raise(long known) {
+    Share share = pod.settings.share();
+    // The store may fail, and the process may end, at any time during the calls.
+    world.checks.recoversQuorum(pod);
+    long revision =
+        share == null
+            ? RecoveryRevision.above(known, pod.clock.millis())
+            : BackupRevisions.raise(share.open(this), known, pod.clock);
+    world.checks.recovered();
+    return revision;
   }
 
   private void assemble(StartPlan plan, MemberStorage storage, Wakeups wakeups) {
