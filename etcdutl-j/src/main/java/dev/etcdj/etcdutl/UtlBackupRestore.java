@@ -41,7 +41,7 @@ final class UtlBackupRestore implements UtlCommand {
       names = "--revision",
       paramLabel = "uint",
       converter = UtlValues.Unsigned.class,
-      description = "Revision to restore (default: the newest state)")
+      description = "Revision to restore (default, or 0: the newest state)")
   long revision;
 
   @Option(
@@ -71,7 +71,6 @@ final class UtlBackupRestore implements UtlCommand {
     require(
         toFile == member.dataDir.equals(UtlCommands.NO_PATH),
         "give either --data-dir or --snapshot-file");
-    require(revision > 0 || !isGiven("--revision"), "--revision must be at least 1");
     require(revision == 0 || time == null, "give either --revision or --time, not both");
     require(timeline == 0 || revision > 0 || time != null, "--timeline needs --revision or --time");
     long bump = member.bump();

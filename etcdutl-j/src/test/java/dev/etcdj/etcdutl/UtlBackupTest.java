@@ -70,6 +70,11 @@ class UtlBackupTest {
   }
 
   @Test
+  void revisionZeroIsTheNewestState() {
+    assertHas("Restored revision 7 ", restore(0, "--revision=0"));
+  }
+
+  @Test
   void aTimeGivesTheRevisionOfThatTime() throws IOException {
     String time =
         restore(0, "--revision", "4").replaceAll("(?s).*Restored [^(]*\\((.*?)\\).*", "$1");
@@ -179,7 +184,6 @@ class UtlBackupTest {
     assertHas("the oldest one is at revision 1 ", restore(1, "--time", "2000-01-01T00:00:00Z"));
     assertHas("--time must be", restore(128, "--time", "yesterday"));
     assertHas("--time must be", restore(128, "--time", ""));
-    assertHas("--revision must be", restore(128, "--revision", "0"));
     assertHas("either --data-dir or --snapshot-file", backup(128, "restore"));
   }
 
