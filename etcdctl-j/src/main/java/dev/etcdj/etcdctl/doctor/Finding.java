@@ -58,7 +58,8 @@ public record Finding(
     STALLED_WATCHER,
     NO_COMPACTION,
     SETTINGS,
-    CLOCKS;
+    CLOCKS,
+    REVISION;
 
     /// Returns the name in JSON, such as `slow-disk`.
     public String word() {

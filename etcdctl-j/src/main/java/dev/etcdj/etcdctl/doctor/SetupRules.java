@@ -22,7 +22,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/// Finds certificates that expire, a stale backup, and members with different settings or clocks.
+/// Finds certificates that expire, a stale backup, members with different settings or clocks, and
+/// a revision that some clients round.
 final class SetupRules {
   private static final Duration CERTIFICATE_WARNING = Duration.ofDays(14);
   private static final Duration CERTIFICATE_CRITICAL = Duration.ofHours(12);
@@ -36,6 +37,9 @@ final class SetupRules {
   /// etcd warns of the same difference.
   private static final long MAX_CLOCK_DIFFERENCE_MILLIS = 1_000;
 
+  /// Lua prints 14 digits of a number.
+  private static final long FIRST_ROUNDED_REVISION = 100_000_000_000_000L;
+
   private SetupRules() {}
 
   static List<Finding> check(List<MemberCheckup> all, Instant now) {
@@ -46,6 +50,7 @@ final class SetupRules {
     backup(members).ifPresent(findings::add);
     settings(members).ifPresent(findings::add);
     clocks(members).ifPresent(findings::add);
+    revision(members).ifPresent(findings::add);
     return findings;
   }
 
@@ -276,5 +281,23 @@ final class SetupRules {
     return "%s is %s %s this machine."
         .formatted(
             member.name(), Units.seconds(Math.abs(seconds)), seconds > 0 ? "ahead of" : "behind");
+  }
+
+  private static Optional<Finding> revision(List<MemberCheckup> members) {
+    return members.stream()
+        .map(member -> member.status().header().revision())
+        .filter(revision -> revision >= FIRST_ROUNDED_REVISION)
+        .max(Comparator.naturalOrder())
+        .map(
+            revision ->
+                new Finding(
+                    Severity.WARNING,
+                    Check.REVISION,
+                    "",
+                    "The revision " + revision + " has more than 14 digits.",
+                    List.of(
+                        "Clients written in Lua, such as APISIX, round it: they fail comparisons and miss watch events.",
+                        "Clients with 64-bit integers, such as Kubernetes, are not affected."),
+                    "etcdctl-j make-mirror NEW_CLUSTER  # first read \"The revision after a recovery\" in \"What to do when\""));
   }
 }
