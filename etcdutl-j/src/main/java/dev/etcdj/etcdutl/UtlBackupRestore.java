@@ -84,8 +84,12 @@ final class UtlBackupRestore implements UtlCommand {
     try (Backup backup = location.open()) {
       RestoreTarget target = asked == null ? location.newest(backup) : asked;
       long highest = BackupRevisions.highest(backup);
+      // A restore that keeps its revision is a copy, which does not replace the cluster.
+      boolean isCopy = isGiven("--bump-revision") && bump == 0;
       BackupRestore restore =
-          new BackupRestore(backup, target).onProgress(UtlBackup.progress(root));
+          new BackupRestore(backup, target)
+              .takingOver(!isCopy)
+              .onProgress(UtlBackup.progress(root));
       if (toFile || isGiven("--bump-revision")) {
         Restored restored =
             toFile
@@ -155,6 +159,8 @@ final class UtlBackupRestore implements UtlCommand {
       root.out.print(UtlBackup.describe(restored));
       if (newRevision > restoredRevision) {
         root.out.print("The revision is raised to " + newRevision + ", and marked compacted.\n");
+        root.out.print(
+            "Started with this --backup-url, the member takes the backup over at once.\n");
       }
     }
     if (newRevision <= highest) {

@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.server.backup.archive.ClaimFiles;
+import dev.etcdj.server.backup.archive.TimelineClaim;
+import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.RecoveryRevision;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -108,6 +111,15 @@ class UtlBackupTest {
         "Warning: clients may have seen revision 8000002000000007",
         restoreDir(0, "exact", "--bump-revision=0"));
     assertEquals("7, 3\n", revisions("exact"));
+    assertEquals(TimelineClaim.Kind.RESTORED, claim("alone"));
+    assertEquals(TimelineClaim.Kind.SUCCESSOR, claim("exact"));
+  }
+
+  private TimelineClaim.Kind claim(String name) throws IOException {
+    return new ClaimFiles(new DataDir(folder.resolve(name)), backup.toUri())
+        .read()
+        .getFirst()
+        .kind();
   }
 
   @Test

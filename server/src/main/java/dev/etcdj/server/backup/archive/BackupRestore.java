@@ -45,6 +45,7 @@ public final class BackupRestore {
   private final RestoreTarget target;
   private BackupProgress progress = (_, _, _) -> {};
   private boolean isTokenUnique;
+  private boolean takesOver;
 
   /// Decides how much the revision of a restored cluster grows.
   @FunctionalInterface
@@ -67,6 +68,13 @@ public final class BackupRestore {
 
   public BackupRestore onProgress(BackupProgress listener) {
     progress = listener;
+    return this;
+  }
+
+  /// Lets the restored cluster take the backup over at once, even from a cluster that still
+  /// uploads.
+  public BackupRestore takingOver(boolean value) {
+    takesOver = value;
     return this;
   }
 
@@ -106,7 +114,8 @@ public final class BackupRestore {
       sync(parts.db());
       LogHeader head = backup.newestHeader();
       if (head != null) {
-        TimelineClaim.successor(head.timelineId()).write(parts);
+        TimelineClaim claim = TimelineClaim.restored(head.timelineId());
+        ClaimFiles.create(parts, takesOver ? claim : claim.waiting());
       }
       made.finish(cluster);
       return restored;

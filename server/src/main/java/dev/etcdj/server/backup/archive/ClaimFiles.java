@@ -30,12 +30,23 @@ public final class ClaimFiles {
     this.urlLine = "url " + url.toASCIIString().replaceFirst("/*(\\?.*)?$", "");
   }
 
+  /// Gives a new data directory its first claim.
+  static void create(DataDir dir, TimelineClaim claim) throws IOException {
+    new DirectoryStore(dir.snap()).put(HISTORY, (claim.line() + "\n").getBytes(UTF_8));
+    claim.write(dir);
+  }
+
   /// Returns the claims, newest first.
   public List<TimelineClaim> read() throws IOException {
     Map<Long, TimelineClaim> byTimeline = new LinkedHashMap<>();
     Stream.concat(Stream.of(TimelineClaim.read(dir)), history().stream().map(TimelineClaim::parse))
         .filter(claim -> claim.kind() != TimelineClaim.Kind.NONE)
-        .forEach(claim -> byTimeline.putIfAbsent(claim.timelineId(), claim));
+        .forEach(
+            claim ->
+                byTimeline.merge(
+                    claim.timelineId(),
+                    claim,
+                    (first, next) -> next.waiting().equals(first) ? next : first));
     return List.copyOf(byTimeline.values());
   }
 

@@ -5,6 +5,7 @@ import dev.etcdj.server.durable.DataDir;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.Locale;
 
 /// What a data directory knows of its place in a backup. It is the file `member/snap/backup`, with
 /// one line such as `owner 00c0ffee00c0ffee`.
@@ -19,8 +20,10 @@ public record TimelineClaim(Kind kind, long timelineId) {
     NONE,
     /// It writes the timeline.
     OWNER,
-    /// It was restored from the backup, and may begin the next timeline.
-    SUCCESSOR
+    /// It was restored from the backup, and may begin the next timeline when this one is silent.
+    SUCCESSOR,
+    /// The operator has restored it in place of the timeline's cluster, so it does not wait.
+    RESTORED
   }
 
   public static TimelineClaim owner(long timelineId) {
@@ -31,6 +34,15 @@ public record TimelineClaim(Kind kind, long timelineId) {
     return new TimelineClaim(Kind.SUCCESSOR, timelineId);
   }
 
+  public static TimelineClaim restored(long timelineId) {
+    return new TimelineClaim(Kind.RESTORED, timelineId);
+  }
+
+  /// The same claim without the right to take over at once.
+  public TimelineClaim waiting() {
+    return kind == Kind.RESTORED ? successor(timelineId) : this;
+  }
+
   /// A file that is absent or damaged claims nothing.
   public static TimelineClaim read(DataDir dir) throws IOException {
     byte[] bytes = new DirectoryStore(dir.snap()).get(FILE, 64);
@@ -38,24 +50,22 @@ public record TimelineClaim(Kind kind, long timelineId) {
   }
 
   static TimelineClaim parse(String line) {
-    if (!line.matches("(owner|successor) [0-9a-f]{16}")) {
+    if (!line.matches("(owner|successor|restored) [0-9a-f]{16}")) {
       return NONE;
     }
     long id = HexFormat.fromHexDigitsToLong(line.substring(line.indexOf(' ') + 1));
-    return line.startsWith("owner") ? owner(id) : successor(id);
+    return new TimelineClaim(Kind.valueOf(line.split(" ", 2)[0].toUpperCase(Locale.ROOT)), id);
   }
 
-  /// The file is durable on return.
+  /// The file is durable on return. Older releases read it, so only [ClaimFiles] keeps `restored`.
   public void write(DataDir dir) throws IOException {
-    new DirectoryStore(dir.snap()).put(FILE, (line() + "\n").getBytes(StandardCharsets.US_ASCII));
+    new DirectoryStore(dir.snap())
+        .put(FILE, (waiting().line() + "\n").getBytes(StandardCharsets.US_ASCII));
   }
 
   String line() {
-    String id = HexFormat.of().toHexDigits(timelineId);
-    return switch (kind) {
-      case NONE -> "none";
-      case OWNER -> "owner " + id;
-      case SUCCESSOR -> "successor " + id;
-    };
+    return kind == Kind.NONE
+        ? "none"
+        : kind.name().toLowerCase(Locale.ROOT) + " " + HexFormat.of().toHexDigits(timelineId);
   }
 }

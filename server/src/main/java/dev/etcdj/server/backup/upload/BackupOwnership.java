@@ -51,6 +51,9 @@ final class BackupOwnership {
     if (head == null) {
       return Verdict.BEGIN_TIMELINE;
     }
+    if (claims().contains(TimelineClaim.restored(head.timelineId()))) {
+      return Verdict.BEGIN_TIMELINE;
+    }
     long end = head.end().index();
     TimelineClaim owner = TimelineClaim.owner(head.timelineId());
     TimelineClaim successor = TimelineClaim.successor(head.timelineId());
@@ -120,6 +123,8 @@ final class BackupOwnership {
     return new ArrayList<>(
         claims().stream()
             .filter(claim -> claim.timelineId() != timelineId)
+            // A restored cluster that has used another backup no longer replaces its original.
+            .map(TimelineClaim::waiting)
             .limit(MAX_CLAIMS - 1)
             .toList());
   }

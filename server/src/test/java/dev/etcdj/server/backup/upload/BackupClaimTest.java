@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.backup.archive.FoundingRestore;
+import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.upload.BackupHealth.State;
 import dev.etcdj.server.durable.RecoveryRevision;
 import java.io.IOException;
@@ -138,6 +139,33 @@ class BackupClaimTest extends BackupWorld {
     assertTrue(claim.exceptionNow().getMessage().endsWith("a --backup-url of its own"));
     idle(100, other);
     assertEquals(List.of("1:1-3"), ranges());
+  }
+
+  @Test
+  void aDeliberateRestoreIsBackedUpAtOnceAlthoughTheOldClusterUploads() throws IOException {
+    Node old = new Node(1, "a").leads();
+    run(3, old);
+    Node restored =
+        new Node(1, "b", TimelineClaim.restored(old.claims.getFirst().timelineId())).leads();
+    run(2, old, restored);
+    assertEquals(State.HEALTHY, restored.state());
+    run(60, old, restored);
+    assertEquals(State.REFUSED, old.state());
+    assertEquals(List.of("1:1-4", "2:1-62"), ranges());
+  }
+
+  @Test
+  void aRestoredClusterThatHasUsedAnotherBackupLeavesItsOriginalAlone() throws IOException {
+    Node old = new Node(1, "a").leads();
+    run(3, old);
+    NavigableMap<String, byte[]> original = objects;
+    objects = new TreeMap<>();
+    Node copy =
+        new Node(1, "b", TimelineClaim.restored(old.claims.getFirst().timelineId())).leads();
+    run(3, copy);
+    objects = original;
+    run(60, old, copy.restarted(1));
+    assertEquals(List.of("1:1-63"), ranges());
   }
 
   @Test
