@@ -268,6 +268,16 @@ public final class Backup implements AutoCloseable {
     store().requireAtomicCreate(token);
   }
 
+  /// Returns why the key file, as it is now, cannot restore from `snapshot` on; null if it can.
+  public @Nullable String keyFileProblem(@Nullable SnapshotManifest snapshot) {
+    try {
+      envelope.requireKeysOnDisk(digits(snapshot == null ? 0 : snapshot.sequence()));
+      return null;
+    } catch (IOException e) {
+      return e.getMessage();
+    }
+  }
+
   /// Makes requests fail where the store would otherwise look empty, as an unmounted share does.
   public void expectObjects() {
     store.expectObjects();

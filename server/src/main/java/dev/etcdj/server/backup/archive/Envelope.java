@@ -16,6 +16,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BinaryOperator;
 import java.util.zip.CRC32C;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
@@ -48,14 +51,20 @@ final class Envelope {
   /// The first one encrypts; none: no encryption.
   private final List<SecretKey> keys;
 
-  private Envelope(List<SecretKey> keys) {
+  private final @Nullable Path keyFile;
+
+  /// For each key, the last name without its folder of an object that it has opened.
+  private final Map<SecretKey, String> lastUses = new ConcurrentHashMap<>();
+
+  private Envelope(List<SecretKey> keys, @Nullable Path keyFile) {
+    this.keyFile = keyFile;
     this.keys = keys;
   }
 
   /// @param keyFile null for no encryption
   static Envelope withKeysOf(@Nullable Path keyFile) throws IOException {
     if (keyFile == null) {
-      return new Envelope(List.of());
+      return new Envelope(List.of(), null);
     }
     String text;
     try {
@@ -71,7 +80,22 @@ final class Envelope {
       }
       keys.add(new SecretKeySpec(HexFormat.of().parseHex(line), "AES"));
     }
-    return new Envelope(List.copyOf(keys));
+    return new Envelope(List.copyOf(keys), keyFile);
+  }
+
+  /// Reads the key file again.
+  ///
+  /// @param since the digits of the first object that a restore needs
+  /// @throws IOException if it lacks the key that encrypts, or one that has opened such an object
+  void requireKeysOnDisk(String since) throws IOException {
+    List<SecretKey> onDisk = withKeysOf(keyFile).keys;
+    for (SecretKey key : keys) {
+      boolean isNeeded =
+          key.equals(keys.getFirst()) || lastUses.getOrDefault(key, "").compareTo(since) >= 0;
+      if (isNeeded && !onDisk.contains(key)) {
+        throw new IOException(keyFile + " no longer holds a key that a restore needs");
+      }
+    }
   }
 
   /// Returns the first `length` bytes of `plain` as a section.
@@ -165,7 +189,10 @@ final class Envelope {
             Cipher.DECRYPT_MODE, key, new GCMParameterSpec(8 * TAG_BYTES, in, body, NONCE_BYTES));
         cipher.updateAAD(label);
         cipher.updateAAD(in, start, HEAD_BYTES);
-        return cipher.doFinal(in, body + NONCE_BYTES, bodyBytes - NONCE_BYTES);
+        byte[] frame = cipher.doFinal(in, body + NONCE_BYTES, bodyBytes - NONCE_BYTES);
+        lastUses.merge(
+            key, name.substring(name.indexOf('/') + 1), BinaryOperator.maxBy(String::compareTo));
+        return frame;
       } catch (AEADBadTagException _) {
         // The next key may fit.
       } catch (GeneralSecurityException e) {

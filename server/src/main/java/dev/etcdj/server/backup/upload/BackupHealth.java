@@ -27,7 +27,7 @@ public record BackupHealth(
     BEHIND,
     /// New writes cannot be restored until a snapshot is complete.
     UNRESTORABLE,
-    /// Requests to the object store fail.
+    /// Requests to the object store fail, or the key file does not fit.
     FAILING,
     /// This member does not upload yet.
     WAITING,

@@ -65,6 +65,11 @@ final class BackupReport {
   @GuardedBy("this")
   private long breaks;
 
+  /// It overrides `finding`. Uploads go on meanwhile, so that nothing is missing when the key
+  /// returns.
+  @GuardedBy("this")
+  private @Nullable Finding keyFinding;
+
   private record Finding(State state, String reason, String remedy) {}
 
   /// @param isStopping whether the member has ended its requests to the store
@@ -79,8 +84,24 @@ final class BackupReport {
   ///
   /// @param asOfNanos the cluster had that state then
   synchronized void restorable(LogHeader head, long asOfNanos) {
+    if (keyFinding != null) {
+      return;
+    }
     restorable = head.end();
     restorableNanos += Math.max(0, asOfNanos - restorableNanos);
+  }
+
+  /// @param problem why the key file cannot restore the backup; null if it can
+  synchronized void keyFile(@Nullable String problem) {
+    String remedy =
+        "put the former keys back into --backup-encryption-key-file; if they are lost, restart the members with another --backup-url";
+    keyFinding = problem == null ? null : new Finding(State.FAILING, problem, remedy);
+    if (problem != null && isDue(remedy, WARNING_INTERVAL_NANOS)) {
+      LOG.atError()
+          .addKeyValue("reason", problem)
+          .addKeyValue("remedy", remedy)
+          .log("the backup cannot be restored with the key file");
+    }
   }
 
   /// What this member took for restorable is not.
@@ -247,6 +268,7 @@ final class BackupReport {
                 "the object store is slow, or this member has lost touch with the cluster",
                 "check the object store and `etcdctl-j endpoint health`")
             : finding;
+    now = keyFinding == null ? now : keyFinding;
     return new BackupHealth(
         now.state, now.reason, now.remedy, ageSeconds, isUploader, restorable, snapshot);
   }

@@ -150,6 +150,11 @@ public final class BackupUploader {
   public boolean step(boolean flush) throws IOException {
     long began = clock.nanos();
     try {
+      String keyProblem = backup.keyFileProblem(known.snapshot());
+      report.keyFile(keyProblem);
+      if (keyProblem != null) {
+        endRequests(keyProblem);
+      }
       boolean isUrgent = attempt(flush);
       conclude(flush);
       return isUrgent;
