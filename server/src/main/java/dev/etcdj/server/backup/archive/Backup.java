@@ -138,6 +138,31 @@ public final class Backup implements AutoCloseable {
     return ranges;
   }
 
+  /// Returns the newest timeline that reaches from `revision` or before to `revision` or beyond. It
+  /// returns 0 if there is none or no choice, or if damage hides where a newer one ends.
+  long timelineWith(long revision) throws IOException {
+    List<SnapshotManifest> snapshots = readableSnapshots();
+    if (snapshots.isEmpty()
+        || snapshots.getFirst().point().timeline() == snapshots.getLast().point().timeline()) {
+      return 0;
+    }
+    SnapshotManifest last = snapshots.getLast();
+    for (SnapshotManifest snapshot : snapshots.reversed()) {
+      last = last.point().timeline() == snapshot.point().timeline() ? last : snapshot;
+      try {
+        if (snapshot.point().revision() <= revision
+            && (last.point().revision() >= revision
+                || (snapshot.equals(last)
+                    && end(last, logSequences(last.sequence())).revision() >= revision))) {
+          return snapshot.point().timeline();
+        }
+      } catch (DamagedObjectException _) {
+        return 0;
+      }
+    }
+    return 0;
+  }
+
   /// Finds the last of the objects `log` that follows `snapshot`. Usually that is the last of all.
   private BackupPoint end(SnapshotManifest snapshot, List<Long> log) throws IOException {
     BackupPoint end = snapshot.point();

@@ -23,6 +23,9 @@ public final class RestorePlan {
   /// Null unless the target is a time.
   private @Nullable TimeCut cut;
 
+  /// The newest timeline that has the target's revision; 0 if unknown.
+  private long revisionTimeline;
+
   /// Builds the restored state.
   public interface Sink {
     /// Returns an empty stream for the snapshot's bytes. If they are damaged, another call follows.
@@ -58,6 +61,9 @@ public final class RestorePlan {
   public Restored run(Sink sink) throws IOException {
     boolean isByTime = target.unit() == RestoreTarget.Unit.TIME_MILLIS;
     cut = isByTime ? TimeCut.find(backup, target) : null;
+    if (target.unit() == RestoreTarget.Unit.REVISION) {
+      revisionTimeline = backup.timelineWith(target.value());
+    }
     SnapshotManifest snapshot = download(sink);
     sink.load(snapshot);
     BackupPoint point = replay(snapshot, sink);
@@ -115,6 +121,11 @@ public final class RestorePlan {
   }
 
   private boolean mayStartFrom(SnapshotManifest snapshot) {
+    if (target.timeline() == 0
+        && revisionTimeline != 0
+        && snapshot.point().timeline() != revisionTimeline) {
+      return false;
+    }
     return target.allowsTimelineOf(snapshot.point())
         && (cut == null
             ? target.of(snapshot.point()) <= target.value()
@@ -217,6 +228,10 @@ public final class RestorePlan {
   private IOException unreachable(String why) {
     StringBuilder text = new StringBuilder();
     damage.forEach(problem -> text.append(problem.getMessage()).append("; "));
-    return new UnreachableTargetException(target, text + why);
+    text.append(why);
+    if (revisionTimeline != 0 && target.timeline() != 0 && target.timeline() != revisionTimeline) {
+      text.append("; that revision is in --timeline ").append(revisionTimeline);
+    }
+    return new UnreachableTargetException(target, text.toString());
   }
 }

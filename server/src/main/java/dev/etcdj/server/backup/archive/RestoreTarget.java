@@ -4,8 +4,7 @@ import java.time.Instant;
 
 /// The state to restore.
 ///
-/// @param timeline 0 for the newest one that has a snapshot at or before the target; for a time,
-///     the only one that has the time
+/// @param timeline 0 for the newest one that has the revision, or the only one that has the time
 public record RestoreTarget(Unit unit, long value, long timeline) {
   /// What `value` counts.
   public enum Unit {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.backup.archive.FoundingRestore;
+import dev.etcdj.server.backup.archive.RestoreTarget;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.upload.BackupHealth.State;
 import dev.etcdj.server.durable.RecoveryRevision;
@@ -186,6 +187,19 @@ class BackupClaimTest extends BackupWorld {
     member.bump = 1_000_000_000;
     run(20, member);
     assertEquals(List.of("1:1-3", "2:1000000020-1000000023"), ranges());
+  }
+
+  @Test
+  void aRevisionIsRestoredFromTheNewestTimelineThatHasIt() throws IOException {
+    Node old = new Node(1, "a").leads();
+    run(50, old);
+    run(20, old.successor("b"));
+    RestoreTarget.Unit unit = RestoreTarget.Unit.REVISION;
+    assertEquals(2, restore(new RestoreTarget(unit, 19, 0)).point().timeline());
+    assertEquals(1, restore(new RestoreTarget(unit, 40, 0)).point().timeline());
+    String text =
+        assertThrows(IOException.class, () -> restore(new RestoreTarget(unit, 40, 2))).getMessage();
+    assertTrue(text.endsWith("that revision is in --timeline 1"), text);
   }
 
   @Test
