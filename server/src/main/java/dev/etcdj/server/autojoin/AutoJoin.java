@@ -115,6 +115,11 @@ public final class AutoJoin {
     wantedSize.read(read -> result.accept(JoinPeers.isBeyond(peers.self(), read)));
   }
 
+  /// Whether the last round has found no cluster that prevails over this member's.
+  public boolean isUnopposed() {
+    return monitor.isUnopposed();
+  }
+
   /// The cluster has removed this member, which therefore restarts without its data.
   public void removed() {
     parts.run(

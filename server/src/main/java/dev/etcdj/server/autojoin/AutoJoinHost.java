@@ -59,8 +59,7 @@ public final class AutoJoinHost {
   }
 
   private JoinContext context(Executor blocking) {
-    JoinBackup backup =
-        config.backup().enabled() ? new ConfiguredBackup(config.backup()) : JoinBackup.NONE;
+    JoinBackup backup = config.backup().enabled() ? new ConfiguredBackup(config) : JoinBackup.NONE;
     return new JoinContext(files, size, backup, blocking, _ -> {});
   }
 

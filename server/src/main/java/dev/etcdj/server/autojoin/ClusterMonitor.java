@@ -8,7 +8,6 @@ import dev.etcdj.server.membership.Membership;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,8 +45,8 @@ final class ClusterMonitor {
   private long lastRoundNanos;
   private long leaderSeenNanos;
 
-  /// Whether the last round found no cluster that prevails over this one.
-  private boolean unopposed;
+  /// Whether the last round found no cluster that prevails over this one. The backup reads it.
+  private volatile boolean unopposed;
 
   /// Since when every round has found this cluster live and another one prevailing; else null.
   private @Nullable Long outrankedSinceNanos;
@@ -95,7 +94,7 @@ final class ClusterMonitor {
     return !yieldsTo.isEmpty();
   }
 
-  /// Whether this member's cluster may admit members.
+  /// Whether this member's cluster may admit members and write to the backup. Any thread.
   boolean isUnopposed() {
     return unopposed;
   }
@@ -245,7 +244,7 @@ final class ClusterMonitor {
     }
     if (leaderless && isLogEmpty() && survey.findsLeader()) {
       // It learns who the members are only from the leader's first snapshot.
-      return give(Level.INFO, NOT_SERVING, adviseJoining());
+      return give(Level.INFO, NOT_SERVING, adviseJoining(survey));
     }
     if (leaderless) {
       Advice advice = survey.adviseWithoutLeader(size, backupRevision);
@@ -254,13 +253,13 @@ final class ClusterMonitor {
           Level.ERROR, lost ? "the cluster has no quorum" : "this member has no leader", advice);
     }
     if (!serving && unopposed && hasLeader() && now - startNanos > patienceNanos) {
-      return give(Level.INFO, NOT_SERVING, adviseJoining());
+      return give(Level.INFO, NOT_SERVING, adviseJoining(survey));
     }
     log.clear();
     return null;
   }
 
-  private Advice adviseJoining() {
+  private Advice adviseJoining(Survey survey) {
     if (!isVoter()) {
       return Advice.waitFor("it is a learner that catches up", "wait until the leader promotes it");
     }
@@ -268,12 +267,7 @@ final class ClusterMonitor {
     if (size == WantedSize.UNKNOWN) {
       return Joiner.unknownSize(reason + ", and that size is 0 or cannot be read");
     }
-    List<Integer> others =
-        IntStream.range(0, Math.min(size, peers.count()))
-            .filter(index -> index != peers.self())
-            .boxed()
-            .toList();
-    return Advice.start(peers.names(others), reason);
+    return survey.adviseSoleVoter(size, reason);
   }
 
   private Advice give(Level level, String message, Advice advice) {

@@ -1,18 +1,20 @@
 package dev.etcdj.server.autojoin;
 
 import dev.etcdj.server.backup.archive.Backup;
-import dev.etcdj.server.backup.archive.BackupPoint;
+import dev.etcdj.server.backup.archive.BackupRevisions;
+import dev.etcdj.server.backup.archive.ClaimFiles;
 import dev.etcdj.server.backup.archive.FoundingRestore;
-import dev.etcdj.server.config.BackupConfig;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.StartException;
 import java.io.IOException;
+import java.util.Objects;
 
 /// The backup at `--backup-url`, which is opened for each call.
 final class ConfiguredBackup implements JoinBackup {
-  private final BackupConfig config;
+  private final ServerConfig config;
 
-  ConfiguredBackup(BackupConfig config) {
+  ConfiguredBackup(ServerConfig config) {
     this.config = config;
   }
 
@@ -23,15 +25,12 @@ final class ConfiguredBackup implements JoinBackup {
 
   @Override
   public long newestRevision() throws IOException {
-    try (Backup backup = open()) {
-      return backup.newest().map(BackupPoint::revision).orElse(0L);
+    ClaimFiles claims =
+        new ClaimFiles(DataDir.of(config.storage()), Objects.requireNonNull(config.backup().url()));
+    try (Backup backup = Backup.open(config.backup())) {
+      // A share that is not mounted must not pass for an empty backup.
+      backup.expectObjects();
+      return BackupRevisions.newestOwn(backup, claims.read());
     }
-  }
-
-  /// For a member with data. A share that is not mounted must not pass for an empty backup.
-  private Backup open() throws IOException {
-    Backup backup = Backup.open(config);
-    backup.expectObjects();
-    return backup;
   }
 }

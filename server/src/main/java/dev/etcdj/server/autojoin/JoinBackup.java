@@ -26,6 +26,6 @@ public interface JoinBackup {
   /// @throws StartException if the data directory holds a member
   void restore(ServerConfig founding) throws IOException, StartException;
 
-  /// The newest revision that can be restored, or 0.
+  /// The newest revision that can be restored; 0 unless it is known to be this cluster's.
   long newestRevision() throws IOException;
 }

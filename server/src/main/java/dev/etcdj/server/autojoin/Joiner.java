@@ -13,6 +13,7 @@ import dev.etcdj.server.membership.MemberIds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
@@ -144,7 +145,7 @@ final class Joiner {
     if (newest != null) {
       join(round, leader, newest);
     } else if (!withData.isEmpty()) {
-      pause(Advice.waitFor("%s have data but no leader".formatted(withData), FOLLOW_THEIR_LOGS));
+      pause(adviseWithoutLeader(round, withData));
     } else if (peers.self() == JoinPeers.FOUNDER) {
       formIfAllEmpty(round, previous);
     } else {
@@ -156,6 +157,27 @@ final class Joiner {
               : Advice.waitFor(
                   reason, "take the step that the log of %s names".formatted(founder)));
     }
+  }
+
+  /// Members with data have responded, but no leader that admits members.
+  private Advice adviseWithoutLeader(Round round, List<String> withData) {
+    List<ClusterView> views =
+        round.statuses().values().stream()
+            .map(Status::cluster)
+            .filter(Objects::nonNull)
+            .filter(view -> !view.yields())
+            .toList();
+    if (views.isEmpty()) {
+      return Advice.waitFor(
+          "%s have given way to another cluster".formatted(withData), FOLLOW_THEIR_LOGS);
+    }
+    for (int index : round.problems().keySet()) {
+      if (views.stream()
+          .anyMatch(view -> view.leader() != 0 && view.memberAt(index) == view.leader())) {
+        return adviseMissing(round, List.of(index), "only the leader admits members");
+      }
+    }
+    return Advice.waitFor("%s have data but no leader".formatted(withData), FOLLOW_THEIR_LOGS);
   }
 
   private Advice adviseMissing(Round round, List<Integer> missing, String situation) {

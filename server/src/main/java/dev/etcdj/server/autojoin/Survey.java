@@ -219,6 +219,19 @@ final class Survey {
     return needed.stream().filter(round.problems()::containsKey).toList();
   }
 
+  /// For the only voter, which waits for the other wanted members.
+  Advice adviseSoleVoter(int size, String reason) {
+    List<Integer> missing = missing(size).stream().filter(index -> index < size).toList();
+    if (missing.isEmpty()) {
+      return Advice.waitFor(
+          reason + "; the other members run, but have not joined",
+          "take the step that their logs name");
+    }
+    Advice advice = adviseMissing(missing, size);
+    return new Advice(
+        advice.step(), advice.members(), reason + "; " + advice.reason(), advice.remedy());
+  }
+
   /// For a member that yields to the cluster of `winners`.
   Advice adviseYielding(List<Integer> winners) {
     List<Holder> running = rivalsAmong(winners);

@@ -4,6 +4,7 @@ import dev.etcdj.server.autojoin.AutoJoin;
 import dev.etcdj.server.autojoin.AutoJoinHost;
 import dev.etcdj.server.autojoin.EmptyMember;
 import dev.etcdj.server.autojoin.StartPlan;
+import dev.etcdj.server.backup.ContinuousBackup;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.durable.MemberStorage;
@@ -14,6 +15,7 @@ import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// Connects auto-join to a member's certificates, storage, parts and lifecycle. [RunningMember]
 /// calls the methods in the order in which they stand here.
@@ -60,7 +62,7 @@ final class AutoJoinWiring implements AutoJoin.Host {
   }
 
   /// Call it before any agent of `parts` runs.
-  void attach(MemberParts parts, LongSupplier nanoClock) {
+  void attach(MemberParts parts, LongSupplier nanoClock, @Nullable ContinuousBackup backup) {
     StateMachine machine = parts.replica.machine();
     AutoJoin.Parts used =
         new AutoJoin.Parts(
@@ -76,6 +78,9 @@ final class AutoJoinWiring implements AutoJoin.Host {
     AutoJoin running = new AutoJoin(config, used, host.context(), emptyLog, this);
     running.addPeerRoutes(parts.peerServer::answer);
     lifecycle.onRemoval(running::removed);
+    if (backup != null) {
+      backup.uploader().onlyWhile(running::isUnopposed);
+    }
     autoJoin.set(running);
   }
 

@@ -119,7 +119,7 @@ public final class RunningMember implements AutoCloseable {
             config, tokens, memory, nanoClock, JoiningWithBackup.around(opener), lifecycle);
     ContinuousBackup backup = objects == null ? null : parts.attachBackup(config, objects, memory);
     if (autoJoin != null) {
-      autoJoin.attach(parts, nanoClock);
+      autoJoin.attach(parts, nanoClock, backup);
     }
     RunningMember member = new RunningMember(config, nanoClock, lifecycle, parts, autoJoin, backup);
     try {

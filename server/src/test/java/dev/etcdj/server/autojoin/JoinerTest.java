@@ -2,6 +2,8 @@ package dev.etcdj.server.autojoin;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.etcdj.server.autojoin.JoinMessages.ClusterView;
+import dev.etcdj.server.autojoin.JoinMessages.Position;
 import dev.etcdj.server.autojoin.JoinMessages.Sender;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
 import dev.etcdj.server.config.ServerConfig;
@@ -26,23 +28,44 @@ class JoinerTest {
     "has another token, 200, other, 0",
   })
   void withASizeOfOne(String peer, int code, String token, int clustersFormed) throws Exception {
+    Status status = new Status(new Sender("m1", token, FOUNDER_URL), 7, 1, null);
+    assertEquals(
+        clustersFormed,
+        decide(code, status).stream().filter(Joiner.Decision.Form.class::isInstance).count(),
+        peer);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0, false, [m1] have data but no leader",
+    "7, true, [m1] have given way to another cluster",
+    "8, false, only the leader admits members; m2 does not respond"
+  })
+  void aWaitingMemberNamesTheCause(long leader, boolean yields, String reason) throws Exception {
+    List<Position> members = List.of(new Position(1, 7, false), new Position(2, 8, false));
+    ClusterView view = new ClusterView(5, leader, 1, 1, members, 1, yields, "/data");
+    Status status = new Status(new Sender("m1", "t", FOUNDER_URL), 7, 1, view);
+    assertEquals(reason, ((Joiner.Decision.Wait) decide(200, status).getFirst()).advice().reason());
+  }
+
+  /// The member m1 gives this response, and m2 is down.
+  private static List<Joiner.Decision> decide(int code, Status response) throws Exception {
     ServerConfig config =
         ServerConfig.builder()
             .identity(c -> c.name("m0").advertisePeerUrls(List.of(URI.create(FOUNDER_URL))))
             .cluster(
                 c ->
-                    c.initialMembers("m0=" + FOUNDER_URL + ",m1=http://m1:2380")
+                    c.initialMembers("m0=" + FOUNDER_URL + ",m1=http://m1:2380,m2=http://m2:2380")
                         .token("t")
                         .autoJoin(join -> join.enabled(true).insecure(true)))
             .build();
-    byte[] status =
-        JoinMessages.encode(new Status(new Sender("m1", token, FOUNDER_URL), 7, 1, null));
+    byte[] status = JoinMessages.encode(response);
     AtomicLong now = new AtomicLong();
     Timers timers = new Timers(now::get, () -> {});
     List<Joiner.Decision> decisions = new ArrayList<>();
     new Joiner(
             config,
-            (_, _, _, _, answer) -> answer.done(code, status),
+            (url, _, _, _, answer) -> answer.done(url.contains("m1") ? code : 0, status),
             size -> size.accept(1),
             timers,
             () -> 1)
@@ -52,9 +75,6 @@ class JoinerTest {
       now.addAndGet(100_000_000L);
       var _ = timers.doWork();
     }
-    assertEquals(
-        clustersFormed,
-        decisions.stream().filter(Joiner.Decision.Form.class::isInstance).count(),
-        peer);
+    return decisions;
   }
 }

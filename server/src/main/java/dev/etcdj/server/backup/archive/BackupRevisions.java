@@ -3,6 +3,7 @@ package dev.etcdj.server.backup.archive;
 import dev.etcdj.server.durable.RecoveryRevision;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +32,15 @@ public final class BackupRevisions {
     }
     LogHeader head = backup.newestHeader();
     return head == null ? highest : Math.max(highest, head.end().revision());
+  }
+
+  /// Returns the revision that a restore of the newest state gives, or 0 unless that state is of a
+  /// timeline that the member with these claims has written.
+  public static long newestOwn(Backup backup, List<TimelineClaim> claims) throws IOException {
+    SnapshotManifest snapshot = backup.newestSnapshot(_ -> {});
+    return snapshot != null && claims.contains(TimelineClaim.owner(snapshot.timelineId()))
+        ? backup.newest().map(BackupPoint::revision).orElse(0L)
+        : 0;
   }
 
   /// Chooses and records the revision of a recovered quorum, which an object store that fails must

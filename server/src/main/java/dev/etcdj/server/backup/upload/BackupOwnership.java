@@ -93,6 +93,19 @@ final class BackupOwnership {
     return known.snapshot() == null && known.isSilent() ? Verdict.BEGIN_TIMELINE : Verdict.REFUSE;
   }
 
+  /// Whether this member may have joined a recovered one, which has the claim and waits for
+  /// silence.
+  ///
+  /// @param firstSequence the newest object when this member was first refused
+  boolean mayFollowRecovery(BackupHead known, long firstSequence) {
+    LogHeader head = known.header();
+    return head != null
+        && head.sequence() <= firstSequence
+        && !known.isSilent()
+        && (claims == null || claims.isEmpty())
+        && RecoveryRevision.isLater(member.revision(), head.end().revision());
+  }
+
   /// This member has written `header`.
   void wrote(LogHeader header) throws IOException {
     change(TimelineClaim.owner(header.timelineId()));

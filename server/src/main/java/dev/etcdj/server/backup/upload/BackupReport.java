@@ -158,6 +158,15 @@ final class BackupReport {
     set(new Finding(State.WAITING, reason, remedy));
   }
 
+  /// The member cannot compare its log with the backup yet.
+  synchronized void catchesUp(boolean hasLeader, String reason) {
+    if (hasLeader) {
+      waiting(reason, "let it catch up with the leader");
+    } else {
+      waiting("this member has no leader", "start the other members, or recover the quorum");
+    }
+  }
+
   synchronized void awaitsSilence(LogHeader head) {
     String reason =
         "the cluster that wrote timeline %d may still run".formatted(head.end().timeline());
@@ -184,8 +193,7 @@ final class BackupReport {
           "it ends at %s, and this cluster, at revision %d, does not continue that history"
               .formatted(head.end(), revision);
       remedy =
-          "if the backup has the data that you want, stop this cluster and run `etcdutl-j backup"
-              + " restore`; if this cluster has it, run `etcdctl-j backup claim`";
+          "if this cluster has the data that you want, run `etcdctl-j backup claim`; only to replace all of its keys with the other cluster's, follow \"Restore the cluster\" in \"What to do when\"";
     } else {
       reason =
           "it ends at %s, and no data directory of this cluster is known to have written that"

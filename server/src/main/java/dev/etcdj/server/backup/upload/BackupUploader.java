@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -97,6 +98,8 @@ public final class BackupUploader {
   /// When the last step began.
   private long stepNanos;
 
+  private BooleanSupplier mayUpload = () -> true;
+
   /// @param random draws the IDs of timelines
   /// @param tasks runs snapshots, expiry and checks, each beside the steps and the other tasks
   public record Seams(
@@ -118,6 +121,11 @@ public final class BackupUploader {
     this.monitor = new ChainMonitor(backup, member, buffer, seams, report);
     this.caughtUpNanos = clock.nanos();
     this.stepNanos = caughtUpNanos;
+  }
+
+  /// Leaves the backup alone while another cluster may prevail. Call it before the first step.
+  public void onlyWhile(BooleanSupplier isUnopposed) {
+    mayUpload = isUnopposed;
   }
 
   /// Buffers an entry that the member has just applied.
@@ -150,6 +158,14 @@ public final class BackupUploader {
   public boolean step(boolean flush) throws IOException {
     long began = clock.nanos();
     try {
+      if (!mayUpload.getAsBoolean()) {
+        String reason = "another cluster may prevail over this member's";
+        isUploader = false;
+        known.forget();
+        report.waiting(reason, "take the step that auto-join logs");
+        endRequests(reason);
+        return false;
+      }
       String keyProblem = backup.keyFileProblem(known.snapshot());
       report.keyFile(keyProblem);
       if (keyProblem != null) {
@@ -221,7 +237,8 @@ public final class BackupUploader {
   private boolean isQuiet() {
     LogHeader head = known.header();
     if (verdict == Verdict.REFUSE) {
-      return clock.nanos() - verdictNanos > DOUBT_NANOS
+      return !ownership.mayFollowRecovery(known, verdictSequence)
+          && clock.nanos() - verdictNanos > DOUBT_NANOS
           && known.unreadNanos() < BackupHead.HEARTBEAT_NANOS;
     }
     return verdict == Verdict.CONTINUE
@@ -367,7 +384,7 @@ public final class BackupUploader {
 
   /// @return whether the next step should follow at once
   private boolean append(Upload upload) throws IOException {
-    if (member.isCorrupt()) {
+    if (member.isCorrupt() || !mayUpload.getAsBoolean()) {
       isUploader = false;
       return false;
     }
@@ -434,7 +451,11 @@ public final class BackupUploader {
     SnapshotManifest snapshot = known.snapshot();
     String checkFailure = isUploader ? monitor.failure() : null;
     if (verdict == null || verdict == Verdict.CATCH_UP) {
-      report.waiting("this member is behind the backup", "let it catch up with the leader");
+      report.catchesUp(
+          member.view().hasLeader(),
+          verdict == null
+              ? "this member has applied no request yet"
+              : "this member is behind the backup");
     } else if (head != null && verdict == Verdict.AWAIT_SILENCE) {
       report.awaitsSilence(head);
     } else if (head != null && verdict == Verdict.REFUSE) {
@@ -474,12 +495,16 @@ public final class BackupUploader {
         report.isRefused()
             || (member.view().isLeader() && !lacksEntries)
             || (clock.isCurrent() && (isClaimMade || clock.nanos() - verdictNanos > DOUBT_NANOS));
-    if (isCertain) {
+    if (!report.isRefused()
+        && !isClaimMade
+        && ownership.mayFollowRecovery(known, verdictSequence)) {
+      report.awaitsSilence(head);
+    } else if (isCertain) {
       boolean isAlive = (isClaimMade || head.sequence() > verdictSequence) && !known.isSilent();
       report.refused(head, isAlive, member.revision());
     } else {
-      report.waiting(
-          "this member does not know yet whose backup it is", "let it catch up with the leader");
+      report.catchesUp(
+          member.view().hasLeader(), "this member does not know yet whose backup it is");
     }
   }
 

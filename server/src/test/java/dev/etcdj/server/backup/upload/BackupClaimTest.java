@@ -17,9 +17,11 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -167,6 +169,56 @@ class BackupClaimTest extends BackupWorld {
     objects = original;
     run(60, old, copy.restarted(1));
     assertEquals(List.of("1:1-63"), ranges());
+  }
+
+  @Test
+  void aMemberThatGivesWayUploadsNothingUntilItsClusterPrevails() throws IOException {
+    Node member = new Node(1, "a").leads();
+    AtomicBoolean isUnopposed = new AtomicBoolean(true);
+    member.uploader.onlyWhile(isUnopposed::get);
+    run(3, member);
+    isUnopposed.set(false);
+    requests.clear();
+    run(40, member);
+    assertFalse(member.uploader.step(true));
+    assertEquals(Map.of(), requests);
+    assertEquals(State.WAITING, member.state());
+    isUnopposed.set(true);
+    run(1, member);
+    assertEquals(List.of("1:1-44"), ranges());
+  }
+
+  @Test
+  void aMemberThatJoinsARecoveredOneWaitsWithIt() throws IOException {
+    Node old = new Node(1, "a").leads();
+    run(3, old);
+    idle(6, old);
+    Node founder = old.successor("b");
+    Node joined = new Node(2, "b");
+    founder.bump = RecoveryRevision.BUMP;
+    joined.bump = RecoveryRevision.BUMP;
+    run(30, founder, joined);
+    assertEquals(founder.uploader.status().reason(), joined.uploader.status().reason());
+    run(15, founder, joined);
+    assertEquals(State.HEALTHY, joined.state());
+  }
+
+  @Test
+  void aMemberWithoutALeaderNamesThatCause() throws IOException {
+    Node member = new Node(1, "a");
+    member.hasLeader = false;
+    idle(3, member);
+    assertEquals("this member has no leader", member.uploader.status().reason());
+  }
+
+  @Test
+  void onlyAClustersOwnBackupCountsAsHavingMore() throws IOException {
+    Node owner = new Node(1, "a").leads();
+    run(30, owner);
+    Node other = new Node(1, "b").leads();
+    run(3, other);
+    assertEquals(30, BackupRevisions.newestOwn(reader(), owner.claims));
+    assertEquals(0, BackupRevisions.newestOwn(reader(), other.claims));
   }
 
   @Test

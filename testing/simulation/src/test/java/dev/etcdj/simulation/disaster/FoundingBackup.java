@@ -2,7 +2,7 @@ package dev.etcdj.simulation.disaster;
 
 import dev.etcdj.server.autojoin.JoinBackup;
 import dev.etcdj.server.backup.archive.Backup;
-import dev.etcdj.server.backup.archive.BackupPoint;
+import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.backup.archive.FoundingRestore;
 import dev.etcdj.server.backup.archive.UnreachableTargetException;
 import dev.etcdj.server.config.ServerConfig;
@@ -34,6 +34,6 @@ record FoundingBackup(PodProcess process, Share share) implements JoinBackup {
 
   @Override
   public long newestRevision() throws IOException {
-    return share.open(process).newest().map(BackupPoint::revision).orElse(0L);
+    return BackupRevisions.newestOwn(share.open(process), process.data.claims);
   }
 }

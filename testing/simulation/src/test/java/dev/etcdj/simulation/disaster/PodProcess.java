@@ -238,6 +238,7 @@ final class PodProcess implements AutoJoin.Host {
     autoJoin.addPeerRoutes(routes::put);
     if (pod.settings.share() != null) {
       backup = new ProcessBackup(this, storage.log());
+      backup.uploader.onlyWhile(autoJoin::isUnopposed);
     }
     world.checks.stepped(this);
   }
