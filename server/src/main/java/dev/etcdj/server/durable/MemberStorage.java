@@ -103,6 +103,9 @@ public record MemberStorage(
         new Refetch(config, dir, files, walConfig, joining.running()).run();
       }
       boolean known = Wal.exists(files, dir.wal());
+      if (!known) {
+        SecondClusterCheck.requireNothingSetAside(config, files);
+      }
       InitialCluster cluster = known ? null : initialCluster(config, joining);
       removeLeftovers(dir);
       dir.requireRoom(files, known ? 0 : walConfig.segmentBytes());

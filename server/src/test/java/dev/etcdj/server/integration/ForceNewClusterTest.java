@@ -2,15 +2,21 @@ package dev.etcdj.server.integration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.ClusterGrpc;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.MemberListRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.server.durable.StartException;
 import io.grpc.ManagedChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -60,5 +66,28 @@ class ForceNewClusterTest {
         cluster.close();
       }
     }
+  }
+
+  @Test
+  void emptyMembersFormNoSecondClusterBesideARecoveredOne() throws Exception {
+    try (DiskCluster cluster = new DiskCluster(folder, 3)) {
+      Files.createDirectories(cluster.dataDir(1).resolve("set-aside-1"));
+      assertRefused("its data was set aside", cluster, 1);
+      cluster.begin(
+          0,
+          all ->
+              all.cluster(
+                  c ->
+                      c.initialMembers(
+                          new LinkedHashMap<>(Map.of("m0", List.of(cluster.peerUrl(0)))))));
+      cluster.awaitReady();
+      assertRefused("already run one without it", cluster, 2);
+    }
+  }
+
+  private static void assertRefused(String cause, DiskCluster cluster, int member) {
+    Exception refusal = assertThrows(StartException.class, () -> cluster.begin(member, _ -> {}));
+    assertTrue(String.valueOf(refusal.getMessage()).contains(cause), refusal::toString);
+    assertFalse(Files.exists(cluster.dataDir(member).resolve("member")));
   }
 }

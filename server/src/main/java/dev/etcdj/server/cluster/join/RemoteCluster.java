@@ -11,6 +11,7 @@ import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.RunningCluster;
+import dev.etcdj.server.durable.SecondClusterCheck;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.MemberIds;
@@ -124,6 +125,7 @@ public record RemoteCluster(PeerClient client) implements MemberStorage.Joining 
     if (answer.clusterId() == cluster.clusterId()) {
       requireNotTooOld(versions(answer.members(), cluster.self(), PROBE_NANOS), cluster.self());
     }
+    SecondClusterCheck.requireNoPartRuns(cluster, answer.members());
   }
 
   /// A member publishes its client URLs when it first starts.
