@@ -44,6 +44,10 @@ final class ClusterChecks {
   /// When the cluster was first whole after the last recovery.
   private long settledNanos;
 
+  /// All members are empty and run without auto-join. As in etcd they form an empty cluster,
+  /// whatever was there before, so the client stays away.
+  boolean isBootstrapping;
+
   ClusterChecks(PodWorld world) {
     this.world = world;
   }
@@ -51,6 +55,10 @@ final class ClusterChecks {
   /// Raft would count the votes of an empty volume as those of the ID's earlier volume. So the ID
   /// must be new before the member sends its first message.
   void created(Pod pod, Volume.Data data, boolean forms) {
+    if (forms && !world.hasAutoJoin) {
+      world.require(isBootstrapping, Rule.ADVICE, () -> pod + " bootstraps a second cluster");
+      return;
+    }
     world.require(
         usedIds.add(data.memberId),
         "never a vote from a member that forgot",
@@ -153,7 +161,7 @@ final class ClusterChecks {
 
   /// Writes through `pod`, if its client port is open.
   void write(Pod pod) {
-    if (!pod.serves()) {
+    if (!pod.serves() || isBootstrapping) {
       return;
     }
     PodProcess process = pod.process;

@@ -4,7 +4,10 @@ import static dev.etcdj.simulation.disaster.PodWorld.MAX_SIZE;
 import static dev.etcdj.simulation.disaster.PodWorld.MILLI;
 import static dev.etcdj.simulation.disaster.PodWorld.SECOND;
 
+import dev.etcdj.server.autojoin.Advice;
 import dev.etcdj.server.autojoin.OperatorRequest;
+import dev.etcdj.server.backup.archive.Backup;
+import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.upload.BackupHealth;
 import dev.etcdj.simulation.disaster.Share.Fault;
 import java.util.ArrayList;
@@ -15,7 +18,8 @@ import java.util.function.BooleanSupplier;
 
 /// A cluster with a backup meets one to three disasters, each amid smaller faults. The next may
 /// come as soon as the cluster serves again, before its backup has recovered. In the end the
-/// operator has only the logs to bring back the cluster and a backup that can be restored.
+/// operator has only the logs and the manual to bring back the cluster and a backup that can be
+/// restored. A fifth of the clusters run without auto-join.
 final class DisasterScenario {
   private static final long EXIT_NANOS = 240 * SECOND;
   private static final long[] CLOCK_ERRORS_SECONDS = {0, 20, -20, 3_600, -3_600, 900_000, -900_000};
@@ -36,7 +40,10 @@ final class DisasterScenario {
     world.settings = world.settings.withShare(new Share(world, "store"));
     int size = new int[] {1, 3, 3, 3, 3, 5}[random.nextInt(6)];
     world.settings = world.settings.withListed(size);
-    if (size > 1 && random.nextInt(4) == 0) {
+    world.hasAutoJoin = random.nextInt(5) > 0;
+    if (!world.hasAutoJoin) {
+      bootstrap(size);
+    } else if (size > 1 && random.nextInt(4) == 0) {
       world.grow(1);
       recover(true);
       copyVolume(world.pods.getFirst());
@@ -72,6 +79,17 @@ final class DisasterScenario {
   private void disaster() {
     world.backupChecks.calmSinceNanos = Long.MAX_VALUE;
     world.operator.isWatching = random.nextBoolean();
+    if (random.nextInt(6) == 0) {
+      makeMistake();
+    } else if (world.hasAutoJoin) {
+      disasterWithAutoJoin();
+    } else {
+      disasterWithoutAutoJoin();
+    }
+    world.operator.isWatching = true;
+  }
+
+  private void disasterWithAutoJoin() {
     switch (random.nextInt(world.size == 1 ? 6 : 10)) {
       case 0, 1 -> troubleWithStore();
       case 2, 3 -> loseAllVolumes();
@@ -81,7 +99,86 @@ final class DisasterScenario {
       case 8 -> bringOldVolume();
       default -> mistypeSettings();
     }
+  }
+
+  private void disasterWithoutAutoJoin() {
+    switch (random.nextInt(world.size == 1 ? 3 : 5)) {
+      case 0 -> troubleWithStore();
+      case 1 -> mistypeUrl();
+      case 2 -> {
+        recover(true);
+        world.happened("losses of all volumes", world.size);
+        world.wanted().forEach(DisasterScenario::loseMachine);
+        if (random.nextBoolean()) {
+          world.count("empty clusters beside a backup");
+          bootstrap(world.size);
+        }
+        BackupPoint end = world.page.lastRange(share()).end();
+        var _ = world.page.restoreTheCluster(end.revision(), end.timeline(), false);
+      }
+      default -> {
+        runFaults(8);
+        shuffled().subList(0, world.size / 2 + 1).forEach(DisasterScenario::loseMachine);
+        runFaults(4);
+        world.page.recoverTheQuorum();
+      }
+    }
+  }
+
+  private static void loseMachine(Pod pod) {
+    pod.delete();
+    pod.replaceVolume(new Volume());
+  }
+
+  private void bootstrap(int size) {
+    world.checks.dataReturns();
+    world.checks.isBootstrapping = true;
+    world.grow(size);
+    await(world::isSettled, false);
+    world.checks.isBootstrapping = false;
+  }
+
+  /// The operator takes the whole cluster back to an earlier state, and may regret that.
+  private void makeMistake() {
     world.operator.isWatching = true;
+    recover(true);
+    world.backupChecks.calmSinceNanos = Long.MAX_VALUE;
+    Backup.Range range = world.page.lastRange(share());
+    long revision =
+        random.nextLong(range.snapshot().point().revision(), range.end().revision() + 1);
+    setClocks(world.pods);
+    boolean forgetsOthers = world.hasAutoJoin && random.nextInt(4) == 0;
+    var _ = world.page.restoreTheCluster(revision, range.end().timeline(), forgetsOthers);
+    if (random.nextInt(3) == 0) {
+      calm();
+      runFaults(4);
+      world.page.returnToOldData();
+    }
+  }
+
+  /// The manual's step if a survivor logs that the backup has more, and `backup verify` agrees.
+  private void restoreIfBackupHasMore() {
+    world.operator.forgetLogs();
+    world.network.partition = 0;
+    world.runFor(12 * SECOND);
+    Advice advice = world.operator.quorumAdvice;
+    if (advice == null || !advice.reason().contains("the backup has more")) {
+      return;
+    }
+    Volume.Data survivor = world.pod(advice.members().getFirst()).data();
+    Backup.Range range = world.page.lastRange(share());
+    if (survivor != null
+        && range != null
+        && range.end().revision() > survivor.state.revision
+        && world.wanted().stream().noneMatch(DisasterScenario::hasLeader)) {
+      world.count("backups that have more than the survivor");
+      Write restored =
+          world.page.restoreTheCluster(range.end().revision(), range.end().timeline(), false);
+      world.require(
+          restored.includes(survivor.state),
+          Rule.ADVICE,
+          () -> "the backup has %s, which lacks %s".formatted(restored, survivor.state));
+    }
   }
 
   private void troubleWithStore() {
@@ -147,7 +244,11 @@ final class DisasterScenario {
       world.happened("stopped members", pods.getLast());
       pods.getLast().delete();
     }
-    runFaults(14);
+    if (random.nextInt(3) == 0) {
+      restoreIfBackupHasMore();
+    } else {
+      runFaults(14);
+    }
   }
 
   private List<Pod> shuffled() {
@@ -321,6 +422,10 @@ final class DisasterScenario {
   }
 
   private void awaitExit(boolean withBackup) {
+    if (!world.hasAutoJoin) {
+      // The manual's step for a member without a leader.
+      world.network.partition = 0;
+    }
     await(
         () ->
             world.wanted().stream().anyMatch(pod -> pod.exists)

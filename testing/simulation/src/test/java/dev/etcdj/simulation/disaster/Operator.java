@@ -7,20 +7,13 @@ import dev.etcdj.server.autojoin.AutoJoinFiles;
 import dev.etcdj.server.autojoin.OperatorRequest;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupPoint;
-import dev.etcdj.server.backup.archive.BackupRevisions;
-import dev.etcdj.server.backup.archive.BackupVerification;
-import dev.etcdj.server.backup.archive.LogHeader;
-import dev.etcdj.server.backup.archive.RestoreTarget;
-import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.upload.BackupHealth;
-import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.durable.RecoveryRevision;
 import dev.etcdj.server.durable.StartException;
 import java.io.IOException;
 import java.util.List;
 
 /// Does what each member's log and backup status say, a few seconds later and without comparing
-/// them. It repairs nothing that they do not name.
+/// them. It repairs nothing that they do not name. [Procedures] follows the manual.
 final class Operator {
   private final PodWorld world;
 
@@ -29,6 +22,10 @@ final class Operator {
 
   private boolean hasActed;
   private int shares;
+  private int procedures;
+
+  /// The last advice to recover the quorum; null if there was none since [#forgetLogs].
+  Advice quorumAdvice;
 
   Operator(PodWorld world) {
     this.world = world;
@@ -39,14 +36,33 @@ final class Operator {
     return hasActed;
   }
 
+  void acted() {
+    hasActed = true;
+  }
+
+  /// The operator turns to the manual, and drops the steps that the logs have named so far.
+  void forgetLogs() {
+    isWatching = false;
+    quorumAdvice = null;
+    procedures++;
+  }
+
   private void later(Runnable step) {
+    int then = procedures;
     if (isWatching) {
-      world.time.after(world.random.nextLong(3 * SECOND), step);
+      world.time.after(
+          world.random.nextLong(3 * SECOND),
+          () -> {
+            if (procedures == then) {
+              step.run();
+            }
+          });
     }
   }
 
   void read(Pod pod, Advice advice) {
     world.note(pod + " logs: " + advice.reason() + "; " + advice.remedy());
+    quorumAdvice = advice.step() == Advice.Step.RECOVER_QUORUM ? advice : quorumAdvice;
     if (advice.step() != Advice.Step.WAIT) {
       later(() -> follow(pod, advice));
     }
@@ -173,32 +189,15 @@ final class Operator {
     if (founder.data() != null || world.wanted().stream().anyMatch(pod -> pod.data() != null)) {
       return;
     }
-    Backup backup = share.open(null);
-    try {
-      List<Backup.Range> ranges = BackupVerification.of(backup, (_, _, _) -> {}).ranges();
-      if (ranges.isEmpty()) {
-        useNewUrl(share);
-        return;
-      }
-      BackupPoint end = ranges.getLast().end();
-      RestoreTarget target =
-          new RestoreTarget(RestoreTarget.Unit.REVISION, end.revision(), end.timeline());
-      MemoryRestore restore = new MemoryRestore(world, backup, target);
-      long raised = RecoveryRevision.above(BackupRevisions.highest(backup), founder.clock.millis());
-      ServerConfig config = founder.config;
-      LogHeader head = backup.newestHeader();
-      restore.install(
-          founder,
-          config.withCluster(config.cluster().founding(config.identity(), "etcd-" + raised)),
-          raised,
-          head == null ? TimelineClaim.NONE : TimelineClaim.successor(head.timelineId()));
-      hasActed = true;
-      world.checks.restored(founder, "operator restores an older state", restore);
-    } catch (IOException e) {
-      world.require(false, Rule.HEALTH, () -> "verify lists a state, but " + e.getMessage());
-    } catch (StartException refused) {
-      world.note(refused.getMessage());
+    Backup.Range last = world.page.lastRange(share);
+    if (last == null) {
+      useNewUrl(share);
+      return;
     }
+    BackupPoint end = last.end();
+    var _ =
+        world.page.restore(
+            founder, share, end.revision(), end.timeline(), "operator restores an older state");
   }
 
   /// Runs `etcdctl-j backup status` on all members.

@@ -4,6 +4,7 @@ import static dev.etcdj.simulation.disaster.PodWorld.MILLI;
 
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.member.replica.Replica;
 import dev.etcdj.server.membership.Membership;
 import java.net.URI;
@@ -53,6 +54,9 @@ final class Pod {
   ServerConfig config;
   boolean exists;
 
+  /// The IDs that `member add` has given it, until it has joined. Null with its usual flags.
+  InitialCluster added;
+
   /// Null between two processes.
   PodProcess process;
 
@@ -67,7 +71,7 @@ final class Pod {
     this.clock = new WallClock(world.time);
   }
 
-  private static String url(int index) {
+  static String url(int index) {
     return "http://m" + index + ":2380";
   }
 
@@ -96,7 +100,8 @@ final class Pod {
                   c.initialMembers(members)
                       .token(settings.token())
                       .maxLearners(world.maxLearners)
-                      .autoJoin(join -> join.enabled(true).insecure(true)))
+                      .autoJoin(
+                          join -> join.enabled(world.hasAutoJoin).insecure(world.hasAutoJoin)))
           .timing(c -> c.heartbeatMillis(200))
           .storage(
               c ->
@@ -147,6 +152,18 @@ final class Pod {
     terminating = index >= world.size;
     if (process != null) {
       process.terminate();
+    }
+  }
+
+  /// Ends the process, and starts no other.
+  void stop() {
+    exists = false;
+    exited();
+  }
+
+  void start() {
+    if (!exists) {
+      create(world.settings);
     }
   }
 

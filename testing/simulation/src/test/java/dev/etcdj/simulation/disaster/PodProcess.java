@@ -22,6 +22,7 @@ import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.RecoveryRevision;
+import dev.etcdj.server.durable.SecondClusterCheck;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.snapshot.SnapshotInstall;
 import dev.etcdj.server.member.replica.Replica;
@@ -145,6 +146,10 @@ final class PodProcess implements AutoJoin.Host {
   }
 
   void start() {
+    if (!world.hasAutoJoin) {
+      unlessEnded(this::startPlain);
+      return;
+    }
     Wakeup wakeup = new Wakeup();
     Timers timers = new Timers(world.time::now, wakeup);
     AutoJoinStart start =
@@ -157,6 +162,27 @@ final class PodProcess implements AutoJoin.Host {
     routes.put(JoinMessages.STATUS_PATH, start::serveStatus);
     drive(timers, wakeup);
     var _ = plan.whenComplete((_, _) -> after(0, () -> decided(plan.join())));
+  }
+
+  /// As `MemberStorage` and `RemoteCluster` do without auto-join.
+  private void startPlain() {
+    mayServe = true;
+    if (pod.data() != null || pod.added != null) {
+      open(new StartPlan(pod.config.withCluster(pod.config.cluster().existing()), pod.added));
+      return;
+    }
+    try {
+      SecondClusterCheck.requireNothingSetAside(pod.config, pod.volume.files);
+      InitialCluster listed = InitialCluster.of(pod.config);
+      Pod peer = world.wanted().stream().filter(Pod::runs).findFirst().orElse(null);
+      if (peer != null) {
+        SecondClusterCheck.requireNoPartRuns(listed, peer.membership().members());
+      }
+      open(new StartPlan(pod.config, listed));
+    } catch (StartException refused) {
+      world.happened("second clusters refused", pod);
+      pod.stop();
+    }
   }
 
   private void decided(StartPlan plan) {
@@ -233,12 +259,14 @@ final class PodProcess implements AutoJoin.Host {
             machine.timers(),
             seams.nanoClock(),
             machine.state()::revision);
-    autoJoin = new AutoJoin(pod.config, parts, context, !data.hasEntries, this);
     replica.addPeerRoutes(routes::put);
-    autoJoin.addPeerRoutes(routes::put);
+    if (world.hasAutoJoin) {
+      autoJoin = new AutoJoin(pod.config, parts, context, !data.hasEntries, this);
+      autoJoin.addPeerRoutes(routes::put);
+    }
     if (pod.settings.share() != null) {
       backup = new ProcessBackup(this, storage.log());
-      backup.uploader.onlyWhile(autoJoin::isUnopposed);
+      backup.uploader.onlyWhile(() -> autoJoin == null || autoJoin.isUnopposed());
     }
     world.checks.stepped(this);
   }
@@ -247,7 +275,9 @@ final class PodProcess implements AutoJoin.Host {
     isStarted = true;
     replica.agents().forEach(driven -> drive(driven.agent(), driven.wakeup()));
     replica.start(() -> execute(this::published));
-    autoJoin.start();
+    if (autoJoin != null) {
+      autoJoin.start();
+    }
     if (backup != null) {
       backup.start();
     }
@@ -356,6 +386,10 @@ final class PodProcess implements AutoJoin.Host {
       pod.exited();
       return;
     }
+    if (autoJoin == null) {
+      execute(this::stop);
+      return;
+    }
     autoJoin.isUnwanted(
         unwanted -> {
           if (!unwanted) {
@@ -375,7 +409,9 @@ final class PodProcess implements AutoJoin.Host {
     hasAgents = false;
     isStarted = false;
     routes.clear();
-    autoJoin.close();
+    if (autoJoin != null) {
+      autoJoin.close();
+    }
     pod.exited();
   }
 

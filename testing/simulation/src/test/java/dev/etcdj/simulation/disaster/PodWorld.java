@@ -28,6 +28,7 @@ final class PodWorld {
   final ClusterChecks checks = new ClusterChecks(this);
   final BackupChecks backupChecks = new BackupChecks(this);
   final Operator operator = new Operator(this);
+  final Procedures page = new Procedures(this);
   final PodNetwork network;
 
   /// Whether members keep few entries, so that they need snapshots from each other.
@@ -43,6 +44,7 @@ final class PodWorld {
   /// Without a size URL, each pod wants the members of its list.
   boolean hasSizeUrl = true;
 
+  boolean hasAutoJoin = true;
   int size;
 
   /// The size URL gives 0.

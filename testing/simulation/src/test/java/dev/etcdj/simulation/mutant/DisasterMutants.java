@@ -5,7 +5,7 @@ import static dev.etcdj.simulation.mutant.Mutants.SERVER;
 import dev.etcdj.simulation.disaster.Rule;
 import java.util.List;
 
-/// One fault for each [Rule] of recovery.
+/// At least one fault for each [Rule] of recovery.
 final class DisasterMutants {
   private static final String UPLOADER = SERVER + "backup/upload/BackupUploader.java";
 
@@ -45,6 +45,24 @@ final class DisasterMutants {
               SERVER + "autojoin/Survey.java",
               "return missing.isEmpty() ? adviseRecovery(",
               "return true ? adviseRecovery("),
+          Mutant.ofRule(
+              Rule.REVISIONS,
+              "disaster: a recovered revision has 16 digits",
+              SERVER + "durable/RecoveryRevision.java",
+              "highestKnown >= 10 * LIMIT",
+              "true"),
+          Mutant.ofRule(
+              Rule.ADVICE,
+              "disaster: members bootstrap beside a recovered one",
+              SERVER + "durable/SecondClusterCheck.java",
+              "!running.isEmpty()",
+              "false"),
+          Mutant.ofRule(
+              Rule.EXITS,
+              "disaster: a deliberate restore does not claim its backup",
+              SERVER + "backup/archive/TimelineClaim.java",
+              "new TimelineClaim(Kind.RESTORED, timelineId)",
+              "new TimelineClaim(Kind.RESTORED, ~timelineId)"),
           Mutant.ofRule(
               Rule.EXITS,
               "disaster: the advised claim of a backup has no effect",
