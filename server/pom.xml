@@ -189,8 +189,10 @@
           <!-- Most modules wait for this one, and its tests wait for timeouts about half of the time. -->
           <forkCount>3</forkCount>
           <systemPropertyVariables>
-            <!-- A member sets this, but the JDK reads it only once, and a mock may serve TLS first. -->
+            <!-- A member sets these, but the JDK reads them only once, and a mock may serve TLS first. -->
             <jdk.tls.rejectClientInitiatedRenegotiation>true</jdk.tls.rejectClientInitiatedRenegotiation>
+            <jdk.tls.maxHandshakeMessageSize>262144</jdk.tls.maxHandshakeMessageSize>
+            <jdk.tls.maxCertificateChainLength>4096</jdk.tls.maxCertificateChainLength>
           </systemPropertyVariables>
         </configuration>
       </plugin>

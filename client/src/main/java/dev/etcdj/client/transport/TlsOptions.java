@@ -2,6 +2,7 @@ package dev.etcdj.client.transport;
 
 import dev.etcdj.proto.x509.ChainTrustManager;
 import dev.etcdj.proto.x509.ChainVerifier;
+import dev.etcdj.proto.x509.HandshakeLimits;
 import dev.etcdj.proto.x509.Pem;
 import dev.etcdj.proto.x509.SingleKeyManager;
 import io.grpc.ChannelCredentials;
@@ -21,7 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The CA and the client certificate for TLS connections. All files are PEM, and one file may hold
 /// both the certificate and its key. The client verifies the server's certificate by the rules of
-/// Go's `crypto/x509`, as etcd's own client does.
+/// Go's `crypto/x509`, as etcd's own client does. To receive chains as large as Go accepts, this
+/// class sets the system properties `jdk.tls.maxHandshakeMessageSize` and
+/// `jdk.tls.maxCertificateChainLength`, unless they are set.
 ///
 /// ```java
 /// builder.tls(new TlsOptions(new File("ca.pem"), null, null, false));
@@ -37,6 +40,10 @@ public record TlsOptions(
     @Nullable File caFile, @Nullable File certFile, @Nullable File keyFile, boolean skipVerify) {
   /// Trusts the CAs of the system and of the JDK, and sends no client certificate.
   public static final TlsOptions SYSTEM = new TlsOptions(null, null, null, false);
+
+  static {
+    HandshakeLimits.raise();
+  }
 
   /// @throws IOException when a file cannot be read
   ChannelCredentials credentials() throws IOException {

@@ -4,9 +4,9 @@
 /// Read in this order: [dev.etcdj.proto.x509.ChainVerifier] (builds and checks chains),
 /// [dev.etcdj.proto.x509.ParsedCertificate], `NameConstraints`, `PolicyConstraints`,
 /// [dev.etcdj.proto.x509.HostNames], then the adapters to the JDK's TLS:
-/// [dev.etcdj.proto.x509.ChainTrustManager], [dev.etcdj.proto.x509.SingleKeyManager] and
-/// [dev.etcdj.proto.x509.LenientCertificateProvider]. [dev.etcdj.proto.x509.Pem] and `SystemRoots`
-/// read files.
+/// [dev.etcdj.proto.x509.ChainTrustManager], [dev.etcdj.proto.x509.SingleKeyManager],
+/// [dev.etcdj.proto.x509.HandshakeLimits] and [dev.etcdj.proto.x509.LenientCertificateProvider].
+/// [dev.etcdj.proto.x509.Pem] and `SystemRoots` read files.
 ///
 /// Every class may be used from any thread. The JDK computes the signatures.
 @NullMarked

@@ -13,6 +13,7 @@ import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
 import dev.etcdj.proto.x509.ChainTrustManager;
 import dev.etcdj.proto.x509.ChainVerifier;
+import dev.etcdj.proto.x509.HandshakeLimits;
 import dev.etcdj.proto.x509.LenientCertificateProvider;
 import dev.etcdj.proto.x509.Pem;
 import dev.etcdj.proto.x509.SingleKeyManager;
@@ -95,6 +96,7 @@ final class MemberRegistry implements AutoCloseable {
     if (!tls.always() && !"https".equals(url.getScheme())) {
       return builder.usePlaintext().build();
     }
+    HandshakeLimits.raise();
     // BoringSSL would refuse some certificates before the trust manager is asked.
     SslContextBuilder context =
         GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);

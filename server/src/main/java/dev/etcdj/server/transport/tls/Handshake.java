@@ -1,5 +1,6 @@
 package dev.etcdj.server.transport.tls;
 
+import dev.etcdj.proto.x509.HandshakeLimits;
 import dev.etcdj.server.transport.call.LoopClock;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -127,7 +128,7 @@ final class Handshake extends ChannelInboundHandlerAdapter {
         innermost = each.getMessage().replaceFirst("^\\(\\w+\\) ", "tls: ");
       }
     }
-    return innermost;
+    return HandshakeLimits.explain(innermost);
   }
 
   private static @Nullable String inEtcdsWords(Throwable cause) {

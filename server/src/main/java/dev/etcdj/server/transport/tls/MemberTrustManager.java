@@ -12,11 +12,14 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Set;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /// Verifies the chain, and then applies what a [TlsConfig] says about allowed names and revocation
 /// (CLUS-120..122). Thread-safe.
 final class MemberTrustManager extends ChainTrustManager {
+  private static final int MAX_TICKET_CHAIN_BYTES = 32 << 10;
+
   private final Set<BigInteger> revoked;
   private final TlsConfig config;
 
@@ -43,6 +46,22 @@ final class MemberTrustManager extends ChainTrustManager {
         throw refuse(
             engine, "transport: certificate serial " + serial.toString(16) + " revoked", leaf);
       }
+    }
+    if (engine != null) {
+      keepOutOfTicketIfLarge(chain, engine.getHandshakeSession());
+    }
+  }
+
+  /// The JDK puts the client's chain into the session ticket, and fails the connection if that
+  /// exceeds 64 KiB. It makes no such ticket for a session that has a value bound to it.
+  private static void keepOutOfTicketIfLarge(X509Certificate[] chain, @Nullable SSLSession session)
+      throws CertificateException {
+    int bytes = 0;
+    for (X509Certificate shown : chain) {
+      bytes += shown.getEncoded().length;
+    }
+    if (session != null && bytes > MAX_TICKET_CHAIN_BYTES) {
+      session.putValue("etcdj.largeChain", true);
     }
   }
 

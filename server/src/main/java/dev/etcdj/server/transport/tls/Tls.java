@@ -39,6 +39,7 @@ public final class Tls {
   private static final Duration BETWEEN_EXPIRY_WARNINGS = Duration.ofHours(1);
 
   private final Kind kind;
+  private final LargeHandshakes largeHandshakes;
   private final TlsConfig config;
   private final InstantSource clock;
 
@@ -73,6 +74,7 @@ public final class Tls {
   private Tls(Kind kind, TlsConfig config, InstantSource clock, boolean selfSigned) {
     this.selfSigned = selfSigned;
     this.kind = kind;
+    this.largeHandshakes = new LargeHandshakes(kind.text());
     this.config = config;
     this.clock = clock;
   }
@@ -225,7 +227,12 @@ public final class Tls {
   private List<ChannelHandler> acceptingHandlers(ChannelPipeline pipeline, boolean grpc) {
     SslHandler handler = handler(pipeline.channel(), grpc);
     List<ChannelHandler> handlers =
-        new ArrayList<>(List.of(takeTurns(pipeline, handler), handler, new Handshake(kind.text())));
+        new ArrayList<>(
+            List.of(
+                takeTurns(pipeline, handler),
+                largeHandshakes.handler(handler),
+                handler,
+                new Handshake(kind.text())));
     if (kind == Kind.PEER && config.asksForCertificate() && !config.skipClientSanVerification()) {
       handlers.add(new PeerAddressCheck(PeerAddresses.ofSystem(), Tls::lookUpAside));
     }

@@ -2,6 +2,7 @@ package dev.etcdj.server.transport.tls;
 
 import dev.etcdj.proto.x509.ChainTrustManager;
 import dev.etcdj.proto.x509.ChainVerifier;
+import dev.etcdj.proto.x509.HandshakeLimits;
 import dev.etcdj.proto.x509.LenientCertificateProvider;
 import dev.etcdj.proto.x509.ParsedCertificate;
 import dev.etcdj.proto.x509.SingleKeyManager;
@@ -12,6 +13,7 @@ import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.OpenSslCachingX509KeyManagerFactory;
+import io.netty.handler.ssl.OpenSslContextOption;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
@@ -56,6 +58,7 @@ final class TlsContexts {
   private static final int SESSION_SECONDS = 1;
 
   static {
+    HandshakeLimits.raise();
     LenientCertificateProvider.install();
     // The JDK's engine would compute as many handshakes on a connection as its client likes. It
     // reads this when it first serves one.
@@ -201,6 +204,7 @@ final class TlsContexts {
       SslContextBuilder builder, TlsConfig config, SslProvider engine) throws SSLException {
     return builder
         .sslProvider(engine)
+        .option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, HandshakeLimits.MESSAGE_BYTES)
         .protocols(versions(config))
         .sessionTimeout(SESSION_SECONDS)
         .ciphers(ciphers(config), SupportedCipherSuiteFilter.INSTANCE);

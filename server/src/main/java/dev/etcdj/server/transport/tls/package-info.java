@@ -4,7 +4,7 @@
 /// `TlsContexts` (creates the handlers of a connection), `MemberTrustManager` (checks allowed names
 /// and revocation, on top of `dev.etcdj.proto.x509`), `PeerAddressCheck` (requires a peer's address
 /// in its certificate), `HandshakeTurns` (keeps handshakes from delaying other connections),
-/// `Handshake` and `DialFailures` (log why a handshake failed).
+/// `LargeHandshakes` (limits their memory), `Handshake` and `DialFailures` (log why one failed).
 ///
 /// A thread of the member checks the files for changes once a second. Handshakes run on the
 /// connection's event loop. A separate thread resolves the names in a peer's certificate.

@@ -1,6 +1,7 @@
 package dev.etcdj.server.transport.tls;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,6 +13,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;
+import dev.etcdj.testkit.LargeCertificates;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
@@ -22,6 +24,7 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
@@ -33,6 +36,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -169,6 +173,58 @@ class HandshakeTest {
     assertEquals("user ", connect(nameless, nameless));
     Tls twoNames = member("leaf:subject-root-then-app", _ -> {});
     assertEquals("user app", connect(twoNames, twoNames));
+  }
+
+  @Test
+  void carriesChainsAndCaListsAsLargeAsGoDoes() throws Exception {
+    LargeCertificates files = LargeCertificates.write(folder, ChainGenerator.HOST);
+    for (String version : List.of("TLS1.2", "TLS1.3")) {
+      Tls large =
+          member(
+              "leaf:shown",
+              it ->
+                  it.certificate(files.chain(), files.key())
+                      .trustedCa(files.ca())
+                      .maxVersion(version));
+      assertEquals("user app", connect(large, large), version);
+      assertEquals("user app", connect(large, large), version + ", offering the first session");
+    }
+  }
+
+  @Test
+  void unfinishedLargeHandshakesAreClosedOldestFirst() throws Exception {
+    Tls accepting = member("leaf:shown", _ -> {});
+    int records = 14;
+    int fitting = LargeHandshakes.MAX_BYTES / (records * 16_005 - LargeHandshakes.FREE_BYTES);
+    EmbeddedChannel small = unfinishedHello(accepting, 1);
+    List<EmbeddedChannel> large = new ArrayList<>();
+    for (int i = 0; i <= fitting; i++) {
+      large.add(unfinishedHello(accepting, records));
+    }
+    assertFalse(large.removeFirst().isOpen());
+    large.removeLast().finishAndReleaseAll();
+    large.add(unfinishedHello(accepting, records));
+    assertTrue(small.isOpen() && large.stream().allMatch(Channel::isOpen));
+    small.finishAndReleaseAll();
+    large.forEach(EmbeddedChannel::finishAndReleaseAll);
+  }
+
+  /// Receives the first records of a ClientHello of 250,000 bytes.
+  private static EmbeddedChannel unfinishedHello(Tls accepting, int records) {
+    EmbeddedChannel channel = new EmbeddedChannel();
+    channel.freezeTime();
+    accepting.accept(channel.pipeline(), false);
+    channel.pipeline().remove(HandshakeTurns.class);
+    for (int i = 0; i < records; i++) {
+      channel.writeInbound(
+          Unpooled.buffer()
+              .writeMedium(0x160303)
+              .writeShort(16_000)
+              .writeByte(1)
+              .writeMedium(250_000)
+              .writeZero(16_000 - 4));
+    }
+    return channel;
   }
 
   @Test
