@@ -10,10 +10,12 @@ final class EqualPair implements AutoCloseable {
   private final Path etcd;
   private final Listener listener;
   private final int patienceSeconds;
+  private final String[] flags;
   private @Nullable Pair pair;
 
   /// @param patienceSeconds after which one answer counts as not coming
-  EqualPair(Path etcd, Listener listener, int patienceSeconds) {
+  EqualPair(Path etcd, Listener listener, int patienceSeconds, String... flags) {
+    this.flags = flags;
     this.etcd = etcd;
     this.listener = listener;
     this.patienceSeconds = patienceSeconds;
@@ -24,7 +26,7 @@ final class EqualPair implements AutoCloseable {
     while (true) {
       Pair current = pair;
       if (current == null) {
-        current = Pair.start(etcd, listener);
+        current = Pair.start(etcd, listener, flags);
         pair = current;
       }
       Verdict verdict = current.play(program, patienceSeconds);

@@ -39,11 +39,14 @@ final class GeneratedRun {
   private final Listener listener;
   private final Source source;
   private final long ops;
+  private final String[] flags;
   private final AtomicLong nextProgram = new AtomicLong();
   private final Progress progress = new Progress(seed, PAIRS);
 
   /// @param ops steps after which no new program begins
-  GeneratedRun(Listener listener, Source source, long ops) {
+  /// @param flags for both servers
+  GeneratedRun(Listener listener, Source source, long ops, String... flags) {
+    this.flags = flags;
     this.listener = listener;
     this.source = source;
     this.ops = ops;
@@ -90,7 +93,7 @@ final class GeneratedRun {
 
   /// Plays programs to one pair of servers, whose stores are equal up to the first difference.
   private @Nullable Failure untilOneDiffers(Path etcd) throws Exception {
-    try (Pair pair = Pair.start(etcd, listener)) {
+    try (Pair pair = Pair.start(etcd, listener, flags)) {
       for (long played = 0; goesOn() && played < OPS_PER_PAIR; ) {
         long number = nextProgram.getAndIncrement();
         Program program = source.program(seed, only == null ? number : only);
@@ -106,7 +109,7 @@ final class GeneratedRun {
   }
 
   private void judge(Path etcd, Program program, Verdict first) throws Exception {
-    try (EqualPair pair = new EqualPair(etcd, listener, PATIENCE_SECONDS)) {
+    try (EqualPair pair = new EqualPair(etcd, listener, PATIENCE_SECONDS, flags)) {
       Verdict verdict = first;
       for (int attempt = 1; verdict.late() && attempt < ATTEMPTS; attempt++) {
         progress.late(program, verdict.differences());

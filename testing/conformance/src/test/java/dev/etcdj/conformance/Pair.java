@@ -28,9 +28,9 @@ final class Pair implements AutoCloseable {
     this.ownPlayer = new Player(own.members().getFirst());
   }
 
-  static Pair start(Path etcdBinary, Listener listener) throws Exception {
-    Cluster etcd = new Cluster(etcdBinary, listener);
-    Cluster own = new Cluster(etcdBinary, listener);
+  static Pair start(Path etcdBinary, Listener listener, String... flags) throws Exception {
+    Cluster etcd = new Cluster(etcdBinary, listener, flags);
+    Cluster own = new Cluster(etcdBinary, listener, flags);
     try {
       for (int i = 0; i < MEMBERS; i++) {
         etcd.join(Cluster.Kind.ETCD);

@@ -47,7 +47,7 @@ final class Run {
   /// certificate.
   static final String CERTIFICATE = "certificate";
 
-  private static final Set<String> TOKEN_ONLY = Set.of("token", CERTIFICATE);
+  private static final Set<String> TOKEN_ONLY = Set.of("token", CERTIFICATE, Arrival.KEY);
   private static final int MARKERS_PER_TXN = 100;
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
@@ -329,7 +329,7 @@ final class Run {
     Metadata headers = new Metadata();
     metadata.forEach(
         (key, value) -> {
-          if (!key.equals(CERTIFICATE)) {
+          if (!key.equals(CERTIFICATE) && !key.equals(Arrival.KEY)) {
             headers.put(
                 Metadata.Key.of(key, Metadata.ASCII_STRING_MARSHALLER),
                 value.startsWith("@") ? tokens.getOrDefault(value.substring(1), "none") : value);
@@ -356,6 +356,9 @@ final class Run {
   }
 
   private Channel connection(Map<String, String> metadata) {
+    if (metadata.get(Arrival.KEY) instanceof String seed) {
+      return target.arrivals().channel(Long.parseLong(seed));
+    }
     String commonName = metadata.get(CERTIFICATE);
     return commonName == null ? target.channel() : target.channel(commonName);
   }

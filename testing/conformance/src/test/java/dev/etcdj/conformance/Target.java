@@ -3,6 +3,7 @@ package dev.etcdj.conformance;
 import dev.etcdj.server.transport.http.EventLoops;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// A running member, and a connection to it. Its data lie in a RAM file system where
 /// there is one.
@@ -38,6 +40,9 @@ abstract class Target implements AutoCloseable {
 
   /// By the common name in the client's certificate.
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
+
+  /// Opened on the loop, and closed by the test's thread.
+  private volatile @Nullable ArrivalConnection arrivals;
 
   Target(String name, Path folder, Seat seat, Listener listener) {
     this.name = name;
@@ -85,6 +90,21 @@ abstract class Target implements AutoCloseable {
     return channels.computeIfAbsent(listener.encrypted() ? commonName : "", this::connect);
   }
 
+  /// The connection for calls that have an [Arrival]. On [#loop()].
+  ArrivalConnection arrivals() {
+    if (arrivals == null) {
+      InetSocketAddress address = new InetSocketAddress("127.0.0.1", clientPort());
+      arrivals =
+          new ArrivalConnection(
+              new Bootstrap()
+                  .group(loop())
+                  .channel(LOOPS.socketType(address))
+                  .remoteAddress(address),
+              listener.encrypted() ? Certificates.client(STRANGER) : null);
+    }
+    return arrivals;
+  }
+
   /// Where programs are played.
   static EventLoop loop() {
     return LOOPS.group().next();
@@ -126,6 +146,9 @@ abstract class Target implements AutoCloseable {
 
   @Override
   public final void close() throws Exception {
+    if (arrivals != null) {
+      arrivals.close();
+    }
     channels.values().forEach(ManagedChannel::shutdownNow);
     for (ManagedChannel channel : channels.values()) {
       if (!channel.awaitTermination(5, TimeUnit.SECONDS)) {

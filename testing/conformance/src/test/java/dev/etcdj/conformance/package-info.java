@@ -10,6 +10,8 @@
 /// `AccessMatrixTest` plays `access.txt`, which has every RPC, as every kind of caller and over
 /// every kind of `Listener`.
 ///
+/// `ArrivalTest` also draws how each call arrives: its frames, pauses, headers and compression.
+///
 /// `MixedClusterTest` has members of both kinds in one `Cluster`.
 ///
 /// `HttpTest` does the same by HTTP, with the requests of `http.txt`.
