@@ -118,10 +118,13 @@ public final class GrpcCodec {
   }
 
   /// grpc-java warns, with a stack trace, of each stream that is aborted here, and of each whose
-  /// client cancels it while a response waits to be sent.
+  /// client cancels it while a response waits to be sent. It also warns of each malformed request,
+  /// with which a client could fill the log.
   private static boolean isExpected(@Nullable Throwable thrown) {
     return thrown instanceof Http2Exception.StreamException error
-        && (error.getCause() instanceof Aborted || error.error() == Http2Error.STREAM_CLOSED);
+        && (error.getCause() instanceof Aborted
+            || error.error() == Http2Error.STREAM_CLOSED
+            || error.error() == Http2Error.PROTOCOL_ERROR);
   }
 
   /// grpc-java takes the status of a failed stream from the cause of the error.

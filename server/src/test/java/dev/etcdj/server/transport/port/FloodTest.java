@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.primitives.Bytes;
 import dev.etcdj.proto.etcdserverpb.WatchGrpc;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
@@ -37,6 +38,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 class FloodTest {
   private static final int MAX_FRAMES = 10_000_000;
   private static final byte[] CALL = RawHttp2.headersOf("etcdserverpb.Watch/Watch");
+  private static final byte[] MALFORMED = Bytes.concat(CALL, new byte[] {0, 2, 't', 'e', 1, 'x'});
+  // From HPACK's static table: GET, http and the path "/".
+  private static final byte[] GET = {(byte) 0x82, (byte) 0x86, (byte) 0x84};
   private static final byte[] CANCEL = {0, 0, 0, 8};
 
   private final EventLoops loops = new EventLoops("test-flood", 1);
@@ -46,6 +50,8 @@ class FloodTest {
 
   private enum Flood {
     RESETS,
+    HTTP_RESETS,
+    MALFORMED_HEADERS,
     CALLS_WITHOUT_REQUEST,
     PINGS,
     SETTINGS,
@@ -60,6 +66,12 @@ class FloodTest {
           client.write(RawHttp2.HEADERS, RawHttp2.END_HEADERS, stream, CALL);
           client.write(RawHttp2.RST_STREAM, 0, stream, CANCEL);
         }
+        case HTTP_RESETS -> {
+          client.write(RawHttp2.HEADERS, RawHttp2.END_HEADERS, stream, GET);
+          client.write(RawHttp2.RST_STREAM, 0, stream, CANCEL);
+        }
+        case MALFORMED_HEADERS ->
+            client.write(RawHttp2.HEADERS, RawHttp2.END_HEADERS, stream, MALFORMED);
         case CALLS_WITHOUT_REQUEST ->
             client.write(RawHttp2.HEADERS, RawHttp2.END_HEADERS, stream, CALL);
         case PINGS -> client.write(RawHttp2.PING, 0, 0, new byte[8]);
