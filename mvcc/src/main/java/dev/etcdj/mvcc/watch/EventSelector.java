@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 @OwnedBy("event-loop")
 final class EventSelector {
   /// The event loop reads this much of a large revision by itself. Those rows have just been
-  // written
-  /// or scanned, and a round trip to watch-sync for each watcher would cost more than the read.
+  /// written or scanned, and a round trip to watch-sync for each watcher would cost more than the
+  /// read.
   private static final int MAX_STORED_EVENTS = 4 * KeyBlocks.BLOCK_EVENTS;
 
   private static final int MAX_STORED_BYTES = 256 << 10;

@@ -6,10 +6,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /// A sparse index of the keys of one revision, with which a watcher finds its events without
-// looking
-/// at the others. A range deletion and a lease revocation delete in key order, so a block of
-/// consecutive events covers a narrow range of keys. Events in no order get a block each.
-// Immutable.
+/// looking at the others. A range deletion and a lease revocation delete in key order, so a block
+/// of consecutive events covers a narrow range of keys. Events in no order get a block each.
+/// Immutable.
 final class KeyBlocks {
   static final int BLOCK_EVENTS = 64;
   private static final int BLOCK_BYTES = 64 << 10;

@@ -32,8 +32,7 @@ final class StoreWatcher {
   boolean following;
 
   /// No revision above `lastMark` and up to `markedThrough` concerns the watcher. Set when it
-  // leaves
-  /// the synced group, so that it does not search those in history.
+  /// leaves the synced group, so that it does not search those in history.
   long lastMark;
 
   long markedThrough;

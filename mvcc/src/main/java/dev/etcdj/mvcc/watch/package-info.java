@@ -12,8 +12,7 @@
 /// again until it polls.
 ///
 /// A delivery costs its events plus its deliveries. A commit finds watchers in `WatcherIndex`, and
-// a
-/// watcher finds its events through `KeyBlocks` in a revision and through the index of a
+/// a watcher finds its events through `KeyBlocks` in a revision and through the index of a
 /// `HistoryChunk` in history.
 ///
 /// `UnsentEvents` tells the server which watchers are behind. The server decides whether they wait
@@ -50,8 +49,7 @@
 /// claim all of them no further one is read, for at most 100 ms; marks by one place per watcher;
 /// requests by one per stream; control answers by [WatchStream#acceptsControl]; a response to an
 /// unsynced watcher by revisions and bytes; watchers by bytes. Of a large revision the containers
-// hold
-/// only the index: `LargeResponse` reads its events into memory that the stream has reserved.
+/// hold only the index: `LargeResponse` reads its events into memory that the stream has reserved.
 ///
 /// Invariants:
 /// - `last` of the group reaches a revision only when every synced watcher it concerns is marked.

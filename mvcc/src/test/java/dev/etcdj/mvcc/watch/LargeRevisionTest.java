@@ -11,8 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /// Guarantee: a revision of any size reaches its watchers in one response, or in one series of
 /// fragments if they asked for that or it could never fit (WATCH-44, WATCH-92, WATCH-94). Its
-// events
-/// take no more memory than the hub was given.
+/// events take no more memory than the hub was given.
 class LargeRevisionTest {
   private static final String VALUE = "v".repeat(60_000);
 

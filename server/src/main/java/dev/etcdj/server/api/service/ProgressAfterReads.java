@@ -16,9 +16,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A stream that requests progress is subscribed for a while. After each linearizable read on its
 /// connection, its watchers with `progress_notify` are [notified][WatchStream#notifyProgress].
-// Reads
-/// that end together share one notification. Other watchers get none: their clients take every
-/// notification for the response to a request.
+/// Reads that end together share one notification. Other watchers get none: their clients take
+/// every notification for the response to a request.
 ///
 /// Thread-safe.
 public final class ProgressAfterReads {
