@@ -4,12 +4,13 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.RpcError;
 import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.SequencedSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
-import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// One client's watchers. All of it belongs to the stream's event loop, which takes message after
@@ -18,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 final class ClientStream implements WatchStream {
   /// Control answers and progress requests that may wait (WATCH-81).
   private static final int MAX_CONTROL = 16;
+
+  private static final int MAX_SHED_BYTES = 256 << 10;
 
   /// Events that a stream looks at before the event loop gets to its other work.
   private static final int TURN_WORK = 1 << 14;
@@ -31,6 +34,12 @@ final class ClientStream implements WatchStream {
 
   /// Other threads read it, for [#forEachBehind].
   private final Map<Long, StoreWatcher> watchers = new ConcurrentHashMap<>();
+
+  /// The same watchers, oldest first.
+  private final SequencedSet<StoreWatcher> byAge = new LinkedHashSet<>();
+
+  /// The memory of watchers that were shed and may still be in a sender's queue.
+  private long shedBytes;
 
   private final Queue<WatchMessage> control = new ArrayDeque<>();
   private final Fragments fragments;
@@ -47,7 +56,7 @@ final class ClientStream implements WatchStream {
 
   private boolean closed;
   private final WatchHub hub;
-  private final LongPredicate memory;
+  private final StreamMemory memory;
 
   /// Whether `memory` has refused a message in this poll.
   private boolean waitsForMemory;
@@ -60,9 +69,8 @@ final class ClientStream implements WatchStream {
 
   /// @param number order of opening
   /// @param wake see [WatchStream#poll]
-  /// @param memory see [WatchHub#openStream(Runnable, LongPredicate)]
   ClientStream(
-      WatchHub hub, long number, Runnable wake, LongPredicate memory, long progressIntervalNanos) {
+      WatchHub hub, long number, Runnable wake, StreamMemory memory, long progressIntervalNanos) {
     this.memory = memory;
     this.hub = hub;
     this.group = hub.group;
@@ -73,7 +81,7 @@ final class ClientStream implements WatchStream {
     this.syncedSender = new SyncedSender(this, hub);
     this.unsyncedSender = new UnsyncedSender(this, hub, inbox, marked);
     this.periodicProgress = new PeriodicProgress(hub, inbox, number, progressIntervalNanos);
-    this.requestedProgress = new RequestedProgress(hub, inbox, watchers.values());
+    this.requestedProgress = new RequestedProgress(hub, inbox, byAge);
   }
 
   // Requests
@@ -94,6 +102,13 @@ final class ClientStream implements WatchStream {
     }
   }
 
+  private String noMemory() {
+    return TOO_MANY_WATCHERS
+        + " of "
+        + memory.limitBytes()
+        + " bytes; cancel some watchers, or raise --memory-limit";
+  }
+
   private long freeId() {
     while (watchers.containsKey(nextAutoId)) {
       nextAutoId++;
@@ -102,15 +117,13 @@ final class ClientStream implements WatchStream {
   }
 
   private void join(StoreWatcher watcher) {
-    if (!hub.takeWatcherBytes(watcher.heapBytes())) {
-      refuse(
-          WatchStream.TOO_MANY_WATCHERS
-              + " of %d bytes; cancel some watchers, or raise --memory-limit"
-                  .formatted(hub.options.watcherBytes()));
+    if (!memory.hold(watcher.heapBytes())) {
+      refuse(noMemory());
       return;
     }
     SyncedGroup.Joined joined = group.join(watcher, marked);
     watchers.put(watcher.id, watcher);
+    byAge.add(watcher);
     watcher.next = joined.next();
     watcher.headerRevision = joined.revision();
     watcher.entry = joined.entry();
@@ -132,16 +145,40 @@ final class ClientStream implements WatchStream {
   @Override
   public void cancel(long watchId) {
     assert owner.isCurrent() : owner;
-    StoreWatcher watcher = watchers.remove(watchId);
-    if (watcher == null) {
-      return;
+    StoreWatcher watcher = watchers.get(watchId);
+    if (watcher != null) {
+      cancel(watcher, "");
     }
+  }
+
+  private void cancel(StoreWatcher watcher, String reason) {
+    watchers.remove(watcher.id);
+    byAge.remove(watcher);
     group.leave(watcher.entry);
-    hub.giveBackWatcherBytes(watcher.heapBytes());
+    memory.unhold(watcher.heapBytes());
     watcher.cancelled = true;
     periodicProgress.remove(watcher);
     unsyncedSender.remove(watcher);
-    answer(new WatchMessage.Cancelled(watchId, group.last()));
+    answer(new WatchMessage.Cancelled(watcher.id, group.last(), reason));
+  }
+
+  @Override
+  public void shed(long bytes) {
+    assert owner.isCurrent() : owner;
+    String reason = noMemory();
+    long target = shedBytes + bytes;
+    while (shedBytes < target && !byAge.isEmpty()) {
+      shedBytes += byAge.getLast().heapBytes();
+      cancel(byAge.getLast(), reason);
+    }
+    // The queues drop them only as the client reads, which it may never do.
+    if (shedBytes >= MAX_SHED_BYTES) {
+      shedBytes = 0;
+      syncedSender.take(inbox.takeMarks());
+      syncedSender.dropCancelled();
+      unsyncedSender.dropCancelled();
+      periodicProgress.dropCancelled();
+    }
   }
 
   @Override
@@ -326,7 +363,7 @@ final class ClientStream implements WatchStream {
   }
 
   boolean reserve(long bytes) {
-    waitsForMemory = !memory.test(bytes);
+    waitsForMemory = !memory.reserve(bytes);
     return !waitsForMemory;
   }
 
@@ -371,7 +408,7 @@ final class ClientStream implements WatchStream {
     hub.streamClosed(marked);
     inbox.close();
     group.leaveAll(watchers.values());
-    hub.giveBackWatcherBytes(watchers.values().stream().mapToLong(StoreWatcher::heapBytes).sum());
+    byAge.clear();
     watchers.clear();
     periodicProgress.close();
     unsyncedSender.close();

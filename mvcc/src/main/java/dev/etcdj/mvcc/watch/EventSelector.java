@@ -19,12 +19,14 @@ final class EventSelector {
   private final ClientStream stream;
   private final SyncedGroup group;
   private final HistorySource history;
+  private final RecentBlocks blocks;
   private boolean lacksPrevious;
 
   EventSelector(ClientStream stream, WatchHub hub) {
     this.stream = stream;
     this.group = hub.group;
     this.history = hub.history;
+    this.blocks = hub.blocks;
   }
 
   /// @param recent whether `at` is among the recent events
@@ -65,19 +67,13 @@ final class EventSelector {
       return null;
     }
     try {
-      List<WatchEvent> events = new ArrayList<>(count);
-      for (KeyBlocks.Span span : spans) {
-        history.scanRevision(
-            at.revision, span.from(), span.to(), stored -> events.add(new WatchEvent(stored)));
-      }
+      WatchEvent[] events = blocks.read(at.revision, spans);
       // Compaction is announced before it removes anything.
-      if (events.size() < count && at.revision < history.compactedRevision()) {
+      if (events.length < count && at.revision < history.compactedRevision()) {
         return null;
       }
       return encode(
-          events.toArray(new WatchEvent[0]),
-          filter,
-          event -> prevKv ? event.encodeWithPrevious(history) : event.wire());
+          events, filter, event -> prevKv ? event.encodeWithPrevious(history) : event.wire());
     } finally {
       history.release();
     }

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Chunks of history that do not overlap, bounded in bytes. Watchers at the same place share one
@@ -36,7 +37,7 @@ final class HistoryCache {
     }
   }
 
-  private final long maxBytes;
+  private final LongSupplier maxBytes;
 
   /// Ordered by age.
   @GuardedBy("this")
@@ -53,7 +54,7 @@ final class HistoryCache {
   @GuardedBy("this")
   private boolean shortOfRoom;
 
-  HistoryCache(long maxBytes) {
+  HistoryCache(LongSupplier maxBytes) {
     this.maxBytes = maxBytes;
   }
 
@@ -75,7 +76,21 @@ final class HistoryCache {
   ///
   /// @return whether there is room now
   synchronized boolean makeRoom(long nowNanos) {
-    for (var oldest = holdings.entrySet().iterator(); bytes >= maxBytes && oldest.hasNext(); ) {
+    shortOfRoom = !evict(nowNanos, 0);
+    return !shortOfRoom;
+  }
+
+  /// Gives back what exceeds the present limit. The newest chunk stays, because it may be in use.
+  synchronized void trim(long nowNanos) {
+    var _ = evict(nowNanos, 1);
+  }
+
+  /// @return whether the cache is below its limit
+  @GuardedBy("this")
+  private boolean evict(long nowNanos, int keptChunks) {
+    long limit = maxBytes.getAsLong();
+    for (var oldest = holdings.entrySet().iterator();
+        bytes >= limit && holdings.size() > keptChunks && oldest.hasNext(); ) {
       var each = oldest.next();
       Holding holding = each.getValue();
       if (holding.claims <= 0 || nowNanos - holding.claimedAtNanos >= CLAIM_NANOS) {
@@ -83,8 +98,7 @@ final class HistoryCache {
         drop(each.getKey(), holding);
       }
     }
-    shortOfRoom = bytes >= maxBytes;
-    return !shortOfRoom;
+    return bytes < limit;
   }
 
   /// Drops the chunks that were not used since the last call, while more than `reserveBytes` are
@@ -107,7 +121,7 @@ final class HistoryCache {
 
   /// Whether previous values have added half of the limit.
   synchronized boolean isOverfull() {
-    return bytes - maxBytes > maxBytes / 2;
+    return bytes / 3 > maxBytes.getAsLong() / 2;
   }
 
   synchronized boolean isShortOfRoom() {

@@ -32,7 +32,7 @@ final class HistoryLoader {
   private final HistoryRequests requests;
   private final HistoryCache cache;
   private final int chunkRevisions;
-  private final long chunkBytes;
+  private final LongSupplier cacheBytes;
   private final LongSupplier nanoClock;
 
   /// Thread watch-sync.
@@ -61,7 +61,7 @@ final class HistoryLoader {
     this.requests = requests;
     this.cache = cache;
     this.chunkRevisions = Math.max(1, options.catchUpRevisions());
-    this.chunkBytes = Math.clamp(options.ringBytes() / 16, 1 << 16, MAX_CHUNK_BYTES);
+    this.cacheBytes = options.cacheBytes();
     this.nanoClock = nanoClock;
   }
 
@@ -175,11 +175,16 @@ final class HistoryLoader {
   private @Nullable HistoryChunk load(long from) {
     long to = Math.min(from + chunkRevisions - 1, group.last());
     HistoryChunk chunk =
-        history.load(from, Math.min(to, cache.nextCovered(from) - 1), chunkBytes, group.largeBytes);
+        history.load(
+            from, Math.min(to, cache.nextCovered(from) - 1), chunkBytes(), group.largeBytes);
     if (chunk != null) {
       cache.add(chunk);
     }
     return chunk;
+  }
+
+  private long chunkBytes() {
+    return Math.clamp(cacheBytes.getAsLong() / 16, 1 << 16, MAX_CHUNK_BYTES);
   }
 
   /// Answers the oldest request without a chunk.
@@ -228,6 +233,7 @@ final class HistoryLoader {
   ///
   /// @return events looked at
   private int resolve(EventFilter filter, long from, HistoryChunk chunk) {
+    long chunkBytes = chunkBytes();
     int looked = 0;
     long bytes = 0;
     for (RevisionEvents at : chunk.candidates(filter.range(), from)) {

@@ -43,6 +43,17 @@ final class MarksQueue {
     }
   }
 
+  /// Removes the marks of cancelled watchers.
+  void dropCancelled() {
+    MarksQueue kept = new MarksQueue();
+    for (Marks each = poll(); each != null; each = poll()) {
+      if (!each.watcher.cancelled) {
+        kept.add(each);
+      }
+    }
+    addAll(kept);
+  }
+
   /// Appends a stack in the order in which it was pushed.
   void addStack(@Nullable Marks newest) {
     if (newest == null) {

@@ -56,11 +56,15 @@ final class PeriodicProgress {
   /// Cancelled watchers leave the list together, so that each costs constant time.
   void remove(StoreWatcher watcher) {
     if (watcher.progressNotify && 2 * ++cancelled >= notified.size()) {
-      nextNotified =
-          (int) notified.stream().limit(nextNotified).filter(each -> !each.cancelled).count();
-      notified.removeIf(each -> each.cancelled);
-      cancelled = 0;
+      dropCancelled();
     }
+  }
+
+  void dropCancelled() {
+    nextNotified =
+        (int) notified.stream().limit(nextNotified).filter(each -> !each.cancelled).count();
+    notified.removeIf(each -> each.cancelled);
+    cancelled = 0;
   }
 
   /// See [WatchStream#notifyProgress].

@@ -3,6 +3,7 @@ package dev.etcdj.mvcc.watch;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The last revisions without a gap, bounded by count and bytes; the oldest make room. Below these
@@ -18,7 +19,7 @@ final class RecentEvents {
   /// The chunks of [#segmentAt] by their first revision, with which they are dropped.
   private final ConcurrentHashMap<Long, HistoryChunk> segments = new ConcurrentHashMap<>();
 
-  private final long maxBytes;
+  private final LongSupplier maxBytes;
 
   /// Threads that look previous values up add to it too.
   private final AtomicLong bytes = new AtomicLong();
@@ -28,7 +29,7 @@ final class RecentEvents {
 
   private long next;
 
-  RecentEvents(int maxRevisions, long maxBytes) {
+  RecentEvents(int maxRevisions, LongSupplier maxBytes) {
     this.slots = new AtomicReferenceArray<>(maxRevisions);
     this.maxBytes = maxBytes;
   }
@@ -73,9 +74,12 @@ final class RecentEvents {
     slots.set(slot(events.revision), events);
     next = events.revision + 1;
     bytes.addAndGet(events.weight());
-    while (bytes.get() > maxBytes && next - first > 1) {
-      dropFirst();
-    }
+    trim();
+  }
+
+  /// Drops the oldest revisions that exceed the present limit. Under the group's lock.
+  void trim() {
+    expireThrough(next, maxBytes.getAsLong());
   }
 
   /// Accounts for what an event grew by.
@@ -88,7 +92,7 @@ final class RecentEvents {
   /// Wire form of an event with prev_kv, looked up once for all that ask. Only a commit makes room,
   /// so previous values are not kept once they have added half of the limit.
   EncodedEvent wireWithPrevious(WatchEvent event, WatchEvent.Values values) {
-    if (bytes.get() - maxBytes <= maxBytes / 2) {
+    if (bytes.get() / 3 <= maxBytes.getAsLong() / 2) {
       charge(event.resolvePrevious(values));
     }
     EncodedEvent known = event.knownWithPrevious();

@@ -60,7 +60,7 @@ final class StoreWatcher {
   /// The heap that it takes, with its entry and its place in the group's index.
   long heapBytes() {
     WatchRange range = filter.range();
-    return 400L + range.start.length + (range.end == null ? 0 : range.end.length);
+    return 480L + range.start.length + (range.end == null ? 0 : range.end.length);
   }
 
   /// Any thread. The fields are read without synchronization, which the sending of each event would

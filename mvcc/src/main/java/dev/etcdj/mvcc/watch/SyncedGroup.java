@@ -196,6 +196,11 @@ final class SyncedGroup {
     recent.expireThrough(revision, reserveBytes);
   }
 
+  /// See [RecentEvents#trim].
+  synchronized void trim() {
+    recent.trim();
+  }
+
   /// Takes a new watcher in.
   synchronized Joined join(StoreWatcher watcher, MarkedStream stream) {
     open++;

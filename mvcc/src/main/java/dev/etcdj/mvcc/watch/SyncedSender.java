@@ -35,6 +35,11 @@ final class SyncedSender {
     ready.addStack(newest);
   }
 
+  void dropCancelled() {
+    ready.dropCancelled();
+    parked.dropCancelled();
+  }
+
   /// Whether a limit that has moved to `limit` lets something through.
   boolean hasMore(long limit) {
     return !ready.isEmpty() || (!parked.isEmpty() && limit > parkedAt);

@@ -67,6 +67,12 @@ final class UnsyncedQueue {
     }
   }
 
+  /// Removes the cancelled watchers from the present round.
+  void dropCancelled() {
+    round.stream().filter(watcher -> watcher.cancelled).forEach(watcher -> count(watcher, -1));
+    round.removeIf(watcher -> watcher.cancelled);
+  }
+
   /// Takes the next watcher from a queue that is not empty.
   StoreWatcher take() {
     if (!round.isEmpty()) {

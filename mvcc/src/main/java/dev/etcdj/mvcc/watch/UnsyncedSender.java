@@ -54,6 +54,10 @@ final class UnsyncedSender {
     }
   }
 
+  void dropCancelled() {
+    unsynced.dropCancelled();
+  }
+
   /// Whether a watcher that has been synced waits here. Any thread.
   boolean hasFollowing() {
     return unsynced.hasFollowing();
@@ -115,7 +119,7 @@ final class UnsyncedSender {
       found = chunk != null;
       if (chunk != null) {
         unsynced.fillRound(chunk.from, chunk.through);
-        readAheadOnce(watcher, chunk.through + 1);
+        readAheadOnce(watcher, chunk);
         gather(watcher, batch, chunk, false);
       }
     }
@@ -227,9 +231,10 @@ final class UnsyncedSender {
     hub.requests.ask(request(watcher, watcher.next));
   }
 
-  /// Lets watch-sync read the next chunk while this one is sent.
-  private void readAheadOnce(StoreWatcher watcher, long from) {
-    if (readAheadFrom != from) {
+  /// Lets watch-sync read the next chunk while this one is sent, unless that would evict this one.
+  private void readAheadOnce(StoreWatcher watcher, HistoryChunk chunk) {
+    long from = chunk.through + 1;
+    if (readAheadFrom != from && chunk.bytes <= hub.options.cacheBytes().getAsLong() / 2) {
       readAheadFrom = from;
       hub.requests.readAhead(request(watcher, from));
     }

@@ -8,7 +8,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntUnaryOperator;
-import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -17,8 +16,8 @@ import java.util.function.Supplier;
 /// older ones from the store's history. No watcher makes the writer wait, and none has a queue that
 /// grows.
 public final class WatchHub implements KvStore.EventSink, AutoCloseable {
-  /// @param ringBytes most bytes of recent encoded events kept; history read for unsynced watchers
-  ///     may take as much again
+  /// @param cacheBytes what the recent events may take at the moment, and again the chunks of
+  ///     history; any thread may ask
   /// @param ringRevisions most revisions kept
   /// @param maxResponseBytes a response this long is fragmented on request (WATCH-90)
   /// @param progressIntervalNanos pause between progress notifications (WATCH-71)
@@ -27,17 +26,15 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
   /// @param largeRevisionBytes a revision whose events take more is read from the store, not held
   /// @param maxWholeBytes events of one revision that take more in wire form are sent in fragments
   ///     to any watcher
-  /// @param watcherBytes heap for the watchers of all streams; beyond it a create fails
   public record Options(
-      long ringBytes,
+      LongSupplier cacheBytes,
       int ringRevisions,
       int maxResponseBytes,
       long progressIntervalNanos,
       int catchUpRevisions,
       long largeRevisionBytes,
-      long maxWholeBytes,
-      long watcherBytes) {
-    /// For revisions of any size, and any number of watchers.
+      long maxWholeBytes) {
+    /// For caches of a fixed size, which hold revisions of any size.
     public Options(
         long ringBytes,
         int ringRevisions,
@@ -45,14 +42,13 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
         long progressIntervalNanos,
         int catchUpRevisions) {
       this(
-          ringBytes,
+          () -> ringBytes,
           ringRevisions,
           maxResponseBytes,
           progressIntervalNanos,
           catchUpRevisions,
           Long.MAX_VALUE,
-          Integer.MAX_VALUE,
-          Long.MAX_VALUE);
+          Integer.MAX_VALUE);
     }
   }
 
@@ -62,6 +58,7 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
   final SyncedGroup group;
   final HistorySource history;
   final HistoryCache cache;
+  final RecentBlocks blocks;
   final HistoryRequests requests;
   final HistoryLoader loader;
   final ProgressTimers timers;
@@ -69,7 +66,6 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
   private final EventExpiry expiry;
   private final IntUnaryOperator randomInt;
   private final AtomicLong streams = new AtomicLong();
-  private final AtomicLong watcherBytes = new AtomicLong();
   private final Set<MarkedStream> openStreams = ConcurrentHashMap.newKeySet();
   private final LongAdder sentEvents = new LongAdder();
 
@@ -83,14 +79,15 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
     this.wakeSync = wakeSync;
     this.group =
         new SyncedGroup(
-            new RecentEvents(options.ringRevisions(), options.ringBytes()),
+            new RecentEvents(options.ringRevisions(), options.cacheBytes()),
             options.largeRevisionBytes());
-    this.cache = new HistoryCache(options.ringBytes());
+    this.cache = new HistoryCache(options.cacheBytes());
     this.history = new HistorySource(new EventValues(group.recent, cache));
+    this.blocks = new RecentBlocks(history);
     this.requests = new HistoryRequests(wakeSync);
     this.loader = new HistoryLoader(group, history, requests, cache, options, nanoClock);
     this.timers = new ProgressTimers(wakeSync);
-    this.expiry = new EventExpiry(group, cache, options.ringBytes());
+    this.expiry = new EventExpiry(group, cache, options.cacheBytes().getAsLong());
   }
 
   /// Sets the store to read history from, before the first stream is opened.
@@ -122,10 +119,7 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
   }
 
   /// As [#openStream(Runnable)], for a caller whose memory is limited.
-  ///
-  /// @param memory reserves the bytes of a message before it is made. If it refuses,
-  ///     [WatchStream#poll] returns null, and the caller polls again when there is room
-  public WatchStream openStream(Runnable wake, LongPredicate memory) {
+  public WatchStream openStream(Runnable wake, StreamMemory memory) {
     long interval = Math.max(1, options.progressIntervalNanos());
     int tenthMicros = (int) Math.min(Integer.MAX_VALUE, interval / 10_000);
     long extra = tenthMicros > 0 ? randomInt.applyAsInt(tenthMicros) * 1000L : 0;
@@ -163,23 +157,6 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
   /// The latest revision that watchers can be sent. Any thread.
   public long revision() {
     return group.last();
-  }
-
-  /// The limits that this hub was created with.
-  public Options options() {
-    return options;
-  }
-
-  boolean takeWatcherBytes(long bytes) {
-    if (watcherBytes.addAndGet(bytes) <= options.watcherBytes()) {
-      return true;
-    }
-    giveBackWatcherBytes(bytes);
-    return false;
-  }
-
-  void giveBackWatcherBytes(long bytes) {
-    watcherBytes.addAndGet(-bytes);
   }
 
   void streamOpened(MarkedStream stream) {

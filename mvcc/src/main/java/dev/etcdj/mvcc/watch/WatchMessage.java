@@ -39,8 +39,10 @@ public sealed interface WatchMessage {
       long watchId, long revision, int eventCount, ByteString encoded, boolean fragment)
       implements WatchMessage {}
 
-  /// The watcher was cancelled at the client's request (WATCH-60).
-  record Cancelled(long watchId, long revision) implements WatchMessage {}
+  /// The watcher was cancelled.
+  ///
+  /// @param reason empty if the client asked for that (WATCH-60)
+  record Cancelled(long watchId, long revision, String reason) implements WatchMessage {}
 
   /// The history that the watcher needs is compacted (WATCH-33).
   record Compacted(long watchId, long compactRevision) implements WatchMessage {}

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// its watchers only. The stream belongs to one thread, the call's event loop, which alone calls
 /// its methods, except where they say otherwise.
 public interface WatchStream extends UnsentEvents, AutoCloseable {
-  /// How the reason of a failed create begins if the watchers have used up their memory.
+  /// How the reason begins for which a watcher is refused or cancelled for lack of memory.
   String TOO_MANY_WATCHERS = "etcdserver: the watcher exceeds the member's limit \"watchers\"";
 
   /// Answered by [WatchMessage.Created] or [WatchMessage.CreateFailed] in call order.
@@ -19,6 +19,9 @@ public interface WatchStream extends UnsentEvents, AutoCloseable {
 
   /// Answered by [WatchMessage.Cancelled]; unknown ids are not answered (WATCH-61).
   void cancel(long watchId);
+
+  /// Cancels the newest watchers until `bytes` are given back, because others need the memory.
+  void shed(long bytes);
 
   /// Answered by [WatchMessage.Progress] if all watchers are synced, else not at all (WATCH-74).
   void requestProgress();

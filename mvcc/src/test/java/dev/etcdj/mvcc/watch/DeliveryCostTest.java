@@ -22,14 +22,13 @@ final class DeliveryCostTest {
   private static Rig rig(long ringBytes) {
     return new Rig(
         new WatchHub.Options(
-            ringBytes,
+            () -> ringBytes,
             16_384,
             2 << 20,
             600 * Rig.SECOND,
             1_000,
             ringBytes / 2,
-            Integer.MAX_VALUE,
-            Long.MAX_VALUE),
+            Integer.MAX_VALUE),
         new ListHistory());
   }
 
@@ -72,6 +71,20 @@ final class DeliveryCostTest {
         assertAtMost(5, clients.getFirst().wakes);
       }
     }
+  }
+
+  @Test
+  void watchersOfNeighbouringKeysShareTheirBlock() {
+    Rig rig = rig(SMALL_BYTES);
+    Rig.Client client = rig.client();
+    rig.write(all("", "=v"));
+    IntStream.range(0, WATCHERS).forEach(i -> client.stream.create(Rig.key(key(i)).spec()));
+    rig.write(all("-", ""));
+
+    client.read();
+
+    assertEquals(WATCHERS, rig.hub.sentEvents());
+    assertAtMost(WATCHERS + KeyBlocks.BLOCK_EVENTS, rig.store.rowsRead);
   }
 
   @Test

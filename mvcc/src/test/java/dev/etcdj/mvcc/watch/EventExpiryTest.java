@@ -34,7 +34,7 @@ class EventExpiryTest {
     long old = writeFifty();
     assertTrue(rig.agentWakes > 0);
     pass(0);
-    assertEquals(EventExpiry.INTERVAL_NANOS, rig.hub.nanosUntilDue());
+    assertEquals(EventExpiry.TRIM_NANOS, rig.hub.nanosUntilDue());
     pass(EventExpiry.INTERVAL_NANOS - 1);
     long young = writeFifty();
     assertNotNull(rig.hub.group.recent.get(old));

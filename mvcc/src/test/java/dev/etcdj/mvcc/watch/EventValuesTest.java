@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 
 /// A value is taken from the events in memory only if it belongs to the requested change.
 class EventValuesTest {
-  private final RecentEvents recent = new RecentEvents(8, 1 << 20);
-  private final HistoryCache history = new HistoryCache(1 << 20);
+  private final RecentEvents recent = new RecentEvents(8, () -> 1 << 20);
+  private final HistoryCache history = new HistoryCache(() -> 1 << 20);
   private final EventValues values = new EventValues(recent, history);
 
   @Test

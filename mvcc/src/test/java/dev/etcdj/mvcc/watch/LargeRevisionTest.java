@@ -19,7 +19,7 @@ class LargeRevisionTest {
   private final Rig rig =
       new Rig(
           new WatchHub.Options(
-              1_000_000, 1_000, 150_000, 600 * Rig.SECOND, 1_000, 200_000, 330_000, 1_000),
+              () -> 1_000_000, 1_000, 150_000, 600 * Rig.SECOND, 1_000, 200_000, 330_000),
           new ListHistory());
 
   private final Rig.Client client = rig.client();
@@ -197,16 +197,5 @@ class LargeRevisionTest {
     room[0] = true;
     assertEquals("events 1 @3 a=1#2 a=2#3", Rig.text(stream.poll()));
     assertEquals("events 0 @3 a=2#3", Rig.text(stream.poll()));
-  }
-
-  @Test
-  void watchersBeyondTheirMemoryAreRefusedUntilSomeHaveGone() {
-    Rig.Client other = rig.client();
-    other.stream.create(Rig.key("k".repeat(400)).spec());
-    client.stream.create(Rig.key("a").spec());
-    assertTrue(client.read().getFirst().contains(WatchStream.TOO_MANY_WATCHERS));
-    other.stream.close();
-    client.stream.create(Rig.key("a").spec());
-    assertTrue(client.read().getFirst().startsWith("created"));
   }
 }

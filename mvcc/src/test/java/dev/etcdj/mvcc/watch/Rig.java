@@ -178,7 +178,8 @@ final class Rig {
       case WatchMessage.Created m -> "created " + m.watchId() + " @" + m.revision();
       case WatchMessage.CreateFailed m ->
           "failed " + m.watchId() + " @" + m.revision() + " " + m.reason();
-      case WatchMessage.Cancelled m -> "cancelled " + m.watchId() + " @" + m.revision();
+      case WatchMessage.Cancelled m ->
+          ("cancelled " + m.watchId() + " @" + m.revision() + " " + m.reason()).strip();
       case WatchMessage.Compacted m -> "compacted " + m.watchId() + " at " + m.compactRevision();
       case WatchMessage.Progress m -> "progress " + m.watchId() + " @" + m.revision();
       case WatchMessage.PackedEvents m -> text(unpack(m));

@@ -70,14 +70,13 @@ class WatchInterleavingTest {
       int ringBytes = random.nextInt(4) == 0 ? 600 : 1 << 20;
       var options =
           new WatchHub.Options(
-              ringBytes,
+              () -> ringBytes,
               1 + random.nextInt(30),
               150 + random.nextInt(300),
               1000,
               catchUp,
               seed % 2 == 0 ? Long.MAX_VALUE : 20 + random.nextInt(400),
-              Integer.MAX_VALUE,
-              Long.MAX_VALUE);
+              Integer.MAX_VALUE);
       hub = new WatchHub(options, () -> nowNanos, random::nextInt, () -> agentWoken = true);
       hub.attach(store);
       for (int i = 0; i < 3; i++) {

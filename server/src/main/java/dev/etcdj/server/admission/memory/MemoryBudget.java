@@ -123,10 +123,9 @@ public final class MemoryBudget {
     return new SizeLimits(heap >> 10, heap / 32, heap / 5, indexBytes(), heap / 20);
   }
 
-  /// A revision whose events take more is sent to watchers in fragments. gRPC's clients accept
-  /// 4 MiB by default, so a smaller revision is always sent whole.
+  /// Watchers read a revision whose events take more from the store, and not from their caches.
   public long largeRevisionBytes() {
-    return Math.max(4 << 20, memtableBytes() / 2);
+    return Math.clamp(heapBytes / 64, 4 << 20, 32 << 20);
   }
 
   /// A store up to this size is taken to be in the page cache. A memory limit leaves the cache

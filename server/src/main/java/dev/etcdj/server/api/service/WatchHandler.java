@@ -1,5 +1,6 @@
 package dev.etcdj.server.api.service;
 
+import dev.etcdj.mvcc.watch.StreamMemory;
 import dev.etcdj.mvcc.watch.WatchMessage;
 import dev.etcdj.mvcc.watch.WatchSpec;
 import dev.etcdj.mvcc.watch.WatchStream;
@@ -9,6 +10,8 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.WatchBacklog;
+import dev.etcdj.server.admission.memory.MemoryPool;
+import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import dev.etcdj.server.consensus.read.ReadCallback;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.wire.WatchReply;
@@ -17,18 +20,25 @@ import org.jspecify.annotations.Nullable;
 
 /// One `Watch` stream. It takes messages from its [WatchStream] in turns, and a turn begins only
 /// when the client has room. So a client that does not read holds the messages of one turn, which
-/// [WatchSendBudget] bounds. Requests are taken one by one, and not while their responses wait.
+/// [#turnBytes] bounds. Requests are taken one by one, and not while their responses wait.
 final class WatchHandler
-    implements StreamHandler<WatchRequest>, StreamCall.MessageSource, ReadCallback, Runnable {
-  /// What every stream may queue without the shared budget, beside one message.
+    implements StreamHandler<WatchRequest>,
+        StreamCall.MessageSource,
+        StreamMemory,
+        ReadCallback,
+        Runnable {
+  /// What every stream may queue while memory is short, beside one message.
   private static final int QUEUED_BYTES = 8 << 10;
+
+  /// Fifty events of 20 KB. A turn begins only when the last one is sent, so on a busy machine the
+  /// size of a turn limits how fast a stream catches up.
+  private static final int MAX_TURN_BYTES = 1 << 20;
 
   /// While a stream waits for memory, which other clients hold, it slows no writer for this long.
   private static final long MEMORY_WAIT_NANOS = 60_000_000_000L;
 
   private final WatchOperations.Watch operation;
   private final ServiceContext context;
-  private final WatchSendBudget budget;
   private final StreamCall call;
   private final Access access;
   private final WatchStream stream;
@@ -46,8 +56,9 @@ final class WatchHandler
   /// Bytes of all messages that were taken from the stream.
   private long polledBytes;
 
-  /// What this stream holds of the budget, until the transport has room again.
-  private long acquiredBytes;
+  /// What the last turn has added to a full queue. The handler counts it in the pool until the
+  /// transport has room, because the call does not count short messages.
+  private long extraBytes;
 
   private boolean wantsRequest;
 
@@ -60,17 +71,13 @@ final class WatchHandler
   private @Nullable WatchRequest held;
 
   WatchHandler(
-      WatchOperations.Watch operation,
-      ServiceContext context,
-      WatchSendBudget budget,
-      StreamCall call,
-      Access access) {
-    this.budget = budget;
+      WatchOperations.Watch operation, ServiceContext context, StreamCall call, Access access) {
+
     this.operation = operation;
     this.context = context;
     this.call = call;
     this.access = access;
-    this.stream = context.watches().openStream(this::wake, this::reserve);
+    this.stream = context.watches().openStream(this::wake, this);
     this.backlog = context.admission().watchBacklog().open(stream);
     this.fullCheck = new ClientFullCheck(call, backlog);
     this.progress = context.progress().open(call.connection(), call.loop(), stream);
@@ -87,7 +94,28 @@ final class WatchHandler
     }
   }
 
-  private boolean reserve(long bytes) {
+  @Override
+  public boolean hold(long bytes) {
+    return call.hold(bytes);
+  }
+
+  @Override
+  public void unhold(long bytes) {
+    call.unhold(bytes);
+  }
+
+  @Override
+  public long limitBytes() {
+    return context.admission().pool().capacityBytes();
+  }
+
+  @Override
+  public void shed(long bytes) {
+    stream.shed(bytes);
+  }
+
+  @Override
+  public boolean reserve(long bytes) {
     boolean reserved = call.reserve(bytes);
     if (!reserved) {
       backlog.clientFull(MEMORY_WAIT_NANOS);
@@ -229,8 +257,8 @@ final class WatchHandler
   /// it at once: waits for its turn instead.
   @Override
   public void onReady() {
+    holdExtra(0);
     backlog.clientReady();
-    releaseBudget();
     if (stream.isBehind()) {
       // Through wake(), the turn would miss the next slice and wait for one more poll.
       queueBackgroundTurn();
@@ -270,32 +298,40 @@ final class WatchHandler
 
   /// @return whether there may be more. If not, the stream wakes this handler when there is
   private boolean sendTurn() {
-    releaseBudget();
+    holdExtra(0);
     long turnBegin = polledBytes;
     do {
       if (!call.sendNext(this)) {
         return false;
       }
-    } while (call.isReady() && polledBytes - turnBegin < WatchSendBudget.MAX_TURN_BYTES);
+    } while (call.isReady() && polledBytes - turnBegin < MAX_TURN_BYTES);
 
     long fullAt = polledBytes;
-    long allowed = budget.turnBytes();
+    long allowed = turnBytes();
     boolean more = true;
     while (more && polledBytes - turnBegin < allowed && !call.hasEnded()) {
       more = call.sendNext(this);
     }
     if (!call.hasEnded()) {
-      acquiredBytes = polledBytes - fullAt;
-      budget.acquire(acquiredBytes);
+      holdExtra(Math.min(polledBytes - fullAt, allowed));
     }
     return more;
   }
 
-  private void releaseBudget() {
-    if (acquiredBytes > 0) {
-      budget.release(acquiredBytes);
-      acquiredBytes = 0;
+  private void holdExtra(long bytes) {
+    if (bytes != extraBytes) {
+      context.admission().pool().add(Use.STREAM_MESSAGES, bytes - extraBytes);
+      extraBytes = bytes;
     }
+  }
+
+  /// What a turn may add to a full queue, so that many events share one flush. All streams together
+  /// use an eighth of the available memory for that, and a turn gets a 32nd of what is left of it,
+  /// because a client that stops reading keeps its last turn.
+  private long turnBytes() {
+    MemoryPool pool = context.admission().pool();
+    long left = pool.availableBytes(Use.STREAM_MESSAGES) / 8 - pool.heldBytes(Use.STREAM_MESSAGES);
+    return Math.clamp(left / 32, 0, MAX_TURN_BYTES);
   }
 
   @Override
@@ -335,7 +371,7 @@ final class WatchHandler
 
   @Override
   public void onEnd() {
-    releaseBudget();
+    holdExtra(0);
     backlog.close();
     progress.close();
     stream.close();

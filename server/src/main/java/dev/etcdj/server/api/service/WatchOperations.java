@@ -17,7 +17,6 @@ final class WatchOperations {
     private static final ByteString LEAST_KEY = ByteString.copyFrom(new byte[1]);
 
     private final ServiceContext context;
-    private final WatchSendBudget sendBudget;
     final Set<OpenWatch> open = ConcurrentHashMap.newKeySet();
 
     Watch(ServiceContext context) {
@@ -27,7 +26,6 @@ final class WatchOperations {
           LearnerPolicy.REFUSED,
           false);
       this.context = context;
-      this.sendBudget = new WatchSendBudget(context.watches().options().ringBytes() / 2);
     }
 
     /// An empty key stands for the least key (WATCH-10).
@@ -57,7 +55,7 @@ final class WatchOperations {
 
     @Override
     protected StreamHandler<WatchRequest> open(StreamCall call, Access access) {
-      return new WatchHandler(this, context, sendBudget, call, access);
+      return new WatchHandler(this, context, call, access);
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.etcdj.server.member.replica;
 
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.memory.MemoryBudget;
+import java.util.function.LongSupplier;
 
 /// How much of everything a replica holds at most.
 public record Limits(
@@ -36,6 +37,11 @@ public record Limits(
     return Math.min(WINDOW_BYTES, budget.proposalBytes() / 8);
   }
 
+  /// Half of what a cache may hold, because previous values come on top.
+  private static long watchCacheBytes(MemoryBudget budget) {
+    return Math.clamp(budget.pool().cacheBytes() / 2, 1 << 20, 64 << 20);
+  }
+
   /// Those of a member that serves, within `budget`.
   public static Limits within(MemoryBudget budget) {
     long logBytes = budget.raftLogBytes();
@@ -53,11 +59,10 @@ public record Limits(
             512,
             Math.max(logBytes / 2, 2L * APPEND_BYTES)),
         new Watch(
-            budget.memtableBytes(),
+            () -> watchCacheBytes(budget),
             RING_REVISIONS,
             budget.largeRevisionBytes(),
-            budget.maxResponseBytes(),
-            budget.proposalBytes()),
+            budget.maxResponseBytes()),
         new Index(budget.indexBytes(), budget.maxIndexBytes()),
         new Admission.Limits(
             budget.pool(), SMALL_RESPONSE_BYTES, windowBytes(budget), budget.sizeLimits()));
@@ -94,20 +99,15 @@ public record Limits(
 
   /// Of the recent events that watchers share.
   ///
-  /// @param ringBytes bytes of encoded events
+  /// @param cacheBytes what their encoded form may take at the moment
   /// @param ringRevisions revisions they belong to
-  /// @param largeRevisionBytes a larger revision is not among them, and is sent in fragments
+  /// @param largeRevisionBytes a larger revision is not among them, and is read from the store
   /// @param maxWholeBytes a revision that takes more in wire form is sent in fragments
-  /// @param watcherBytes the watchers themselves
   public record Watch(
-      long ringBytes,
-      int ringRevisions,
-      long largeRevisionBytes,
-      long maxWholeBytes,
-      long watcherBytes) {
-    /// For revisions of any size, and any number of watchers.
+      LongSupplier cacheBytes, int ringRevisions, long largeRevisionBytes, long maxWholeBytes) {
+    /// For revisions of any size.
     public Watch(long ringBytes, int ringRevisions) {
-      this(ringBytes, ringRevisions, Long.MAX_VALUE, Integer.MAX_VALUE, Long.MAX_VALUE);
+      this(() -> ringBytes, ringRevisions, Long.MAX_VALUE, Integer.MAX_VALUE);
     }
   }
 

@@ -281,14 +281,13 @@ public final class Replica implements AutoCloseable {
 
   private WatchHub.Options watchOptions() {
     return new WatchHub.Options(
-        limits.watch().ringBytes(),
+        limits.watch().cacheBytes(),
         limits.watch().ringRevisions(),
         config.limits().maxRequestBytes() + (512 << 10),
         config.timing().watchProgressNotifyNanos(),
         1_000,
         limits.watch().largeRevisionBytes(),
-        limits.watch().maxWholeBytes(),
-        limits.watch().watcherBytes());
+        limits.watch().maxWholeBytes());
   }
 
   private KvStore openKv(LeaseStore leases) {

@@ -13,6 +13,7 @@ import dev.etcdj.mvcc.txn.TxnOp;
 import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
+import dev.etcdj.proto.etcdserverpb.WatchResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Admission;
@@ -33,10 +34,10 @@ import org.junit.jupiter.api.Test;
 final class WatchHandlerTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("pod");
   private static final int VALUE_BYTES = 1_000;
+  private static final int BUFFER_BYTES = 4 << 20;
   private static final long SECOND = 1_000_000_000L;
 
   private final ServiceFixture fixture = new ServiceFixture();
-  private final Pipeline pipeline = fixture.pipeline();
   private long nowNanos;
 
   /// What admission has last reported.
@@ -44,7 +45,8 @@ final class WatchHandlerTest {
 
   private final Admission admission =
       new Admission(
-          new Admission.Limits(new MemoryPool(1 << 30, 1 << 30), 1_000, 1 << 20, SizeLimits.NONE),
+          new Admission.Limits(
+              new MemoryPool(16 << 20, BUFFER_BYTES), 1_000, 1 << 20, SizeLimits.NONE),
           false,
           new Admission.Load(() -> 0, () -> this.hub.revision(), late -> backlogs = late),
           new Admission.Clock(() -> nowNanos, (_, sample) -> this.samples.add(sample)));
@@ -61,9 +63,14 @@ final class WatchHandlerTest {
           fixture.machine.state.leases(),
           hub,
           new KvStore.Options(1_000, 0, () -> 0, () -> {}));
-  private final WatchOperations.Watch operation =
-      new WatchOperations.Watch(withHub(fixture.context));
-  private final long budgetBytes = hub.options().ringBytes() / 2;
+  private final ServiceContext context = withHub(fixture.context);
+  private final Pipeline pipeline =
+      new Pipeline(
+          context,
+          new StatusReporter(context),
+          fixture.credentials,
+          new TokenAuthenticator(context, fixture.credentials.tokens()));
+  private final WatchOperations.Watch operation = new WatchOperations.Watch(context);
   private final Queue<Runnable> tasks = new ArrayDeque<>();
   private final Queue<Runnable> afterPoll = new ArrayDeque<>();
   private final Queue<Timer> timers = new ArrayDeque<>();
@@ -73,6 +80,7 @@ final class WatchHandlerTest {
   private final class Client implements StreamTransport, CallOrigin, CallExecutor {
     final StreamLifecycle<WatchRequest> call =
         new StreamLifecycle<>(pipeline, operation, this, this);
+    final List<WatchResponse> cancellations = new ArrayList<>();
     int limitBytes;
     long queuedBytes;
     long readPauses;
@@ -84,6 +92,7 @@ final class WatchHandlerTest {
     }
 
     Client(long startRevision) {
+      assertTrue(call.admit());
       call.start();
       var create = WatchCreateRequest.newBuilder().setKey(KEY).setStartRevision(startRevision);
       call.onRequest(WatchRequest.newBuilder().setCreateRequest(create).build());
@@ -115,6 +124,10 @@ final class WatchHandlerTest {
     @Override
     public void send(WireMessage message) {
       queuedBytes += message.serializedSize();
+      WatchResponse response = InProcessClient.parse(message, WatchResponse.parser());
+      if (response.getCanceled()) {
+        cancellations.add(response);
+      }
     }
 
     @Override
@@ -224,15 +237,38 @@ final class WatchHandlerTest {
     long ownBytes = last.limitBytes + 2 * VALUE_BYTES;
     long queued = clients.stream().mapToLong(client -> client.queuedBytes).sum();
     assertTrue(clients.getFirst().queuedBytes > ownBytes, "the first uses the budget");
-    assertTrue(queued <= budgetBytes + clients.size() * ownBytes, queued + " bytes");
+    assertTrue(queued <= BUFFER_BYTES / 8 + clients.size() * ownBytes, queued + " bytes");
 
     last.read();
     assertTrue(last.queuedBytes >= last.limitBytes, "a reader goes on without the budget");
     assertTrue(last.queuedBytes <= ownBytes);
 
-    clients.subList(0, 499).forEach(client -> client.call.complete());
+    clients.subList(0, 499).forEach(client -> client.call.close());
     last.read();
     assertTrue(last.queuedBytes > ownBytes, "the budget is back");
+  }
+
+  @Test
+  void theClientWithTheMostWatchersPaysForAnothersFirst() {
+    var create = WatchCreateRequest.newBuilder().setKey(ByteString.copyFrom(new byte[100_000]));
+    WatchRequest large = WatchRequest.newBuilder().setCreateRequest(create).build();
+    Client greedy = new Client();
+    while (greedy.cancellations.isEmpty()) {
+      greedy.call.onRequest(large);
+      greedy.read();
+    }
+    assertTrue(greedy.cancellations.removeFirst().getCreated(), "a create was refused");
+
+    Client modest = new Client();
+    modest.call.onRequest(large);
+    runTasks();
+
+    assertEquals(List.of(), modest.cancellations);
+    assertTrue(greedy.cancellations.getFirst().getCancelReason().contains("limit \"watchers\""));
+    assertFalse(greedy.call.hasEnded());
+    greedy.call.close();
+    modest.call.close();
+    assertEquals(0, admission.pool().heldBytes(MemoryPool.Use.CALLS));
   }
 
   @Test
