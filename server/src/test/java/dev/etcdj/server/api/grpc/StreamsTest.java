@@ -72,7 +72,8 @@ class StreamsTest {
     var _ = kv.put(put("a", "1"));
     var received = new Received<WatchRequest, WatchResponse>(false);
     StreamObserver<WatchRequest> requests = WatchGrpc.newStub(member.channel()).watch(received);
-    requests.onNext(create(prefix("a", "b").setStartRevision(1).setPrevKv(true)));
+    requests.onNext(
+        create(prefix("a", "b").setStartRevision(1).setPrevKv(true).setProgressNotify(true)));
     WatchResponse created = received.next();
     assertTrue(created.getCreated());
     assertEquals(0, created.getWatchId());
@@ -96,13 +97,13 @@ class StreamsTest {
     assertEquals(-1, progress.getWatchId());
     assertEquals(3, progress.getHeader().getRevision());
 
-    // A stream that has requested progress is notified of the revision that a read returns.
+    // After a request, a watcher with progress_notify is told the revision that a read returns.
     var _ = kv.put(put("x", "1"));
     assertEquals(
         4,
         kv.range(RangeRequest.newBuilder().setKey(bytes("x")).build()).getHeader().getRevision());
     progress = received.next();
-    assertEquals(-1, progress.getWatchId());
+    assertEquals(0, progress.getWatchId());
     assertEquals(4, progress.getHeader().getRevision());
     requests.onCompleted();
     var _ = kv.put(put("a", "3"));
