@@ -271,7 +271,7 @@ func (r *largeRun) limitMemory(ctx context.Context) error {
 	}
 	r.cluster.Side.Flags = []string{"--memory-limit", fmt.Sprint(bytes)}
 	command := r.cluster.Side.Command
-	r.cluster.Side.Command = r.limit.wrap(command)
+	r.cluster.Side.Command = inCgroup(r.limit.cgroup, command)
 	err = r.start(ctx)
 	r.cluster.Side.Command = command
 	if err == nil && r.cgroup == "" {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -42,14 +41,6 @@ func newMemoryLimit(parent, file string, bytes int64) (*memoryLimit, error) {
 		}
 	}
 	return l, fmt.Errorf("--cgroup: the children of %s have no memory controller", parent)
-}
-
-// wrap returns a command that enters the cgroup first.
-func (l *memoryLimit) wrap(command []string) []string {
-	if l.cgroup == "" {
-		return command
-	}
-	return slices.Concat([]string{"sh", "-c", `echo $$ >"$0" && exec "$@"`, filepath.Join(l.cgroup, "cgroup.procs")}, command)
 }
 
 // evictFrom checks the process once a second until end.

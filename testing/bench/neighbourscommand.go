@@ -4,6 +4,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -26,13 +27,17 @@ const (
 type beside struct {
 	rounds
 	kind    neighbour.Kind
+	percent int  // of its size
+	limited bool // the members have a CPU quota
 	tallies []neighbour.Tally
 }
 
-// neighboursCommand plays the replay on one warm cluster: alone, and beside each neighbour in turn.
+// neighboursCommand plays the replay alone, and beside each neighbour in turn.
 func neighboursCommand(args []string) error {
-	var names string
+	var names, parent string
 	var percent int
+	var cpus float64
+	var cold bool
 	o, err := parseStaged("neighbours", "--nodes 1000 --rounds 3 --warmup 30 --seconds 10", args, func(flags *flag.FlagSet) {
 		help := "all, none, or some of these, separated by commas:"
 		for _, k := range neighbour.Kinds {
@@ -40,6 +45,9 @@ func neighboursCommand(args []string) error {
 		}
 		flags.StringVar(&names, "neighbours", "all", help+"\n")
 		flags.IntVar(&percent, "neighbour-size", 100, "the neighbours' writers, listers, listed keys and watchers, in `percent`")
+		flags.Float64Var(&cpus, "cpus", 0, "limit the members together to this many `cores`, by a cgroup's quota; the limits in milliseconds then do not apply")
+		flags.StringVar(&parent, "cgroup", "", "a delegated cgroup `directory` with the cpu controller, below which --cpus makes its own (default: the bench's)")
+		flags.BoolVar(&cold, "cold", false, "each neighbour meets a new cluster in each round, which only the replay has warmed, at its own rate")
 	})
 	if err != nil {
 		return err
@@ -48,25 +56,46 @@ func neighboursCommand(args []string) error {
 	if err != nil {
 		return err
 	}
-	if percent < 1 {
-		return errors.New("--neighbour-size must be positive")
+	if percent < 1 || cpus < 0 {
+		return errors.New("--neighbour-size must be positive, and --cpus must not be negative")
+	}
+	if cold && len(kinds) == 0 {
+		return errors.New("--cold needs a neighbour")
 	}
 	title := o.title(o.members[0], o.nodes[0])
 	if percent != 100 {
 		title += fmt.Sprintf("; neighbours at %d %% of their size", percent)
 	}
+	var cgroup string
+	if cpus > 0 {
+		if cgroup, err = newCPUQuota(parent, cpus); err != nil {
+			return fmt.Errorf("--cpus cannot make its cgroup; name a delegated one with --cgroup: %w", err)
+		}
+		defer os.Remove(cgroup)
+		title += fmt.Sprintf("; limited to %g cores", cpus)
+	}
+	play := o.playNeighbours
+	if cold {
+		play = o.playColdNeighbours
+		title += "; not warmed by a neighbour"
+	}
 	t := &table{}
-	t.add(slices.Concat([]string{"neighbour", "server"}, roundsHeading, []string{"neighbour's work", "its errors", "aim", "verdict"})...)
+	t.add(slices.Concat([]string{"neighbour", "server"}, roundsHeading, []string{"neighbour's work", "its p99, ms", "its errors", "aim", "verdict"})...)
 	return o.judge(title, t, func(side Side) (checks []replay.Check, err error) {
-		quiet, all, err := o.playNeighbours(side, kinds, percent)
+		side.Command = inCgroup(cgroup, side.Command)
+		all := make([]beside, len(kinds))
+		for i, kind := range kinds {
+			all[i] = beside{kind: kind, percent: percent, limited: cpus > 0}
+		}
+		quiet, err := play(side, all)
 		if len(quiet) == 0 {
 			return nil, err
 		}
-		checks = quietChecks(quiet)
-		t.add(slices.Concat([]string{"none", side.Name}, quiet.cells(), []string{"", "", "", verdictOf(checks)})...)
+		checks = quietChecks(quiet, cpus > 0)
+		t.add(slices.Concat([]string{"none", side.Name}, quiet.cells(), []string{"", "", "", "", verdictOf(checks)})...)
 		for _, b := range all {
 			if len(b.rounds) > 0 {
-				t.add(slices.Concat([]string{b.kind.Name, side.Name}, b.cells(), []string{b.work(), b.errors(), b.aim(quiet), verdictOf(b.checks())})...)
+				t.add(slices.Concat([]string{b.kind.Name, side.Name}, b.cells(), []string{b.work(), b.ownP99(), b.errors(), b.aim(quiet), verdictOf(b.checks())})...)
 				checks = append(checks, b.checks()...)
 			}
 		}
@@ -91,36 +120,50 @@ func neighboursNamed(names string) (kinds []neighbour.Kind, err error) {
 	return kinds, nil
 }
 
-// playNeighbours returns the rounds that it has played, also with an error.
-func (o *replayOptions) playNeighbours(side Side, kinds []neighbour.Kind, percent int) (quiet rounds, all []beside, err error) {
-	s, err := o.openStage(side, o.nodes[0])
-	if err != nil {
-		return nil, nil, err
-	}
-	defer s.close()
-	if err := s.warm(warmFactor * o.nodes[0]); err != nil {
-		return nil, nil, err
-	}
-	for _, kind := range kinds {
-		all = append(all, beside{kind: kind})
-	}
+// playNeighbours plays all rounds on one warm cluster.
+func (o *replayOptions) playNeighbours(side Side, all []beside) (quiet rounds, err error) {
+	return o.playOnNewCluster(side, all, warmFactor*o.nodes[0], o.rounds)
+}
+
+func (o *replayOptions) playColdNeighbours(side Side, all []beside) (quiet rounds, err error) {
 	for range o.rounds {
-		result, err := s.round("alone", o.nodes[0], nil)
-		if err != nil {
-			return quiet, all, err
-		}
-		quiet = append(quiet, result)
-		for i := range all {
-			if err := all[i].play(s, percent); err != nil {
-				return quiet, all, err
+		for one := range slices.Chunk(all, 1) {
+			more, err := o.playOnNewCluster(side, one, o.nodes[0], 1)
+			if quiet = append(quiet, more...); err != nil {
+				return quiet, err
 			}
 		}
 	}
-	return quiet, all, nil
+	return quiet, nil
+}
+
+// playOnNewCluster adds rounds to all neighbours. It returns those that it has played alone, also with an error.
+func (o *replayOptions) playOnNewCluster(side Side, all []beside, warmupNodes, count int) (quiet rounds, err error) {
+	s, err := o.openStage(side, o.nodes[0])
+	if err != nil {
+		return nil, err
+	}
+	defer s.close()
+	if err := s.warm(warmupNodes); err != nil {
+		return nil, err
+	}
+	for range count {
+		result, err := s.round("alone", o.nodes[0], nil)
+		if err != nil {
+			return quiet, err
+		}
+		quiet = append(quiet, result)
+		for i := range all {
+			if err := all[i].play(s); err != nil {
+				return quiet, err
+			}
+		}
+	}
+	return quiet, nil
 }
 
 // play adds a round. The neighbour begins with the measurement, so that its onset counts.
-func (b *beside) play(s *stage, percent int) (err error) {
+func (b *beside) play(s *stage) (err error) {
 	if b.kind.Name == "backup" {
 		if err := s.shrink(); err != nil {
 			return err
@@ -128,9 +171,9 @@ func (b *beside) play(s *stage, percent int) (err error) {
 	}
 	var running neighbour.Running
 	if b.kind.Shared {
-		running, err = b.kind.Prepare(s.plane.BusyClients(), percent)
+		running, err = b.kind.Prepare(s.plane.BusyClients(), b.percent)
 	} else {
-		order := neighbour.Order{Name: b.kind.Name, Percent: percent, Endpoints: s.endpoints}
+		order := neighbour.Order{Name: b.kind.Name, Percent: b.percent, Endpoints: s.endpoints}
 		if pki := s.bench.Cluster.Side.PKI; pki != nil {
 			order.CAFile, order.CertFile, order.KeyFile = pki.CAFile, pki.CertFile, pki.KeyFile
 		}
@@ -155,7 +198,10 @@ func (b *beside) play(s *stage, percent int) (err error) {
 	return s.tidy(b.kind.Prefix)
 }
 
-func quietChecks(quiet rounds) []replay.Check {
+func quietChecks(quiet rounds, limited bool) []replay.Check {
+	if limited {
+		return about("alone", quiet.noWriteFails(), quiet.noRenewalFails(), quiet.delivered())
+	}
 	above := quiet.median(func(p played) float64 { return p.getP99() - p.lagP99() })
 	return about("alone", quiet.carried("the size is carried"),
 		must(fmt.Sprintf("GET p99 is at most %d ms above lag p99", getAboveLagMillis), above <= getAboveLagMillis, "%s ms above", figure(above)))
@@ -164,13 +210,34 @@ func quietChecks(quiet rounds) []replay.Check {
 // checks judges no latency on shared connections, where requests queue in the client.
 func (b beside) checks() []replay.Check {
 	checks := []replay.Check{b.noWriteFails(), b.noRenewalFails(), b.delivered()}
-	if !b.kind.Shared {
+	if !b.kind.Shared && b.kind.Runaway {
+		checks = append(checks, b.neighbourWaitsLonger())
+	}
+	if !b.kind.Shared && !b.limited {
 		checks = append(checks, b.below("write p99", played.writeP99, besideLimitMillis), b.below("lag p99", played.lagP99, besideLimitMillis))
 	}
 	starved := slices.ContainsFunc(b.tallies, func(t neighbour.Tally) bool {
 		return t.Done == 0 && !(b.kind.Bulk && float64(t.Received) >= bulkFloor*t.Elapsed.Seconds())
 	})
 	return about(b.kind.Name, append(checks, must("the neighbour gets work done", !starved, "it got nothing done in a round"))...)
+}
+
+func (b beside) neighbourWaitsLonger() replay.Check {
+	check := replay.Check{Name: "write p99 is below the neighbour's own"}
+	for i, round := range b.rounds {
+		if round.WriteLatency.P99 >= b.tallies[i].P99 {
+			check.Problem = fmt.Sprintf("%s ms, and the neighbour's is %s ms", millis(round.WriteLatency.P99), millis(b.tallies[i].P99))
+		}
+	}
+	return check
+}
+
+func (b beside) ownP99() string {
+	var all []float64
+	for _, t := range b.tallies {
+		all = append(all, 1000*t.P99.Seconds())
+	}
+	return figure(median(all))
 }
 
 // aim is met if the p99 of writes and of the lag are at most twice their quiet values plus 20 ms.

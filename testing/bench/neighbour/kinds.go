@@ -20,11 +20,11 @@ const (
 
 // Kinds are all neighbours.
 var Kinds = []Kind{
-	{Name: "runaway", About: "1,200 writers of 10 KB in one namespace", Prefix: reportsPrefix,
+	{Name: "runaway", About: "1,200 writers of 10 KB in one namespace", Prefix: reportsPrefix, Runaway: true,
 		connections: 3, prepare: writers(reportsPrefix, 1200, 1, false)},
-	{Name: "runaway-wide", About: "the same in 1,000 namespaces", Prefix: reportsPrefix,
+	{Name: "runaway-wide", About: "the same in 1,000 namespaces", Prefix: reportsPrefix, Runaway: true,
 		connections: 3, prepare: writers(reportsPrefix, 1200, 1000, false)},
-	{Name: "runaway-shared", About: "the same in one namespace, on the API servers' own connections", Prefix: reportsPrefix,
+	{Name: "runaway-shared", About: "the same in one namespace, on the API servers' own connections", Prefix: reportsPrefix, Runaway: true,
 		Shared: true, prepare: writers(reportsPrefix, 1200, 1, false)},
 	{Name: "large-values", About: "64 writers of 50 KB", Prefix: largePrefix,
 		connections: 4, prepare: writers(largePrefix, 64, 1, true)},

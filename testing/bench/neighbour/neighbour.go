@@ -6,6 +6,7 @@ package neighbour
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,6 +28,8 @@ type Kind struct {
 	Shared bool
 	// Bulk is true if one response may take longer than a round.
 	Bulk bool
+	// Runaway is true if it floods the member with writes, and so must wait longer than the control plane.
+	Runaway bool
 
 	connections int
 	// prepare returns the loops, each of which is called again and again.
@@ -38,7 +41,8 @@ type loop func(ctx context.Context) error
 // Tally is what a neighbour has got done.
 type Tally struct {
 	Elapsed      time.Duration
-	Done, Errors int64 // requests
+	Done, Errors int64         // requests
+	P99          time.Duration // of the requests that were done
 	FirstError   string
 	Events       int64 // that its watchers received
 	Received     int64 // bytes, by a neighbour in a process of its own
@@ -60,9 +64,11 @@ type Load struct {
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 	began   time.Time
+	// latencies has a slice for each loop.
+	latencies [][]time.Duration
 
-	done, errors, events atomic.Int64
-	firstError           atomic.Pointer[string]
+	errors, events atomic.Int64
+	firstError     atomic.Pointer[string]
 }
 
 // Prepare readies the neighbour on these clients, at a percentage of its size.
@@ -83,14 +89,16 @@ func (l *Load) client(n int) *clientv3.Client { return l.clients[n%len(l.clients
 
 func (l *Load) Begin() {
 	l.began = time.Now()
-	for _, step := range l.loops {
+	l.latencies = make([][]time.Duration, len(l.loops))
+	for i, step := range l.loops {
 		l.running.Go(func() {
 			for l.ctx.Err() == nil {
 				ctx, cancel := context.WithTimeout(l.ctx, requestTimeout)
+				sent := time.Now()
 				err := step(ctx)
 				cancel()
 				if err == nil {
-					l.done.Add(1)
+					l.latencies[i] = append(l.latencies[i], time.Since(sent))
 				} else {
 					l.fail(err)
 					time.Sleep(retryAfter)
@@ -111,7 +119,11 @@ func (l *Load) End() (Tally, error) {
 	t := Tally{Elapsed: time.Since(l.began)}
 	l.cancel()
 	l.running.Wait()
-	t.Done, t.Errors, t.Events = l.done.Load(), l.errors.Load(), l.events.Load()
+	done := slices.Concat(l.latencies...)
+	if slices.Sort(done); len(done) > 0 {
+		t.P99 = done[len(done)*99/100]
+	}
+	t.Done, t.Errors, t.Events = int64(len(done)), l.errors.Load(), l.events.Load()
 	if text := l.firstError.Load(); text != nil {
 		t.FirstError = *text
 	}
