@@ -169,10 +169,9 @@ func prefixDelete(d *dice) func(*run) {
 		events := deletion.watch(r)
 		r.step("the delete and its events", func() error {
 			response, err := r.connect(r.transport, r.Endpoints[0], unlimited).DeleteRange(r.ctx, &pb.DeleteRangeRequest{Key: []byte(items), RangeEnd: items.end()})
-			if err != nil {
+			if err := r.noteLongWrite(response, err); err != nil {
 				return err
 			}
-			r.note("the response", response)
 			return events()
 		})
 	}

@@ -8,11 +8,13 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/protobuf/proto"
 )
@@ -32,6 +34,7 @@ type Step struct {
 	Name      string
 	Took      time.Duration
 	responses responses
+	timedOut  bool
 }
 
 // Result has the steps of a run, up to the first that failed.
@@ -122,6 +125,23 @@ func (r *run) noteRevision() error {
 	response, err := r.control.Range(r.ctx, &pb.RangeRequest{Key: []byte("none")})
 	r.revision = response.GetHeader().GetRevision()
 	r.noteText("the revision", fmt.Sprint(r.revision))
+	return err
+}
+
+// noteLongWrite is note for a write that may outlast the server's request timeout on a slow machine, and is
+// applied all the same. If it timed out on etcd, there is no response to compare, and it may time out here too.
+func (r *run) noteLongWrite(response proto.Message, err error) error {
+	r.current.timedOut = err != nil && strings.Contains(err.Error(), rpctypes.ErrTimeout.Error())
+	onEtcd := r.current
+	if r.reference != nil {
+		onEtcd = r.reference[len(r.result)]
+	}
+	if onEtcd.timedOut && r.current.timedOut {
+		return nil
+	}
+	if err == nil && !onEtcd.timedOut {
+		r.note("the response", response)
+	}
 	return err
 }
 
