@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.watch.UnsentEvents;
 import dev.etcdj.proto.check.OwnedBy;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,9 @@ public final class WatchBacklog {
 
   /// A sample that visits thousands of streams or watchers makes the next one wait longer.
   private static final long NANOS_PER_VISIT = 1_000;
+
+  /// Each late prefix is hashed and merged, which takes much longer than a visit.
+  private static final int VISITS_PER_PREFIX = 4;
 
   /// The watchers of a stream are reported while its lag is at least this.
   static final long MIN_LAG_NANOS = 50_000_000L;
@@ -184,6 +188,7 @@ public final class WatchBacklog {
     // A busy stream may have a new event at every sample although it sends each one at once.
     late.values().removeIf(backlog -> backlog.revision() >= sampledNext);
     sampledNext = next;
+    visits += (long) VISITS_PER_PREFIX * late.size();
     if (!late.isEmpty() || !known.isEmpty()) {
       remember(late, next, now);
       reports.accept(known.values().stream().map(Seen::backlog).toList());
@@ -213,17 +218,32 @@ public final class WatchBacklog {
         (prefix, seen) ->
             new Seen(new Backlog(prefix, next, seen.backlog().watchers()), seen.atNanos()));
     late.forEach((prefix, backlog) -> known.merge(prefix, new Seen(backlog, now), this::merge));
-    // Shorter prefixes stand for several.
-    for (int length = Flow.MAX_PREFIX_BYTES; known.size() > Backlog.MAX_PER_MEMBER; length /= 2) {
+    if (known.size() > Backlog.MAX_PER_MEMBER) {
+      // Shorter prefixes stand for several.
+      int length = Flow.MAX_PREFIX_BYTES / 2;
+      while (!fitInReport(length)) {
+        length /= 2;
+      }
       Map<ByteString, Seen> fewer = new LinkedHashMap<>();
       for (Seen seen : known.values()) {
         Backlog backlog = seen.backlog();
-        ByteString prefix = cut(backlog.prefix(), length / 2);
+        ByteString prefix = cut(backlog.prefix(), length);
         Backlog wider = new Backlog(prefix, backlog.revision(), backlog.watchers());
         fewer.merge(prefix, new Seen(wider, seen.atNanos()), this::merge);
       }
       known = fewer;
     }
+  }
+
+  /// Whether the known prefixes are few enough at this length. It stops at the first one too many.
+  private boolean fitInReport(int length) {
+    Set<ByteString> distinct = new HashSet<>();
+    for (ByteString prefix : known.keySet()) {
+      if (distinct.add(cut(prefix, length)) && distinct.size() > Backlog.MAX_PER_MEMBER) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private Seen merge(Seen one, Seen other) {
