@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
 /// stays outstanding until its events are sent. So writers go at the pace of the slowest stage, as
 /// a TCP sender does with its window, and nothing has to estimate a rate.
 ///
+/// Events are late because the member is busy, and all flows share its event loops. So unsent
+/// events count for the busiest flow, and not for the flow whose watchers happen to wait. A flood
+/// without watchers is then slowed until the watchers of the other flows keep up.
+///
 /// A write is admitted while the outstanding cost is below the bound. Above it, a write is still
 /// admitted if its flow stays within its share of the bound. All others wait in a [FairQueue].
 /// When the memory for waiting is used up, the newest write of the longest queue is refused.
@@ -50,6 +54,16 @@ public final class Window {
   /// A write waits for its events for at most this long, so that a member that stalls cannot stop
   /// the writes. A leader of Kubernetes gives a renewal 5 s.
   static final long MAX_UNSENT_NANOS = 3_000_000_000L;
+
+  /// The busiest flow is found among this many windows of writes. With fewer, a flood that waits
+  /// would be forgotten before its backlog is sent.
+  private static final int RECENT_WINDOWS = 4;
+
+  /// See [#isOwnBacklog].
+  private static final int FAN_OUT_WATCHERS = 32;
+
+  /// See [#isOwnBacklog].
+  static final long OWN_BACKLOG_NANOS = 2_000_000_000L;
 
   /// @param bytes the bound on the outstanding cost
   /// @param waitingBytes what the writes that wait may hold at the moment
@@ -103,12 +117,21 @@ public final class Window {
   @GuardedBy("this")
   private final Map<ByteString, Queue<Ticket>> unsent = new LinkedHashMap<>();
 
+  /// The cost of all tickets in `unsent`.
+  @GuardedBy("this")
+  private long unsentCost;
+
+  /// The flows that load the member. A write counts when it arrives, because reading it is work.
+  @GuardedBy("this")
+  private final RecentFlows recent;
+
   @GuardedBy("this")
   private long delayedTotal;
 
   /// @param applyNanosPerEntry the recent mean time to apply one entry
   public Window(Limits limits, LongSupplier applyNanosPerEntry, LongSupplier nanoClock) {
     this.limits = limits;
+    this.recent = new RecentFlows(RECENT_WINDOWS * limits.bytes());
     this.applyNanosPerEntry = applyNanosPerEntry;
     this.nanoClock = nanoClock;
   }
@@ -120,6 +143,7 @@ public final class Window {
     private final boolean inFlow;
     private long cost;
     private FairQueue<Ticket>.@Nullable Entry entry;
+    private Flow flow = Flow.NONE;
     private ByteString key = ByteString.EMPTY;
 
     /// Set while it waits.
@@ -177,14 +201,15 @@ public final class Window {
     Ticket ticket = new Ticket(bytes, true);
     // A copy, because the key may keep the whole request in the heap after its call has ended.
     ticket.key = Flow.copy(write.key(), Flow.MAX_PREFIX_BYTES);
-    Flow flow = write.flow();
+    ticket.flow = write.flow();
     String kind = write.kind();
     Object connection = write.connection();
     List<Runnable> calls = new ArrayList<>();
     synchronized (this) {
-      FairQueue<Ticket>.Entry entry = flows.open(flow, kind, connection, ticket);
+      FairQueue<Ticket>.Entry entry = flows.open(ticket.flow, kind, connection, ticket);
       ticket.entry = entry;
       long cost = cost(bytes, watchersOf(ticket));
+      recent.add(ticket.flow, cost);
       // First the flag: a write that ends without the lock either sees it, or is seen to be gone.
       contended = true;
       if (mayPass(entry, cost)) {
@@ -211,20 +236,23 @@ public final class Window {
 
   @GuardedBy("this")
   private boolean mayPass(FairQueue<Ticket>.Entry entry, long cost) {
-    long total = outstanding.get();
-    if (total < limits.bytes() && waiting.isEmpty()) {
-      return true;
-    }
+    return (outstanding.get() < limits.bytes() && waiting.isEmpty())
+        || (!entry.hasQueue() && fitsShare(entry, cost));
+  }
+
+  @GuardedBy("this")
+  private boolean fitsShare(FairQueue<Ticket>.Entry entry, long cost) {
     // Shares shrink as flows arrive, so those that were granted earlier can exceed the bound.
-    return total + cost <= 2 * limits.bytes()
-        && !entry.hasQueue()
+    // Unsent events get one more window, so that they cannot shut out a quiet flow.
+    return outstanding.get() + cost <= 2 * limits.bytes() + Math.min(unsentCost, limits.bytes())
         && entry.isWithinShare(cost, limits.bytes());
   }
 
-  /// No write costs more than half the bound, so that it leaves the others their share.
+  /// A write costs the larger of its two kinds of work, so a few late watchers do not raise its
+  /// cost. No write costs more than half the bound, so that it leaves the others their share.
   private long cost(long bytes, long watchers) {
     long apply = applyNanosPerEntry.getAsLong() * limits.bytes() / WORK_NANOS;
-    long cost = bytes + Math.max(WRITE_COST, apply) + eventCost(bytes, watchers);
+    long cost = Math.max(bytes + Math.max(WRITE_COST, apply), eventCost(bytes, watchers));
     return Math.min(cost, limits.bytes() / 2);
   }
 
@@ -259,19 +287,37 @@ public final class Window {
   private void holdOrEnd(Ticket ticket) {
     for (Backlog backlog : backlogs.values()) {
       if (ticket.revision > 0 && ticket.revision >= backlog.revision() && covers(backlog, ticket)) {
-        Queue<Ticket> earlier = unsent.computeIfAbsent(backlog.prefix(), _ -> new ArrayDeque<>());
-        // While events are that late, sending is no cheaper than writing. The other lower limit
-        // bounds the number of tickets in the heap.
-        boolean slow =
-            !earlier.isEmpty() && ticket.sinceNanos - earlier.element().sinceNanos > WORK_NANOS;
-        long cost =
-            Math.max(slow ? ticket.cost : EVENT_COST, eventCost(ticket.bytes, watchersOf(ticket)));
-        charge(ticket, Math.min(cost, limits.bytes() / 2));
-        earlier.add(ticket);
+        hold(ticket, unsent.computeIfAbsent(backlog.prefix(), _ -> new ArrayDeque<>()));
         return;
       }
     }
     end(ticket);
+  }
+
+  @GuardedBy("this")
+  private void hold(Ticket ticket, Queue<Ticket> earlier) {
+    long lateNanos = earlier.isEmpty() ? 0 : ticket.sinceNanos - earlier.element().sinceNanos;
+    long watchers = watchersOf(ticket);
+    boolean own = isOwnBacklog(watchers, lateNanos);
+    // While events are that late, sending is no cheaper than writing. One window of that is enough
+    // to stop the busiest flow. The other lower limit bounds the number of tickets in the heap.
+    boolean slow = lateNanos > WORK_NANOS && (own || unsentCost < limits.bytes());
+    long cost = Math.max(slow ? ticket.cost : EVENT_COST, eventCost(ticket.bytes, watchers));
+    if (!own) {
+      end(ticket);
+      ticket.entry = flows.open(recent.busiestOr(ticket.flow), "", "", ticket);
+    }
+    charge(ticket, Math.min(cost, limits.bytes() / 2));
+    earlier.add(ticket);
+    unsentCost += ticket.cost;
+  }
+
+  /// Whether unsent events count for the flow that wrote them. A fan-out needs no other load to be
+  /// late. If a backlog grows this old or large, slowing the busiest flow has not helped.
+  private boolean isOwnBacklog(long watchers, long lateNanos) {
+    return watchers > FAN_OUT_WATCHERS
+        || lateNanos > OWN_BACKLOG_NANOS
+        || outstanding.get() > 2 * limits.bytes();
   }
 
   @GuardedBy("this")
@@ -301,17 +347,21 @@ public final class Window {
 
   @GuardedBy("this")
   private void admitWaiting(List<Runnable> calls) {
-    while (outstanding.get() < limits.bytes()) {
+    while (true) {
       FairQueue<Ticket>.Entry next = flows.peek();
       Waiter waiter = next == null ? null : next.item().waiter;
       if (next == null || waiter == null) {
         break;
       }
       Ticket ticket = next.item();
+      long cost = cost(ticket.bytes, watchersOf(ticket));
+      if (outstanding.get() >= limits.bytes() && !fitsShare(next, cost)) {
+        break;
+      }
       next.dequeue();
       waiting.remove(ticket);
       ticket.waiter = null;
-      charge(ticket, cost(ticket.bytes, watchersOf(ticket)));
+      charge(ticket, cost);
       calls.add(waiter::granted);
     }
     contended = !waiting.isEmpty() || !backlogs.isEmpty();
@@ -345,14 +395,19 @@ public final class Window {
         backlogs.merge(backlog.prefix(), backlog, Backlog::merge);
       }
     }
+    if (!contended) {
+      recent.clear();
+    }
     List<Ticket> passed = new ArrayList<>();
     for (Map.Entry<ByteString, Queue<Ticket>> each : unsent.entrySet()) {
       Backlog backlog = backlogs.get(each.getKey());
       Queue<Ticket> tickets = each.getValue();
       for (Ticket first = tickets.peek(); first != null; first = tickets.peek()) {
         if (now - first.sinceNanos > MAX_UNSENT_NANOS) {
+          unsentCost -= first.cost;
           end(tickets.remove());
         } else if (backlog == null || first.revision < backlog.revision()) {
+          unsentCost -= first.cost;
           passed.add(tickets.remove());
         } else {
           break;

@@ -177,7 +177,64 @@ final class WindowTest {
     assertEquals(256, window.outstanding());
     nanos += 300_000_000;
     write("/a/k").leave(8);
-    assertEquals(256 + Window.WRITE_COST + 256 / 8, window.outstanding());
+    assertEquals(256 + Window.WRITE_COST, window.outstanding());
+  }
+
+  /// A flood has written more than the pods, whose watchers are late.
+  private void lateBesideFlood(int watchers, long lateNanos) {
+    List<Backlog> late = List.of(new Backlog(copyFromUtf8("/pods/"), 5, watchers));
+    window.report(0, late);
+    write("/pods/k").leave(5);
+    nanos += lateNanos;
+    window.report(0, late);
+    for (int i = 0; i < 32; i++) {
+      write("/flood/k").leave(6);
+    }
+    while (window.outstanding() < 8 * Window.WRITE_COST) {
+      write("/pods/k").leave(7);
+    }
+  }
+
+  @Test
+  void lateEventsSlowTheBusiestFlow() {
+    lateBesideFlood(3, 300_000_000);
+    assertTrue(write("/flood/k").isDelayed());
+    assertFalse(write("/pods/k").isDelayed());
+    window.report(0, List.of());
+    assertEquals(List.of("/flood/k"), outcomes);
+  }
+
+  @Test
+  void aFanOutSlowsItsOwnFlow() {
+    lateBesideFlood(64, 300_000_000);
+    assertFalse(write("/flood/k").isDelayed());
+    assertTrue(write("/pods/k").isDelayed());
+  }
+
+  @Test
+  void aBacklogThatStallsSlowsItsOwnFlow() {
+    lateBesideFlood(3, Window.OWN_BACKLOG_NANOS + 1);
+    assertFalse(write("/flood/k").isDelayed());
+    assertTrue(write("/pods/k").isDelayed());
+  }
+
+  @Test
+  void unsentEventsLeaveRoomForAQuietFlow() {
+    lateBesideFlood(3, 300_000_000);
+    for (var ticket = write("/pods/k"); !ticket.isDelayed(); ticket = write("/pods/k")) {
+      ticket.leave(8);
+    }
+    assertFalse(write("/leases/k").isDelayed());
+  }
+
+  @Test
+  void aWaitingWriteIsAdmittedOnceItsFlowIsWithinItsShare() {
+    contend();
+    var _ = fill("/flood/k");
+    List<Window.Ticket> held = fill("/quiet/k");
+    write("/quiet/next");
+    held.getFirst().leave(0);
+    assertEquals(List.of("/quiet/next"), outcomes);
   }
 
   @Test

@@ -25,6 +25,12 @@ final class OverloadMutants {
               "flows.lastOfLongest().item()",
               "waiting.getLast()"),
           Mutant.ofOverload(
+              "fair",
+              "overload: charge late events to the flow that wrote them",
+              WINDOW,
+              "recent.busiestOr(ticket.flow)",
+              "ticket.flow"),
+          Mutant.ofOverload(
               "shares",
               "overload: take turns without regard to cost",
               QUEUE,

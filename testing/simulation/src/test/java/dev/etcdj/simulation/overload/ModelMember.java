@@ -13,10 +13,14 @@ import java.util.List;
 import java.util.Queue;
 import java.util.function.LongConsumer;
 
-/// A member with one CPU, which its threads share equally while they have work.
+/// A member with one CPU, which its threads share equally while they have work. The threads are
+/// apply and two event loops, which serve the requests and the watchers of all flows.
 final class ModelMember {
   static final long MILLI = 1_000_000;
   static final long SECOND = 1_000 * MILLI;
+
+  /// How long a loop serves one connection or watch stream before the next.
+  static final long SLICE_NANOS = MILLI;
 
   private static final long NETWORK_NANOS = MILLI;
   private static final long FSYNC_NANOS = 2 * MILLI;
@@ -26,13 +30,15 @@ final class ModelMember {
   final Admission admission;
   final List<Watchers> watchers = new ArrayList<>();
 
-  /// Sends events.
-  final Worker loop = new Worker();
+  /// Work on the loops takes this many times as long, as it does before the JIT has compiled it.
+  int loopSlowdown = 1;
 
+  private final List<Worker> loops = List.of(new Worker(), new Worker());
   private final Worker apply = new Worker();
   private final Timeline time;
   private final List<ModelMember> cluster;
   private final long id;
+  private int connections;
   private long revision;
   private boolean running;
   private long virtualNanos;
@@ -69,6 +75,11 @@ final class ModelMember {
     sweep();
   }
 
+  /// The loop of a new connection.
+  Worker nextLoop() {
+    return loops.get(connections++ % loops.size());
+  }
+
   private void sweep() {
     admission.sweep();
     time.after(Admission.SWEEP_NANOS, this::sweep);
@@ -83,9 +94,12 @@ final class ModelMember {
   }
 
   private void runNext() {
-    boolean applies =
-        loop.jobs.isEmpty() || (!apply.jobs.isEmpty() && apply.usedNanos <= loop.usedNanos);
-    Worker next = applies ? apply : loop;
+    Worker next = apply;
+    for (Worker loop : loops) {
+      if (!loop.jobs.isEmpty() && (next.jobs.isEmpty() || loop.usedNanos < next.usedNanos)) {
+        next = loop;
+      }
+    }
     Job job = running ? null : next.jobs.poll();
     if (job == null) {
       return;

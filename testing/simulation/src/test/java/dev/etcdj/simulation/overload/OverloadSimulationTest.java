@@ -39,7 +39,9 @@ class OverloadSimulationTest {
     /// The only watcher of a flood has a slow client.
     SLOW_READER,
     /// Pods and node leases together ask for twice the capacity.
-    OWN_LOAD
+    OWN_LOAD,
+    /// A flood without watchers fills slow event loops, so that the watchers of pods are late.
+    BUSY_LOOPS
   }
 
   @ParameterizedTest
@@ -82,8 +84,10 @@ class OverloadSimulationTest {
     Run(Neighbour neighbour, int members, long seed) {
       this.neighbour = neighbour;
       this.seed = seed;
-      // The writes that come before a fan-out is known leave a backlog.
-      this.warmUpNanos = neighbour == Neighbour.FAN_OUT ? 3 * SECOND : SECOND;
+      // The writes that come before a fan-out is known leave a backlog. On busy loops, the backlog
+      // takes a while to fill the window.
+      this.warmUpNanos =
+          neighbour == Neighbour.FAN_OUT || neighbour == Neighbour.BUSY_LOOPS ? 3 * SECOND : SECOND;
       this.random = new SplittableRandom(seed);
       for (int i = 0; i < members; i++) {
         new ModelMember(time, cluster, 384 << 20);
@@ -108,6 +112,11 @@ class OverloadSimulationTest {
       switch (neighbour) {
         case RUNAWAY_OPERATOR ->
             loud.add(writers("/registry/example.org/", 1_000, 10_000).flood(1_400 * members));
+        case BUSY_LOOPS -> {
+          cluster.forEach(member -> member.loopSlowdown = 6);
+          quiet.add(writers("/registry/pods/", 5, 10_000).connections(10).atRate(260));
+          loud.add(writers("/registry/example.org/", 1, 10_000).connections(20).flood(1_200));
+        }
         case TWO_FLOODS -> {
           loud.add(writers("/large/", 1, 50_000).flood(30 * members));
           loud.add(writers("/small/", 100, 5_000).flood(300 * members));
@@ -154,15 +163,18 @@ class OverloadSimulationTest {
       double mean = Arrays.stream(writes).average().orElseThrow();
       double ratio = (double) costOf(loud.getFirst()) / costOf(loud.getLast());
       String figures =
-          "%s on %d: quiet flows %d refused, at most %d ms; CPU %d %%; lag %d ms; neighbour %s, %d refused, shares %.2f"
+          "%s on %d: quiet flows %d refused, in admission %s ms; CPU %d %%; lag %d ms; neighbour %s, at most %d ms, %d refused, shares %.2f"
               .formatted(
                   neighbour,
                   cluster.size(),
                   refused,
-                  latency,
+                  quiet.stream()
+                      .map(w -> w.maxWaitNanos / MILLI + " of " + w.maxLatencyNanos / MILLI)
+                      .toList(),
                   percent,
                   lag,
                   Arrays.toString(writes),
+                  loud.getFirst().maxLatencyNanos / MILLI,
                   loud.stream().mapToInt(writers -> writers.refused).sum(),
                   ratio);
       if (System.getProperty("verbose") != null) {

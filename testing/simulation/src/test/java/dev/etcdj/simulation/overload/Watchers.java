@@ -12,12 +12,13 @@ import java.util.Queue;
 final class Watchers implements UnsentEvents {
   private static final long EVENT_NANOS = 2_000;
   private static final long EVENT_NANOS_PER_BYTE = 3;
-  private static final long TURN_NANOS = ModelMember.MILLI;
+  private static final long TURN_NANOS = ModelMember.SLICE_NANOS;
 
   private record Event(long revision, int bytes, long appliedNanos) {}
 
   private final Timeline time;
   private final ModelMember member;
+  private final ModelMember.Worker loop;
   private final ByteString prefix;
   private final ByteString rangeEnd;
   private final int count;
@@ -38,6 +39,7 @@ final class Watchers implements UnsentEvents {
   Watchers(Timeline time, ModelMember member, String prefix, int count, long readNanosPerByte) {
     this.time = time;
     this.member = member;
+    this.loop = member.nextLoop();
     this.prefix = ByteString.copyFromUtf8(prefix);
     this.rangeEnd = ByteString.copyFromUtf8(prefix.substring(0, prefix.length() - 1) + "0");
     this.count = count;
@@ -65,7 +67,7 @@ final class Watchers implements UnsentEvents {
     int skipped = served;
     for (var events = unsent.iterator(); events.hasNext() && nanos < TURN_NANOS; skipped = 0) {
       Event event = events.next();
-      long each = EVENT_NANOS + event.bytes() * EVENT_NANOS_PER_BYTE;
+      long each = member.loopSlowdown * (EVENT_NANOS + event.bytes() * EVENT_NANOS_PER_BYTE);
       int some = (int) Math.min(count - skipped, Math.ceilDiv(TURN_NANOS - nanos, each));
       nanos += some * each;
       bytes += (long) some * event.bytes();
@@ -74,7 +76,7 @@ final class Watchers implements UnsentEvents {
     if (sending) {
       int sentMessages = messages;
       long readNanos = bytes * readNanosPerByte;
-      member.loop.run(nanos, () -> sent(sentMessages, readNanos));
+      loop.run(nanos, () -> sent(sentMessages, readNanos));
     }
   }
 

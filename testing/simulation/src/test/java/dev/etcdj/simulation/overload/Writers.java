@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/// The clients that write under one prefix, each write through a random member.
+/// The clients that write under one prefix, each write on a random one of their connections.
 final class Writers {
   private static final long RETRY_NANOS = 10 * MILLI;
 
@@ -23,6 +23,7 @@ final class Writers {
   private final Timeline time;
   private final RandomGenerator random;
   private final List<ModelMember> cluster;
+  private final List<Connection> connections = new ArrayList<>();
   private final int namespaces;
 
   /// When each write was applied.
@@ -30,6 +31,9 @@ final class Writers {
 
   long maxLatencyNanos;
   int refused;
+
+  /// The longest wait for the window.
+  long maxWaitNanos;
 
   Writers(
       Timeline time,
@@ -44,6 +48,16 @@ final class Writers {
     this.prefix = prefix;
     this.namespaces = namespaces;
     this.bytes = bytes;
+    connections(3);
+  }
+
+  /// Sets the number of connections to each member.
+  Writers connections(int count) {
+    connections.clear();
+    for (int i = 0; i < count; i++) {
+      cluster.forEach(member -> connections.add(new Connection(member)));
+    }
+    return this;
   }
 
   /// Open loop: writes come at random times, whatever became of the earlier ones.
@@ -66,11 +80,13 @@ final class Writers {
   }
 
   private final class Write implements Window.Write {
-    private final ModelMember member = cluster.get(random.nextInt(cluster.size()));
+    private final Connection connection = connections.get(random.nextInt(connections.size()));
+    private final ModelMember member = connection.member;
     private final ByteString key =
         ByteString.copyFromUtf8(prefix + "ns" + random.nextInt(namespaces) + "/name");
     private final long startNanos = time.now();
     private final boolean repeats;
+    private long enteredNanos;
     private Window.Ticket ticket;
 
     Write(boolean repeats) {
@@ -78,6 +94,11 @@ final class Writers {
     }
 
     void start() {
+      connection.request(bytes, this::enter);
+    }
+
+    private void enter() {
+      enteredNanos = time.now();
       ticket = member.admission.window().enter(bytes, this);
       if (!ticket.isDelayed()) {
         granted();
@@ -86,15 +107,15 @@ final class Writers {
 
     @Override
     public void granted() {
-      member.propose(
-          key,
-          bytes,
-          revision -> {
-            ticket.leave(revision);
-            appliedNanos.add(time.now());
-            maxLatencyNanos = Math.max(maxLatencyNanos, time.now() - startNanos);
-            repeatAfter(MILLI / 5);
-          });
+      maxWaitNanos = Math.max(maxWaitNanos, time.now() - enteredNanos);
+      member.propose(key, bytes, revision -> connection.respond(() -> applied(revision)));
+    }
+
+    private void applied(long revision) {
+      ticket.leave(revision);
+      appliedNanos.add(time.now());
+      maxLatencyNanos = Math.max(maxLatencyNanos, time.now() - startNanos);
+      repeatAfter(MILLI / 5);
     }
 
     @Override
@@ -126,7 +147,7 @@ final class Writers {
 
     @Override
     public Object connection() {
-      return "";
+      return connection;
     }
 
     @Override

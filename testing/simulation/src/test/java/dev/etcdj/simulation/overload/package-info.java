@@ -2,7 +2,7 @@
 ///
 /// Admission is the product's. Raft, the store and the transport are reduced to the time that they
 /// take, so ten seconds of overload run in a fraction of one. Read `OverloadSimulationTest` (the
-/// loads and the checks), `Writers`, `ModelMember`, then `Watchers`.
+/// loads and the checks), `Writers`, `Connection`, `ModelMember`, then `Watchers`.
 @NullUnmarked
 package dev.etcdj.simulation.overload;
 
