@@ -95,7 +95,9 @@ final class UtlBackupRestore implements UtlCommand {
             toFile
                 ? restore.intoSnapshotFile(snapshotFile)
                 : restore.intoDataDir(member.config(), _ -> bump);
-        report(root, json, restored, restored.point().revision() + bump, highest);
+        long newRevision = restored.point().revision() + bump;
+        report(root, json, restored, newRevision);
+        warnOfReuse(root, restored.point().revision(), newRevision, highest);
       } else {
         InitialCluster cluster = InitialCluster.of(member.config());
         boolean reserves = !belongsToAnotherUser();
@@ -111,7 +113,7 @@ final class UtlBackupRestore implements UtlCommand {
                           RestoreRevision.choose(backup, cluster, point, nowMillis, reserves));
                       return raised.get() - point.revision();
                     });
-        report(root, json, restored, raised.get(), highest);
+        report(root, json, restored, raised.get());
       }
     } catch (StartException e) {
       throw UtlNewMember.refused(e);
@@ -148,9 +150,7 @@ final class UtlBackupRestore implements UtlCommand {
   }
 
   /// @param newRevision at which a cluster begins on the result
-  /// @param highest the highest revision that the backup knows of
-  private void report(
-      UtlRoot root, boolean json, Restored restored, long newRevision, long highest) {
+  private void report(UtlRoot root, boolean json, Restored restored, long newRevision) {
     long restoredRevision = restored.point().revision();
     if (json) {
       root.out.print(
@@ -163,6 +163,10 @@ final class UtlBackupRestore implements UtlCommand {
             "Started with this --backup-url, the member takes the backup over at once.\n");
       }
     }
+  }
+
+  /// @param highest the highest revision that the backup knows of
+  private void warnOfReuse(UtlRoot root, long restoredRevision, long newRevision, long highest) {
     if (newRevision <= highest) {
       root.err.print(
           "Warning: clients may have seen revision %s or later, which a cluster on this state uses again; %s\n"

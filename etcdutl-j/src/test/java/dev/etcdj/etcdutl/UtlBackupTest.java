@@ -139,12 +139,14 @@ class UtlBackupTest {
   }
 
   private long restoreOneOfTwo(String name, String dir) {
-    restoreDir(
-        0,
-        dir,
-        "--name=" + name,
-        "--initial-cluster=a=http://a:1,b=http://b:1",
-        "--initial-advertise-peer-urls=http://" + name + ":1");
+    String text =
+        restoreDir(
+            0,
+            dir,
+            "--name=" + name,
+            "--initial-cluster=a=http://a:1,b=http://b:1",
+            "--initial-advertise-peer-urls=http://" + name + ":1");
+    assertFalse(text.contains("clients may have seen"), text);
     return compactRevision(dir);
   }
 
