@@ -10,7 +10,7 @@ import java.util.List;
 ///
 /// @param members the names of those that sent their status
 /// @param findings the worst first
-/// @param notes what could not be checked
+/// @param notes what could not be checked, and risks that depend on the clients
 public record Diagnosis(List<String> members, List<Finding> findings, List<String> notes)
     implements Report {
   static final int EXIT_WARNING = 1;

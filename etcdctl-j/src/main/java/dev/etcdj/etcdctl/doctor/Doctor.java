@@ -66,6 +66,7 @@ public final class Doctor {
     SpaceRules.needingUsage(checkups, now)
         .map(checkups::indexOf)
         .ifPresent(at -> checkups.set(at, inOrder.get(at).withUsage(checkups.get(at))));
+    SetupRules.revisionNote(checkups).ifPresent(notes::add);
     notes.addAll(notChecked(checkups, inOrder));
     List<String> examined =
         checkups.stream().filter(MemberCheckup::hasStatus).map(MemberCheckup::name).toList();

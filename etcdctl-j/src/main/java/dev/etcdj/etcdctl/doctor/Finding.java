@@ -58,8 +58,7 @@ public record Finding(
     STALLED_WATCHER,
     NO_COMPACTION,
     SETTINGS,
-    CLOCKS,
-    REVISION;
+    CLOCKS;
 
     /// Returns the name in JSON, such as `slow-disk`.
     public String word() {

@@ -50,7 +50,6 @@ final class SetupRules {
     backup(members).ifPresent(findings::add);
     settings(members).ifPresent(findings::add);
     clocks(members).ifPresent(findings::add);
-    revision(members).ifPresent(findings::add);
     return findings;
   }
 
@@ -283,21 +282,19 @@ final class SetupRules {
             member.name(), Units.seconds(Math.abs(seconds)), seconds > 0 ? "ahead of" : "behind");
   }
 
-  private static Optional<Finding> revision(List<MemberCheckup> members) {
+  /// A note and no finding: most clusters have no such client, and would never be healthy again.
+  static Optional<String> revisionNote(List<MemberCheckup> members) {
     return members.stream()
+        .filter(MemberCheckup::hasStatus)
         .map(member -> member.status().header().revision())
         .filter(revision -> revision >= FIRST_ROUNDED_REVISION)
         .max(Comparator.naturalOrder())
         .map(
             revision ->
-                new Finding(
-                    Severity.WARNING,
-                    Check.REVISION,
-                    "",
-                    "The revision " + revision + " has more than 14 digits.",
-                    List.of(
-                        "Clients written in Lua, such as APISIX, round it: they fail comparisons and miss watch events.",
-                        "Clients with 64-bit integers, such as Kubernetes, are not affected."),
-                    "etcdctl-j make-mirror NEW_CLUSTER  # first read \"The revision after a recovery\" in \"What to do when\""));
+                "The revision "
+                    + revision
+                    + " has more than 14 digits. Clients written in Lua, such as APISIX, round it,"
+                    + " fail comparisons and miss watch events. If you have any, see"
+                    + " \"The revision after a recovery\" in \"What to do when\".");
   }
 }

@@ -332,8 +332,7 @@ class DoctorTest {
             c -> c.m2.describe(c.m2.description().putSettings("election-timeout", "5000"))),
         finds("warning settings", "etcd-j 0.2.0 on m1, m2; etcd 3.7.5", c -> c.m3.runsEtcd()),
         finds("warning settings", "prefix quotas: not set on m1, m3", c -> quota(c.m2, 1, true)),
-        finds("warning revision", "APISIX", c -> c.each(m -> recovered(m, 100_000_000_000_000L))),
-        nothing("a revision of 14 digits", c -> c.each(m -> recovered(m, 99_999_999_999_999L))),
+        nothing("a revision of 16 digits", c -> c.each(m -> recovered(m, 1_800_000_000_000_000L))),
         nothing("only this machine's clock is wrong", c -> c.each(m -> clock(m, 90_000))),
         finds("warning clocks", "m3 is 4s ahead of that of m1", c -> clock(c.m3, 4_000)));
   }
@@ -410,6 +409,15 @@ class DoctorTest {
 
   private static void clock(Readings member, long aheadMillis) {
     member.describe(member.description().setTimeMillis(NOW.toEpochMilli() + aheadMillis));
+  }
+
+  @Test
+  void aRevisionThatLuaRoundsGetsANote() {
+    Readings member = new Readings(1);
+    recovered(member, 99_999_999_999_999L);
+    assertTrue(SetupRules.revisionNote(List.of(member.checkup())).isEmpty());
+    recovered(member, 100_000_000_000_000L);
+    assertTrue(SetupRules.revisionNote(List.of(member.checkup())).orElseThrow().contains("APISIX"));
   }
 
   private static void recovered(Readings member, long revision) {
