@@ -10,12 +10,15 @@ import dev.etcdj.server.durable.RunningCluster;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.member.RunningMember.StorageOpener;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.InstantSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Lets the storage ask the backup for its revisions when it recovers the quorum.
 record JoiningWithBackup(MemberStorage.Joining peers, BackupConfig backup)
     implements MemberStorage.Joining {
+  private static final Logger LOG = LoggerFactory.getLogger(JoiningWithBackup.class);
+
   static StorageOpener around(StorageOpener storage) {
     return (config, options, logBytes, peers) ->
         storage.open(
@@ -48,7 +51,8 @@ record JoiningWithBackup(MemberStorage.Joining peers, BackupConfig backup)
         objects.expectObjects();
         return BackupRevisions.raise(objects, known, InstantSource.system());
       } catch (IOException e) {
-        throw new UncheckedIOException(e);
+        LOG.atWarn().addKeyValue("error", e.getMessage()).log("cannot read the backup's revisions");
+        return peers.revisions().above(known);
       }
     };
   }
