@@ -59,7 +59,9 @@ class UtlBackupTest {
     "backup-1, 514582051",
     "backup-1-plain, 2883770031",
     "backup-1-encrypted, 3276470413",
-    "backup-2, 524547809"
+    "backup-2, 524547809",
+    "backup-2-plain, 1156187929",
+    "backup-2-encrypted, 2525931577"
   })
   void theNewestStateHasTheHashOfTheMemberThatWroteIt(String fixture, long hash)
       throws IOException {
