@@ -1,0 +1,102 @@
+# shellcheck shell=bash disable=SC2034  # the page reads the variables
+# The disasters of docs/operating/what-to-do-when.md, and the steps that the page gives in words.
+# Each scene first checks what the commands before it have done.
+BACKUP_URL=file://$PWD/backup
+pids=() mode=() seen=0
+
+peer() { echo "http://127.0.0.1:$((2380 + 10 * $1))"; }
+client() { echo "http://127.0.0.1:$((2379 + 10 * $1))"; }
+about() { DATA_DIR=m$1.etcd NAME=m$1 PEER_URL=$(peer "$1"); }
+logs() { until grep -s "$2" "m$1.log"; do sleep 0.2; done; }
+healthy() { for n; do until curl -fs "$(client "$n")/health"; do sleep 0.2; done; done; }
+set_aside() { for n; do bin/etcdutl-j set-aside --data-dir "m$n.etcd"; done; }
+
+# member N [FLAG…]
+member() {
+  rm -f "m$1.log"
+  bin/etcd-j --name "m$1" --backup-url "$BACKUP_URL" --initial-cluster "m0=$(peer 0),m1=$(peer 1),m2=$(peer 2)" \
+    --listen-client-urls "$(client "$1")" --advertise-client-urls "$(client "$1")" \
+    --listen-peer-urls "$(peer "$1")" --initial-advertise-peer-urls "$(peer "$1")" "${mode[@]}" "${@:2}" 2>"m$1.log" &
+  pids[$1]=$!
+}
+
+stop_all() {
+  kill "${pids[@]}"
+  wait
+  pids=()
+}
+
+# recovered VALUE: the key has that value, at a revision that is new and has at most 14 digits.
+recovered() {
+  local revision
+  [ "$(etcdctl get greeting --print-value-only)" = "$1" ]
+  revision=$(etcdctl get greeting -w fields | awk '$1 == "\"Revision\"" { print $3 }')
+  ((revision > seen + 1000 && revision < 10 ** 14))
+  seen=$revision
+}
+
+make_a_mistake() {
+  member 0; member 1; member 2; healthy 0 1 2
+  etcdctl put greeting hello
+  etcdctl snapshot save backup.db
+  until bin/etcdctl-j backup snapshot; do sleep 0.2; done
+  sleep 1; TIME=$(date); sleep 1
+  etcdctl put greeting mistake
+  about 0
+}
+
+check_the_restore_and_lose_it() {
+  set_aside 1 2
+  member 0; member 1
+  logs 1 'would form a second cluster'
+  unset 'pids[1]'
+  healthy 0; recovered hello
+  logs 0 'uploaded a snapshot'
+  if grep 'waiting to begin a new timeline' m0.log; then return 1; fi
+  stop_all; set_aside 0
+}
+
+start_the_first() {
+  member 0; healthy 0; recovered hello
+  about 1
+}
+
+start_the_learner() {
+  member 1 --initial-cluster-state existing --initial-cluster "m0=$(peer 0),m1=$(peer 1)"
+  ID=$(etcdctl member list | grep "$(peer 1)" | cut -d, -f1)
+}
+
+lose_the_quorum() {
+  healthy 0 1; stop_all
+  rm -r m1.etcd
+  mode=(--auto-join --auto-join-insecure)
+  member 0; member 1; member 2
+  logs 0 'has no quorum'
+  about 0
+}
+
+stop_the_recovered_cluster() {
+  healthy 0 1 2; recovered hello
+  stop_all; set_aside 1 2
+}
+
+bring_an_old_volume() {
+  mv m2.etcd/set-aside-1 m2.etcd/member
+  member 0; member 1; member 2
+  healthy 0 1; recovered hello
+  logs 2 set-aside
+  about 2
+}
+
+regret_it() {
+  healthy 2
+  stop_all; set_aside 0 1 2
+  about 0
+  N=1
+}
+
+check_the_old_data() {
+  mode=()
+  member 0; healthy 0; recovered mistake
+  stop_all
+}
