@@ -48,6 +48,7 @@ import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.observability.metrics.BackupMetrics;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.observability.tracing.RequestTracing;
+import dev.etcdj.server.observability.usage.RevisionSampler;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
 import java.nio.file.Path;
@@ -232,6 +233,15 @@ final class MemberParts {
             config, machine.state(), inspect, pipeline.quotas(), metrics, slowWork, nanoClock);
     inspect.describe.connect(
         slowWork.reports(), _ -> MemberDescription.of(config, certificates, status, metrics));
+    RevisionSampler revisions =
+        new RevisionSampler(
+            raft::view,
+            machine.applier()::appliedIndex,
+            machine.state()::revision,
+            machine.reads()::ready,
+            nanoClock);
+    var _ = machine.timers().every(RevisionSampler.PERIOD_NANOS, revisions::sample);
+    inspect.revisionTimes.connect(slowWork.reports(), _ -> revisions.report());
 
     // The ports and the threads.
     DescriptorShares shares = DescriptorShares.ofProcess();

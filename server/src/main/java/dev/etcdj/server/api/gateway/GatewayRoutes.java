@@ -65,6 +65,7 @@ final class GatewayRoutes {
       inspect/slowrequests             etcdjpb.Inspect/SlowRequests
       inspect/quotas                   etcdjpb.Inspect/Quotas
       inspect/describe                 etcdjpb.Inspect/Describe
+      inspect/revisiontimes            etcdjpb.Inspect/RevisionTimes
       """;
 
   private GatewayRoutes() {}

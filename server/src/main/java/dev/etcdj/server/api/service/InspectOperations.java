@@ -7,6 +7,8 @@ import dev.etcdj.proto.etcdjpb.LeaseHoldersRequest;
 import dev.etcdj.proto.etcdjpb.LeaseHoldersResponse;
 import dev.etcdj.proto.etcdjpb.QuotasRequest;
 import dev.etcdj.proto.etcdjpb.QuotasResponse;
+import dev.etcdj.proto.etcdjpb.RevisionTimesRequest;
+import dev.etcdj.proto.etcdjpb.RevisionTimesResponse;
 import dev.etcdj.proto.etcdjpb.SlowRequestsRequest;
 import dev.etcdj.proto.etcdjpb.SlowRequestsResponse;
 import dev.etcdj.proto.etcdjpb.TopRequest;
@@ -35,6 +37,7 @@ public final class InspectOperations {
   public final Report<SlowRequestsRequest, SlowRequestsResponse> slowRequests;
   public final Report<QuotasRequest, QuotasResponse> quotas;
   public final Report<DescribeRequest, DescribeResponse> describe;
+  public final Report<RevisionTimesRequest, RevisionTimesResponse> revisionTimes;
 
   InspectOperations(ServiceContext context) {
     usage = new Report<>(context, "Usage", UsageRequest.getDefaultInstance());
@@ -44,10 +47,13 @@ public final class InspectOperations {
     slowRequests = new Report<>(context, "SlowRequests", SlowRequestsRequest.getDefaultInstance());
     quotas = new Report<>(context, "Quotas", QuotasRequest.getDefaultInstance());
     describe = new Report<>(context, "Describe", DescribeRequest.getDefaultInstance());
+    revisionTimes =
+        new Report<>(context, "RevisionTimes", RevisionTimesRequest.getDefaultInstance());
   }
 
   List<Operation<?>> all() {
-    return List.of(usage, top, watchStreams, leaseHolders, slowRequests, quotas, describe);
+    return List.of(
+        usage, top, watchStreams, leaseHolders, slowRequests, quotas, describe, revisionTimes);
   }
 
   /// One method of the service.
