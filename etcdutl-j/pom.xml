@@ -17,6 +17,10 @@
       <artifactId>etcd-j-server</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.etcdj</groupId>
+      <artifactId>etcd-j-client</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>jul-to-slf4j</artifactId>
     </dependency>

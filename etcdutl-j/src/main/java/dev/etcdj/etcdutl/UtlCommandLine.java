@@ -15,8 +15,8 @@ import picocli.CommandLine.ParameterException;
 final class UtlCommandLine {
   private UtlCommandLine() {}
 
-  /// The tree of all commands.
-  static CommandLine of(UtlRoot root) {
+  /// The parser for `root`, an object with picocli's annotations, and for the commands below it.
+  static CommandLine of(Object root) {
     return new CommandLine(root)
         .registerConverter(boolean.class, UtlValues::bool)
         .setExpandAtFiles(false)

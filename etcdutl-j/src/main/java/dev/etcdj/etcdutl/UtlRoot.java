@@ -25,7 +25,8 @@ import picocli.CommandLine.Option;
       UtlSetAside.class,
       UtlCheck.class,
       UtlDu.class,
-      UtlBackup.class
+      UtlBackup.class,
+      UtlUndo.class
     })
 final class UtlRoot {
   final PrintStream out;

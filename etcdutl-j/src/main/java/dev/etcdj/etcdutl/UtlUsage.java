@@ -13,7 +13,7 @@ import picocli.CommandLine.Model.OptionSpec;
 final class UtlUsage {
   /// The commands that etcdutl lacks.
   private static final List<String> ADDITIONAL =
-      List.of("refetch", "recover-quorum", "set-aside", "check", "du", "backup");
+      List.of("refetch", "recover-quorum", "set-aside", "check", "du", "backup", "undo");
 
   private UtlUsage() {}
 

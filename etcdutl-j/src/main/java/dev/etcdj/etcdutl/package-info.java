@@ -1,5 +1,5 @@
 /// The command line of `etcdutl-j`: etcdutl's commands, flags, texts and exit codes over what
-/// [dev.etcdj.etcdutl.offline] does.
+/// [dev.etcdj.etcdutl.offline] and [dev.etcdj.etcdutl.undo] do.
 ///
 /// Read in this order: [Etcdutl] (a command line in, an exit status out), [UtlRoot], [UtlCommands]
 /// and [UtlRestore] (the commands, as picocli classes), [UtlCommandLine] (etcdutl's grammar and

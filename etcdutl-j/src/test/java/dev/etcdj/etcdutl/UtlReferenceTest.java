@@ -23,7 +23,8 @@ class UtlReferenceTest {
 
       <!-- Written by UtlReferenceTest from the program's help. -->
 
-      `bin/etcdutl-j` works on backups and on the data directories of stopped members. It has the
+      `bin/etcdutl-j` works on backups and on the data directories of stopped members; only
+      `undo` calls a running cluster. It has the
       commands, flags, exit codes and help texts of etcdutl 3.7, and some additional commands.
       [divergence.md](divergence.md#the-command-line) lists the differences.
       """;

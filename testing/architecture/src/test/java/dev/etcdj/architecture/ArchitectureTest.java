@@ -72,7 +72,8 @@ class ArchitectureTest {
     "dev.etcdj.proto.x509..",
     "dev.etcdj.client..",
     "dev.etcdj.etcdctl..",
-    "dev.etcdj.etcdutl.offline.."
+    "dev.etcdj.etcdutl.offline..",
+    "dev.etcdj.etcdutl.undo.."
   };
 
   @ArchTest
@@ -242,6 +243,18 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage(
               "dev.etcdj.server..", "dev.etcdj.mvcc..", "dev.etcdj.wal..", "dev.etcdj.raft..");
+
+  /// `undo` is the only command of etcdutl-j that calls a cluster (ADR 10).
+  @ArchTest
+  static final ArchRule ONLY_UNDO_USES_THE_CLIENT =
+      noClasses()
+          .that()
+          .resideInAPackage("dev.etcdj.etcdutl..")
+          .and()
+          .haveNameNotMatching(".*\\.(undo\\.|UtlUndo|UtlConnection).*")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("dev.etcdj.client..");
 
   @ArchTest
   static final ArchRule CLIENT_KNOWS_NO_COMMAND_LINE =

@@ -1,0 +1,222 @@
+package dev.etcdj.etcdutl;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.etcdutl.offline.OfflineException;
+import dev.etcdj.etcdutl.undo.KeyChange.Kind;
+import dev.etcdj.etcdutl.undo.LiveCluster;
+import dev.etcdj.etcdutl.undo.PlanWriter;
+import dev.etcdj.etcdutl.undo.RecentChanges;
+import dev.etcdj.etcdutl.undo.ScratchFolder;
+import dev.etcdj.etcdutl.undo.UndoListener.Outcome;
+import dev.etcdj.etcdutl.undo.UndoPlanner;
+import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.config.ConfigException;
+import java.io.Console;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `undo`: makes a plan, shows it, and writes it when the operator agrees.
+@Command(
+    name = "undo",
+    customSynopsis =
+        "({prefix} [--time {time} | --revision {n}] | --resume {plan} | --revert {plan}) [flags]",
+    description = "Puts keys of a running cluster back to an earlier state, or lists their changes")
+final class UtlUndo implements UtlCommand {
+  @Parameters List<String> words = new ArrayList<>();
+  @Mixin UtlConnection connection = new UtlConnection();
+  @Mixin UtlUndoSource source = new UtlUndoSource();
+
+  @Option(names = "--overwrite", description = "Also put back the keys that have changed since")
+  boolean overwrites;
+
+  @Option(names = "--delete", description = "Also delete the keys that were created since")
+  boolean deletes;
+
+  @Option(
+      names = "--match",
+      paramLabel = "regexp",
+      description = "Only the keys in which this regular expression is found")
+  @Nullable Pattern match;
+
+  @Option(names = "--list-all", description = "List every key, not only 20 of each kind")
+  boolean listsAll;
+
+  @Option(names = "--yes", description = "Write without asking")
+  boolean isConfirmed;
+
+  @Option(
+      names = "--resume",
+      paramLabel = "string",
+      description = "Write the rest of this plan of an earlier run")
+  @Nullable Path resumed;
+
+  @Option(
+      names = "--revert",
+      paramLabel = "string",
+      description = "Take back the writes of this plan of an earlier run")
+  @Nullable Path reverted;
+
+  @Option(
+      names = "--scratch-dir",
+      paramLabel = "string",
+      description =
+          "Where the plan is kept and a backup is unpacked (default: the temporary directory)")
+  Path scratchDir = Path.of(System.getProperty("java.io.tmpdir"));
+
+  @Override
+  public void run(UtlRoot root) throws Exception {
+    if (!root.format.equals("simple")) {
+      throw new UtlFailure(UtlFailure.BAD_FEATURE, root.format + " not supported as output format");
+    }
+    source.resolve(InstantSource.system().instant());
+    boolean hasPlan = resumed != null || reverted != null;
+    if (hasPlan) {
+      require(resumed == null || reverted == null, "give either --resume or --revert, not both");
+      require(
+          words.isEmpty() && !source.isGiven() && !overwrites && !deletes,
+          "a plan has its own keys and values: give no prefix, state, --overwrite or --delete");
+    } else {
+      require(words.size() == 1, "undo needs one prefix; '' means all keys");
+      require(
+          source.isGiven() || !(isConfirmed || overwrites || deletes),
+          "give --time or --revision, or only the prefix to list its changes");
+    }
+    try (LiveCluster cluster = new LiveCluster(connection.config(System.getenv()))) {
+      if (hasPlan || source.isGiven()) {
+        undo(root, cluster);
+      } else {
+        UtlUndoReport.print(
+            root.out, RecentChanges.of(cluster, prefix(), this::matches, InstantSource.system()));
+      }
+    } catch (UncheckedIOException e) {
+      throw Objects.requireNonNull(e.getCause());
+    }
+  }
+
+  private ByteString prefix() {
+    return ByteString.copyFromUtf8(words.getFirst());
+  }
+
+  private boolean matches(ByteString key) {
+    return match == null || match.matcher(key.toStringUtf8()).find();
+  }
+
+  private void undo(UtlRoot root, LiveCluster cluster)
+      throws UtlFailure, IOException, ConfigException, OfflineException {
+    try (ScratchFolder scratch = new ScratchFolder(scratchDir)) {
+      Path plan = scratch.path().resolve("plan");
+      UtlUndoReport preview = new UtlUndoReport(root, listsAll, 0);
+      UndoPlanner planner = new UndoPlanner(cluster, plan, this::matches, preview);
+      try {
+        if (resumed != null) {
+          planner.resume(resumed);
+        } else if (reverted != null) {
+          planner.revert(reverted);
+        } else {
+          source.read(
+              root,
+              cluster,
+              prefix(),
+              scratch.path(),
+              preview,
+              keys -> planner.undo(prefix(), keys, kinds()));
+        }
+      } catch (IOException | StorageException e) {
+        if (String.valueOf(e.getMessage()).contains("No space left on device")) {
+          throw new IOException(scratchDir + " is full: name a larger one with --scratch-dir", e);
+        }
+        throw e;
+      }
+      preview.printTotals();
+      long planned = preview.count(Outcome.ACCEPTED);
+      if (planned == 0) {
+        root.out.print("There is nothing to write.\n");
+        return;
+      }
+      confirm(root, planned);
+      // A resumed plan also covers what the earlier runs have written.
+      if (resumed != null && match == null) {
+        write(root, cluster, plan, planned, resumed);
+      } else {
+        Path kept = scratch.keep(plan);
+        write(root, cluster, kept, planned, kept);
+      }
+    }
+  }
+
+  private Set<Kind> kinds() {
+    Set<Kind> kinds = EnumSet.of(Kind.CREATE);
+    if (overwrites) {
+      kinds.add(Kind.CHANGE);
+    }
+    if (deletes) {
+      kinds.add(Kind.DELETE);
+    }
+    return kinds;
+  }
+
+  private void confirm(UtlRoot root, long planned) throws UtlFailure {
+    if (isConfirmed) {
+      return;
+    }
+    root.out.flush();
+    Console terminal = System.console();
+    if (terminal == null || !terminal.isTerminal()) {
+      throw new UtlFailure(
+          UtlFailure.ERROR,
+          "nothing was written: add --yes to confirm"
+              + (source.time == null ? "" : ", with the --revision above in place of --time"));
+    }
+    String answer = terminal.readLine("Write %s? [y/N] ", UtlUndoReport.keys(planned));
+    if (answer == null || !answer.strip().matches("(?i)y|yes")) {
+      throw new UtlFailure(UtlFailure.ERROR, "nothing was written");
+    }
+  }
+
+  /// @param kept the plan that the printed commands name
+  private void write(UtlRoot root, LiveCluster cluster, Path plan, long planned, Path kept)
+      throws UtlFailure, IOException {
+    // The commands come first, because a signal may end the run at any time.
+    String arguments = UtlConnection.quote(kept.toString()) + connection.asArguments();
+    root.out.print(
+        "To continue after an interruption: etcdutl-j undo --resume " + arguments + "\n");
+    root.out.print("To take this back: etcdutl-j undo --revert " + arguments + "\n");
+    root.out.print("That file holds the keys' values. Delete it when you are done.\n");
+    root.out.flush();
+    UtlUndoReport result = new UtlUndoReport(root, listsAll, planned);
+    try {
+      new PlanWriter(cluster, result).write(plan);
+    } catch (EtcdException e) {
+      throw new UtlFailure(
+          UtlFailure.ERROR,
+          e.text() + "; when that is solved, run: etcdutl-j undo --resume " + arguments);
+    } finally {
+      result.printTotals();
+    }
+    long missing = planned - result.count(Outcome.ACCEPTED);
+    if (missing > 0) {
+      throw new UtlFailure(
+          UtlFailure.ERROR, "the plan was written except for " + UtlUndoReport.keys(missing));
+    }
+  }
+
+  static void require(boolean holds, String otherwise) throws UtlFailure {
+    if (!holds) {
+      throw new UtlFailure(UtlFailure.BAD_ARGUMENTS, otherwise);
+    }
+  }
+}

@@ -1,0 +1,147 @@
+package dev.etcdj.etcdutl;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
+import dev.etcdj.etcdutl.undo.KeyChange;
+import dev.etcdj.etcdutl.undo.KeyChange.Kind;
+import dev.etcdj.etcdutl.undo.RecentChanges;
+import dev.etcdj.etcdutl.undo.UndoListener;
+import dev.etcdj.etcdutl.undo.UndoListener.Outcome;
+import java.io.PrintStream;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/// Lists and counts the keys of one phase of `undo`, and prints its progress every two seconds.
+final class UtlUndoReport implements UndoListener {
+  private static final long LISTED_KEYS = 20;
+  private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private final UtlRoot root;
+  private final boolean listsAll;
+  private final long planned;
+  private final LongSupplier nanoClock = System::nanoTime;
+  private final long[][] counts = new long[Outcome.values().length][Kind.values().length];
+  private long seen;
+  private long printedNanos = nanoClock.getAsLong();
+
+  /// @param planned the number of keys to write; 0 while the plan is made
+  UtlUndoReport(UtlRoot root, boolean listsAll, long planned) {
+    this.root = root;
+    this.listsAll = listsAll;
+    this.planned = planned;
+  }
+
+  @Override
+  public void on(Outcome outcome, KeyChange change) {
+    long number = ++counts[outcome.ordinal()][change.kind().ordinal()];
+    if (outcome == Outcome.CONFLICT || outcome == Outcome.TOO_LARGE) {
+      list(outcome == Outcome.CONFLICT ? "changed meanwhile" : "too large", change);
+    } else if (outcome == Outcome.LEASE_ENDED && (listsAll || planned > 0)) {
+      list("lease ended", change);
+    } else if (outcome == Outcome.ACCEPTED && planned == 0) {
+      if (listsAll || number <= LISTED_KEYS) {
+        list(change.kind().verb(), change);
+      } else if (number == LISTED_KEYS + 1) {
+        root.out.print("  " + change.kind().verb() + "  ... (--list-all shows the others)\n");
+      }
+    }
+    seen++;
+    progress(
+        () ->
+            planned == 0
+                ? "comparing: " + keys(seen)
+                : "writing: " + seen + " of " + keys(planned));
+  }
+
+  private void list(String label, KeyChange change) {
+    root.out.print("  " + label + "  " + text(change.key()) + "\n");
+  }
+
+  void progress(Supplier<String> line) {
+    if (nanoClock.getAsLong() - printedNanos >= INTERVAL_NANOS) {
+      printedNanos = nanoClock.getAsLong();
+      root.err.print(line.get() + "\n");
+    }
+  }
+
+  long count(Outcome outcome) {
+    return Arrays.stream(counts[outcome.ordinal()]).sum();
+  }
+
+  private long count(Outcome outcome, Kind kind) {
+    return counts[outcome.ordinal()][kind.ordinal()];
+  }
+
+  void printTotals() {
+    root.out.printf(
+        planned == 0
+            ? "Plan: %s to create, %s to change, %s to delete.\n"
+            : "Written: %s created, %s changed, %s deleted.\n",
+        count(Outcome.ACCEPTED, Kind.CREATE),
+        count(Outcome.ACCEPTED, Kind.CHANGE),
+        count(Outcome.ACCEPTED, Kind.DELETE));
+    leftOut(
+        count(Outcome.NOT_ASKED, Kind.CHANGE), "changed since then, which --overwrite puts back");
+    leftOut(count(Outcome.NOT_ASKED, Kind.DELETE), "created since then, which --delete removes");
+    leftOut(count(Outcome.LEASE_ENDED), "whose lease has ended");
+    leftOut(count(Outcome.CONFLICT), "that another client has written meanwhile");
+    leftOut(
+        count(Outcome.TOO_LARGE),
+        "too large for a guarded write; raise the members' --max-request-bytes");
+  }
+
+  private void leftOut(long count, String reason) {
+    if (count > 0) {
+      root.out.print("Left out: " + keys(count) + " " + reason + ".\n");
+    }
+  }
+
+  static void print(PrintStream out, RecentChanges.Summary history) {
+    String row = "%-20s  %-6s  %8s  %-25s  %s\n";
+    if (history.bursts().isEmpty()) {
+      out.print("The history has no change of these keys.\n");
+    } else {
+      out.print("The latest writes and the largest deletes:\n");
+      out.printf(row, "TIME", "WRITE", "KEYS", "STATE BEFORE IT", "FIRST KEY");
+    }
+    for (RecentChanges.Burst burst : history.bursts()) {
+      Instant time = burst.time();
+      out.printf(
+          row,
+          time == null ? "unknown" : time.truncatedTo(ChronoUnit.SECONDS),
+          burst.kind().verb(),
+          burst.keys(),
+          "--revision " + (burst.firstRevision() - 1),
+          text(burst.firstKey())
+              + (burst.lastRevision() == burst.firstRevision()
+                  ? ""
+                  : " (one by one, up to revision " + burst.lastRevision() + ")"));
+    }
+    if (history.compactedRevision() > 0) {
+      out.printf(
+          "The history begins at revision %s. An earlier state needs --backup-url or --snapshot-file.\n",
+          history.compactedRevision());
+    }
+  }
+
+  static String keys(long count) {
+    return count + (count == 1 ? " key" : " keys");
+  }
+
+  /// Escapes a key that could break the line or control the terminal.
+  private static String text(ByteString key) {
+    String text = key.toStringUtf8();
+    boolean isPlain =
+        key.isValidUtf8()
+            && text.codePoints()
+                .noneMatch(
+                    point ->
+                        Character.isISOControl(point)
+                            || Character.getType(point) == Character.FORMAT);
+    return isPlain ? text : '"' + TextFormat.escapeBytes(key) + '"';
+  }
+}

@@ -1,0 +1,222 @@
+package dev.etcdj.etcdutl.undo;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.client.ClientConfig;
+import dev.etcdj.client.kv.GetRequest;
+import dev.etcdj.client.kv.GetResponse;
+import dev.etcdj.client.kv.KeyRange;
+import dev.etcdj.client.kv.Kv;
+import dev.etcdj.client.kv.TxnRequest;
+import dev.etcdj.client.transport.CallSettings;
+import dev.etcdj.client.transport.Calls;
+import dev.etcdj.client.transport.Errors;
+import dev.etcdj.client.transport.ResponseHeader;
+import dev.etcdj.client.transport.Retry;
+import dev.etcdj.client.transport.TlsOptions;
+import dev.etcdj.client.transport.Transport;
+import dev.etcdj.client.transport.UserPassword;
+import dev.etcdj.proto.etcdjpb.InspectGrpc;
+import dev.etcdj.proto.etcdjpb.RevisionTimesRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseGrpc;
+import dev.etcdj.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import io.grpc.ClientCall;
+import io.grpc.MethodDescriptor;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// The calls of an undo to a running cluster. They block, outlast an election, and throw
+/// [EtcdException].
+///
+/// It uses the client's transport directly, because the stable API has neither `etcdjpb.Inspect`
+/// nor the fragments of a watch response.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
+public final class LiveCluster implements AutoCloseable {
+  private static final int MAX_RETRIES = 10;
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  /// The refusal of a prefix quota that waiting ends.
+  private static final Pattern RATE_QUOTA =
+      Pattern.compile("is limited to [1-9]\\d* write.bytes.per.second$");
+
+  private final ClientConfig config;
+  private final Calls calls;
+
+  public LiveCluster(ClientConfig config) {
+    this(config, UnaryOperator.identity());
+  }
+
+  /// @param intercept lets a test lose requests and responses
+  LiveCluster(ClientConfig config, UnaryOperator<Calls> intercept) {
+    this.config = config;
+    this.calls = intercept.apply(connect(config, config.endpoints()));
+  }
+
+  /// @throws IOException if a file cannot be read, or only one of `cert` and `key` is given
+  public static TlsOptions tls(
+      @Nullable Path ca, @Nullable Path cert, @Nullable Path key, boolean skipsVerify)
+      throws IOException {
+    if ((cert == null) != (key == null)) {
+      throw new IOException("give both --cert and --key, or neither");
+    }
+    return new TlsOptions(readable(ca), readable(cert), readable(key), skipsVerify);
+  }
+
+  private static @Nullable File readable(@Nullable Path file) throws IOException {
+    if (file != null && !Files.isReadable(file)) {
+      throw new IOException(
+          "open "
+              + file
+              + (Files.notExists(file) ? ": no such file or directory" : ": permission denied"));
+    }
+    return file == null ? null : file.toFile();
+  }
+
+  private static Calls connect(ClientConfig config, List<String> endpoints) {
+    Transport transport =
+        Transport.open(
+            endpoints,
+            new Transport.Options(
+                config.connectTimeout(),
+                config.pings(),
+                config.limits(),
+                config.tls(),
+                config.tokens(),
+                config.observers(),
+                false));
+    UserPassword user = config.user();
+    return (user == null ? transport : transport.as(user))
+        .calls(new CallSettings(config.callTimeout(), false));
+  }
+
+  /// Returns the cluster's ID and revision. It makes one attempt, so that a wrong endpoint fails
+  /// soon.
+  public ResponseHeader header(ByteString prefix) throws IOException {
+    try {
+      return await(new Kv(calls).get(KeyRange.prefix(prefix).key())).header();
+    } catch (EtcdException e) {
+      if (!isTransient(e)) {
+        throw e;
+      }
+      throw new IOException(
+          "no response from %s: %s; `etcdctl-j endpoint health` with the same flags names the cause"
+              .formatted(String.join(",", config.endpoints()), e.text()),
+          e);
+    }
+  }
+
+  /// @param revision 0 to read each page at the newest revision, which no compaction can interrupt
+  public KeyCursor keys(ByteString prefix, long revision) {
+    return new RangePager(this, KeyRange.prefix(prefix), revision);
+  }
+
+  GetResponse get(GetRequest request) {
+    return retry(() -> new Kv(calls).get(request));
+  }
+
+  /// @param request is sent again after an unknown outcome, so its conditions must make that safe
+  boolean commit(TxnRequest request) {
+    return retry(() -> new Kv(calls).txn(request)).succeeded();
+  }
+
+  boolean hasLease(long id) {
+    LeaseTimeToLiveRequest request = LeaseTimeToLiveRequest.newBuilder().setID(id).build();
+    return retry(
+        () ->
+            calls.unary(
+                LeaseGrpc.getLeaseTimeToLiveMethod(),
+                request,
+                Retry.READ,
+                response -> response.getTTL() >= 0));
+  }
+
+  List<String> endpoints() {
+    return config.endpoints();
+  }
+
+  /// Asks the member at `endpoint` when it had which revision.
+  RevisionTimes times(String endpoint, InstantSource clock) {
+    Calls member = connect(config, List.of(endpoint));
+    Supplier<CompletableFuture<RevisionTimes>> call =
+        () ->
+            member.unary(
+                InspectGrpc.getRevisionTimesMethod(),
+                RevisionTimesRequest.getDefaultInstance(),
+                Retry.READ,
+                response -> new RevisionTimes(response.getSpansList(), clock.instant()));
+    try {
+      // The first response waits while classes load, which would shift its times.
+      var _ = await(call.get());
+      return await(call.get());
+    } finally {
+      member.transport().close();
+    }
+  }
+
+  <Q, R> ClientCall<Q, R> stream(MethodDescriptor<Q, R> method) {
+    return calls.stream(method);
+  }
+
+  private static <T> T retry(Supplier<CompletableFuture<T>> call) {
+    int failures = 0;
+    while (true) {
+      try {
+        return await(call.get());
+      } catch (EtcdException e) {
+        if (RATE_QUOTA.matcher(e.text()).find()) {
+          LockSupport.parkNanos(PAUSE_NANOS);
+        } else if (isTransient(e) && failures < MAX_RETRIES) {
+          LockSupport.parkNanos(PAUSE_NANOS * failures++);
+        } else {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private static <T> T await(CompletableFuture<T> response) {
+    try {
+      return response.join();
+    } catch (CompletionException e) {
+      throw Errors.of(e);
+    }
+  }
+
+  private static boolean isTransient(EtcdException error) {
+    return error.code() == RpcError.Code.UNAVAILABLE
+        || error.code() == RpcError.Code.DEADLINE_EXCEEDED
+        || is(error, RpcError.CONTEXT_DEADLINE_EXCEEDED)
+        || is(error, RpcError.CONTEXT_CANCELED)
+        || is(error, RpcError.PROPOSAL_DROPPED)
+        || is(error, RpcError.REQUEST_TOO_MANY_REQUESTS);
+  }
+
+  static boolean is(EtcdException error, RpcError expected) {
+    return error.text().equals(expected.text());
+  }
+
+  /// Whether a message has exceeded a size limit of etcd, grpc-go or grpc-java.
+  static boolean isTooLarge(EtcdException error) {
+    return is(error, RpcError.REQUEST_TOO_LARGE)
+        || error.text().contains("larger than max")
+        || error.text().contains("exceeds maximum size");
+  }
+
+  @Override
+  public void close() {
+    calls.transport().close();
+  }
+}

@@ -1,0 +1,51 @@
+package dev.etcdj.etcdutl.undo;
+
+import dev.etcdj.server.durable.Folders;
+import dev.etcdj.wal.io.RealFileStore;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+
+/// A private folder for the files of one run. They hold values, so a signal deletes them too.
+public final class ScratchFolder implements AutoCloseable {
+  private final Path parent;
+  private final Path folder;
+
+  public ScratchFolder(Path parent) throws IOException {
+    if (!Files.isDirectory(parent) || !Files.isWritable(parent)) {
+      throw new IOException(parent + " is not a writable directory: name one with --scratch-dir");
+    }
+    this.parent = parent.toAbsolutePath();
+    this.folder = Files.createTempDirectory(this.parent, "etcd-j-undo-");
+    Runtime.getRuntime().addShutdownHook(new Thread(this::close, "undo-cleanup"));
+  }
+
+  public Path path() {
+    return folder;
+  }
+
+  /// Moves the plan out of the folder, and returns its new path. It is durable on return.
+  public Path keep(Path plan) throws IOException {
+    Files.setPosixFilePermissions(plan, PosixFilePermissions.fromString("rw-------"));
+    try (FileChannel channel = FileChannel.open(plan, StandardOpenOption.WRITE)) {
+      channel.force(true);
+    }
+    Path kept = Files.move(plan, parent.resolve(folder.getFileName() + ".plan"));
+    new RealFileStore().syncDirectory(parent);
+    return kept;
+  }
+
+  @Override
+  public synchronized void close() {
+    try {
+      Folders.delete(folder);
+    } catch (UncheckedIOException _) {
+      // After a signal, the main thread may have added a file meanwhile.
+      Folders.delete(folder);
+    }
+  }
+}

@@ -1,0 +1,23 @@
+package dev.etcdj.etcdutl.undo;
+
+/// Is told of each key that an undo plans or writes.
+@FunctionalInterface
+public interface UndoListener {
+  /// What became of a key.
+  enum Outcome {
+    /// It is in the plan, or has been written.
+    ACCEPTED,
+    /// It has the wanted state already, or does not match the filter.
+    IGNORED,
+    /// The operator has not asked for this kind of change.
+    NOT_ASKED,
+    /// The wanted state has a lease that has ended.
+    LEASE_ENDED,
+    /// Another client has written the key since the plan was made.
+    CONFLICT,
+    /// The guarded write exceeds the cluster's limit for a request.
+    TOO_LARGE
+  }
+
+  void on(Outcome outcome, KeyChange change);
+}

@@ -1,0 +1,133 @@
+package dev.etcdj.etcdutl.undo;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.client.kv.KeyValue;
+import dev.etcdj.etcdutl.undo.UndoListener.Outcome;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// Compares a wanted state with the cluster's, and saves the differences as a [PlanFile]. It writes
+/// nothing to the cluster.
+public final class UndoPlanner {
+  private static final Comparator<ByteString> KEY_ORDER =
+      ByteString.unsignedLexicographicalComparator();
+
+  /// When the cache is full, the lease that was used least recently is dropped.
+  private static final int MAX_CACHED_LEASES = 10_000;
+
+  private final LiveCluster cluster;
+  private final Path file;
+  private final Predicate<ByteString> filter;
+  private final UndoListener listener;
+  private final SequencedMap<Long, Boolean> leases = new LinkedHashMap<>(16, 0.75f, true);
+
+  /// @param file where the plan is saved
+  /// @param filter accepts the keys that may be written
+  public UndoPlanner(
+      LiveCluster cluster, Path file, Predicate<ByteString> filter, UndoListener listener) {
+    this.cluster = cluster;
+    this.file = file;
+    this.filter = filter;
+    this.listener = listener;
+  }
+
+  /// Plans the changes of the given kinds that lead to `source`, which has only keys under
+  /// `prefix`.
+  public void undo(ByteString prefix, KeyCursor source, Set<KeyChange.Kind> kinds)
+      throws IOException {
+    KeyCursor live = cluster.keys(prefix, 0);
+    try (PlanFile.Output plan =
+        new PlanFile.Output(file, cluster.header(prefix).clusterId(), prefix)) {
+      KeyValue wanted = source.next();
+      KeyValue current = live.next();
+      while (wanted != null || current != null) {
+        ByteString key = firstKey(wanted, current);
+        KeyChange change = new KeyChange(stateOf(key, current), stateOf(key, wanted));
+        add(plan, change, kinds.contains(change.kind()) ? Outcome.ACCEPTED : Outcome.NOT_ASKED);
+        current = change.before().version() == 0 ? current : live.next();
+        wanted = change.after().version() == 0 ? wanted : source.next();
+      }
+      plan.finish();
+    }
+  }
+
+  /// Plans the changes of an earlier plan that have not been written.
+  public void resume(Path earlier) throws IOException {
+    replan(earlier, KeyChange::after, (change, state) -> state.equals(change.before()));
+  }
+
+  /// Plans to take back the changes of an earlier plan that have been written.
+  public void revert(Path earlier) throws IOException {
+    replan(earlier, KeyChange::before, KeyChange::hasLedTo);
+  }
+
+  /// @param isExpected whether a key's state shows no write of another client
+  private void replan(
+      Path earlier,
+      Function<KeyChange, KeyValue> wanted,
+      BiPredicate<KeyChange, KeyValue> isExpected)
+      throws IOException {
+    try (PlanFile.Input changes = new PlanFile.Input(earlier);
+        PlanFile.Output plan = new PlanFile.Output(file, changes.clusterId, changes.prefix)) {
+      long clusterId = cluster.header(changes.prefix).clusterId();
+      if (clusterId != changes.clusterId) {
+        throw new IOException(
+            "%s is a plan for cluster %x, but --endpoints leads to cluster %x"
+                .formatted(earlier, changes.clusterId, clusterId));
+      }
+      KeyCursor live = cluster.keys(changes.prefix, 0);
+      KeyValue current = live.next();
+      for (KeyChange change = changes.next(); change != null; change = changes.next()) {
+        while (current != null && KEY_ORDER.compare(current.key(), change.key()) < 0) {
+          current = live.next();
+        }
+        KeyValue state = stateOf(change.key(), current);
+        add(
+            plan,
+            new KeyChange(state, wanted.apply(change)),
+            isExpected.test(change, state) ? Outcome.ACCEPTED : Outcome.CONFLICT);
+      }
+      plan.finish();
+    }
+  }
+
+  private static ByteString firstKey(@Nullable KeyValue one, @Nullable KeyValue other) {
+    return one != null && (other == null || KEY_ORDER.compare(one.key(), other.key()) < 0)
+        ? one.key()
+        : Objects.requireNonNull(other).key();
+  }
+
+  /// @param next a cursor's first pair that is not below `key`
+  private static KeyValue stateOf(ByteString key, @Nullable KeyValue next) {
+    return next != null && next.key().equals(key) ? next : KeyChange.absent(key);
+  }
+
+  /// @param otherwise the outcome if the key needs the change and can have it
+  private void add(PlanFile.Output plan, KeyChange change, Outcome otherwise) throws IOException {
+    Outcome outcome = otherwise;
+    if (change.isDoneIn(change.before()) || !filter.test(change.key())) {
+      outcome = Outcome.IGNORED;
+    } else if (hasEnded(change.after().lease())) {
+      outcome = Outcome.LEASE_ENDED;
+    } else if (outcome == Outcome.ACCEPTED) {
+      plan.add(change);
+    }
+    listener.on(outcome, change);
+  }
+
+  private boolean hasEnded(long lease) {
+    if (leases.size() > MAX_CACHED_LEASES) {
+      leases.pollFirstEntry();
+    }
+    return lease != 0 && !leases.computeIfAbsent(lease, cluster::hasLease);
+  }
+}

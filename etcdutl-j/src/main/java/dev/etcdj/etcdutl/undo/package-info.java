@@ -1,0 +1,14 @@
+/// Puts keys of a running cluster back to an earlier state, with ordinary writes.
+///
+/// Read in this order: [UndoPlanner] compares two [KeyCursor]s and writes each [KeyChange] to a
+/// [PlanFile]; [PlanWriter] applies that file to the [LiveCluster]. [RevisionTimes] and
+/// [RecentChanges] help to find the revision.
+///
+/// Everything runs on the caller's thread and blocks. Memory does not grow with the number of keys.
+///
+/// Invariants: only the changes in the plan file are written, and each only while its key has the
+/// revision that the planner saw.
+@NullMarked
+package dev.etcdj.etcdutl.undo;
+
+import org.jspecify.annotations.NullMarked;
