@@ -112,6 +112,12 @@ final class S3Store implements ObjectStore {
   }
 
   private S3Client connect() {
+    if (bucket.endsWith("--x-s3")) {
+      throw SdkException.builder()
+          .message(
+              "a directory bucket does not list objects in order; use a general purpose bucket")
+          .build();
+    }
     S3ClientBuilder builder =
         S3Client.builder()
             .httpClient(connections)

@@ -104,6 +104,12 @@ class S3StoreTest {
   }
 
   @Test
+  void aDirectoryBucketIsRefused() throws Exception {
+    ObjectStore store = store("s3://fast--use1-az4--x-s3/a", keep(new MockBucket(null)));
+    assertFails("use a general purpose bucket", () -> store.list("log", "", 1));
+  }
+
+  @Test
   void worksInABucketThatRequiresAChecksumAndAKmsKey() throws Exception {
     MockBucket bucket = keep(new MockBucket(null));
     bucket.policy =
