@@ -22,6 +22,11 @@ spec:
 {{- end }}
 {{- if .Values.monitoring.alerts }}
 {{- $own := printf "job=%q,namespace=%q" (printf "%s-members" (include "etcd-j.name" .)) .Release.Namespace }}
+{{- /* The file is a copy of the manual's, because Flux leaves symbolic links out. */}}
+{{- $rules := .Files.Get "files/alerts.yaml" | replace "job=~\".*etcd.*\"" $own | fromYaml }}
+{{- if not $rules.groups }}
+  {{- fail "monitoring.alerts needs the chart's files/alerts.yaml, which is missing or has no rules" }}
+{{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
@@ -32,5 +37,5 @@ metadata:
     {{- with .Values.monitoring.labels }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
-spec: {{- .Files.Get "files/alerts.yaml" | replace "job=~\".*etcd.*\"" $own | fromYaml | toYaml | nindent 2 }}
+spec: {{- toYaml $rules | nindent 2 }}
 {{- end }}
