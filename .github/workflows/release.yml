@@ -14,7 +14,7 @@ jobs:
     strategy:
       matrix:
         include:
-          - {arch: x86_64, runner: ubuntu-24.04, parts: archive deb image maven}
+          - {arch: x86_64, runner: ubuntu-24.04, parts: archive deb image maven chart}
           - {arch: aarch64, runner: ubuntu-24.04-arm, parts: archive deb image}
     runs-on: ${{ matrix.runner }}
     env:

@@ -19,3 +19,13 @@ pack() (
 
 # compress: gzip from stdin to stdout, at the level ETCDJ_GZIP_LEVEL (default: 9).
 compress() { gzip -n "-${ETCDJ_GZIP_LEVEL:-9}"; }
+
+# write_chart FOLDER FILE: the archive that `helm package` makes, with fixed times. FOLDER is for scratch files.
+write_chart() {
+  mkdir "$1"
+  cp -R "$ROOT/deploy/helm/etcd-j" "$1/"
+  cp "$ROOT/LICENSE" "$1/etcd-j/"
+  chmod -R u=rwX,go=rX "$1"
+  fix_times "$1"
+  pack "$1" etcd-j | compress >"$2"
+}
