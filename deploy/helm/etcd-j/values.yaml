@@ -52,11 +52,14 @@ backup:
 
 # With `replicas: 0`, an upgrade sets the members' data aside and restores the backup.
 restore:
-  # For example 2026-01-02T15:04:05Z. Set either this or `revision`.
+  # For example 2026-01-02T15:04:05Z, `10m ago` or `newest`. Set either this or `revision`.
   time: ""
   revision: 0
   # 0: the newest timeline that begins before that point.
   timeline: 0
+
+# Ordinals of members. Each gets an idle pod with its volume, for `kubectl exec`.
+tools: []
 
 # Both need the Prometheus Operator.
 monitoring:

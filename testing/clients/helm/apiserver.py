@@ -1,4 +1,4 @@
-"""A real kube-apiserver on loopback, with RBAC and the controllers of StatefulSets and Jobs, and the
+"""A real kube-apiserver on loopback, with RBAC and the controllers of StatefulSets, Deployments and Jobs, and the
 certificates that the chart's test needs."""
 import http.client
 import json
@@ -117,8 +117,8 @@ class ApiServer:
 
     def start_controllers(self) -> None:
         wait_for("the API server is ready", lambda: self.raw("/readyz"))
-        self.spawn(["kube-controller-manager", f"--kubeconfig={self.folder}/kubeconfig", "--controllers=statefulset,job",
-                    "--leader-elect=false", "--secure-port=0"])
+        self.spawn(["kube-controller-manager", f"--kubeconfig={self.folder}/kubeconfig",
+                    "--controllers=statefulset,job,deployment,replicaset", "--leader-elect=false", "--secure-port=0"])
 
     def send(self, method: str, path: str, body: object = None) -> None:
         """Changes an object. One that is gone, or has changed meanwhile, is no failure."""

@@ -3,12 +3,14 @@ StatefulSet and for Jobs as processes.
 
 A pod gets a new address in 127.35.0.0/16, and its name resolves only while it exists. Its volumes are folders. The
 command line changes in two ways only: $(VARIABLES) are expanded, and a value that starts with a mount path points into
-the pod's folder."""
+the pod's folder. An idle pod runs nothing. For `kubectl exec`, it gets a script that runs a command in its
+environment."""
 import base64
 import http.client
 import itertools
 import os
 import re
+import shlex
 import shutil
 import signal
 import subprocess
@@ -84,8 +86,20 @@ class Pod:
         options = f"{os.environ.get('ETCDJ_JAVA_OPTIONS', '')} -Djdk.net.hosts.file={self.node.hosts}"
         variables.update(ETCDJ_JAVA_OPTIONS=options, AWS_EC2_METADATA_DISABLED="true",
                          ETCD_MEMORY_LIMIT=self.container["resources"]["limits"]["memory"])
+        if program == "sleep":
+            self.write_exec_script(variables, mounted)
+            return
         with (self.node.folder / f"{self.name}.log").open("a") as log:
             self.process = subprocess.Popen([path, *flags], env=outside | variables, stdout=log, stderr=log)
+
+    def write_exec_script(self, variables: dict[str, str], mounted: re.Pattern[str]) -> None:
+        extra = {"JAVA_TOOL_OPTIONS": f"-Djdk.net.hosts.file={self.node.hosts}",
+                 "PATH": f"{Path(__file__).resolve().parents[3]}/bin:{os.environ['PATH']}"}
+        words = [mounted.sub(rf"=\1{self.root}", f"{name}={value}") for name, value in variables.items()]
+        words += [f"{name}={value}" for name, value in extra.items()]
+        owner = re.sub(r"(-tools-\d)-.*", r"\1", self.name)
+        folder = self.container["workingDir"]
+        (self.node.folder / f"{owner}.exec").write_text(f'cd {self.root}{folder} && exec env {shlex.join(words)} "$@"\n')
 
     def mount(self) -> None:
         """Creates the volumes, or brings those of Secrets and ConfigMaps up to date."""
@@ -187,6 +201,8 @@ class Node:
             name = item["metadata"]["name"]
             if "nodeName" not in item["spec"]:
                 self.api.send("POST", f"{self.path}/{name}/binding", {"metadata": {"name": name}, "target": {"name": "node"}})
+            elif item["spec"]["containers"][0]["name"] == "tools":
+                self.sync_idle(item)
             elif item["spec"]["restartPolicy"] == "Always":
                 self.sync_member(int(name.rsplit("-", 1)[1]), item)
             elif item["status"]["phase"] == "Pending":
@@ -196,6 +212,14 @@ class Node:
         return (status.get("observedGeneration") == found["metadata"]["generation"]
                 and all(status.get(count, 0) == replicas for count in ("replicas", "readyReplicas", "updatedReplicas"))
                 and len(self.pods) == len(self.ready_pods()) == replicas)
+
+    def sync_idle(self, item: Any) -> None:
+        path = f"{self.path}/{item['metadata']['name']}"
+        if item["status"]["phase"] == "Pending":
+            pod = Pod(self, next(self.addresses), item)
+            pod.spawn(pod.container, "sleep")
+            ready = {"type": "Ready", "status": "True"}
+            self.api.send("PATCH", f"{path}/status", {"status": {"phase": "Running", "conditions": [ready]}})
 
     def sync_member(self, ordinal: int, item: Any) -> None:
         path, is_deleted = f"{self.path}/{item['metadata']['name']}", "deletionTimestamp" in item["metadata"]
@@ -220,7 +244,7 @@ class Node:
         with self.lock:
             self.pods = pods
         lines = ["127.0.0.1 localhost kubernetes.default.svc\n"]
-        lines += [f"{pod.address} {pod.name}.{self.domain}\n" for pod in pods.values()]
+        lines += [f"{pod.address} {pod.name}.{self.domain} {self.name}.{self.namespace}.svc\n" for pod in pods.values()]
         (self.folder / "hosts.new").write_text("".join(lines))
         (self.folder / "hosts.new").rename(self.hosts)
 

@@ -9,6 +9,10 @@ Helm runs the Jobs in turn and stops at one that fails. It does not run them in 
   {{- fail "a restore needs replicas=0. To start the members after a restore, add `--set restore.time=,restore.revision=0,restore.timeline=0`" }}
 {{- else if eq (empty $restore.time) (empty $restore.revision) }}
   {{- fail "a restore needs either restore.time or restore.revision" }}
+{{- else if and $restore.timeline (eq (toString $restore.time) "newest") }}
+  {{- fail "restore.timeline needs a time or a revision, not `newest`" }}
+{{- else if .Values.tools }}
+  {{- fail "a restore needs the volumes: add `--set-json 'tools=[]'`" }}
 {{- else if not .Values.backup.url }}
   {{- fail "a restore needs backup.url" }}
 {{- else if not (and .Release.IsUpgrade (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name))) }}
@@ -24,7 +28,9 @@ Helm runs the Jobs in turn and stops at one that fails. It does not run them in 
 {{- if eq $ordinal 0 }}
   {{- $peerUrl := include "etcd-j.peerUrl" $ | replace "$(POD_NAME)" $pod }}
   {{- $words := concat (list "backup" "restore") (include "etcd-j.backupFlags" $.Values.backup | splitList "\n") }}
-  {{- $words = append $words (ternary (printf "--revision=%d" (int64 $restore.revision)) (printf "--time=%s" $restore.time) (empty $restore.time)) }}
+  {{- if ne (toString $restore.time) "newest" }}
+    {{- $words = append $words (ternary (printf "--revision=%d" (int64 $restore.revision)) (printf "--time=%s" $restore.time) (empty $restore.time)) }}
+  {{- end }}
   {{- with $restore.timeline }}
     {{- $words = append $words (printf "--timeline=%d" (int64 .)) }}
   {{- end }}
