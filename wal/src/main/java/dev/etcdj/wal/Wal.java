@@ -45,6 +45,7 @@ public final class Wal implements AutoCloseable {
   private final WalMetadata metadata;
   private final RecordEncoder encoder;
   private final SegmentPreparer preparer;
+  private final TailSpace space;
 
   /// Ascending by sequence; the last one is written to. Never empty.
   private final ArrayDeque<Segment> segments;
@@ -80,6 +81,7 @@ public final class Wal implements AutoCloseable {
     this.segments = new ArrayDeque<>(segments);
     this.encoder = new RecordEncoder(crc);
     this.preparer = new SegmentPreparer(files, directory, config.segmentBytes());
+    this.space = new TailSpace(files, directory, config.segmentBytes(), preparer);
     this.state = HardState.EMPTY;
   }
 
@@ -389,10 +391,29 @@ public final class Wal implements AutoCloseable {
     preparer.left(config.segmentBytes() - position);
   }
 
+  /// Allocates the space that `next` needs. Returns false if the disk is too full.
+  boolean allocate(WalAppend next) {
+    checkUsable();
+    try {
+      var place = space.allocate(tail().file(), position + encoder.pendingBytes(), next);
+      if (place == TailSpace.Place.NEXT_SEGMENT) {
+        cut(lastIndex + 1);
+      }
+      return place != TailSpace.Place.NOWHERE;
+    } catch (IOException failure) {
+      throw breakWith("cannot be extended", 1, failure);
+    }
+  }
+
+  /// While the disk has no space for another segment, the last one grows.
   void cutWhenDue() {
-    if (position + encoder.pendingBytes() >= config.segmentBytes()) {
-      checkUsable();
-      cut(lastIndex + 1);
+    checkUsable();
+    try {
+      if (position + encoder.pendingBytes() >= config.segmentBytes() && preparer.prepareIfSpace()) {
+        cut(lastIndex + 1);
+      }
+    } catch (IOException failure) {
+      throw breakWith("cannot be followed by another segment", config.segmentBytes(), failure);
     }
   }
 

@@ -14,6 +14,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /// `wal-sync`, or to a thread that does its work while it sleeps. After a failure the writer
 /// accepts nothing, and it has called `onFailure` once.
 ///
+/// A full disk is no failure: the appends stay queued, and each [#flush] tries them again.
+///
 /// Invariant: `done` is called in the order of submission, and for an append that must be synced
 /// only after an fdatasync that began after its last byte was written.
 public final class WalWriter implements AutoCloseable {
@@ -151,7 +153,8 @@ public final class WalWriter implements AutoCloseable {
     long bytes = 0;
     int entries = 0;
     WalAppend next;
-    while (bytes < ROUND_BYTES && (next = queue.poll()) != null) {
+    while (bytes < ROUND_BYTES && (next = queue.peek()) != null && wal.allocate(next)) {
+      queue.remove();
       wal.append(next.snapshot(), next.entries(), next.hardState());
       round.add(next);
       mustSync |= needsSync(next);

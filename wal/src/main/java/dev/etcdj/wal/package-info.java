@@ -18,6 +18,7 @@
 /// - `done` of an append that must be synced runs only after the fdatasync that covers it.
 /// - After a failed or short write or a failed fdatasync nothing is written, synced or reported
 ///   as durable any more.
+/// - `WalWriter` writes only into space that is allocated (`TailSpace`). On a full disk it waits.
 /// - The last segment always has a complete, durable head; a closed segment is never written to.
 /// - No segment is deleted that a restart from the newest durable snapshot record would read.
 /// - What was synced is read back; what was not is read back as a prefix, or not at all.

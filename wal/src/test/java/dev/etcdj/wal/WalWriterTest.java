@@ -17,6 +17,7 @@ import dev.etcdj.raft.log.HardState;
 import dev.etcdj.wal.io.FullDisk;
 import dev.etcdj.wal.io.MemoryFileStore;
 import dev.etcdj.wal.io.MemoryFileStore.Survival;
+import dev.etcdj.wal.io.RealFileStore;
 import dev.etcdj.wal.record.WalMetadata;
 import dev.etcdj.wal.record.WalSnapshot;
 import java.nio.file.Path;
@@ -29,6 +30,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullUnmarked;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// One write and one fdatasync for whatever is queued; `done` only for what is durable; after a
 /// failure nothing (RAFT-114, RAFT-118). The disk is the one in memory, so that it can fail.
@@ -330,23 +332,62 @@ class WalWriterTest {
 
   @Test
   void aFullDiskAtTheCutLosesNothingThatWasTold() {
-    files.leaveFree(SEGMENT_BYTES / 2);
+    long waiting = appendUntilOneWaits(SEGMENT_BYTES / 2);
+    assertTrue(waiting > SEGMENT_BYTES / 1_000 + 10, "the segment has grown");
+    files.crash(new Survival.Nothing());
+    files.leaveFree(Long.MAX_VALUE);
+    assertEquals(waiting - 1, reopen().entries().size());
+  }
+
+  @Test
+  void aFullDiskUsesThePreparedSegmentAndThenWaitsForSpace() {
+    assertTrue(wal.preparer().doWork());
+    long waiting = appendUntilOneWaits(0);
+    assertTrue(waiting > 60, "both segments are used");
+    writer.submit(append(waiting + 1, 1));
+    assertFalse(writer.doWork(), "a small append must not overtake");
+    files.leaveFree(Long.MAX_VALUE);
+    assertTrue(writer.doWork());
+    assertEquals(waiting + 1, done.size());
+    wal.preparer().doWork();
+    assertNull(wal.preparer().shortage());
+    files.crash(new Survival.Nothing());
+    assertEquals(waiting + 1, reopen().entries().size());
+  }
+
+  @Test
+  void aWriterThatWaitsForSpaceCloses() {
+    long waiting = appendUntilOneWaits(0);
+    writer.close();
+    assertEquals(waiting - 1, done.size());
+    assertEquals(waiting - 1, reopen().entries().size());
+  }
+
+  @Test
+  void realSegmentsGrowAfterTheyWereRenamed(@TempDir Path folder) {
+    Wal real = Wal.create(new RealFileStore(), folder, new WalMetadata(1, 2), CONFIG);
+    try (WalWriter onDisk =
+        new WalWriter(real, 8, () -> {}, NoWalMetrics.INSTANCE, failures::add)) {
+      for (int index = 1; index <= 3; index++) {
+        onDisk.submit(append(index, SEGMENT_BYTES));
+        onDisk.doWork();
+      }
+    }
+    assertEquals(List.of(), failures);
+    assertEquals(List.of(1L, 2L, 3L), done);
+  }
+
+  private long appendUntilOneWaits(long freeBytes) {
+    files.leaveFree(freeBytes);
     long index = 0;
-    while (failures.isEmpty()) {
+    while (done.size() == index) {
       writer.submit(append(++index, 1_000));
       writer.doWork();
       assertTrue(index < 100, "the disk never filled");
     }
-    String line = failures.getFirst().getMessage();
-    assertTrue(
-        line.matches(
-            ".*cannot be followed by another segment: "
-                + "the disk of /wal is full: \\d+ bytes free, 32768 needed: No space.*"),
-        line);
-    assertEquals(index, done.size());
-    files.crash(new Survival.Nothing());
-    files.leaveFree(Long.MAX_VALUE);
-    assertEquals(done.size(), reopen().entries().size());
+    assertEquals(List.of(), failures);
+    assertEquals(DIR, wal.preparer().shortage().directory());
+    return index;
   }
 
   @Test

@@ -10,6 +10,19 @@ import org.jspecify.annotations.Nullable;
 /// @param directory where the bytes were to go
 public record FullDisk(Path directory, long freeBytes, long neededBytes) {
 
+  /// The text of ENOSPC. The JDK gives no error number.
+  static final String NO_SPACE = "No space left on device";
+
+  /// The full disk that made an allocation fail, or null if the failure has another cause.
+  public static @Nullable FullDisk causeOf(
+      IOException failure, FileStore files, Path directory, long neededBytes) {
+    FullDisk full = look(files, directory, neededBytes);
+    // The disk shows free bytes if a quota is used up, or if space was freed since the failure.
+    return full == null && String.valueOf(failure.getMessage()).contains(NO_SPACE)
+        ? new FullDisk(directory, 0, neededBytes)
+        : full;
+  }
+
   /// Finds out whether `neededBytes` more fit into `directory`.
   ///
   /// @return null when they do, or nobody knows

@@ -26,6 +26,8 @@ final class NativeFile implements AutoCloseable {
   private static final int EAGAIN = 11;
   private static final int EACCES = 13;
   private static final int EINVAL = 22;
+  private static final int ENOSPC = 28;
+  private static final int EDQUOT = 122;
   private static final int EOPNOTSUPP = 95;
 
   private static final @Nullable CLibrary C = CLibrary.load();
@@ -87,8 +89,9 @@ final class NativeFile implements AutoCloseable {
       if (errno == EOPNOTSUPP || errno == EINVAL) {
         return false;
       }
+      String reason = errno == ENOSPC || errno == EDQUOT ? FullDisk.NO_SPACE : "errno " + errno;
       throw new IOException(
-          "posix_fallocate " + path + " to " + (offset + bytes) + " bytes: errno " + errno);
+          "posix_fallocate " + path + " to " + (offset + bytes) + " bytes: " + reason);
     } catch (Throwable failure) {
       throw rethrow(failure);
     }

@@ -57,7 +57,9 @@ final class RealFile implements StoredFile {
     if (present >= size) {
       return;
     }
-    try (NativeFile file = NativeFile.open(path)) {
+    // A locked file may have been renamed, and `path` may name another one.
+    try (NativeFile opened = lock == null ? NativeFile.open(path) : null) {
+      NativeFile file = lock == null ? opened : lock;
       if (file != null && file.allocate(present, size - present)) {
         return;
       }

@@ -50,6 +50,9 @@ public final class SegmentPreparer {
   /// What the present segment can still take. Written by the log's thread, read by any thread.
   private volatile long leftBytes = Long.MAX_VALUE;
 
+  /// See [#waitingFor]. Written by the log's thread, read by any thread.
+  private volatile @Nullable FullDisk awaited;
+
   public SegmentPreparer(FileStore files, Path directory, long segmentBytes) {
     this.files = files;
     this.directory = directory;
@@ -68,17 +71,40 @@ public final class SegmentPreparer {
     if (closed || failedBefore || ready != null) {
       return false;
     }
-    noRoom = FullDisk.look(files, directory, segmentBytes);
-    if (noRoom != null) {
-      return false;
-    }
     try {
-      ready = prepare();
-      return true;
-    } catch (IOException full) {
+      return prepareIfSpace();
+    } catch (IOException failure) {
       failedBefore = true;
       return false;
     }
+  }
+
+  /// Makes sure that [#take] needs no disk space.
+  ///
+  /// @return false if the disk is too full for another segment
+  /// @throws IOException for any other failure
+  public synchronized boolean prepareIfSpace() throws IOException {
+    if (ready != null) {
+      return true;
+    }
+    FullDisk full = FullDisk.look(files, directory, segmentBytes);
+    if (full == null) {
+      try {
+        ready = prepare();
+      } catch (IOException failure) {
+        full = FullDisk.causeOf(failure, files, directory, segmentBytes);
+        if (full == null) {
+          throw failure;
+        }
+      }
+    }
+    noRoom = full;
+    return full == null;
+  }
+
+  /// Tells which full disk an append waits for; null when none waits. The log's thread.
+  public void waitingFor(@Nullable FullDisk full) {
+    awaited = full;
   }
 
   /// Tells how much the present segment can still take. The log's thread.
@@ -90,7 +116,7 @@ public final class SegmentPreparer {
   /// no other can follow; null before. That quarter is for what cannot be refused. Any thread.
   public @Nullable FullDisk shortage() {
     FullDisk full = noRoom;
-    return full != null && leftBytes < segmentBytes / 4 ? full : null;
+    return full != null && leftBytes < segmentBytes / 4 ? full : awaited;
   }
 
   /// Whether the disk had no room for the next segment at the last attempt. A wake makes another

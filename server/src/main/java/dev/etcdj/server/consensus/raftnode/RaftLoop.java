@@ -363,9 +363,17 @@ public final class RaftLoop implements Agent, RaftHandle {
 
   /// A follower whose WAL or apply loop is behind takes no further entries once they fill its
   /// memory. To the leader it is as if they had been lost: it sends them again.
+  ///
+  /// The WAL's queue can stay full for as long as its disk does. Even empty appends are dropped
+  /// then, because their responses would fill the pump and keep heartbeats from being answered.
   private boolean mustWait(Message message) {
-    return message instanceof Message.Append append
-        && !append.entries().isEmpty()
+    if (!(message instanceof Message.Append append)) {
+      return false;
+    }
+    if (pump.isLogBehind()) {
+      return true;
+    }
+    return !append.entries().isEmpty()
         && (node.awaitsApply() || pump.unwrittenBytes() > 0)
         && logCompactor.isFullAsFollower(pump.unwrittenBytes());
   }

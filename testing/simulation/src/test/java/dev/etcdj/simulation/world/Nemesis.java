@@ -168,13 +168,22 @@ final class Nemesis {
       fillStoreDisk(victim);
       return;
     }
+    if (kind == 2) {
+      fillWalDisk(victim);
+      return;
+    }
     victim.expectFailure();
     switch (kind) {
       case 0 -> victim.disk().files().failSync(random.nextInt(4));
       case 1 -> victim.disk().files().failWriteAfter(random.nextInt(2_000));
-      case 2 -> victim.disk().files().leaveFree(random.nextInt(20_000));
       default -> victim.disk().backend().failNextCommit();
     }
+  }
+
+  /// The member must not stop: its WAL waits for space.
+  private void fillWalDisk(Member victim) {
+    victim.disk().files().leaveFree(random.nextInt(20_000));
+    world.time().after(aWhile(), () -> victim.disk().files().leaveFree(Long.MAX_VALUE));
   }
 
   /// A store without room stops nobody: the member goes on when there is some again. Now and then

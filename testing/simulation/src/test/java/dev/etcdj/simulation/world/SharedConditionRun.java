@@ -135,8 +135,7 @@ final class SharedConditionRun {
           member.disk().freeStore();
         }
       }
-      // No further segment fits. The last write of a segment may go beyond its end.
-      case FULL_WAL -> member.disk().files().leaveFree(on ? 4_096 : Long.MAX_VALUE);
+      case FULL_WAL -> member.disk().files().leaveFree(on ? 0 : Long.MAX_VALUE);
       case FULL_LOG_MEMORY -> member.stallApply(on ? 300 * MILLI : 0);
       // The writer reaches these limits by itself, and the operator disarms each alarm.
       case FULL_QUOTA, FULL_INDEX -> {}
