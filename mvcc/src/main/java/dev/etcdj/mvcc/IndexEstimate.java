@@ -3,6 +3,7 @@ package dev.etcdj.mvcc;
 import dev.etcdj.mvcc.index.KeyIndex;
 import dev.etcdj.mvcc.schema.KeyRows;
 import dev.etcdj.mvcc.schema.WireKeyValue;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.IntToLongFunction;
@@ -25,7 +26,10 @@ public final class IndexEstimate {
 
   private long rows;
 
-  private record Sample(int keyLength, boolean changed, boolean leased) {}
+  /// The previous row's key stands in for a key's neighbour in the index.
+  private byte[] previousKey = new byte[0];
+
+  private record Sample(int keyLength, int commonLength, boolean changed, boolean leased) {}
 
   /// @param leasedKeyBytes what a key of the given length takes in addition while it has a lease
   public IndexEstimate(IntToLongFunction leasedKeyBytes) {
@@ -41,10 +45,15 @@ public final class IndexEstimate {
     byte[] key = length == 0 ? new byte[0] : change.keyBytes();
     long hash = hash(key);
     rows++;
+    byte[] neighbour = previousKey;
+    previousKey = key;
     if (!isSampled(hash, key.length)) {
       return;
     }
-    samples.put(hash, new Sample(key.length, samples.containsKey(hash), change.lease() != 0));
+    Sample known = samples.get(hash);
+    int common =
+        Math.max(Arrays.mismatch(neighbour, key), known == null ? 0 : known.commonLength());
+    samples.put(hash, new Sample(key.length, common, known != null, change.lease() != 0));
     while (samples.size() > MAX_SAMPLES) {
       thresholdBytes *= 2;
       samples.entrySet().removeIf(each -> !isSampled(each.getKey(), each.getValue().keyLength()));
@@ -61,6 +70,7 @@ public final class IndexEstimate {
       bytes +=
           represented
               * (KeyIndex.bytesOfKey(sample.keyLength(), sample.changed())
+                  + KeyIndex.separatorBytesOfKey(sample.keyLength(), sample.commonLength())
                   + (sample.leased() ? leasedKeyBytes.applyAsLong(sample.keyLength()) : 0));
     }
     // The changes are counted in full, because one key outside the sample may have most of them.

@@ -138,6 +138,7 @@ final class Branch extends Node {
     System.arraycopy(separators, gone + 1, separators, gone, Math.max(0, size - gone - 2));
     size--;
     children = Arrays.copyOf(children, size);
+    Arrays.fill(separators, Math.max(0, size - 1), separators.length, null);
   }
 
   boolean isOverfull() {

@@ -22,10 +22,16 @@ public final class KeyIndex {
 
   private static final int MERGED_FILL = Leaf.MAX_ENTRIES * 3 / 4;
 
+  /// [Leaf#ENTRY_BYTES] covers a separator up to this length.
+  private static final int SHORT_SEPARATOR_BYTES = 128;
+
+  /// The size of G1's regions in a small heap.
+  private static final long REGION_BYTES = 1 << 20;
+
   private Node root = Leaf.EMPTY;
   private long epoch;
 
-  /// What the leaves take in memory.
+  /// What the leaves and their separators take in memory.
   private long bytes;
 
   /// Where the last descent went: `path[i]` took child `steps[i]`, and ended in `leaf`.
@@ -111,6 +117,12 @@ public final class KeyIndex {
     }
   }
 
+  /// Drops all keys. Only [#freeze] may follow. [#bytes] stays, for the index that replaces this.
+  public void discard() {
+    root = leaf = Leaf.EMPTY;
+    Arrays.fill(path, null);
+  }
+
   /// Gives back the room that rebuilding left in the leaves.
   public void trim() {
     trim(root);
@@ -120,7 +132,24 @@ public final class KeyIndex {
   ///
   /// @param changed whether it has such a change
   public static long bytesOfKey(int keyLength, boolean changed) {
-    return (long) Leaf.ENTRY_BYTES + keyLength + (changed ? KeyHistory.FIXED_BYTES : 0);
+    return Leaf.ENTRY_BYTES + bytesOfArray(keyLength) + (changed ? KeyHistory.FIXED_BYTES : 0);
+  }
+
+  /// An estimate of a key's part of the separators.
+  ///
+  /// @param commonLength of the prefix that it shares with its neighbours
+  public static long separatorBytesOfKey(int keyLength, int commonLength) {
+    int keysInFullLeaf = Math.min(Leaf.MAX_ENTRIES / 2, Leaf.MAX_KEY_BYTES / (keyLength + 1));
+    return bytesOfSeparator(commonLength + 1) / Math.max(1, keysInFullLeaf * 3 / 4);
+  }
+
+  static long bytesOfSeparator(int length) {
+    return length <= SHORT_SEPARATOR_BYTES ? 0 : bytesOfArray(length);
+  }
+
+  /// G1 gives whole regions to an array of half a region or more.
+  static long bytesOfArray(int length) {
+    return length < REGION_BYTES / 2 ? length : (length / REGION_BYTES + 1) * REGION_BYTES;
   }
 
   /// Memory that it takes, in bytes.
@@ -216,7 +245,7 @@ public final class KeyIndex {
     boolean last = at == leaf.size() && upperBound() == null;
     leaf = leaf.owned(epoch, 1, key.length);
     leaf.insert(at, key, main, sub, create, version, length);
-    bytes += Leaf.ENTRY_BYTES + key.length;
+    bytes += bytesOfKey(key.length, false);
     if (!leaf.isOverfull()) {
       climb(null, null, false);
       return;
@@ -224,7 +253,9 @@ public final class KeyIndex {
     pathHolds = false;
     // Ascending inserts at the very end leave full leaves behind, not half-full ones.
     Leaf right = leaf.split(last ? leaf.size() - 1 : leaf.splitPoint());
-    climb(separator(leaf.key(leaf.size() - 1), right.key(0)), right, last);
+    byte[] separator = separator(leaf.key(leaf.size() - 1), right.key(0));
+    bytes += bytesOfSeparator(separator.length);
+    climb(separator, right, last);
   }
 
   /// Shortest key that is > `left` and ≤ `right`.
@@ -269,6 +300,9 @@ public final class KeyIndex {
     for (int i = depth - 1; i >= 0; i--) {
       Branch parent = path[i];
       if (node.size() == 0) {
+        if (parent.size() > 1) {
+          bytes -= bytesOfSeparator(parent.lowerBoundOf(Math.max(1, steps[i])).length);
+        }
         parent.remove(steps[i]);
       } else if (node.size() >= MIN_FILL || !mergeWithNeighbour(parent, steps[i])) {
         break;
@@ -294,7 +328,7 @@ public final class KeyIndex {
             Leaf b = (Leaf) parent.child(left + 1);
             boolean fits =
                 a.size() + b.size() <= MERGED_FILL
-                    && a.keyBytes() + b.keyBytes() <= Leaf.MAX_KEY_BYTES;
+                    && Leaf.fits(a.size() + b.size(), a.keyBytes() + b.keyBytes());
             yield fits ? a.concat(epoch, b) : null;
           }
           case Branch a -> {
@@ -305,6 +339,10 @@ public final class KeyIndex {
         };
     if (merged == null) {
       return false;
+    }
+    // The separator of two branches has moved into the merged one.
+    if (merged instanceof Leaf) {
+      bytes -= bytesOfSeparator(parent.lowerBoundOf(left + 1).length);
     }
     parent.remove(left + 1);
     parent.replace(left, merged);

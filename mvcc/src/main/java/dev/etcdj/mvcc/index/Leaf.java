@@ -20,7 +20,13 @@ final class Leaf extends Node {
   static final int MAX_ENTRIES = 64;
 
   /// Splits leaves of long keys early, so that a copy stays cheap.
-  static final int MAX_KEY_BYTES = 8 << 10;
+  private static final int SPLIT_KEY_BYTES = 8 << 10;
+
+  /// Each leaf costs a separator, which can be as long as a key. So a leaf of up to half of
+  /// [#MAX_ENTRIES] is split only above this size.
+  static final int MAX_KEY_BYTES = 128 << 10;
+
+  private static final int MAX_SPARE_KEY_BYTES = 1 << 10;
 
   /// What the columns take for a key, spare room included.
   static final int ENTRY_BYTES = 50;
@@ -72,9 +78,9 @@ final class Leaf extends Node {
 
   /// Memory that its keys and their changes take, in bytes.
   long bytes() {
-    long bytes = (long) size * ENTRY_BYTES + keyBytes();
-    for (int i = 0; histories != null && i < size; i++) {
-      bytes += historyHeapBytes(i);
+    long bytes = (long) size * ENTRY_BYTES;
+    for (int i = 0; i < size; i++) {
+      bytes += KeyIndex.bytesOfArray(keyLength(i)) + historyHeapBytes(i);
     }
     return bytes;
   }
@@ -85,7 +91,12 @@ final class Leaf extends Node {
   }
 
   boolean isOverfull() {
-    return size > MAX_ENTRIES || (size > 1 && keyBytes() > MAX_KEY_BYTES);
+    return size > 1 && !fits(size, keyBytes());
+  }
+
+  static boolean fits(int entries, int keyBytes) {
+    return entries <= MAX_ENTRIES
+        && keyBytes <= (entries > MAX_ENTRIES / 2 ? SPLIT_KEY_BYTES : MAX_KEY_BYTES);
   }
 
   int sub(int at) {
@@ -357,7 +368,8 @@ final class Leaf extends Node {
   private void makeRoom(int moreKeyBytes) {
     int bytes = keyBytes() + moreKeyBytes;
     if (keysShared || keys.length < bytes) {
-      keys = Arrays.copyOf(keys, Math.max(bytes, keyBytes() + keyBytes() / 2));
+      int spare = Math.min(keyBytes() / 2, MAX_SPARE_KEY_BYTES);
+      keys = Arrays.copyOf(keys, Math.max(bytes, keyBytes() + spare));
     }
     if (mods.length == size) {
       int capacity = size + Math.max(4, size / 2);

@@ -1,5 +1,6 @@
 package dev.etcdj.mvcc.index;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -277,5 +278,30 @@ class KeyIndexTest {
   private static String show(IndexEntry entry) {
     return show(
         entry.key(), new Change(entry.modMain(), entry.modSub(), entry.create(), entry.version()));
+  }
+
+  /// Keys that differ only at their ends have separators as long as themselves.
+  @Test
+  void longSeparatorsAreFewAndAreCounted() {
+    for (int length : new int[] {300, 3_000, 8_600}) {
+      KeyIndex tree = new KeyIndex();
+      int count = 1_500;
+      String prefix = "k".repeat(length);
+      long revision = 0;
+      for (int i = 0; i < count; i++) {
+        tree.put((prefix + i * 7 % count).getBytes(UTF_8), ++revision, 0, 0);
+      }
+      assertEquals(count, TreeCheck.of(tree.freeze()).keys);
+      assertTrue(tree.bytes() < 1.15 * count * KeyIndex.bytesOfKey(length, false));
+      for (int i = 0; i < count; i++) {
+        assertTrue(tree.delete((prefix + i).getBytes(UTF_8), ++revision, 0));
+        if (i % 300 == 299) {
+          tree.beginPrune(revision);
+          tree.pruneStep(Integer.MAX_VALUE);
+          assertEquals(count - i - 1, TreeCheck.of(tree.freeze()).keys);
+        }
+      }
+      assertEquals(0, tree.bytes());
+    }
   }
 }

@@ -37,6 +37,7 @@ final class TreeCheck {
     long historyBytes = 0;
     for (int i = 0; i < branch.size(); i++) {
       Node child = branch.child(i);
+      bytes += i == 0 ? 0 : KeyIndex.bytesOfSeparator(branch.lowerBoundOf(i).length);
       live += child.live;
       liveBytes += child.liveBytes;
       historyBytes += child.historyBytes;

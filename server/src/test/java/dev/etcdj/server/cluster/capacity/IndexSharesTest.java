@@ -86,7 +86,8 @@ class IndexSharesTest {
   }
 
   private void put() {
-    ByteString key = ByteString.copyFromUtf8("k".repeat(1 << 20) + results.size());
+    // Each key takes 1 MiB of the heap.
+    ByteString key = ByteString.copyFromUtf8(results.size() + "k".repeat(1_000_000));
     PutRequest put = PutRequest.newBuilder().setKey(key).build();
     var _ = machine.proposer.propose(InternalRaftRequest.PUT_FIELD_NUMBER, put, results::add);
     machine.run();

@@ -331,7 +331,7 @@ class ConversionTest {
   @Test
   void keysThatOutgrowTheMemoryAreRefusedWithTheLimitThatWouldDo() throws Exception {
     for (long revision = 2; revision < 19; revision++) {
-      ByteString key = ByteString.copyFromUtf8("k".repeat(1 << 20) + revision);
+      ByteString key = ByteString.copyFromUtf8(revision + "k".repeat(1_000_000));
       KeyValue.Builder row = KeyValue.newBuilder().setKey(key).setVersion(1);
       row.setCreateRevision(revision).setModRevision(revision);
       rows.get(Bucket.KEY).put(RevisionKey.encode(revision, 0, false), row.build().toByteArray());

@@ -156,10 +156,10 @@ class StoreSpaceTest {
   /// Keys are held in memory: those of a megabyte each soon take what there is for them.
   @Test
   void anIndexThatUsesUpItsMemoryRaisesTheAlarmAndCompactionMakesRoom() {
-    String key = "k".repeat(1 << 20);
+    String key = "k".repeat(1_000_000);
     for (int i = 0; i < Machine.INDEX_BYTES >> 20; i++) {
       assertTrue(space.allows(1), i + " keys fit");
-      put(key + i);
+      put("k" + i + key);
       machine.run();
     }
     assertFalse(space.allows(1));
