@@ -229,7 +229,7 @@ public final class KvStore implements AutoCloseable {
   /// @param reader makes what closes the transaction
   private <T> T openView(Function<SnapshotReadTxn, T> reader) {
     while (true) {
-      StoreState now = state;
+      StoreState now = readableState();
       SnapshotReadTxn txn = new SnapshotReadTxn(now, backend);
       boolean whole = false;
       try {
@@ -399,11 +399,12 @@ public final class KvStore implements AutoCloseable {
   }
 
   private IndexView indexUnlessClosed() {
+    IndexView newest = state.index();
     if (closed) {
       throw new StorageException(
           Path.of("the store"), -1, "was closed or replaced by a snapshot while it was being read");
     }
-    return state.index();
+    return newest;
   }
 
   /// Completes when the physical work of all compactions so far is done (KV-105), or as [#compact]
@@ -531,7 +532,7 @@ public final class KvStore implements AutoCloseable {
   /// Runs `query` on the newest state, again if a compaction took rows away under it.
   <T> T read(Function<SnapshotReadTxn, T> query) {
     while (true) {
-      StoreState now = state;
+      StoreState now = readableState();
       try (SnapshotReadTxn txn = new SnapshotReadTxn(now, backend)) {
         T answer = query.apply(txn);
         if (!txn.rowsGone()) {
@@ -567,6 +568,14 @@ public final class KvStore implements AutoCloseable {
 
   /// A reader that finds rows gone because another store took this one's place: its client may ask
   /// again.
+  private StoreState readableState() {
+    StoreState now = state;
+    if (closed && now.index().count(IndexRange.all(), now.revision()) == 0) {
+      refuseWhenClosed(); // its index may be discarded
+    }
+    return now;
+  }
+
   private void refuseWhenClosed() {
     if (closed) {
       throw RpcError.LEADER_CHANGED.exception();
@@ -584,6 +593,13 @@ public final class KvStore implements AutoCloseable {
     compacting.unlock();
     // Without the lock, because those who wait run their own code.
     compactor.end(RpcError.LEADER_CHANGED.exception());
+  }
+
+  /// Frees the index of a closed store, because the heap may not hold its successor's beside it.
+  public void discardIndex() {
+    Check.that(closed, "the index of an open store is discarded");
+    index.discard();
+    state = state.withIndex(index.freeze());
   }
 
   /// A write that changed something was published by the backend.

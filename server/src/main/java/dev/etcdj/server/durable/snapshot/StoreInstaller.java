@@ -38,6 +38,7 @@ public record StoreInstaller(SnapshotInstall replacement, ReplicatedState state,
   private KvStore replace(Snapshot snapshot) {
     state.kv().close();
     replacement.install(snapshot.index(), snapshot.term());
+    state.kv().discardIndex();
     return state.load();
   }
 }
