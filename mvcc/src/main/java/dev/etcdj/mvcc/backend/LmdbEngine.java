@@ -82,7 +82,8 @@ final class LmdbEngine implements Engine {
   @Override
   public Outcome commit(Memtable memtable) {
     long editedPages = (long) memtable.editCount * writer.pagesPerEdit();
-    long needed = memtable.bytes + editedPages * lmdb.pageBytes() + COMMIT_SLACK_BYTES;
+    // A row of just over half a page takes a whole one.
+    long needed = 2 * memtable.bytes + editedPages * lmdb.pageBytes() + COMMIT_SLACK_BYTES;
     long usable = usableBytes();
     if (usable < needed) {
       // LMDB reports a short write as EIO, which cannot be told from a broken disk: do not try.

@@ -35,6 +35,11 @@ record PeerLink(Supplier<Replica> replica, SnapshotTransfers snapshots, Runnable
 
   @Override
   public void receiveSnapshot(long index, InputStream contents) throws IOException {
+    // It could not be installed, and its file would take the space that the member waits for.
+    var space = replica.get().machine().space();
+    if (space.isStuck()) {
+      throw new IOException(space.shortage());
+    }
     snapshots.receive(index, contents);
   }
 

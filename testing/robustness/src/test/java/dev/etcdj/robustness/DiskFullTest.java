@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -42,6 +43,11 @@ class DiskFullTest {
 
   /// @return null when the put was acknowledged, else how it ended
   private static @Nullable Status put(ProcessCluster cluster, int member, String key, int bytes) {
+    return put(cluster, member, key, new byte[bytes]);
+  }
+
+  private static @Nullable Status put(
+      ProcessCluster cluster, int member, String key, byte[] value) {
     try {
       var _ =
           KVGrpc.newBlockingStub(cluster.channel(member))
@@ -50,7 +56,7 @@ class DiskFullTest {
               .put(
                   PutRequest.newBuilder()
                       .setKey(ByteString.copyFromUtf8(key))
-                      .setValue(ByteString.copyFrom(new byte[bytes]))
+                      .setValue(ByteString.copyFrom(value))
                       .build());
       return null;
     } catch (StatusRuntimeException refused) {
@@ -212,6 +218,52 @@ class DiskFullTest {
       }
       await("it takes writes again", () -> put(cluster, full, "after", 10) == null);
       cluster.compareMembers(cluster.revision(full));
+    }
+  }
+
+  @Test
+  void theDiskFillsAtTheEndOfASegment() throws Exception {
+    try (SmallDisk disk = SmallDisk.mount(folder.resolve("m0"), 300);
+        ProcessCluster cluster = new ProcessCluster(folder, 1)) {
+      cluster.start();
+      for (int i = 0; i < 63; i++) {
+        assertNull(put(cluster, 0, "before", 1_000_000));
+      }
+      disk.fill();
+      int acknowledged = 1 + putUntilRefused(cluster, 1_000_000);
+      disk.free();
+      await("it takes writes again", () -> put(cluster, 0, "after", 10) == null);
+      cluster.member(0).kill();
+      cluster.member(0).start();
+      cluster.awaitHealthy();
+      cluster.reconnect();
+      assertEquals(acknowledged + 1, count(cluster, 0));
+    }
+  }
+
+  /// The disk has space for two segments and the snapshot's file, but not for the store as well.
+  @Test
+  void aFollowerWaitsInTheInstallOfASnapshot() throws Exception {
+    try (SmallDisk disk = SmallDisk.mount(folder.resolve("m0"), 155);
+        ProcessCluster cluster =
+            new ProcessCluster(folder, 3, "--snapshot-count=5", "--snapshot-catchup-entries=1")) {
+      cluster.start();
+      assertEquals(143, cluster.member(0).terminate());
+      await("the others take writes", () -> put(cluster, 1, "key", 10) == null);
+      Random random = new Random(1);
+      byte[] incompressible = new byte[1_000_000];
+      for (int i = 0; i < 20; i++) {
+        random.nextBytes(incompressible);
+        assertNull(put(cluster, 1, "key-" + i, incompressible));
+      }
+      cluster.member(0).start();
+      requireOneLine(cluster, 0);
+      String log = cluster.member(0).logText();
+      assertTrue(log.contains("applying snapshot") && !log.contains("applied snapshot"), log);
+      disk.remount("size=300m");
+      cluster.awaitHealthy();
+      cluster.reconnect();
+      cluster.compareMembers(cluster.revision(1));
     }
   }
 

@@ -8,18 +8,27 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 
 /// Makes a store durable that is of no use before: where the backend waits until there is room
-/// again, this fails.
+/// again, this fails, unless it is told to wait.
 public final class DemandingCommit {
   private static final long LOOK_MILLIS = 100;
   private static final Path STORE = Path.of("the store");
 
   private final Backend backend;
   private final Runnable driveBackend;
+  private final boolean waitsForDisk;
 
   /// @param driveBackend has the backend commit what is due, where no thread does that
   public DemandingCommit(Backend backend, Runnable driveBackend) {
+    this(backend, driveBackend, false);
+  }
+
+  /// @param waitsForDisk whether to wait on a full disk, until it has space or `driveBackend`
+  ///     throws. A full map always fails, because only a restart enlarges it
+  DemandingCommit(Backend backend, Runnable driveBackend, boolean waitsForDisk) {
+    this.waitsForDisk = waitsForDisk;
     this.backend = backend;
     this.driveBackend = driveBackend;
   }
@@ -45,11 +54,16 @@ public final class DemandingCommit {
     durable.join();
   }
 
-  /// Fails when the last commit found no room.
+  /// Fails or waits when the last commit found no room.
   ///
   /// @throws StorageException saying what is full
   void requireRoom() {
     BackendSpace.Shortage shortage = backend.space().shortage();
+    while (waitsForDisk && shortage != null && shortage.kind() == BackendSpace.Kind.DISK_FULL) {
+      driveBackend.run();
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(LOOK_MILLIS));
+      shortage = backend.space().shortage();
+    }
     if (shortage != null && shortage.kind() != BackendSpace.Kind.MAP_NEARLY_FULL) {
       throw new StorageException(STORE, -1, "cannot be written: " + shortage.reason());
     }

@@ -30,13 +30,13 @@ public final class SnapshotInstall {
   }
 
   /// Replaces the store's contents by the snapshot `index` and makes that durable. Apply loop;
-  /// blocks.
+  /// blocks, also for as long as the disk is full.
   ///
   /// @param term of the entry `index`
   /// @throws CutOff after [#cutOff]
   /// @throws dev.etcdj.proto.check.StorageException when the snapshot is missing or damaged
   public void install(long index, long term) {
-    install(index, term, driveBackend);
+    install(index, term, driveBackend, true);
   }
 
   /// Has [#install] end soon, wherever it is, because the member ends. Nothing is lost: it is as
@@ -51,14 +51,14 @@ public final class SnapshotInstall {
     }
   }
 
-  private void install(long index, long term, Runnable drive) {
+  private void install(long index, long term, Runnable drive, boolean waitsForDisk) {
     try (SnapshotStore.Contents snapshot = snapshots.open(index, this::throwIfCutOff)) {
       Runnable step =
           () -> {
             throwIfCutOff();
             drive.run();
           };
-      new StoreReplacement(backend, snapshot, step).run(index, term);
+      new StoreReplacement(backend, snapshot, step, waitsForDisk).run(index, term);
     }
     snapshots.removeUpTo(index);
   }
@@ -87,7 +87,7 @@ public final class SnapshotInstall {
       if (!snapshots.has(loggedIndex)) {
         return false;
       }
-      install(loggedIndex, loggedTerm, backend::doWork);
+      install(loggedIndex, loggedTerm, backend::doWork, false);
     }
     snapshots.removeUpTo(Long.MAX_VALUE);
     return true;

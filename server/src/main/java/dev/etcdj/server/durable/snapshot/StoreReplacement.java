@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 /// index goes, last it comes back. A store without one is older than any logged snapshot, and the
 /// replacement is run again at the next start.
 ///
-/// Until it is whole nobody can be served from it, so a full disk ends the replacement.
+/// On a full disk a running member waits for space. A tool or a member that starts fails.
 public final class StoreReplacement {
   private static final int UNIT_OPERATIONS = 1_000;
   private static final int UNIT_BYTES = 1 << 20;
@@ -37,10 +37,15 @@ public final class StoreReplacement {
 
   /// @param driveBackend has the backend commit what is due, where no thread does that
   public StoreReplacement(Backend backend, SnapshotStore.Contents source, Runnable driveBackend) {
+    this(backend, source, driveBackend, false);
+  }
+
+  StoreReplacement(
+      Backend backend, SnapshotStore.Contents source, Runnable driveBackend, boolean waitsForDisk) {
     this.backend = backend;
     this.source = source;
     this.driveBackend = driveBackend;
-    this.commit = new DemandingCommit(backend, driveBackend);
+    this.commit = new DemandingCommit(backend, driveBackend, waitsForDisk);
     this.unit = backend.begin();
   }
 

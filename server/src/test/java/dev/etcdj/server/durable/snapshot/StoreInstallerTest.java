@@ -2,14 +2,20 @@ package dev.etcdj.server.durable.snapshot;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.mvcc.watch.WatchHub;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Snapshot;
@@ -21,7 +27,9 @@ import dev.etcdj.server.statemachine.apply.ScriptedRaft;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: a member that is to end does not wait for a leader's snapshot to be put in force, and
@@ -98,14 +106,10 @@ class StoreInstallerTest {
   void aMemberEndsWhileItInstalls() {
     SnapshotInstall install =
         new SnapshotInstall(backend, new Keys(Long.MAX_VALUE), backend::doWork);
-    WatchHub watches =
-        new WatchHub(
-            new WatchHub.Options(1 << 20, 100, 1 << 20, 0, 100), () -> 0, _ -> 0, () -> {});
-    watches.attach(machine.kv);
     ApplyLoop loop =
         new ApplyLoop(
             machine.applier,
-            new StoreInstaller(install, machine.state, watches),
+            new StoreInstaller(install, machine.state, watches()),
             () -> true,
             4,
             () -> {});
@@ -128,6 +132,71 @@ class StoreInstallerTest {
     Keys whole = new Keys(20_000);
     assertTrue(new SnapshotInstall(restarted, whole, restarted::doWork).finish(INDEX, 3));
     assertEquals(INDEX, consistentIndex(restarted));
+  }
+
+  /// Installs on a full disk, and runs `whileFull` once the install has waited for a while.
+  private static long installOnFullDisk(
+      SnapshotStore snapshot, BiConsumer<MemoryBackend, SnapshotInstall> whileFull) {
+    AtomicLong nanos = new AtomicLong();
+    AtomicLong waits = new AtomicLong();
+    AtomicReference<SnapshotInstall> install = new AtomicReference<>();
+    try (MemoryBackend store = new MemoryBackend(BackendOptions.of(nanos::get, () -> {}))) {
+      store.capacityBytes(10_000);
+      Runnable drive =
+          () -> {
+            if (store.space().shortage() != null && waits.incrementAndGet() == 2) {
+              whileFull.accept(store, install.get());
+            }
+            nanos.addAndGet(10 * Machine.SECOND);
+            store.doWork();
+          };
+      install.set(new SnapshotInstall(store, snapshot, drive));
+      install.get().install(INDEX, 3);
+      assertEquals(2, waits.get());
+      return consistentIndex(store);
+    }
+  }
+
+  @Test
+  void anInstallWaitsForDiskSpace() {
+    assertEquals(
+        INDEX,
+        installOnFullDisk(new Keys(5_000), (store, _) -> store.capacityBytes(Long.MAX_VALUE)));
+  }
+
+  @Test
+  void aMemberStopsWhileItWaitsAndKeepsTheSnapshot() {
+    Keys snapshot = new Keys(5_000);
+    assertThrows(
+        SnapshotInstall.CutOff.class,
+        () -> installOnFullDisk(snapshot, (_, install) -> install.cutOff()));
+    assertTrue(snapshot.has(INDEX));
+  }
+
+  @Test
+  void theOldIndexIsFreedAndItsStoreRefusesReads() {
+    ByteString key = ByteString.copyFromUtf8("k");
+    var _ =
+        machine.proposer.propose(
+            InternalRaftRequest.PUT_FIELD_NUMBER,
+            PutRequest.newBuilder().setKey(key).build(),
+            _ -> {});
+    machine.run();
+    assertEquals(1, machine.kv.keyCount());
+    SnapshotInstall install = new SnapshotInstall(backend, new Keys(0), backend::doWork);
+    assertTrue(
+        new StoreInstaller(install, machine.state, watches())
+            .install(new Snapshot(INDEX, 3, ConfState.EMPTY, Bytes.EMPTY)));
+    assertEquals(0, machine.kv.keyCount());
+    assertThrows(EtcdException.class, () -> machine.kv.valueAt(key, 2, (_, _, _) -> null));
+  }
+
+  private WatchHub watches() {
+    WatchHub watches =
+        new WatchHub(
+            new WatchHub.Options(1 << 20, 100, 1 << 20, 0, 100), () -> 0, _ -> 0, () -> {});
+    watches.attach(machine.kv);
+    return watches;
   }
 
   private static long consistentIndex(MemoryBackend store) {

@@ -228,9 +228,10 @@ public final class Member {
     }
   }
 
-  /// The apply loop waits for the backend while it installs; a crash may come in between.
+  /// The apply loop waits for the backend while it installs; a crash may come in between. On a full
+  /// disk it would block the simulation's only thread, so the crash always comes then.
   private void driveWhileInstalling(MemoryBackend backend) {
-    if (world.faultsAllowed() && random.nextInt(20) == 0) {
+    if (disk.isStoreFull() || (world.faultsAllowed() && random.nextInt(20) == 0)) {
       world.stats().cutInstalls++;
       crashDue = true;
       throw new CrashNow();
@@ -457,9 +458,7 @@ public final class Member {
     if (!ofDisk) {
       throw new Broken("the product's own invariants", cause);
     }
-    boolean replacing =
-        disk.isStoreFull() && isUp() && replica.machine().applyLoop().isInstalling();
-    if (!mayFail && !replacing) {
+    if (!mayFail) {
       throw new Broken("only a failing disk stops a member", cause);
     }
     world.stats().stops++;
