@@ -19,6 +19,9 @@ final class LeaseDeadline {
   // The expiry comes from the promotion and no client was told of it, so the previous leader's
   // remaining time may shorten it.
   boolean provisional;
+  // A transfer has extended the expiry since the last renewal.
+  boolean extended;
+
   // Renewals that wait for the revoke of an overdue lease (LEASE-53), or for its checkpoint.
   final List<Lessor.Renewal> waiting = new ArrayList<>(0);
 

@@ -118,7 +118,8 @@ public final class Lessor implements LeaseListener {
       deadlines.forEach(
           (id, deadline) ->
               remaining.add(
-                  new RemainingTimes.Remaining(id, Math.max(0, deadline.expiryNanos - now))));
+                  new RemainingTimes.Remaining(
+                      id, Math.max(0, deadline.expiryNanos - now), deadline.extended)));
       term = ledTerm;
       ledTerm = 0;
       stranded = demote();
@@ -173,10 +174,11 @@ public final class Lessor implements LeaseListener {
           || deadline.lease.grantIndex() > times.appliedIndex()) {
         continue;
       }
-      // A keepalive that the transfer held up needs time to get here. Other leases get nothing,
-      // because frequent transfers would add up.
-      long grace = remaining.nanos() < 2 * electionTimeoutNanos ? electionTimeoutNanos : 0;
-      long left = remaining.nanos() + grace;
+      // A keepalive that the transfer held up needs time to get here. A lease gets it only once
+      // between two renewals, because frequent transfers would add up.
+      boolean extend = !remaining.extended() && remaining.nanos() < 2 * electionTimeoutNanos;
+      long left = remaining.nanos() + (extend ? electionTimeoutNanos : 0);
+      deadline.extended = extend || remaining.extended();
       deadline.provisional = false;
       if (left < deadline.expiryNanos - now) {
         deadline.expiryNanos = now + left;
@@ -451,6 +453,7 @@ public final class Lessor implements LeaseListener {
         }
         ttl = deadline.lease.ttlSeconds();
         deadline.expiryNanos = now + ttl * NANOS;
+        deadline.extended = false;
         deadline.provisional = false;
         checkpoints.put(deadline, now);
         outcome = Renewed.RENEWED;

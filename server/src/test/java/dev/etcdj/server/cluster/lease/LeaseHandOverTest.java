@@ -1,5 +1,6 @@
 package dev.etcdj.server.cluster.lease;
 
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -129,6 +130,36 @@ class LeaseHandOverTest {
     nanos += 19 * SECOND;
     transfer();
     next.lead(2);
+    assertExpiresAfter(2);
+  }
+
+  /// Passes the times through the wire format, to the leader of `term`.
+  private static void pass(Node from, Node to, long term) {
+    byte[] body = from.lessor.resign().encode(CLUSTER, 0);
+    assertTrue(to.lessor.inherit(requireNonNull(RemainingTimes.decode(CLUSTER, body))));
+    to.lead(term);
+    assertFalse(from.lessor.termBegan(term));
+  }
+
+  @Test
+  void frequentTransfersAddOnlyOneElectionTimeout() {
+    pass(old, next, 2);
+    for (long term = 3; term < 83; term += 2) {
+      nanos += SECOND / 2;
+      pass(next, old, term);
+      pass(old, next, term + 1);
+    }
+    assertExpiresAfter(1);
+  }
+
+  @Test
+  void aRenewedLeaseIsExtendedAgain() {
+    nanos += 19 * SECOND;
+    pass(old, next, 2);
+    pass(next, old, 3);
+    assertEquals(60, old.lessor.renewAtOnce(LEASE));
+    nanos += 59 * SECOND;
+    pass(old, next, 4);
     assertExpiresAfter(2);
   }
 
