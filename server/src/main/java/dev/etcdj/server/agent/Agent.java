@@ -11,6 +11,11 @@ public interface Agent {
   /// @return whether it did anything; then it is called again before any wait
   boolean doWork();
 
+  /// Does a turn on a borrowed thread. It stops before any work that may take long.
+  default boolean doShortWork() {
+    return doWork();
+  }
+
   /// Whether the next turn may take long after all. Then no thread but the agent's own does it.
   default boolean isNextTurnLong() {
     return false;

@@ -88,7 +88,7 @@ public final class AgentRunner implements AutoCloseable {
           more && !closing && turn < MAX_INVOKER_TURNS && !agent.isNextTurnLong();
           turn++) {
         // What another thread has brought meanwhile is done here too.
-        more = agent.doWork() || state.compareAndSet(INVOKED_AND_WOKEN, INVOKED);
+        more = agent.doShortWork() || state.compareAndSet(INVOKED_AND_WOKEN, INVOKED);
       }
     } catch (Throwable failure) {
       closing = true;

@@ -20,6 +20,7 @@ import dev.etcdj.server.statemachine.state.Executor;
 import dev.etcdj.server.statemachine.state.ReplicatedState;
 import dev.etcdj.server.statemachine.wire.EntryDecoder;
 import dev.etcdj.server.statemachine.wire.EntryHeader;
+import dev.etcdj.server.statemachine.wire.SmallEntries;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -149,6 +150,11 @@ public final class Applier {
       applyNormal(entry, entry.data().unsafeArray(), times);
     }
     return null;
+  }
+
+  /// Whether `entry` touches only a few keys, and need not wait for a commit of the store.
+  boolean isQuick(Entry entry) {
+    return SmallEntries.isSmall(entry) && state.backend().hasRoom();
   }
 
   private void published(long index, long term) {

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// is thrown to the runner and again at each later turn.
 public final class ApplyLoop implements Agent {
   private static final int ENTRIES_PER_TURN = 256;
+  private static final int MAX_BORROWED_ENTRIES = 16;
 
   private final Applier applier;
   private final SnapshotInstaller installer;
@@ -49,6 +50,10 @@ public final class ApplyLoop implements Agent {
   /// The member ends, and its store holds only part of a snapshot.
   @OwnedBy("apply-loop")
   private boolean cutOff;
+
+  /// A borrowed thread has stopped before work that may take long.
+  @OwnedBy("apply-loop")
+  private boolean needsOwnThread;
 
   /// Written by the apply loop, read at a scrape.
   private volatile boolean installing;
@@ -116,15 +121,25 @@ public final class ApplyLoop implements Agent {
     return "apply-loop";
   }
 
-  /// Installing a snapshot takes as long as the store is large. The log's thread, which brings it,
-  /// has to go on writing meanwhile: it could neither vote nor acknowledge entries otherwise.
   @Override
   public boolean isNextTurnLong() {
-    return (current != null ? current : tasks.peek()) instanceof ApplyTask.Install;
+    return needsOwnThread;
+  }
+
+  /// The borrowed thread is `wal-sync`. While it is here nothing becomes durable, so the member
+  /// can neither vote nor acknowledge entries, and its disk looks stalled.
+  @Override
+  public boolean doShortWork() {
+    return guardedTurn(true);
   }
 
   @Override
   public boolean doWork() {
+    needsOwnThread = false;
+    return guardedTurn(false);
+  }
+
+  private boolean guardedTurn(boolean borrowed) {
     if (failure != null) {
       throw new InvariantViolation("apply has failed: " + failure);
     }
@@ -133,7 +148,7 @@ public final class ApplyLoop implements Agent {
     }
     applier.guard().enter();
     try {
-      return turn();
+      return turn(borrowed);
     } catch (RuntimeException | Error e) {
       failure = e;
       throw e;
@@ -142,7 +157,11 @@ public final class ApplyLoop implements Agent {
     }
   }
 
-  private boolean turn() {
+  private boolean turn(boolean borrowed) {
+    if (borrowed && (awaited != null || !boundaryTasks.isEmpty())) {
+      needsOwnThread = true;
+      return true;
+    }
     CompletableFuture<ConfState> waiting = awaited;
     if (waiting != null) {
       if (!waiting.isDone()) {
@@ -157,7 +176,7 @@ public final class ApplyLoop implements Agent {
       advanced();
       return true;
     }
-    boolean worked = runBoundaryTasks();
+    boolean worked = !borrowed && runBoundaryTasks();
     if (!mayApply.getAsBoolean()) {
       return worked;
     }
@@ -167,7 +186,8 @@ public final class ApplyLoop implements Agent {
     }
     current = task;
     switch (task) {
-      case ApplyTask.Entries entries -> applySome(entries);
+      case ApplyTask.Entries entries -> applySome(entries, borrowed);
+      case ApplyTask.Install _ when borrowed -> needsOwnThread = true;
       case ApplyTask.Install install -> install(install);
     }
     return true;
@@ -182,10 +202,15 @@ public final class ApplyLoop implements Agent {
     return ran;
   }
 
-  private void applySome(ApplyTask.Entries task) {
+  private void applySome(ApplyTask.Entries task, boolean borrowed) {
     List<Entry> entries = task.entries();
     int end = Math.min(entries.size(), next + ENTRIES_PER_TURN);
     while (next < end && mayApply.getAsBoolean()) {
+      if (borrowed
+          && (entries.size() > MAX_BORROWED_ENTRIES || !applier.isQuick(entries.get(next)))) {
+        needsOwnThread = true;
+        break;
+      }
       CompletableFuture<ConfState> wait = applier.apply(entries.get(next), task.times());
       if (wait != null) {
         awaited = wait;
