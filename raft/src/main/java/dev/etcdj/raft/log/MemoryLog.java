@@ -33,6 +33,9 @@ public final class MemoryLog implements LogReader {
   /// What an entry takes besides its data.
   private static final int ENTRY_OVERHEAD_BYTES = 64;
 
+  /// The size of G1's regions in a small heap.
+  private static final long REGION_BYTES = 1 << 20;
+
   private final EntryBuffer entries = new EntryBuffer(1);
   private long bytes;
   private long compactedTerm;
@@ -98,6 +101,25 @@ public final class MemoryLog implements LogReader {
     return sum;
   }
 
+  /// As [#weightOf], with what the collector adds to large entries. [#bytes] counts so.
+  public static long heapBytesOf(List<Entry> entries) {
+    long sum = 0;
+    for (int at = 0; at < entries.size(); at++) {
+      sum += heapBytesOf(entries.get(at));
+    }
+    return sum;
+  }
+
+  private static long heapBytesOf(Entry entry) {
+    return ENTRY_OVERHEAD_BYTES + heapBytesOf(entry.data());
+  }
+
+  /// G1 gives whole regions to an array of half a region or more, so 1.1 MiB take two.
+  public static long heapBytesOf(Bytes data) {
+    int length = data.length();
+    return length < REGION_BYTES / 2 ? length : (length / REGION_BYTES + 1) * REGION_BYTES;
+  }
+
   private static long weightOf(Entry entry) {
     return ENTRY_OVERHEAD_BYTES + entry.data().length();
   }
@@ -108,7 +130,7 @@ public final class MemoryLog implements LogReader {
     long left = bytes;
     long index = entries.first();
     while (left > maxBytes && index < entries.end()) {
-      left -= weightOf(entries.get(index));
+      left -= heapBytesOf(entries.get(index));
       index++;
     }
     return index - 1;
@@ -145,12 +167,12 @@ public final class MemoryLog implements LogReader {
     }
     int skipped = (int) Math.max(0, entries.first() - from);
     for (long index = from + skipped; index < entries.end(); index++) {
-      bytes -= weightOf(entries.get(index));
+      bytes -= heapBytesOf(entries.get(index));
     }
     entries.truncateFrom(from + skipped);
     entries.append(added, skipped);
     for (int at = skipped; at < added.size(); at++) {
-      bytes += weightOf(added.get(at));
+      bytes += heapBytesOf(added.get(at));
     }
   }
 
@@ -203,7 +225,7 @@ public final class MemoryLog implements LogReader {
     }
     compactedTerm = entries.get(index).term();
     for (long dropped = entries.first(); dropped <= index; dropped++) {
-      bytes -= weightOf(entries.get(dropped));
+      bytes -= heapBytesOf(entries.get(dropped));
     }
     entries.dropBelow(index + 1);
     return Change.DONE;

@@ -276,10 +276,16 @@ public final class LogCompactor {
     return log.bytes() + unwrittenBytes > 3 * limits.memoryBytes;
   }
 
-  /// As [#isFull], with a lower bound. Nothing but this slows the entries of a follower that
-  /// catches up, and a large entry can take twice its size in G1's regions.
-  boolean isFullAsFollower(long unwrittenBytes) {
-    return log.bytes() + unwrittenBytes > allowedBytes() + limits.memoryBytes / 2;
+  /// Drops applied entries if that lets a follower take more. The bound is lower than that of
+  /// [#isFull], because nothing else slows the entries of a follower that catches up.
+  ///
+  /// @return false if entries that are not applied fill the log
+  boolean makeRoomAsFollower(long unwrittenBytes) {
+    long allowed = allowedBytes() + limits.memoryBytes / 2 - unwrittenBytes;
+    if (log.bytes() > allowed) {
+      cutThrough(Math.min(lastApplied, log.excessThrough(Math.max(0, allowed))));
+    }
+    return log.bytes() <= allowed;
   }
 
   private void answer(Input input) {

@@ -375,7 +375,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     }
     return !append.entries().isEmpty()
         && (node.awaitsApply() || pump.unwrittenBytes() > 0)
-        && logCompactor.isFullAsFollower(pump.unwrittenBytes());
+        && !logCompactor.makeRoomAsFollower(pump.unwrittenBytes());
   }
 
   private void applied(Message.StorageApply work) {

@@ -196,7 +196,7 @@ public final class ReadyPump {
     if (!work.entries().isEmpty()) {
       times.durable(work.entries().getLast().index(), turnNanos);
     }
-    unwrittenBytes -= MemoryLog.weightOf(work.entries());
+    unwrittenBytes -= MemoryLog.heapBytesOf(work.entries());
     promise(work.responses());
     flushOutgoing();
   }
@@ -234,7 +234,7 @@ public final class ReadyPump {
     if (mustSync && undurable++ == 0) {
       waitingSinceNanos = turnNanos;
     }
-    unwrittenBytes += MemoryLog.weightOf(work.entries());
+    unwrittenBytes += MemoryLog.heapBytesOf(work.entries());
     WalAppend.Promise promise =
         mustSync
             ? WalAppend.Promise.DURABLE

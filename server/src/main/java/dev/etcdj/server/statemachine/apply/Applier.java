@@ -10,6 +10,7 @@ import dev.etcdj.raft.confchange.ConfChangeCodec;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
+import dev.etcdj.raft.log.MemoryLog;
 import dev.etcdj.raft.log.Snapshot;
 import dev.etcdj.server.agent.AgentGuard;
 import dev.etcdj.server.statemachine.space.StoreSpace;
@@ -186,7 +187,7 @@ public final class Applier {
     }
     long cost = Executor.cost(command);
     boolean fits = space.fitsQuota(cost);
-    executor.nextEntryBytes(data.length);
+    executor.nextEntryBytes(MemoryLog.heapBytesOf(entry.data()));
     ApplyResult result = executor.execute(command, header.who(), entry.index(), entry.term());
     published(entry.index(), entry.term());
     boolean success = fits && !(result instanceof ApplyResult.Refused);
