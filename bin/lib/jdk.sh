@@ -176,6 +176,19 @@ build() {
 # That code is for the CPU that made the cache, and crashes with SIGILL on an older one (JDK-8388703).
 portable_aot=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:-AOTStubCaching)
 
+pending_training=()
+
+# make_cache_afterwards: has run_java make a missing cache before it exits, unless ETCDJ_START_CACHE is set.
+# It is for the commands that Dockerfiles run for this purpose: a build step's background processes are killed.
+make_cache_afterwards() { ETCDJ_START_CACHE=${ETCDJ_START_CACHE:-afterwards}; }
+
+# run_java ARGUMENT…: becomes the JVM, or runs it and then the training that make_cache_afterwards asked for.
+run_java() {
+  [ ${#pending_training[@]} != 0 ] || exec "$JDK/bin/java" "$@"
+  "$JDK/bin/java" "$@" || exit
+  ETCDJ_START_CACHE="wait" exec "${pending_training[@]}" >/dev/null
+}
+
 # with_aot_cache MODULE NAME [OPTION…] MAIN ARGUMENT…: adds to the array `flags` the one that makes the JVM
 # start from the ahead-of-time cache NAME. Where no cache fits, the program starts without one, and make-cache
 # runs MAIN in the background, with the flags so far and each OPTION. $JDK is the JDK's home.
@@ -196,6 +209,7 @@ with_aot_cache() {
     set -- "$BASH" "$ROOT/bin/lib/make-cache" "$cache" "$key" "$classpath" "$JDK/bin/java" "${flags[@]}" "$@"
     case ${ETCDJ_START_CACHE:-} in
       wait) "$@" ;;
+      afterwards) pending_training=("$@"); return 0 ;;
       read) return 0 ;;
       *)
         if chrt --idle 0 true 2>/dev/null; then idle=(chrt --idle 0); fi
