@@ -18,21 +18,23 @@ bytes() {
   printf '%s\n' $((whole * unit + 10#${millionths:0:6} * unit / 1000000))
 }
 
-# cgroup_limit PREFIX: prints the lowest memory limit of this process's cgroup and its ancestors, in
+# cgroup_limit PREFIX [pids]: prints the lowest memory limit of this process's cgroup and its ancestors, in
 # bytes; nothing without one. It is a container's limit, or MemoryMax of a systemd unit or of its slice.
+# With `pids`, it is the limit on processes and threads instead.
 # PREFIX: empty, or for a test a folder that stands for the root of the file system.
 cgroup_limit() {
-  local prefix=$1 own='' mount=/sys/fs/cgroup file=memory.max lowest='' controllers path root point value
+  local controller=${2:-memory}
+  local prefix=$1 own='' mount=/sys/fs/cgroup file=$controller.max lowest='' controllers path root point value
   if [ -r "$prefix/proc/self/cgroup" ]; then
     while IFS=: read -r _ controllers path; do
       case ,$controllers, in
-        *,memory,*) own=$path; break ;; # version 1
+        *,"$controller",*) own=$path; break ;; # version 1
         ,,) own=$path ;;
       esac
     done <"$prefix/proc/self/cgroup"
   fi
-  if [ -d "$prefix$mount/memory" ] && [ ! -e "$prefix$mount/cgroup.controllers" ]; then
-    mount+=/memory file=memory.limit_in_bytes
+  if [ -d "$prefix$mount/$controller" ] && [ ! -e "$prefix$mount/cgroup.controllers" ]; then
+    mount+=/$controller file=${file/memory.max/memory.limit_in_bytes}
   fi
   # In a container without a cgroup namespace, only the container's part of the tree is mounted.
   if [ -r "$prefix/proc/self/mountinfo" ]; then
@@ -97,13 +99,31 @@ memory_limit() {
 # buffers of connections a quarter and 8 MiB; what remains is for pages of the store's file.
 take_memory_limit() {
   memory_options=()
-  local bytes rest
+  local bytes rest heap
   bytes=$(memory_limit "$@")
   [ -n "$bytes" ] || return 0
   rest=$(((bytes >> 20) - 128))
   [ "$rest" -ge 64 ] || rest=64
+  # From 32 GiB on the JVM cannot compress references: objects grow, and the startup cache does not fit.
+  heap=$((rest * 5 / 8))
+  [ "$heap" -le 31744 ] || heap=31744
   # The young generation begins no larger than without a limit.
-  memory_options=("-Xmx$((rest * 5 / 8))m" "-XX:NewSize=$((rest < 384 ? rest / 16 : 24))m" "-XX:MaxDirectMemorySize=$((rest / 4 + 8))m")
+  memory_options=("-Xmx${heap}m" "-XX:NewSize=$((rest < 384 ? rest / 16 : 24))m" "-XX:MaxDirectMemorySize=$((rest / 4 + 8))m")
+  if [ "$heap" -lt 64 ]; then memory_options=("-Xms${heap}m" "${memory_options[@]}"); fi
   # A small heap needs more regions than the launcher's size would give it.
   if [ "$rest" -le 3200 ]; then memory_options=(-XX:G1HeapRegionSize=1m "${memory_options[@]}"); fi
+}
+
+# take_thread_limit: sets the array `thread_options`. Pools that are sized by the machine's cores can
+# take several hundred threads, so they get fixed sizes under a low pids limit or `ulimit -u`.
+take_thread_limit() {
+  thread_options=()
+  local limit
+  for limit in $(cgroup_limit '' pids; ulimit -u); do
+    if [ "$limit" != unlimited ] && [ "$limit" -lt 1000 ]; then
+      thread_options=(-XX:ParallelGCThreads=2 -XX:ConcGCThreads=1 -XX:G1ConcRefinementThreads=2 -XX:CICompilerCount=2
+        -Djdk.virtualThreadScheduler.maxPoolSize=4 -Djava.util.concurrent.ForkJoinPool.common.parallelism=2
+        -Detcdj.maxPasswordThreads=4)
+    fi
+  done
 }

@@ -1,15 +1,21 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.server.api.service.WorkerThreads;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /// Threads for what would hold up event loops and the apply loop. Full queues refuse.
 final class SlowWork implements AutoCloseable {
-  /// bcrypt has half of the processors at most, and nobody waits for it for long.
+  /// bcrypt has half of the processors at most, and nobody waits for it for long. The launcher
+  /// sets the property under a low limit on threads.
   private static final int PASSWORD_THREADS =
-      Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+      Math.clamp(
+          Runtime.getRuntime().availableProcessors() / 2,
+          1,
+          Integer.getInteger("etcdj.maxPasswordThreads", Integer.MAX_VALUE));
 
   /// Big reads at once: half of the processors, so that puts have the others. Their budget has room
   /// for four whose length is not known yet.
@@ -36,7 +42,17 @@ final class SlowWork implements AutoCloseable {
             10,
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(waiting),
-            Thread.ofPlatform().daemon().name(name, 0).factory());
+            Thread.ofPlatform().daemon().name(name, 0).factory()) {
+          @Override
+          public void execute(Runnable task) {
+            try {
+              super.execute(task);
+            } catch (OutOfMemoryError noThread) {
+              WorkerThreads.logFailure(name + getPoolSize(), noThread);
+              throw new RejectedExecutionException(noThread);
+            }
+          }
+        };
     pool.allowCoreThreadTimeOut(true);
     return pool;
   }

@@ -32,7 +32,11 @@ final class ColdChunkReads {
   private void startNext() {
     if (chunks < MAX_CHUNKS && !waiting.isEmpty()) {
       chunks++;
-      Thread.ofPlatform().daemon().name("range-stream").start(waiting.remove());
+      Runnable read = waiting.remove();
+      if (!WorkerThreads.tryStart("range-stream", read)) {
+        // To block the event loop for one chunk is better than to lose the stream.
+        read.run();
+      }
     }
   }
 }

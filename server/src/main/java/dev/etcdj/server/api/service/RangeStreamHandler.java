@@ -146,7 +146,7 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
 
   private void finishOnLoop(Runnable step) {
     call.loop()
-        .execute(
+        .enqueue(
             () -> {
               try {
                 step.run();
