@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 abstract class GrpcOrigin<Q extends MessageLite> extends ServerCall.Listener<Incoming<Q>>
     implements CallOrigin {
   final ServerCall<Incoming<Q>, WireMessage> call;
-  final Metadata metadata;
+  private final Metadata metadata;
 
   /// Null if the call did not arrive on a client port.
   private final @Nullable ConnectionStreams streams;

@@ -5,13 +5,10 @@ import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.api.service.Pipeline;
 import dev.etcdj.server.api.service.UnaryLifecycle;
 import dev.etcdj.server.api.service.UnaryOperation;
 import dev.etcdj.server.api.service.UnaryTransport;
-import dev.etcdj.server.transport.call.Gzip;
-import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.call.SendWindow;
 import dev.etcdj.server.transport.call.Statuses;
 import io.grpc.Context;
@@ -47,20 +44,11 @@ final class GrpcUnaryCall<Q extends MessageLite> extends GrpcOrigin<Q>
 
   @Override
   public void onMessage(Incoming<Q> message) {
-    if (request != null) {
-      violated("more than one request message for a unary call");
-    } else if (holdInflated(message.bytes().length)) {
+    if (request == null) {
       request = message;
     } else {
-      lifecycle.fail(RefusalReason.REQUEST_MEMORY.exception());
+      violated("more than one request message for a unary call");
     }
-  }
-
-  /// The port has counted only the compressed bytes, which may be a thousandth of the request.
-  private boolean holdInflated(int bytes) {
-    return bytes <= RequestBudget.LIGHT_BYTES
-        || !Gzip.isUsed(metadata)
-        || lifecycle.permit().tryAdd(bytes);
   }
 
   @Override

@@ -2,12 +2,10 @@ package dev.etcdj.server.transport.call;
 
 import io.grpc.Codec;
 import io.grpc.Metadata;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.zip.Deflater;
-import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
 /// gRPC's `gzip` encoding, which is the only one that etcd has.
@@ -58,33 +56,9 @@ public enum Gzip implements Codec {
     };
   }
 
-  /// A bad header is reported by the first read, as an [InvalidHeaderException]. If this method
-  /// threw, grpc-java would end the call as UNKNOWN.
+  /// Leaves the message compressed: the port inflates it later, when there is memory for it.
   @Override
   public InputStream decompress(InputStream source) {
-    try {
-      return new GZIPInputStream(source, BUFFER_BYTES);
-    } catch (IOException cause) {
-      return new FilterInputStream(source) {
-        @Override
-        public int read() throws IOException {
-          throw new InvalidHeaderException(cause);
-        }
-
-        @Override
-        public int read(byte[] into, int offset, int length) throws IOException {
-          return read();
-        }
-      };
-    }
-  }
-
-  /// A message that is marked as compressed does not begin with a gzip header.
-  public static final class InvalidHeaderException extends IOException {
-    private static final long serialVersionUID = 1L;
-
-    InvalidHeaderException(IOException cause) {
-      super("gzip: invalid header", cause);
-    }
+    return source;
   }
 }

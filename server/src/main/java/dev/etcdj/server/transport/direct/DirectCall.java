@@ -148,8 +148,10 @@ abstract sealed class DirectCall<Q, R> extends ServerCall<Q, R>
     tracer.inboundMessage(0);
     tracer.inboundWireSize(length);
     try {
-      InputStream bytes = new Request(from, length);
-      Q request = getMethodDescriptor().parseRequest(gzipped ? Gzip.FAST.decompress(bytes) : bytes);
+      // As in grpc-java, a compressed message is one without a known length.
+      InputStream bytes =
+          gzipped ? new ByteBufInputStream(from, length) : new Request(from, length);
+      Q request = getMethodDescriptor().parseRequest(bytes);
       from.readerIndex(end);
       if (listener != null) {
         listener.onMessage(request);

@@ -101,13 +101,16 @@ public final class ClientPort implements AutoCloseable {
 
     int maxBytes = limits.maxRequestBytes + GRPC_OVERHEAD_BYTES;
     List<ServerServiceDefinition> services =
-        served.services.stream().map(each -> GoStyleServices.wrap(each, maxBytes)).toList();
+        served.services.stream()
+            .map(each -> GoStyleServices.wrap(each, maxBytes, served.memory))
+            .toList();
     DirectMethods direct =
         new DirectMethods(
             served.fastPath ? services : List.of(),
             served.tracers,
             bytes -> GoStyleServices.tooLong(bytes, maxBytes));
-    ClientPort port = new ClientPort(new GrpcConnections(services, served.memory, direct));
+    ClientPort port =
+        new ClientPort(new GrpcConnections(services, served.memory, maxBytes, direct));
     for (ListenPoint point : points) {
       HttpServerOptions options =
           served.router == null ? null : new HttpServerOptions(served.router, limits.headerNanos);

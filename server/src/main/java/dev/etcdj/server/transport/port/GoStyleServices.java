@@ -1,6 +1,7 @@
 package dev.etcdj.server.transport.port;
 
 import dev.etcdj.server.transport.call.Gzip;
+import dev.etcdj.server.transport.call.RequestBudget;
 import io.grpc.HandlerRegistry;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
@@ -11,10 +12,9 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
-import java.io.ByteArrayInputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -30,12 +30,14 @@ final class GoStyleServices {
   /// The same service with requests read as Go reads them.
   ///
   /// @param maxBytes of one request message
-  static ServerServiceDefinition wrap(ServerServiceDefinition service, int maxBytes) {
+  /// @param memory for inflated requests
+  static ServerServiceDefinition wrap(
+      ServerServiceDefinition service, int maxBytes, RequestBudget memory) {
     ServiceDescriptor.Builder descriptor =
         ServiceDescriptor.newBuilder(service.getServiceDescriptor().getName())
             .setSchemaDescriptor(service.getServiceDescriptor().getSchemaDescriptor());
     List<? extends ServerMethodDefinition<?, ?>> methods =
-        service.getMethods().stream().map(method -> wrap(method, maxBytes)).toList();
+        service.getMethods().stream().map(method -> wrap(method, maxBytes, memory)).toList();
     methods.forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
     ServerServiceDefinition.Builder wrapped = ServerServiceDefinition.builder(descriptor.build());
     methods.forEach(wrapped::addMethod);
@@ -43,24 +45,28 @@ final class GoStyleServices {
   }
 
   private static <Q, R> ServerMethodDefinition<Object, R> wrap(
-      ServerMethodDefinition<Q, R> method, int maxBytes) {
+      ServerMethodDefinition<Q, R> method, int maxBytes, RequestBudget memory) {
     MethodDescriptor<Q, R> descriptor = method.getMethodDescriptor();
     String unparsable =
         descriptor.getType() == MethodDescriptor.MethodType.UNARY
             ? "grpc: error unmarshalling request: proto: cannot parse invalid wire-format data"
             : "grpc: failed to unmarshal the received message: proto: cannot parse invalid"
                 + " wire-format data";
-    MethodDescriptor.Marshaller<Object> requests =
+    RequestMarshaller<Q> requests =
         new RequestMarshaller<>(descriptor.getRequestMarshaller(), maxBytes, unparsable);
     ServerCallHandler<Q, R> handler = method.getServerCallHandler();
     return ServerMethodDefinition.create(
         descriptor.toBuilder(requests, descriptor.getResponseMarshaller()).build(),
         (call, headers) -> {
-          if (Gzip.isUsed(headers)) {
+          boolean compressed = Gzip.isUsed(headers);
+          if (compressed) {
             call.setCompression(Gzip.NAME);
           }
-          return new RequestListener<>(
-              call, handler.startCall(RequestListener.typed(call), headers));
+          var listener =
+              new RequestListener<>(call, handler.startCall(RequestListener.typed(call), headers));
+          return compressed
+              ? new InflatingListener(listener, call, requests::parsePlain, maxBytes, memory)
+              : listener;
         });
   }
 
@@ -74,7 +80,7 @@ final class GoStyleServices {
 
   /// Stands in for a request that could not be read. A marshaller must not throw: gRPC would
   /// answer UNKNOWN with a text of its own.
-  private record Unreadable(Status status) {}
+  record Unreadable(Status status) {}
 
   private record RequestMarshaller<Q>(
       MethodDescriptor.Marshaller<Q> wire, int maxBytes, String unparsable)
@@ -87,26 +93,15 @@ final class GoStyleServices {
     @Override
     public Object parse(InputStream stream) {
       // Only a compressed message has no known length.
-      return stream instanceof KnownLength ? parsePlain(stream) : parseCompressed(stream);
-    }
-
-    private Object parseCompressed(InputStream stream) {
-      try (stream) {
-        byte[] bytes = stream.readNBytes(maxBytes);
-        return stream.read() < 0
-            ? parsePlain(new ByteArrayInputStream(bytes))
-            : new Unreadable(
-                Status.RESOURCE_EXHAUSTED.withDescription(
-                    "grpc: received message after decompression larger than max " + maxBytes));
-      } catch (IOException malformed) {
-        String step =
-            malformed instanceof Gzip.InvalidHeaderException
-                ? "decompress the message"
-                : "read decompressed data";
-        String cause =
-            malformed instanceof EOFException ? "unexpected EOF" : malformed.getMessage();
-        return new Unreadable(
-            Status.INTERNAL.withDescription("grpc: failed to " + step + ": " + cause));
+      if (stream instanceof KnownLength) {
+        return parsePlain(stream);
+      }
+      try {
+        byte[] bytes = stream.readAllBytes();
+        Status refusal = tooLong(bytes.length, maxBytes);
+        return refusal == null ? new InflatingListener.Compressed(bytes) : new Unreadable(refusal);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
       }
     }
 

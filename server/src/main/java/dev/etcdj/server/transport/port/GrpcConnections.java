@@ -30,11 +30,16 @@ import org.jspecify.annotations.Nullable;
 final class GrpcConnections {
   private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
   private final RequestBudget requests;
+  private final int maxMessageBytes;
   private final DirectMethods direct;
   private final Set<CharSequence> unaryPaths;
 
   GrpcConnections(
-      List<ServerServiceDefinition> services, RequestBudget requests, DirectMethods direct) {
+      List<ServerServiceDefinition> services,
+      RequestBudget requests,
+      int maxMessageBytes,
+      DirectMethods direct) {
+    this.maxMessageBytes = maxMessageBytes;
     this.requests = requests;
     this.direct = direct;
     this.unaryPaths =
@@ -63,7 +68,7 @@ final class GrpcConnections {
             .build();
     ChannelPipeline pipeline = first.pipeline();
     Http2Connection.PropertyKey httpKey = http2.connection().newKey();
-    RequestFlow.install(codec, requests, httpKey);
+    RequestFlow.install(codec, requests, maxMessageBytes, httpKey);
     FinishedStreams.install(http2, pipeline);
     // The limit holds once the client has confirmed it. If it held before, a client that begins
     // with more calls would lose its connection.

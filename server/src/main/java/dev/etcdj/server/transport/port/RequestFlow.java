@@ -44,6 +44,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
   private final Http2Connection connection;
   private final Http2LocalFlowController windows;
   private final RequestBudget memory;
+  private final int maxMessageBytes;
   private final Http2Connection.PropertyKey bodyKey;
   private final Http2Connection.PropertyKey httpKey;
   private @Nullable ChannelHandlerContext context;
@@ -54,21 +55,30 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
 
   private boolean sweeping;
 
-  private RequestFlow(GrpcCodec codec, RequestBudget memory, Http2Connection.PropertyKey httpKey) {
+  private RequestFlow(
+      GrpcCodec codec,
+      RequestBudget memory,
+      int maxMessageBytes,
+      Http2Connection.PropertyKey httpKey) {
     this.httpKey = httpKey;
     this.codec = codec;
     this.grpc = codec.handler();
     this.connection = grpc.connection();
     this.windows = connection.local().flowController();
     this.memory = memory;
+    this.maxMessageBytes = maxMessageBytes;
     this.bodyKey = connection.newKey();
   }
 
   /// Before the first frame of a connection.
   ///
   /// @param httpKey marks the streams of [HttpStreams], which carry no gRPC messages
-  static void install(GrpcCodec codec, RequestBudget memory, Http2Connection.PropertyKey httpKey) {
-    RequestFlow flow = new RequestFlow(codec, memory, httpKey);
+  static void install(
+      GrpcCodec codec,
+      RequestBudget memory,
+      int maxMessageBytes,
+      Http2Connection.PropertyKey httpKey) {
+    RequestFlow flow = new RequestFlow(codec, memory, maxMessageBytes, httpKey);
     flow.connection.local().flowController(flow);
     flow.connection.addListener(flow);
   }
@@ -162,6 +172,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     private final Http2Stream stream;
     private int prefixBytes;
     private int length;
+    private boolean compressed;
 
     /// Of the present message, its prefix aside.
     private long missingBytes;
@@ -188,6 +199,9 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
           missingBytes -= step;
           at += step;
         } else {
+          if (prefixBytes == 0) {
+            compressed = data.getByte(at) != 0;
+          }
           length = length << 8 | data.getByte(at++) & 0xff;
           if (++prefixBytes == PREFIX_BYTES) {
             prefixBytes = 0;
@@ -217,7 +231,8 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
       if (bytes > WINDOW_BYTES) {
         ByteString key = FirstKey.of(start.nioBuffer());
         rest = memory.newRest(RequestFlow.this, key, this::admitted, this::refuseLater);
-        waits = !rest.reserve(bytes);
+        // The inflated length is known only when the message is whole.
+        waits = !rest.reserve(compressed ? bytes + maxMessageBytes : bytes);
         if (!waits) {
           open();
         }

@@ -26,8 +26,10 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
+import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -35,6 +37,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: however many clients send large requests at once, the bytes under way stay in bounds,
 /// small requests are served meanwhile, and every large one arrives.
@@ -169,6 +173,32 @@ class RequestFlowTest {
 
     allMemory.release();
     assertEquals(200, Futures.allAsList(waiting).get().size());
+  }
+
+  /// With 100,000 random bytes, a request is longer than its first window on the wire too.
+  @ParameterizedTest
+  @ValueSource(ints = {0, 100_000})
+  void compressedRequestsWaitForTheMemoryOfTheirInflatedLength(int randomBytes) throws Exception {
+    open(16 << 20);
+    kv.holding = true;
+    byte[] noise = new byte[randomBytes];
+    new Random(1).nextBytes(noise);
+    PutRequest request =
+        PutRequest.newBuilder()
+            .setValue(ByteString.copyFrom(Arrays.copyOf(noise, 1 << 20)))
+            .build();
+    List<ListenableFuture<PutResponse>> responses = new ArrayList<>();
+    for (int i = 0; i < 20; i++) {
+      responses.add(KVGrpc.newFutureStub(channels.getFirst()).withCompression("gzip").put(request));
+    }
+    while (!memory.isWanted() && kv.served.get() < 20) {
+      Thread.sleep(5);
+    }
+    assertTrue(kv.served.get() <= 16, kv.served + " were inflated");
+    kv.holding = false;
+    kv.answerAll();
+    assertEquals(20, Futures.allAsList(responses).get().size());
+    awaitNothingHeld();
   }
 
   /// Clients that are gone leave nothing behind.
