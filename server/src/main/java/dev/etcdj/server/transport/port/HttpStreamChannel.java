@@ -5,8 +5,6 @@ import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
 import dev.etcdj.server.transport.http.HttpServerHandler;
 import dev.etcdj.server.transport.http.HttpServerOptions;
-import dev.etcdj.server.transport.http.Route;
-import dev.etcdj.server.transport.http.Router;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.AbstractChannel;
@@ -58,10 +56,10 @@ final class HttpStreamChannel extends AbstractChannel {
   /// On the heap, so it needs no release.
   private ByteBuf unread = Unpooled.EMPTY_BUFFER;
 
+  private boolean started;
   private boolean endIsUnread;
   private boolean readRequested;
   private boolean omitsBody;
-  private boolean chargesResponse;
   private boolean flushScheduled;
   private int pendingWrites;
   private boolean responseSent;
@@ -83,17 +81,22 @@ final class HttpStreamChannel extends AbstractChannel {
     this.memory = memory;
   }
 
-  /// Begins to serve the request, or refuses the stream if there is no memory for `heldBytes`.
-  void start(HttpRequest head, int heldBytes, HttpServerOptions routes) {
-    omitsBody = head.method().equals(HttpMethod.HEAD);
-    // Admission counts the responses of the JSON gateway, but not those of routes like /metrics.
-    chargesResponse =
-        memory != null
-            && HttpServerHandler.route(head, routes) instanceof Router.Found(Route.Buffered _);
+  /// Registers the channel. Call it first.
+  ///
+  /// @return false if the stream was refused, because there is no memory for `heldBytes`
+  boolean accept(int heldBytes) {
+    config.setAutoRead(false);
     var _ = parent().eventLoop().register(this);
-    if (charge(heldBytes, Http2Error.REFUSED_STREAM)) {
+    return charge(heldBytes, Http2Error.REFUSED_STREAM);
+  }
+
+  /// Begins to serve the request, unless the stream has closed.
+  void serve(HttpRequest head, HttpServerOptions routes) {
+    if (open) {
+      omitsBody = head.method().equals(HttpMethod.HEAD);
       HttpServerHandler.installWithoutCodec(
           pipeline().addLast(new Responses()).lastContext(), routes);
+      started = true;
       deliver(head);
     }
   }
@@ -118,7 +121,7 @@ final class HttpStreamChannel extends AbstractChannel {
   @Override
   protected void doBeginRead() {
     readRequested = true;
-    if (open) {
+    if (open && started) {
       refund(unread.readableBytes());
       deliverBody();
     }
@@ -216,9 +219,7 @@ final class HttpStreamChannel extends AbstractChannel {
           part instanceof HttpContent content && !omitsBody
               ? content.content()
               : Unpooled.EMPTY_BUFFER;
-      if (open
-          && isStreamWritable()
-          && (!chargesResponse || charge(body.readableBytes(), Http2Error.ENHANCE_YOUR_CALM))) {
+      if (open && isStreamWritable()) {
         boolean interim =
             part instanceof HttpResponse head
                 && head.status().codeClass() == HttpStatusClass.INFORMATIONAL;

@@ -3,7 +3,10 @@ package dev.etcdj.server.transport.port;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
+import dev.etcdj.server.transport.http.HttpServerHandler;
 import dev.etcdj.server.transport.http.HttpServerOptions;
+import dev.etcdj.server.transport.http.Route;
+import dev.etcdj.server.transport.http.Router;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -20,7 +23,11 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.SequencedMap;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the HTTP routes on the streams of an HTTP/2 connection whose content type is not gRPC's.
@@ -32,6 +39,10 @@ import org.jspecify.annotations.Nullable;
 final class HttpStreams extends Http2FrameListenerDecorator {
   /// These need no memory of the budget, so that probes are served when it is used up.
   static final int UNCOUNTED_STREAMS = 100;
+
+  /// Admission limits the JSON gateway, but not buffered routes like `/metrics`. So many requests
+  /// for those run at once on a connection, and the others wait in order.
+  static final int MAX_BUFFERED_ROUTES = 100;
 
   /// About what a stream's channel and handlers take of the heap.
   private static final int STREAM_BYTES = 4 << 10;
@@ -47,6 +58,8 @@ final class HttpStreams extends Http2FrameListenerDecorator {
   private final HttpServerOptions routes;
   private final RequestBudget memory;
   private final FrameAllowance allowance;
+  private final Set<Http2Stream> running = new HashSet<>();
+  private final SequencedMap<Http2Stream, HttpRequest> waiting = new LinkedHashMap<>();
   private int openStreams;
   private int lastStreamId;
 
@@ -82,8 +95,7 @@ final class HttpStreams extends Http2FrameListenerDecorator {
           public void onStreamClosed(Http2Stream stream) {
             HttpStreamChannel channel = stream.getProperty(channelKey);
             if (channel != null) {
-              streams.openStreams--;
-              channel.streamClosed();
+              streams.closed(stream, channel);
             }
           }
         });
@@ -149,8 +161,34 @@ final class HttpStreams extends Http2FrameListenerDecorator {
     }
     HttpRequest head =
         headerBytes > MAX_HEADER_BYTES ? invalid(new TooLongHttpHeaderException()) : head(headers);
-    channel.start(head, STREAM_BYTES + headerBytes, routes);
+    if (!channel.accept(STREAM_BYTES + headerBytes)) {
+      return channel;
+    }
+    if (HttpServerHandler.route(head, routes) instanceof Router.Found(Route.Buffered _)) {
+      waiting.put(stream, head);
+      serveWaiting();
+    } else {
+      channel.serve(head, routes);
+    }
     return channel;
+  }
+
+  private void serveWaiting() {
+    while (running.size() < MAX_BUFFERED_ROUTES && !waiting.isEmpty()) {
+      Map.Entry<Http2Stream, HttpRequest> next = waiting.pollFirstEntry();
+      running.add(next.getKey());
+      next.getKey().<HttpStreamChannel>getProperty(channelKey).serve(next.getValue(), routes);
+    }
+  }
+
+  private void closed(Http2Stream stream, HttpStreamChannel channel) {
+    openStreams--;
+    channel.streamClosed();
+    waiting.remove(stream);
+    if (running.remove(stream) && !waiting.isEmpty()) {
+      // Later, because the codec may be closing all streams.
+      channel.eventLoop().execute(this::serveWaiting);
+    }
   }
 
   /// Netty's `HttpConversionUtil` needs methods that grpc-java's headers lack in some versions.

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,6 +42,8 @@ class HttpStreamsTest {
   private final RequestMemory memory = new RequestMemory(1 << 20);
   private final BlockingQueue<Route.Exchange> held = new LinkedBlockingQueue<>();
   private final BlockingQueue<Route.Exchange> aborted = new LinkedBlockingQueue<>();
+  private final AtomicInteger scrapes = new AtomicInteger();
+  private final CompletableFuture<Void> scraped = new CompletableFuture<>();
   private ClientPort port;
   private FrameClient client;
 
@@ -54,6 +57,15 @@ class HttpStreamsTest {
             1 << 20,
             call ->
                 CompletableFuture.completedFuture(HttpReply.of(200, "text/plain", call.body()))));
+    router.add(
+        "*",
+        "/scrape",
+        new Route.Buffered(
+            9,
+            call -> {
+              scrapes.incrementAndGet();
+              return scraped.thenApply(_ -> HttpReply.of(200, "text/plain", call.body()));
+            }));
     router.add("*", "/hold", new Route.Streamed((exchange, _) -> hold(exchange)));
     port =
         ClientPort.open(
@@ -155,6 +167,19 @@ class HttpStreamsTest {
     }
     held.take().read();
     assertEquals(stream, client.frames.await(RawHttp2.WINDOW_UPDATE).stream());
+  }
+
+  @Test
+  void requestsThatAdmissionDoesNotLimitTakeTurns() throws Exception {
+    int last = 0;
+    for (int i = 0; i < HttpStreams.MAX_BUFFERED_ROUTES + 10; i++) {
+      last = client.open(http("POST", "/scrape"), false);
+      client.frames.write(RawHttp2.DATA, RawHttp2.END_STREAM, last, "body".getBytes(UTF_8));
+    }
+    assertServesGrpc();
+    assertEquals(HttpStreams.MAX_BUFFERED_ROUTES, scrapes.get());
+    scraped.complete(null);
+    assertEquals("body", client.await(last).body.toString(UTF_8));
   }
 
   @Test
