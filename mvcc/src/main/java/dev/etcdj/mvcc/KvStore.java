@@ -47,7 +47,7 @@ public final class KvStore implements AutoCloseable {
   private final KeyIndex index;
 
   private final CompactionHashes hashes = new CompactionHashes();
-  private final Compactor compactor;
+  final Compactor compactor;
   private final BboltSize bboltSize;
   private final IndexPruner pruner;
 

@@ -10,6 +10,7 @@ import dev.etcdj.proto.status.RpcError;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The answer to a [RangeQuery] of any size. It was measured at one revision, and its key-values
@@ -27,13 +28,16 @@ public final class PagedRange {
   /// A key-value of a sorted answer: the place where it is stored, or its wire form.
   private record Row(long main, int sub, byte @Nullable [] keyValue) {}
 
-  private final KvStore store;
+  final KvStore store;
   private final RangeQuery query;
   private final long revision;
   private final RangeReader.Totals totals;
 
   /// Null for an answer in key order, which the index can continue at any key.
   private final @Nullable List<Row> sorted;
+
+  /// Set before the first page is read.
+  private @Nullable CompactionHold hold;
 
   private int size;
   private long fieldBytes;
@@ -129,6 +133,16 @@ public final class PagedRange {
     return (long) PAGE_BYTES + longest;
   }
 
+  /// @return whether its revision is still there
+  boolean use(CompactionHold held, long compacted) {
+    hold = held;
+    return query.revision() >= compacted;
+  }
+
+  private <T> T read(Function<SnapshotReadTxn, T> page) {
+    return hold == null ? store.read(page) : hold.read(page);
+  }
+
   /// Begins at the first key-value.
   public Cursor cursor() {
     return new Cursor();
@@ -149,7 +163,7 @@ public final class PagedRange {
       if (sent == size) {
         return List.of();
       }
-      List<byte[]> page = sorted == null ? nextKeys() : store.read(txn -> nextRows(txn, sorted));
+      List<byte[]> page = sorted == null ? nextKeys() : read(txn -> nextRows(txn, sorted));
       Check.that(!page.isEmpty(), "a range has lost keys at revision %d", query.revision());
       sent += page.size();
       return page;
@@ -166,8 +180,7 @@ public final class PagedRange {
               query.filter(),
               query.keysOnly(),
               false);
-      List<byte[]> page =
-          store.read(txn -> RangeReader.readChunk(txn, rest, PAGE_BYTES, false)).kvs();
+      List<byte[]> page = read(txn -> RangeReader.readChunk(txn, rest, PAGE_BYTES, false)).kvs();
       if (!page.isEmpty()) {
         byte[] last = WireKeyValue.parse(page.getLast()).keyBytes();
         from = ByteString.copyFrom(Arrays.copyOf(last, last.length + 1));

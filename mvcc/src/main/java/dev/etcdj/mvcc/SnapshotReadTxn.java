@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class SnapshotReadTxn implements ReadTxn, AutoCloseable {
   private static final byte[] GONE = new byte[0];
 
-  private final StoreState state;
+  private StoreState state;
   private final Backend backend;
   private @Nullable ReadView view;
   private boolean rowsGone;
@@ -38,6 +38,12 @@ final class SnapshotReadTxn implements ReadTxn, AutoCloseable {
   @Override
   public long compacted() {
     return state.compacted();
+  }
+
+  /// Ignores later compactions, whose physical work the caller holds back.
+  SnapshotReadTxn asCompactedAt(long compacted) {
+    state = new StoreState(state.index(), state.revision(), compacted);
+    return this;
   }
 
   private ReadView view() {

@@ -165,8 +165,8 @@ public final class Compactor {
     wake.run();
   }
 
-  /// Keeps every compaction that is scheduled from now on waiting until the hold is released. Apply
-  /// loop only.
+  /// Keeps every compaction that is scheduled from now on waiting until the hold is released. Off
+  /// the apply loop, the caller must check afterwards that `compacted` is still the newest.
   ///
   /// @param compacted the revision of the newest compaction that is scheduled, -1 for none
   public Hold holdAfter(long compacted) {

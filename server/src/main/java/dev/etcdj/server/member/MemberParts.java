@@ -216,7 +216,10 @@ final class MemberParts {
                 Defragmentations.of(config, machine, metrics, setServing, nanoClock),
                 Reconfiguration.of(config, raft, machine, transport, memberMetrics, nanoClock),
                 new BigReads.Limits(
-                    memory.openCalls() / 2, memory.maxResponseBytes(), memory.cachedStoreBytes()),
+                    memory.openCalls() / 2,
+                    memory.maxResponseBytes(),
+                    memory.cachedStoreBytes(),
+                    snapshotFolder),
                 slowWork.bigReads(),
                 snapshots::open,
                 new WatchClock(metrics.storage(), nanoClock)));

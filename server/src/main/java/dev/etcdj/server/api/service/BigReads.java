@@ -1,6 +1,7 @@
 package dev.etcdj.server.api.service;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.mvcc.CompactionHold;
 import dev.etcdj.mvcc.ReadTooLargeException;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.proto.status.EtcdException;
@@ -12,6 +13,7 @@ import dev.etcdj.server.admission.MemoryQueue;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.Waiter;
 import dev.etcdj.server.statemachine.wire.PagedReplies;
+import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -39,10 +41,12 @@ public final class BigReads {
   /// @param maxResponseBytes the largest response on a transport that cannot send it in pieces
   /// @param cachedStoreBytes a larger store may not be in the page cache, so that each value that a
   ///     read touches may have to come from the disk
-  public record Limits(int maxWaiting, long maxResponseBytes, long cachedStoreBytes) {
+  /// @param spoolFolder see [ListSpool]
+  public record Limits(
+      int maxWaiting, long maxResponseBytes, long cachedStoreBytes, @Nullable Path spoolFolder) {
     /// For a store that is always in memory.
     public Limits(int maxWaiting, long maxResponseBytes) {
-      this(maxWaiting, maxResponseBytes, Long.MAX_VALUE);
+      this(maxWaiting, maxResponseBytes, Long.MAX_VALUE, null);
     }
   }
 
@@ -55,6 +59,7 @@ public final class BigReads {
   private final Limits limits;
   private final MemoryQueue memory;
   private final Executor executor;
+  private final ListSpool spool;
   private final ColdChunkReads coldChunks = new ColdChunkReads();
   private final BackgroundTurns turns = new BackgroundTurns();
 
@@ -68,6 +73,7 @@ public final class BigReads {
   public BigReads(Limits limits, MemoryQueue memory, Executor executor) {
     this.limits = limits;
     this.memory = memory;
+    this.spool = new ListSpool(limits.spoolFolder());
     this.executor = executor;
   }
 
@@ -259,17 +265,35 @@ public final class BigReads {
       return reserved;
     }
 
-    private void sendInPieces(PagedReplies.Reply response) {
-      if (!reserve(PIECE_BYTES + response.heapBytes())) {
-        return;
+    private void sendInPieces(PagedReplies.Reply measured) {
+      CompactionHold hold = CompactionHold.on(measured.ranges().getFirst());
+      boolean started = false;
+      try {
+        PagedReplies.Reply response = measured;
+        if (!hold.protect(response.ranges())) {
+          // A compaction came during the measurement. None can pass the second one.
+          response = paged.get();
+          var _ = hold.protect(response.ranges());
+        }
+        if (reserve(PIECE_BYTES + response.heapBytes())) {
+          startSending(response.message(), hold);
+          started = true;
+        }
+      } finally {
+        if (!started) {
+          hold.close();
+        }
       }
+    }
+
+    private void startSending(WireMessage pages, CompactionHold hold) {
       users.incrementAndGet();
       Thread.ofVirtual()
           .name("paged-read")
           .start(
               () -> {
                 try {
-                  call.replyHere(response.message(), true);
+                  spool.send(pages, hold, response -> call.replyHere(response, true));
                 } finally {
                   leave();
                 }

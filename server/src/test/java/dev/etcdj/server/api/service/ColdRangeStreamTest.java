@@ -92,7 +92,7 @@ class ColdRangeStreamTest implements StreamTransport, CallOrigin, CallExecutor {
 
   private static ServiceContext cold(ServiceFixture fixture) {
     ServiceContext base = fixture.context;
-    var limits = new BigReads.Limits(100, 1 << 30, -1);
+    var limits = new BigReads.Limits(100, 1 << 30, -1, null);
     return new ServiceContext(
         base.limits(),
         base.state(),
