@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,8 +25,9 @@ import org.slf4j.LoggerFactory;
 /// snapshot is on its way, so that its receiver finds the entries after it (RAFT-153).
 ///
 /// Both are bounded in bytes as well, because ten thousand entries can be some kilobytes or many
-/// gigabytes. Entries that leave the memory go to the [CatchUpLog] if the receiver of a snapshot
-/// needs them, or any follower of a large store. Any other follower that needs one gets a snapshot.
+/// gigabytes. For a follower that lags, the log borrows free memory. Entries that leave the memory
+/// go to the [CatchUpLog] for a follower within `catchupEntries`, for the receiver of a snapshot,
+/// and for any follower of a large store. Any other follower that needs one gets a snapshot.
 ///
 /// Below these bounds, an applied entry leaves the memory after a few seconds, unless this member
 /// leads and a follower lacks it. A follower does not know what the others lack, so it keeps a
@@ -56,12 +58,14 @@ public final class LogCompactor {
   /// @param memoryCutInterval applied entries between two cuts of the log in memory (LIM-30)
   /// @param memoryBytes most that the log takes in memory; twice as much while a snapshot is on its
   ///     way, and three times as much when entries wait to be applied
+  /// @param cacheBytes how much more it may borrow at the moment
   public record Limits(
       long snapshotCount,
       long checkpointBytes,
       long catchupEntries,
       long memoryCutInterval,
-      long memoryBytes) {}
+      long memoryBytes,
+      LongSupplier cacheBytes) {}
 
   private final CatchUpLog catchUp;
   private final MemoryLog log;
@@ -84,6 +88,12 @@ public final class LogCompactor {
 
   /// Weight of the entries applied since a checkpoint was last begun.
   private long uncheckedBytes;
+
+  /// What the log held beyond its own memory after the last cut, for followers that lag.
+  private long borrowedBytes;
+
+  /// Whether the file of the [CatchUpLog] has entries for the receiver of a snapshot.
+  private boolean fileFollowsSnapshot;
 
   private long lastMemoryCut;
   private boolean checkpointing;
@@ -200,11 +210,26 @@ public final class LogCompactor {
       lastMemoryCut = applied;
       cut = applied - limits.catchupEntries;
     }
-    long allowed = allowedBytes();
-    if (log.bytes() > allowed) {
-      cut = Math.max(cut, Math.min(applied, log.excessThrough(allowed)));
-    }
     cutThrough(cut);
+    cutExcess();
+  }
+
+  private void cutExcess() {
+    borrowedBytes = 0;
+    long allowed = allowedBytes();
+    if (log.bytes() <= allowed) {
+      return;
+    }
+    long unneeded = Math.min(lastApplied, firstNeededIndex() - 1);
+    if (unneeded >= log.firstIndex()) {
+      cutThrough(Math.min(unneeded, log.excessThrough(allowed)));
+    }
+    if (unneeded < lastApplied) {
+      // The file must be able to take the whole loan at once.
+      long loan = Math.min(limits.cacheBytes.getAsLong(), 2 * limits.memoryBytes);
+      cutThrough(Math.min(lastApplied, log.excessThrough(allowed + loan)));
+      borrowedBytes = Math.clamp(log.bytes() - allowed, 0, loan);
+    }
   }
 
   private long allowedBytes() {
@@ -224,6 +249,9 @@ public final class LogCompactor {
       expireThrough(appliedAtLastExpiry);
       lastExpiryNanos = nowNanos;
       appliedAtLastExpiry = lastApplied;
+    }
+    if (borrowedBytes > 0) {
+      cutExcess();
     }
     if (catchUp.keepsEntries()) {
       catchUp.release(firstNeededIndex());
@@ -249,12 +277,11 @@ public final class LogCompactor {
     return Math.max(Math.min(MIN_RESERVE_BYTES, limits.memoryBytes / 4), catchUp.storeBytes() / 8);
   }
 
-  /// The first entry that is worth keeping on disk for a follower; `Long.MAX_VALUE` for none.
+  /// The first entry that is worth keeping for a follower; `Long.MAX_VALUE` for none.
   private long firstNeededIndex() {
-    boolean forAll = catchUp.isStoreLarge() || catchUp.keepsEntries();
-    if (!forAll && keptUntilNanos.isEmpty() && snapshotIndexes.isEmpty()) {
-      return Long.MAX_VALUE;
-    }
+    fileFollowsSnapshot =
+        catchUp.keepsEntries() && (fileFollowsSnapshot || !keptUntilNanos.isEmpty());
+    boolean forAll = catchUp.isStoreLarge() || fileFollowsSnapshot;
     Map<Long, Long> matched = matches.get();
     snapshotIndexes
         .entrySet()
@@ -262,7 +289,9 @@ public final class LogCompactor {
     long first = Long.MAX_VALUE;
     for (Map.Entry<Long, Long> member : matched.entrySet()) {
       long next = snapshotIndexes.getOrDefault(member.getKey(), member.getValue()) + 1;
-      if (next >= catchUp.firstIndex() && (forAll || keptUntilNanos.containsKey(member.getKey()))) {
+      boolean near = next > lastApplied - limits.catchupEntries;
+      if (next >= catchUp.firstIndex()
+          && (forAll || near || keptUntilNanos.containsKey(member.getKey()))) {
         first = Math.min(first, next);
       }
     }
@@ -273,7 +302,7 @@ public final class LogCompactor {
   ///
   /// @param unwrittenBytes of entries that are not in the log yet
   boolean isFull(long unwrittenBytes) {
-    return log.bytes() + unwrittenBytes > 3 * limits.memoryBytes;
+    return log.bytes() - borrowedBytes + unwrittenBytes > 3 * limits.memoryBytes;
   }
 
   /// Drops applied entries if that lets a follower take more. The bound is lower than that of

@@ -331,7 +331,8 @@ public final class Replica implements AutoCloseable {
                 limits.raft().log().checkpointBytes(),
                 config.storage().snapshotCatchupEntries(),
                 limits.raft().log().memoryCutInterval(),
-                limits.raft().log().memoryBytes()),
+                limits.raft().log().memoryBytes(),
+                limits.admission().pool()::cacheBytes),
             storage.log().snapshotIndex());
     return new RaftLoop(
         node,

@@ -44,9 +44,17 @@ class CatchUpLogTest {
   }
 
   private LoopHarness leader(Path in) {
+    return leader(in, 10);
+  }
+
+  private LoopHarness leader(Path in, long catchupEntries) {
     LoopHarness node =
         new LoopHarness(
-            1_000_000, MEMORY_BYTES, List.of(1L, 2L, 3L), () -> new EntryFile(in, disk::add));
+            1_000_000,
+            MEMORY_BYTES,
+            List.of(1L, 2L, 3L),
+            () -> new EntryFile(in, disk::add),
+            catchupEntries);
     RaftLoopTest.electAgainstTwo(node);
     node.sync();
     return node;
@@ -70,7 +78,7 @@ class CatchUpLogTest {
       acknowledge(node, 2, node.log.lastIndex());
       applied.addAll(node.apply());
       runDisk();
-      assertTrue(node.log.bytes() <= 2 * MEMORY_BYTES);
+      assertTrue(node.log.bytes() <= 2 * MEMORY_BYTES + node.cacheBytes);
     }
     return applied;
   }
@@ -128,6 +136,35 @@ class CatchUpLogTest {
     node.apply();
     List<Entry> meanwhile = write(node);
     assertEquals(meanwhile, catchUp(node, held));
+  }
+
+  /// RAFT-150.
+  @Test
+  void theLogBorrowsForAFollowerAndGivesBackThroughItsFile() {
+    LoopHarness node = leader(folder, 300);
+    node.cacheBytes = 20L * MEMORY_BYTES;
+    long held = node.log.lastIndex();
+    acknowledge(node, 3, held);
+    node.apply();
+    List<Entry> meanwhile = write(node);
+    assertEquals(200, meanwhile.size());
+    assertTrue(node.log.bytes() > 2 * MEMORY_BYTES);
+
+    node.cacheBytes = 0;
+    node.tick(1);
+    runDisk();
+    assertTrue(node.log.bytes() <= MEMORY_BYTES);
+    assertEquals(meanwhile, catchUp(node, held));
+  }
+
+  @Test
+  void nothingIsKeptForAFollowerBeyondTheCatchUpEntries() {
+    LoopHarness node = leader(folder, 300);
+    acknowledge(node, 3, node.log.lastIndex());
+    write(node);
+    assertTrue(node.catchUp.keepsEntries());
+    write(node);
+    assertFalse(node.catchUp.keepsEntries());
   }
 
   @Test

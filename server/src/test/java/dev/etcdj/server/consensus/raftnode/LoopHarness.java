@@ -32,6 +32,7 @@ final class LoopHarness {
   static final long TICK = 100;
 
   long storeBytes;
+  long cacheBytes;
   final CatchUpLog catchUp;
   final MemoryLog log = new MemoryLog();
   final Deque<WalAppend> unsynced = new ArrayDeque<>();
@@ -72,6 +73,15 @@ final class LoopHarness {
       long memoryBytes,
       List<Long> voters,
       @Nullable Supplier<EntryFile> files) {
+    this(snapshotCount, memoryBytes, voters, files, 10);
+  }
+
+  LoopHarness(
+      long snapshotCount,
+      long memoryBytes,
+      List<Long> voters,
+      @Nullable Supplier<EntryFile> files,
+      long catchupEntries) {
     log.setConfState(ConfState.ofVoters(voters));
     catchUp = new CatchUpLog(log, files, () -> storeBytes, memoryBytes);
     RawNode node = new RawNode(config(catchUp));
@@ -93,7 +103,8 @@ final class LoopHarness {
               return checkpoint;
             },
             released::add,
-            new LogCompactor.Limits(snapshotCount, Long.MAX_VALUE, 10, 100, memoryBytes),
+            new LogCompactor.Limits(
+                snapshotCount, Long.MAX_VALUE, catchupEntries, 100, memoryBytes, () -> cacheBytes),
             0);
     loop =
         new RaftLoop(
