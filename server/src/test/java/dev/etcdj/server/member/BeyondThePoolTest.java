@@ -107,7 +107,7 @@ class BeyondThePoolTest {
       String head = "POST /v3/kv/range HTTP/1.0\r\nContent-Length: " + json.length() + "\r\n\r\n";
       slow.getOutputStream().write((head + json).getBytes(UTF_8));
       assertEquals("HTTP/1.1 200", new String(slow.getInputStream().readNBytes(12), UTF_8));
-      assertTrue(budget.pool().heldBytes(Use.LARGE_READS) < 500_000);
+      assertTrue(budget.pool().heldBytes(Use.LARGE_READS) < 1 << 20);
       RangeResponse expected = kv.range(LIST);
 
       var all =

@@ -26,12 +26,15 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Flows take turns, and beyond `maxWaiting` a read of the longest queue is refused.
 ///
-/// A response is written whole only while memory is plentiful. Otherwise a virtual thread reads it
+/// A response is written whole only while memory is plentiful. Otherwise its own thread reads it
 /// in pages, as fast as the client takes them, so a slow client keeps nobody waiting. If not even a
 /// page has room, the read runs again when there is.
 public final class BigReads {
   /// What the transport holds of a response that it sends in pieces.
   static final int PIECE_BYTES = 192 << 10;
+
+  /// What the thread that sends the pieces touches of its stack.
+  private static final int STACK_BYTES = 64 << 10;
 
   private static final int MAX_RUNNING = 4;
 
@@ -275,7 +278,7 @@ public final class BigReads {
           response = paged.get();
           var _ = hold.protect(response.ranges());
         }
-        if (reserve(PIECE_BYTES + response.heapBytes())) {
+        if (reserve(PIECE_BYTES + STACK_BYTES + response.heapBytes())) {
           startSending(response.message(), hold);
           started = true;
         }
@@ -288,16 +291,18 @@ public final class BigReads {
 
     private void startSending(WireMessage pages, CompactionHold hold) {
       users.incrementAndGet();
-      Thread.ofVirtual()
-          .name("paged-read")
-          .start(
-              () -> {
-                try {
-                  spool.send(pages, hold, response -> call.replyHere(response, true));
-                } finally {
-                  leave();
-                }
-              });
+      Runnable send =
+          () -> {
+            try {
+              spool.send(pages, hold, response -> call.replyHere(response, true));
+            } finally {
+              leave();
+            }
+          };
+      if (!WorkerThreads.tryStart("paged-read", send)) {
+        leave();
+        throw RefusalReason.READ_QUEUE.exception();
+      }
     }
 
     private void send(WireMessage response) {

@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.CodedOutputStream;
 import dev.etcdj.mvcc.CompactionHold;
 import dev.etcdj.mvcc.backend.BulkIo;
@@ -18,9 +19,9 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,12 +42,15 @@ final class ListSpool {
   private static final int MAX_FILES = 32;
 
   private final @Nullable Path folder;
-  private final Semaphore files = new Semaphore(MAX_FILES);
 
-  /// One copy at a time, because the WAL may share the disk.
-  private final Semaphore writer = new Semaphore(1);
+  /// The thread `list-spool` runs while there are any. It makes one copy at a time, because the WAL
+  /// may share the disk.
+  @GuardedBy("this")
+  private final Set<Response> responses = new HashSet<>();
 
-  private final AtomicLong fileBytes = new AtomicLong();
+  // Of that thread.
+  private int files;
+  private long fileBytes;
 
   /// @param folder null if no file may be made
   ListSpool(@Nullable Path folder) {
@@ -57,17 +61,47 @@ final class ListSpool {
   void send(WireMessage pages, CompactionHold hold, Consumer<WireMessage> send) {
     Response response = new Response(pages, hold);
     try (hold) {
-      Thread.ofVirtual().name("list-spool").start(response::watchCompaction);
+      add(response);
       send.accept(response);
     } finally {
-      response.sent.countDown();
+      response.sent = true;
     }
+  }
+
+  private synchronized void add(Response response) {
+    if (!responses.isEmpty() || WorkerThreads.tryStart("list-spool", this::pollAll)) {
+      responses.add(response);
+    } else {
+      // Nothing would end the hold of a client that stalls.
+      response.hold.close();
+    }
+  }
+
+  private void pollAll() {
+    List<Response> sent = List.of();
+    for (List<Response> open = without(sent); !open.isEmpty(); open = without(sent)) {
+      Uninterruptibles.sleepUninterruptibly(POLL);
+      open.forEach(Response::poll);
+      sent = open.stream().filter(each -> each.sent).toList();
+      sent.forEach(Response::deleteFile);
+    }
+  }
+
+  /// Forgets `sent`, and returns the other responses.
+  private synchronized List<Response> without(List<Response> sent) {
+    sent.forEach(responses::remove);
+    return List.copyOf(responses);
   }
 
   private final class Response implements WireMessage {
     private final WireMessage pages;
     private final CompactionHold hold;
-    private final CountDownLatch sent = new CountDownLatch(1);
+    private int polls;
+    private boolean triedCopy;
+    private @Nullable FileChannel opened;
+
+    /// Set by the sender, read by `list-spool`.
+    private volatile boolean sent;
 
     /// The whole response. Set before the hold is closed, and read by the sender.
     private volatile @Nullable FileChannel copy;
@@ -106,56 +140,48 @@ final class ListSpool {
     }
 
     /// The first poll that finds a compaction only waits, because a fast client is soon done.
-    private void watchCompaction() {
-      boolean mayCopy = true;
-      int polls = 0;
-      while (polls < MAX_POLLS && !Uninterruptibles.awaitUninterruptibly(sent, POLL)) {
-        if (hold.delaysCompaction() && ++polls > 1 && mayCopy && folder != null) {
-          mayCopy = !tryCopy(folder);
-        }
+    private void poll() {
+      if (sent || !hold.delaysCompaction() || ++polls == 1) {
+        return;
       }
-      hold.close();
+      if (polls > MAX_POLLS) {
+        hold.close();
+      } else if (!triedCopy
+          && folder != null
+          && files < MAX_FILES
+          && fileBytes + serializedSize() <= folder.toFile().getUsableSpace() / 4) {
+        triedCopy = true;
+        copyTo(folder.resolve("tmp-list-" + System.identityHashCode(this)));
+      }
     }
 
-    /// Makes the copy, and keeps it until the response is sent.
-    ///
-    /// @return false if a limit was reached
-    private boolean tryCopy(Path in) {
-      if (!files.tryAcquire()) {
-        return false;
-      }
+    private void copyTo(Path path) {
       try {
-        if (fileBytes.addAndGet(serializedSize()) > in.toFile().getUsableSpace() / 4) {
-          return false;
-        }
-        Path path = in.resolve("tmp-list-" + Thread.currentThread().threadId());
-        try (FileChannel file = FileChannel.open(path, CREATE_NEW, READ, WRITE, DELETE_ON_CLOSE)) {
-          fill(file);
-          copy = file;
-          hold.close();
-          Uninterruptibles.awaitUninterruptibly(sent);
-        }
+        FileChannel file = FileChannel.open(path, CREATE_NEW, READ, WRITE, DELETE_ON_CLOSE);
+        opened = file;
+        files++;
+        fileBytes += serializedSize();
+        CodedOutputStream out = CodedOutputStream.newInstance(new Synced(file), BUFFER_BYTES);
+        pages.writeTo(out);
+        out.flush();
+        copy = file;
+        hold.close();
       } catch (IOException | RuntimeException failure) {
-        if (sent.getCount() > 0) {
+        deleteFile();
+        if (!sent) {
           LOG.atWarn()
               .addKeyValue("error", failure.getMessage())
               .log("failed to keep a slow client's response on disk; a compaction waits for it");
         }
-      } finally {
-        fileBytes.addAndGet(-serializedSize());
-        files.release();
       }
-      return true;
     }
 
-    private void fill(FileChannel file) throws IOException {
-      writer.acquireUninterruptibly();
-      try {
-        CodedOutputStream out = CodedOutputStream.newInstance(new Synced(file), BUFFER_BYTES);
-        pages.writeTo(out);
-        out.flush();
-      } finally {
-        writer.release();
+    private void deleteFile() {
+      if (opened != null) {
+        BulkIo.free(opened, true);
+        opened = null;
+        files--;
+        fileBytes -= serializedSize();
       }
     }
   }
@@ -184,8 +210,6 @@ final class ListSpool {
       if (unsyncedBytes >= BulkIo.SLICE_BYTES) {
         unsyncedBytes = 0;
         file.force(false);
-        // Other lists may be waiting for this thread's carrier.
-        Thread.yield();
       }
     }
   }
