@@ -24,9 +24,7 @@ public final class OfflineDefragmentation {
     }
     BackendOptions options = BackendOptions.of(() -> 0, () -> {});
     try (LmdbBackend backend = LmdbBackend.open(dir.snap(), StoreMap.forFile(dir.db()), options)) {
-      var _ =
-          new Defragmentation(backend, dir.db(), System::nanoTime, Defragmentation.Listener.NONE)
-              .run();
+      new Defragmentation(backend, dir.db(), System::nanoTime, Defragmentation.Listener.NONE).run();
     }
   }
 }

@@ -5,10 +5,8 @@ import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import dev.etcdj.server.admission.memory.SizeLimits;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -66,7 +64,6 @@ public final class Admission {
   private final MemoryQueue responses;
   private final MemoryQueue largeReads;
   private final MemoryQueue streamMessages;
-  private final Semaphore[] tasks = new Semaphore[MaintenanceTask.values().length];
   private final AtomicLongArray refusals = new AtomicLongArray(RefusalReason.values().length);
 
   private final LongSupplier nanoClock;
@@ -100,7 +97,6 @@ public final class Admission {
     this.responses = new MemoryQueue(limits.pool(), Use.RESPONSES, clock.nanos());
     this.largeReads = new MemoryQueue(limits.pool(), Use.LARGE_READS, clock.nanos());
     this.streamMessages = new MemoryQueue(limits.pool(), Use.DELAYED_MESSAGES, clock.nanos());
-    Arrays.setAll(tasks, task -> new Semaphore(MaintenanceTask.values()[task].maxConcurrent));
   }
 
   /// Admits a call of a client. On the loop of its connection.
@@ -155,19 +151,6 @@ public final class Admission {
   /// The most calls that may wait for one thing.
   public int maxWaiting() {
     return Math.clamp(waitingBytes() / MemoryBudget.CALL_BYTES, 1, Integer.MAX_VALUE);
-  }
-
-  /// Admits a maintenance task. The caller must call [#end] when the work is done.
-  ///
-  /// @throws EtcdException `too many requests`
-  public void begin(MaintenanceTask task) {
-    if (!tasks[task.ordinal()].tryAcquire()) {
-      throw RefusalReason.MAINTENANCE.exception();
-    }
-  }
-
-  public void end(MaintenanceTask task) {
-    tasks[task.ordinal()].release();
   }
 
   /// The memory that the port reserves before it reads a long request.

@@ -29,7 +29,7 @@ public enum RefusalReason {
   READ_QUEUE,
   /// The queue for checking passwords and signing tokens is full.
   PASSWORD_QUEUE,
-  /// The limit of a [MaintenanceTask] is reached.
+  /// The queue of hashes, defragmentations, backups or leader transfers is full.
   MAINTENANCE;
 
   /// The value of the metric's label.

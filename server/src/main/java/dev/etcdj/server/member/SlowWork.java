@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 
 /// Threads for what would hold up event loops and the apply loop. Full queues refuse.
 final class SlowWork implements AutoCloseable {
-  /// bcrypt has half of the processors at most, and nobody waits for it for long. The launcher
+  /// bcrypt has half of the processors at most. The launcher
   /// sets the property under a low limit on threads.
   private static final int PASSWORD_THREADS =
       Math.clamp(
@@ -17,12 +17,11 @@ final class SlowWork implements AutoCloseable {
           1,
           Integer.getInteger("etcdj.maxPasswordThreads", Integer.MAX_VALUE));
 
-  /// Big reads at once: half of the processors, so that puts have the others. Their budget has room
-  /// for four whose length is not known yet.
+  /// Big reads at once: half of the processors, so that puts have the others.
   private static final int READERS =
       Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, 4);
 
-  private static final int MAX_WAITING_PASSWORDS = 256;
+  private static final int MAX_WAITING_PASSWORDS = 1_024;
   private static final int MAX_WAITING_READS = 16;
   private static final int MAX_WAITING_REPORTS = 64;
   private static final int MAX_WAITING_LINES = 128;

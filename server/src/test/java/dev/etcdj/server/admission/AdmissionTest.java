@@ -121,13 +121,4 @@ class AdmissionTest {
     assertTrue(admission.needsWindow(control, true));
     assertFalse(admission(true).needsWindow(control, true));
   }
-
-  @Test
-  void maintenanceTasksHaveLimitsOfTheirOwn() {
-    admission.begin(MaintenanceTask.HASH);
-    assertEquals("maintenance", outcome(() -> admission.begin(MaintenanceTask.HASH)));
-    assertEquals("admitted", outcome(() -> admission.begin(MaintenanceTask.BACKUP)));
-    admission.end(MaintenanceTask.HASH);
-    assertEquals("admitted", outcome(() -> admission.begin(MaintenanceTask.HASH)));
-  }
 }

@@ -3,6 +3,7 @@ package dev.etcdj.server.integration;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
@@ -23,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -58,13 +60,15 @@ class StalledBackupTest {
         stalled.add(backup(channel));
         var _ = stalled.getLast().next();
       }
-      assertFalse(beginsBackup(channel));
+      var waiting = CompletableFuture.supplyAsync(backup(channel)::hasNext);
+      assertFalse(waiting.isDone());
 
       TestMember.await(
           () -> {
             skipped.addAndGet(Duration.ofSeconds(30).toNanos());
-            return beginsBackup(channel);
+            return waiting.isDone();
           });
+      assertTrue(waiting.get());
       assertEquals(
           Status.Code.DEADLINE_EXCEEDED,
           assertThrows(
@@ -77,14 +81,5 @@ class StalledBackupTest {
 
   private static Iterator<SnapshotResponse> backup(ManagedChannel channel) {
     return MaintenanceGrpc.newBlockingStub(channel).snapshot(SnapshotRequest.getDefaultInstance());
-  }
-
-  private static boolean beginsBackup(ManagedChannel channel) {
-    try {
-      return backup(channel).hasNext();
-    } catch (StatusRuntimeException refused) {
-      assertEquals("etcdserver: too many requests", refused.getStatus().getDescription());
-      return false;
-    }
   }
 }

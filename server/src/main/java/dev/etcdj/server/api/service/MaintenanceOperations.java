@@ -15,8 +15,6 @@ import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.StatusRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.admission.MaintenanceTask;
-import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.statemachine.auth.Permission;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import org.slf4j.Logger;
@@ -57,6 +55,9 @@ final class MaintenanceOperations {
   /// refused with "too many requests".
   static final class HashKv extends UnaryOperation<HashKVRequest> {
 
+    /// Each walks the whole history.
+    private final MaintenanceQueue queue = new MaintenanceQueue(4);
+
     private final ServiceContext context;
 
     HashKv(ServiceContext context) {
@@ -79,8 +80,7 @@ final class MaintenanceOperations {
 
     @Override
     void read(UnaryCall<HashKVRequest> call) {
-      context.admission().begin(MaintenanceTask.HASH_KV);
-      Thread.ofPlatform().daemon().name("hash-kv").start(() -> hash(call));
+      queue.begin(call, () -> Thread.ofPlatform().daemon().name("hash-kv").start(() -> hash(call)));
     }
 
     private void hash(UnaryCall<HashKVRequest> call) {
@@ -90,7 +90,7 @@ final class MaintenanceOperations {
       } catch (RuntimeException e) {
         call.loop().execute(() -> CallErrors.thrown(call, name(), e));
       } finally {
-        context.admission().end(MaintenanceTask.HASH_KV);
+        queue.end();
       }
     }
 
@@ -106,6 +106,9 @@ final class MaintenanceOperations {
 
   /// MAINT-15..20.
   static final class Snapshot extends StreamOperation<SnapshotRequest> {
+
+    /// Each needs up to the size of the store on the disk if its client is slow.
+    final MaintenanceQueue queue = new MaintenanceQueue(4);
 
     private final ServiceContext context;
     private final StatusReporter reporter;
@@ -133,6 +136,9 @@ final class MaintenanceOperations {
 
   /// MAINT-10, MAINT-11. One at a time: it holds a view of the store for the whole walk.
   static final class Hash extends UnaryOperation<HashRequest> {
+    /// It holds a read transaction while it walks the whole store.
+    private final MaintenanceQueue queue = new MaintenanceQueue(1);
+
     private final ServiceContext context;
 
     Hash(ServiceContext context) {
@@ -153,8 +159,7 @@ final class MaintenanceOperations {
 
     @Override
     void read(UnaryCall<HashRequest> call) {
-      context.admission().begin(MaintenanceTask.HASH);
-      Thread.ofPlatform().daemon().name("hash").start(() -> hash(call));
+      queue.begin(call, () -> Thread.ofPlatform().daemon().name("hash").start(() -> hash(call)));
     }
 
     private void hash(UnaryCall<HashRequest> call) {
@@ -169,14 +174,17 @@ final class MaintenanceOperations {
       } catch (RuntimeException e) {
         call.loop().execute(() -> CallErrors.thrown(call, name(), e));
       } finally {
-        context.admission().end(MaintenanceTask.HASH);
+        queue.end();
       }
     }
   }
 
-  /// MAINT-1..7. Only one at a time: another caller hears "too many requests".
+  /// MAINT-1..7.
   static final class Defragment extends UnaryOperation<DefragmentRequest> {
     private static final Logger LOG = LoggerFactory.getLogger(Defragment.class);
+
+    /// It needs the size of the store on the disk.
+    private final MaintenanceQueue queue = new MaintenanceQueue(1);
 
     private final ServiceContext context;
 
@@ -200,17 +208,15 @@ final class MaintenanceOperations {
 
     @Override
     void read(UnaryCall<DefragmentRequest> call) {
-      context.admission().begin(MaintenanceTask.DEFRAGMENT);
-      Thread.ofPlatform().daemon().name("defragment").start(() -> defragment(call));
+      queue.begin(
+          call,
+          () -> Thread.ofPlatform().daemon().name("defragment").start(() -> defragment(call)));
     }
 
     private void defragment(UnaryCall<DefragmentRequest> call) {
       try {
         LOG.info("starting defragment");
-        if (!run()) {
-          // An automatic defragmentation is running.
-          throw RefusalReason.MAINTENANCE.exception();
-        }
+        context.state().defragmentation().run();
         LOG.info("finished defragment");
         call.loop().execute(() -> call.reply(DefragmentResponse.getDefaultInstance()));
       } catch (StorageException e) {
@@ -218,15 +224,8 @@ final class MaintenanceOperations {
         call.failed(new EtcdException(RpcError.Code.UNKNOWN, reason));
       } catch (RuntimeException e) {
         call.loop().execute(() -> CallErrors.thrown(call, name(), e));
-      }
-    }
-
-    /// Ends the task before the response is sent, so that the client's next call is admitted.
-    private boolean run() {
-      try {
-        return context.state().defragmentation().run();
       } finally {
-        context.admission().end(MaintenanceTask.DEFRAGMENT);
+        queue.end();
       }
     }
   }

@@ -3,7 +3,6 @@ package dev.etcdj.server.api.service;
 import dev.etcdj.proto.etcdserverpb.MoveLeaderRequest;
 import dev.etcdj.proto.etcdserverpb.MoveLeaderResponse;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.admission.MaintenanceTask;
 import dev.etcdj.server.consensus.raftnode.LeaderNews;
 import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.membership.Member;
@@ -16,6 +15,9 @@ final class MoveLeader extends UnaryOperation<MoveLeaderRequest> {
 
   /// A transfer that has not come about by then was given up by raft.
   private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(7);
+
+  /// Each polls from a timer until the leader has changed.
+  private final MaintenanceQueue queue = new MaintenanceQueue(64);
 
   private final ServiceContext context;
 
@@ -39,6 +41,10 @@ final class MoveLeader extends UnaryOperation<MoveLeaderRequest> {
 
   @Override
   void read(UnaryCall<MoveLeaderRequest> call) {
+    queue.begin(call, () -> transfer(call));
+  }
+
+  private void transfer(UnaryCall<MoveLeaderRequest> call) {
     RaftView view = context.raft().view();
     if (!view.isLeader()) {
       throw RpcError.NOT_LEADER.exception();
@@ -50,8 +56,8 @@ final class MoveLeader extends UnaryOperation<MoveLeaderRequest> {
     }
     if (target == view.self()) {
       call.reply(MoveLeaderResponse.getDefaultInstance());
+      queue.end();
     } else {
-      context.admission().begin(MaintenanceTask.MOVE_LEADER);
       LeaderNews.transferStarting(view.self(), target);
       context.raft().transferLeader(target);
       await(call, target, LIMIT_NANOS);
@@ -61,11 +67,11 @@ final class MoveLeader extends UnaryOperation<MoveLeaderRequest> {
   /// Looks again and again, from the timers' thread.
   private void await(UnaryCall<MoveLeaderRequest> call, long target, long nanosLeft) {
     if (context.raft().view().leader() == target) {
-      context.admission().end(MaintenanceTask.MOVE_LEADER);
+      queue.end();
       LeaderNews.transferFinished(context.membership().self(), target);
       call.loop().execute(() -> call.reply(MoveLeaderResponse.getDefaultInstance()));
     } else if (nanosLeft <= 0) {
-      context.admission().end(MaintenanceTask.MOVE_LEADER);
+      queue.end();
       call.failed(RpcError.LEADER_TRANSFER_TIMEOUT.exception());
     } else {
       long pause = context.limits().electionTimeoutNanos() / 20;

@@ -7,7 +7,6 @@ import dev.etcdj.proto.etcdserverpb.SnapshotResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.admission.MaintenanceTask;
 import dev.etcdj.server.config.ByteSizes;
 import dev.etcdj.server.consensus.read.ReadCallback;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
@@ -85,12 +84,10 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
         || !access.permits(operation, SnapshotRequest.getDefaultInstance(), call, this)) {
       return;
     }
-    try {
-      context.admission().begin(MaintenanceTask.BACKUP);
-    } catch (EtcdException refusal) {
-      call.fail(refusal);
-      return;
-    }
+    operation.queue.begin(call, this::start);
+  }
+
+  private void start() {
     call.open();
     var _ =
         context
@@ -99,7 +96,7 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
             .whenComplete(
                 (source, failure) -> {
                   if (failure != null) {
-                    context.admission().end(MaintenanceTask.BACKUP);
+                    operation.queue.end();
                     call.failed(CallErrors.stopped());
                   } else {
                     lookLater();
@@ -152,7 +149,7 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
         giveUp(RpcError.Code.INTERNAL, String.valueOf(failure.getMessage()));
       }
     } finally {
-      context.admission().end(MaintenanceTask.BACKUP);
+      operation.queue.end();
     }
   }
 

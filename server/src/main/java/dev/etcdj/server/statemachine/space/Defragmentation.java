@@ -4,7 +4,7 @@ import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.config.ByteSizes;
 import java.nio.file.Path;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,7 +17,7 @@ public final class Defragmentation {
   private final Path store;
   private final LongSupplier nanoClock;
   private final Listener listener;
-  private final AtomicBoolean running = new AtomicBoolean();
+  private final ReentrantLock running = new ReentrantLock();
 
   /// Is told of each run, on its thread.
   public interface Listener {
@@ -41,31 +41,29 @@ public final class Defragmentation {
     this.listener = listener;
   }
 
-  /// Rewrites the store. Blocks for as long as it is large.
+  /// Rewrites the store, after a run that is under way. Blocks for as long as it is large.
   ///
-  /// @return false when another run is under way
   /// @throws StorageException when there is no room for a second copy, or it cannot be written
-  public boolean run() {
-    if (!running.compareAndSet(false, true)) {
-      return false;
-    }
-    listener.began();
+  public void run() {
+    running.lock();
     try {
+      listener.began();
       rewrite();
-      return true;
     } catch (StorageException e) {
       LOG.atWarn().addKeyValue("error", e.getMessage()).log("failed to defragment");
       throw e;
     } finally {
-      running.set(false);
       listener.ended();
+      running.unlock();
     }
   }
 
-  /// As [#run], where nobody waits for the outcome: a failure is only logged.
+  /// As [#run], unless a run is under way. A failure is only logged.
   public void attempt() {
     try {
-      var _ = run();
+      if (!running.isLocked()) {
+        run();
+      }
     } catch (StorageException logged) {
       // If the store cannot be used any more, its next use says so.
     }
