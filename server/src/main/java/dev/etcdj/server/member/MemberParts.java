@@ -3,6 +3,7 @@ package dev.etcdj.server.member;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.admission.memory.MemoryBudget;
+import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.agent.AgentThreads;
 import dev.etcdj.server.api.grpc.GrpcServices;
 import dev.etcdj.server.api.login.Credentials;
@@ -49,6 +50,7 @@ import dev.etcdj.server.observability.metrics.BackupMetrics;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.observability.tracing.RequestTracing;
 import dev.etcdj.server.observability.usage.RevisionSampler;
+import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
 import java.nio.file.Path;
@@ -273,7 +275,7 @@ final class MemberParts {
             new ConnectionLimit(
                 "client",
                 Math.min(shares.clients(), memory.clientConnections()),
-                metrics.connections("client")),
+                new PooledConnections(memory.pool(), metrics.connections("client"))),
             peerLoops);
     clients.whenLost(lifecycle::fail);
     peerLoops.whenLost(lifecycle::fail);
@@ -373,5 +375,20 @@ final class MemberParts {
         config.limits().quotaBackendBytes(),
         config.timing().electionNanos(),
         config.features().has(Feature.PROGRESS_AFTER_READS));
+  }
+
+  /// Counts the open connections in the pool as well.
+  private record PooledConnections(MemoryPool pool, ConnectionCounts counts)
+      implements ConnectionCounts {
+    @Override
+    public void open(int change) {
+      pool.add(MemoryPool.Use.CALLS, (long) change * MemoryBudget.CONNECTION_BYTES);
+      counts.open(change);
+    }
+
+    @Override
+    public void ended(End why) {
+      counts.ended(why);
+    }
   }
 }

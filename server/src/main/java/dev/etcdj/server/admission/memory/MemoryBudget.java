@@ -10,6 +10,9 @@ public final class MemoryBudget {
   /// The heap that one open call holds, measured with idle watch streams.
   public static final int CALL_BYTES = 3 << 10;
 
+  /// What the pool counts for a client's connection without calls.
+  public static final int CONNECTION_BYTES = 4 << 10;
+
   /// The heap of an empty, idle member.
   private static final long FIXED_HEAP_BYTES = 8L << 20;
 
@@ -120,7 +123,8 @@ public final class MemoryBudget {
   public SizeLimits sizeLimits() {
     // Below these floors ordinary requests would be refused.
     long heap = Math.max(heapBytes, 32 << 20);
-    return new SizeLimits(heap >> 10, heap / 32, heap / 5, indexBytes(), heap / 20);
+    long leaseKeys = Math.max(heap / 5, heap / 3 - FIXED_HEAP_BYTES);
+    return new SizeLimits(heap >> 10, heap / 32, heap / 5, leaseKeys, indexBytes(), heap / 20);
   }
 
   /// Watchers read a revision whose events take more from the store, and not from their caches.

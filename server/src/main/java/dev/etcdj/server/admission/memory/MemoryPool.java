@@ -13,7 +13,7 @@ public final class MemoryPool {
   /// What memory is held for. All but [#CALLS] may be in the network buffers, whose direct memory
   /// cannot borrow from the heap.
   public enum Use {
-    /// Open calls, with their parsed requests and their watchers.
+    /// Connections, and open calls with their parsed requests and their watchers.
     CALLS,
     /// The first bytes of incomplete requests, which a client may send unasked.
     ARRIVING_REQUESTS,

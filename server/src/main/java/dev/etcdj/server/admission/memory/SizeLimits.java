@@ -1,21 +1,26 @@
 package dev.etcdj.server.admission.memory;
 
-/// The limits on what a single request may need while it is served, and on the state that has no
-/// share of its own. A request beyond one is refused before it is proposed, with an error that
+/// The limits on what a single request may need while it is served, and on the state that the
+/// pool does not count. A request beyond one is refused before it is proposed, with an error that
 /// names the limit. Apply never asks, so members with different limits stay equal.
 ///
 /// @param requestFields protobuf fields or JSON values in one request, each of which becomes an
 ///     object
 /// @param readBytes heap for one read: the values of a small one, the list of the keys of a large
-///     one, and sorting
-/// @param revisionBytes heap for applying one write while the index is full. Also for deleting the
-///     keys of one lease, which may expire at any time
-/// @param indexBytes the share of the index. One write may also use what is free of it
+///     one, and sorting while the pool is empty
+/// @param revisionBytes heap for applying one write while the index is full
+/// @param leaseKeyBytes heap for deleting the keys of one lease, which may expire at any time
+/// @param indexBytes the limit of the index. One write may also use what is free of it
 /// @param metadataBytes heap for users, roles and alarms
 public record SizeLimits(
-    long requestFields, long readBytes, long revisionBytes, long indexBytes, long metadataBytes) {
+    long requestFields,
+    long readBytes,
+    long revisionBytes,
+    long leaseKeyBytes,
+    long indexBytes,
+    long metadataBytes) {
   private static final long UNLIMITED = 1L << 60;
 
   public static final SizeLimits NONE =
-      new SizeLimits(UNLIMITED, UNLIMITED, UNLIMITED, UNLIMITED, UNLIMITED);
+      new SizeLimits(UNLIMITED, UNLIMITED, UNLIMITED, UNLIMITED, UNLIMITED, UNLIMITED);
 }

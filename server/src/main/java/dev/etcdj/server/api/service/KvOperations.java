@@ -20,6 +20,7 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.RefusalReason;
+import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.auth.Permission;
 import dev.etcdj.server.statemachine.auth.Permissions;
@@ -64,9 +65,14 @@ final class KvOperations {
     return Math.min(2 * ReadSize.SMALL_BYTES, context.readBytes());
   }
 
+  /// Up to four reads sort at a time, in the memory that the pool has free.
+  private static long sortBytes(ServiceContext context) {
+    return Math.max(context.readBytes(), context.admission().pool().freeBytes(Use.CALLS) / 6);
+  }
+
   private static EtcdException readTooLarge(ServiceContext context) {
     return RefusalReason.exceeds(
-        "the read", "read", context.readBytes() + " bytes", "set a limit, or read in key order");
+        "the read", "read", sortBytes(context) + " bytes", "set a limit, or read in key order");
   }
 
   static final class Range extends UnaryOperation<RangeRequest> {
@@ -131,7 +137,7 @@ final class KvOperations {
 
     private PagedReplies.Reply readInPages(RangeQuery query, AuthInfo who) {
       try {
-        PagedRange range = context.stores().kv().pageRange(query, context.readBytes());
+        PagedRange range = context.stores().kv().pageRange(query, sortBytes(context));
         Access.requireCurrent(who, context.stores());
         return PagedReplies.range(context.headers().encode(range.revision()), range);
       } catch (ReadTooLargeException e) {
@@ -379,7 +385,7 @@ final class KvOperations {
 
     private PagedReplies.Reply readInPages(dev.etcdj.mvcc.txn.Txn txn, AuthInfo who) {
       try {
-        PagedRange.Txn result = context.stores().kv().pageTxn(txn, context.readBytes());
+        PagedRange.Txn result = context.stores().kv().pageTxn(txn, sortBytes(context));
         Access.requireCurrent(who, context.stores());
         return PagedReplies.txn(context.headers().encode(result.revision()), result);
       } catch (ReadTooLargeException e) {

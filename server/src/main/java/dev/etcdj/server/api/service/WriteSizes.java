@@ -17,6 +17,7 @@ import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RequestOp;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.server.admission.RefusalReason;
+import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import dev.etcdj.server.admission.memory.SizeLimits;
 import dev.etcdj.server.statemachine.auth.AuthState;
 import dev.etcdj.server.statemachine.state.LeaseStore;
@@ -26,7 +27,7 @@ import java.util.List;
 /// write, and again after a restart, so this is the last moment at which one can be refused.
 ///
 /// It looks at this member's state as it is. Writes that are under way may add to a range or a
-/// lease, but no more than the shares for requests hold. Any thread.
+/// lease, but no more than the window holds. Any thread.
 final class WriteSizes {
   /// The objects around one user, role, permission or alarm.
   private static final int ITEM_BYTES = 200;
@@ -58,21 +59,25 @@ final class WriteSizes {
     }
     LeaseStore leases = context.stores().leases();
     long added = KvStore.deletionHeapBytes(1, put.getKey().size());
-    if (leases.deletionHeapBytes(put.getLease()) + added > limits.revisionBytes()
+    if (leases.deletionHeapBytes(put.getLease()) + added > limits.leaseKeyBytes()
         && leases.leaseOf(put.getKey()) != put.getLease()) {
       throw RefusalReason.exceeds(
           "deleting the keys of this lease",
           "lease_keys",
-          limits.revisionBytes() + " bytes",
+          limits.leaseKeyBytes() + " bytes",
           "use more leases");
     }
   }
 
-  /// An index above its share leaves less, but always enough to delete keys and so get out of it.
+  /// The index, open calls and watchers always leave enough to delete some keys.
   private long revisionLimit() {
     long stored = context.stores().kv().indexBytes() + context.stores().leases().heapBytes();
+    // A few calls fit beside the largest write, so that its limit does not change with each of
+    // them.
+    long calls =
+        Math.max(0, context.admission().pool().heldBytes(Use.CALLS) - limits.revisionBytes() / 2);
     return Math.max(
-        limits.revisionBytes() + limits.indexBytes() - stored, limits.revisionBytes() / 4);
+        limits.revisionBytes() + limits.indexBytes() - stored - calls, limits.revisionBytes() / 4);
   }
 
   private void checkRevision(long bytes) {
