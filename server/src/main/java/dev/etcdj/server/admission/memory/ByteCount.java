@@ -13,22 +13,8 @@ public final class ByteCount {
 
   /// Counts `bytes` if there is room for them; one that is alone always has it.
   public boolean take(long bytes) {
-    return takeMore(bytes, 0);
-  }
-
-  /// As [#take], for a holder that has `ownBytes` already.
-  public boolean takeMore(long bytes, long ownBytes) {
     long now = held.addAndGet(bytes);
-    if (now <= limit || now == ownBytes + bytes) {
-      return true;
-    }
-    held.addAndGet(-bytes);
-    return false;
-  }
-
-  /// Counts `bytes` only if they fit into the limit.
-  public boolean takeIfRoom(long bytes) {
-    if (held.addAndGet(bytes) <= limit) {
+    if (now <= limit || now == bytes) {
       return true;
     }
     held.addAndGet(-bytes);

@@ -41,7 +41,7 @@ public final class ClientPort implements AutoCloseable {
   private static final int GRPC_OVERHEAD_BYTES = 512 << 10;
   // gRPC's own bound stands this far above ours, so that a request that is a little too long is
   // refused with the text clients know; beyond it the library's text has to do.
-  private static final int REFUSED_BYTES = 8 << 20;
+  static final int REFUSED_BYTES = 8 << 20;
   private static final int MAX_METADATA_BYTES = 1 << 20;
   // Also counts the streams that we reset because of what the client sends.
   private static final int MAX_RESETS = 30_000;

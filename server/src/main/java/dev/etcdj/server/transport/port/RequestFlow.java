@@ -228,7 +228,8 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
         refuseLater();
         return;
       }
-      if (bytes > WINDOW_BYTES) {
+      // A longer message is refused at its prefix, so it must not take memory from others.
+      if (bytes > WINDOW_BYTES && bytes - ClientPort.REFUSED_BYTES <= maxMessageBytes) {
         ByteString key = FirstKey.of(start.nioBuffer());
         rest = memory.newRest(RequestFlow.this, key, this::admitted, this::refuseLater);
         // The inflated length is known only when the message is whole.

@@ -106,8 +106,8 @@ class PipelineTest {
     TxnRequest many = reads(100);
     TestClient.Exchange first = client().call(txn, many);
     assertEquals("", first.error);
-    // Each takes 55 KB, so that 66 fill seven eighths of the pool.
-    for (int i = 1; i < 66; i++) {
+    // Each takes 56 KB, so that 65 fill seven eighths of the pool.
+    for (int i = 1; i < 65; i++) {
       assertEquals("", client().call(txn, many).error);
     }
     assertEquals(List.of(RpcError.REQUEST_TOO_MANY_REQUESTS.text()), errors(txn, many));
