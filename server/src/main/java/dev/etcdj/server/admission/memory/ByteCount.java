@@ -21,15 +21,6 @@ public final class ByteCount {
     return false;
   }
 
-  /// Counts bytes that are in use already, whether or not there is room for them.
-  public void add(long bytes) {
-    held.addAndGet(bytes);
-  }
-
-  public boolean isFull() {
-    return held.get() >= limit;
-  }
-
   public void giveBack(long bytes) {
     held.addAndGet(-bytes);
   }
