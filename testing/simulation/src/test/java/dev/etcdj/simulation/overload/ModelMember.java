@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.Backlog;
 import dev.etcdj.server.admission.memory.MemoryBudget;
+import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.memory.ProcessMemory;
 import dev.etcdj.server.member.replica.Limits;
 import dev.etcdj.simulation.world.Timeline;
@@ -71,6 +72,8 @@ final class ModelMember {
             false,
             new Admission.Load(() -> APPLY_NANOS, () -> revision, this::report),
             new Admission.Clock(time::now, time::after));
+    // The model's calls take nothing from the pool. A full pool keeps the queues short.
+    admission.pool().add(MemoryPool.Use.CALLS, admission.pool().capacityBytes());
     cluster.add(this);
     sweep();
   }
