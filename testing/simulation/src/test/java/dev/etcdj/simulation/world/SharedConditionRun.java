@@ -89,7 +89,7 @@ final class SharedConditionRun {
     writer.start();
     switch (condition.kind()) {
       case ONE_SLOW_LEADER -> set(firstLeader, true);
-      case TRANSFERS -> repeat(3 * SECOND, this::transfer);
+      case TRANSFERS -> repeat(random.nextBoolean() ? 3 * SECOND : 200 * MILLI, this::transfer);
       case REFUSED_CONNECTIONS -> repeat(SECOND, this::refuseConnections);
       case PAUSES -> repeat(4 * SECOND, this::pauseAll);
       default -> {
