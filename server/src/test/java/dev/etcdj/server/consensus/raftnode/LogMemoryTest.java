@@ -189,7 +189,7 @@ class LogMemoryTest {
       }
     }
     node.sync();
-    assertEquals(6, node.log.lastIndex());
+    assertEquals(3, node.log.lastIndex(), "each entry takes 2 MiB of the heap");
   }
 
   @Test
