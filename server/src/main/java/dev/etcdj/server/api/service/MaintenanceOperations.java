@@ -80,7 +80,7 @@ final class MaintenanceOperations {
 
     @Override
     void read(UnaryCall<HashKVRequest> call) {
-      queue.begin(call, () -> Thread.ofPlatform().daemon().name("hash-kv").start(() -> hash(call)));
+      queue.begin(call, () -> WorkerThreads.start("hash-kv", () -> hash(call)));
     }
 
     private void hash(UnaryCall<HashKVRequest> call) {
@@ -159,7 +159,7 @@ final class MaintenanceOperations {
 
     @Override
     void read(UnaryCall<HashRequest> call) {
-      queue.begin(call, () -> Thread.ofPlatform().daemon().name("hash").start(() -> hash(call)));
+      queue.begin(call, () -> WorkerThreads.start("hash", () -> hash(call)));
     }
 
     private void hash(UnaryCall<HashRequest> call) {
@@ -208,9 +208,7 @@ final class MaintenanceOperations {
 
     @Override
     void read(UnaryCall<DefragmentRequest> call) {
-      queue.begin(
-          call,
-          () -> Thread.ofPlatform().daemon().name("defragment").start(() -> defragment(call)));
+      queue.begin(call, () -> WorkerThreads.start("defragment", () -> defragment(call)));
     }
 
     private void defragment(UnaryCall<DefragmentRequest> call) {

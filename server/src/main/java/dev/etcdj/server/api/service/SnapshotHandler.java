@@ -7,6 +7,7 @@ import dev.etcdj.proto.etcdserverpb.SnapshotResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
+import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.config.ByteSizes;
 import dev.etcdj.server.consensus.read.ReadCallback;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
@@ -102,7 +103,11 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
                     lookLater();
                     // While the caller keeps up this never blocks, so a virtual thread would keep
                     // its carrier from other backups.
-                    Thread.ofPlatform().daemon().name("snapshot-save").start(() -> send(source));
+                    if (!WorkerThreads.tryStart("snapshot-save", () -> send(source))) {
+                      call.failed(RefusalReason.MAINTENANCE.exception());
+                      operation.queue.end();
+                      source.close();
+                    }
                   }
                 });
   }
