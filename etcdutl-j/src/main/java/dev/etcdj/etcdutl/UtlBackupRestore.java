@@ -12,8 +12,6 @@ import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.RecoveryRevision;
 import dev.etcdj.server.durable.StartException;
 import java.io.IOException;
-import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -100,7 +98,9 @@ final class UtlBackupRestore implements UtlCommand {
         warnOfReuse(root, restored.point().revision(), newRevision, highest);
       } else {
         InitialCluster cluster = InitialCluster.of(member.config());
-        boolean reserves = !belongsToAnotherUser();
+        boolean reserves =
+            RestoreRevision.mayReserve(
+                ServerConfig.builder().backup(at -> at.url(location.url)).build().backup());
         AtomicLong raised = new AtomicLong();
         Restored restored =
             restore
@@ -118,19 +118,6 @@ final class UtlBackupRestore implements UtlCommand {
     } catch (StartException e) {
       throw UtlNewMember.refused(e);
     }
-  }
-
-  /// The members could not write to a folder that root has made in their backup directory.
-  private boolean belongsToAnotherUser() throws ConfigException, IOException {
-    URI url =
-        ServerConfig.builder().backup(backup -> backup.url(location.url)).build().backup().url();
-    if (url == null || !url.getScheme().equals("file")) {
-      return false;
-    }
-    Path log = Path.of(url).resolve("log");
-    return "root".equals(System.getProperty("user.name"))
-        && Files.exists(log)
-        && !Files.getOwner(log).getName().equals("root");
   }
 
   private boolean isGiven(String flag) {

@@ -2,9 +2,13 @@ package dev.etcdj.server.backup.archive;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.etcdj.server.config.BackupConfig;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.RecoveryRevision;
 import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,6 +30,19 @@ public final class RestoreRevision {
   private static final int MAX_ROUNDS = 16;
 
   private RestoreRevision() {}
+
+  /// False for root in another user's backup directory: the members could not write to a folder
+  /// that it makes there.
+  public static boolean mayReserve(BackupConfig config) throws IOException {
+    URI url = config.url();
+    if (url == null
+        || !url.getScheme().equals("file")
+        || !"root".equals(System.getProperty("user.name"))) {
+      return true;
+    }
+    Path log = Path.of(url).resolve(Backup.LOG);
+    return !Files.exists(log) || Files.getOwner(log).getName().equals("root");
+  }
 
   /// Call it after the replay, so that a restore that fails records nothing.
   ///
