@@ -56,6 +56,7 @@ func TestVerdictBesideANeighbour(t *testing.T) {
 		{"runaway", func(r round) { r.WriteLatency = p99(500) }, "runaway: write p99 is below 500 ms"},
 		{"runaway", func(r round) { r.Lag = p99(500) }, "runaway: lag p99 is below 500 ms"},
 		{"runaway", func(r round) { r.Lag = replay.Percentiles{} }, "runaway: lag p99 is below 500 ms"},
+		{"runaway", func(r round) { r.P99 = 499 * time.Millisecond }, "runaway: write p99 is below the neighbour's own"},
 		{"runaway", func(r round) { r.Errors = 1000 }, ""},
 		{"runaway", func(r round) { r.Done, r.Received = 0, 1e9 }, "runaway: the neighbour gets work done"},
 		{"backup", func(r round) { r.Done, r.Received = 0, 10e6 }, ""},
@@ -67,8 +68,8 @@ func TestVerdictBesideANeighbour(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		good := neighbour.Tally{Elapsed: 10 * time.Second, Done: 1}
-		b := beside{goodRounds(499), kind, []neighbour.Tally{good, good, good}}
+		good := neighbour.Tally{Elapsed: 10 * time.Second, Done: 1, P99: time.Second}
+		b := beside{rounds: goodRounds(499), kind: kind, tallies: []neighbour.Tally{good, good, good}}
 		c.spoil(round{b.rounds[2], &b.tallies[2]})
 		if got := failedNames(b.checks()); got != c.want {
 			t.Errorf("%q failed, want %q", got, c.want)
@@ -86,11 +87,11 @@ func TestAimIsTwiceTheQuietValuePlus20(t *testing.T) {
 
 func TestGetMayTake10MillisLongerThanTheLag(t *testing.T) {
 	quiet := goodRounds(30)
-	if got := failedNames(quietChecks(quiet)); got != "" {
+	if got := failedNames(quietChecks(quiet, false)); got != "" {
 		t.Errorf("%q failed", got)
 	}
 	quiet[0].GetLatency, quiet[1].GetLatency = p99(41), p99(41)
-	if got := failedNames(quietChecks(quiet)); got != "alone: GET p99 is at most 10 ms above lag p99" {
+	if got := failedNames(quietChecks(quiet, false)); got != "alone: GET p99 is at most 10 ms above lag p99" {
 		t.Errorf("%q failed", got)
 	}
 }
