@@ -111,7 +111,7 @@ class SmallMemoryTest {
     }
   }
 
-  /// Big reads have 15 MiB here, so the second list needs the room of the first.
+  /// The client that does not read asks for lists until they wait for memory.
   @Test
   void aListThatNobodyReadsMakesRoomForOthers(@TempDir Path folder) throws Exception {
     try (ProcessCluster cluster = new ProcessCluster(folder, 1)) {
@@ -124,8 +124,10 @@ class SmallMemoryTest {
       ByteString zero = ByteString.copyFrom(new byte[1]);
       RangeRequest all = RangeRequest.newBuilder().setKey(zero).setRangeEnd(zero).build();
       try (RawHttp2 stuck = new RawHttp2(URI.create("//" + channel.authority()).getPort())) {
-        stuck.call(1, "etcdserverpb.KV/Range");
-        stuck.message(1, all.toByteArray(), true);
+        for (int stream = 1; stream < 40; stream += 2) {
+          stuck.call(stream, "etcdserverpb.KV/Range");
+          stuck.message(stream, all.toByteArray(), true);
+        }
         stuck.flush();
         assertNotNull(stuck.await(RawHttp2.DATA));
         KVGrpc.KVBlockingStub kv =
@@ -133,10 +135,17 @@ class SmallMemoryTest {
                 .withMaxInboundMessageSize(Integer.MAX_VALUE)
                 .withDeadlineAfter(60, TimeUnit.SECONDS);
         assertEquals(11, kv.range(all).getKvsCount());
+        for (int i = 0; i < 300 && !hasCutOffAClient(cluster); i++) {
+          Thread.sleep(200);
+        }
         assertNull(stuck.await(RawHttp2.RST_STREAM), "it sees the end of its connection");
       }
-      assertTrue(cluster.member(0).get("/metrics").contains("reason=\"unread\"} 1"));
+      assertTrue(hasCutOffAClient(cluster));
     }
+  }
+
+  private static boolean hasCutOffAClient(ProcessCluster cluster) throws Exception {
+    return cluster.member(0).get("/metrics").contains("reason=\"unread\"} 1");
   }
 
   /// MAINT-15. Heap and buffers have 64 MiB together, for the whole member.
