@@ -102,11 +102,11 @@ public final class LiveCluster implements AutoCloseable {
         .calls(new CallSettings(config.callTimeout(), false));
   }
 
-  /// Returns the cluster's ID and revision. It makes one attempt, so that a wrong endpoint fails
-  /// soon.
+  /// Returns the cluster's ID and revision. The first attempt may use its time up for connecting.
+  /// Only one more follows, so that a wrong endpoint fails soon.
   public ResponseHeader header(ByteString prefix) throws IOException {
     try {
-      return await(new Kv(calls).get(KeyRange.prefix(prefix).key())).header();
+      return retry(1, () -> new Kv(calls).get(KeyRange.prefix(prefix).key())).header();
     } catch (EtcdException e) {
       if (!isTransient(e)) {
         throw e;
@@ -124,17 +124,18 @@ public final class LiveCluster implements AutoCloseable {
   }
 
   GetResponse get(GetRequest request) {
-    return retry(() -> new Kv(calls).get(request));
+    return retry(MAX_RETRIES, () -> new Kv(calls).get(request));
   }
 
   /// @param request is sent again after an unknown outcome, so its conditions must make that safe
   boolean commit(TxnRequest request) {
-    return retry(() -> new Kv(calls).txn(request)).succeeded();
+    return retry(MAX_RETRIES, () -> new Kv(calls).txn(request)).succeeded();
   }
 
   boolean hasLease(long id) {
     LeaseTimeToLiveRequest request = LeaseTimeToLiveRequest.newBuilder().setID(id).build();
     return retry(
+        MAX_RETRIES,
         () ->
             calls.unary(
                 LeaseGrpc.getLeaseTimeToLiveMethod(),
@@ -170,7 +171,7 @@ public final class LiveCluster implements AutoCloseable {
     return calls.stream(method);
   }
 
-  private static <T> T retry(Supplier<CompletableFuture<T>> call) {
+  private static <T> T retry(int retries, Supplier<CompletableFuture<T>> call) {
     int failures = 0;
     while (true) {
       try {
@@ -178,7 +179,7 @@ public final class LiveCluster implements AutoCloseable {
       } catch (EtcdException e) {
         if (RATE_QUOTA.matcher(e.text()).find()) {
           LockSupport.parkNanos(PAUSE_NANOS);
-        } else if (isTransient(e) && failures < MAX_RETRIES) {
+        } else if (isTransient(e) && failures < retries) {
           LockSupport.parkNanos(PAUSE_NANOS * failures++);
         } else {
           throw e;
