@@ -141,8 +141,12 @@ func line(e *clientv3.Event) string {
 // throughMember opens the watch through the member that will die, or its death would mostly go unseen:
 // a fresh client each time, until one happens to be there.
 func (f *failover) throughMember(endpoints string, leader uint64) clientv3.WatchChan {
-	for range 100 {
+	for i := range 100 {
 		client := connect(endpoints)
+		// A proxy that takes the members in turn would otherwise give each watch to the same one.
+		if i%2 == 1 {
+			got(client.Get(context.Background(), "fail/start"))
+		}
 		events := client.Watch(context.Background(), "fail/", clientv3.WithPrefix(), clientv3.WithRev(f.start), clientv3.WithCreatedNotify())
 		if created := <-events; created.Created && created.Header.MemberId == leader {
 			return events
@@ -167,7 +171,7 @@ func (f *failover) watch(answers clientv3.WatchChan) {
 			}
 		}
 		if f.client.Password == "" || !errors.Is(end, rpctypes.ErrLeaderChanged) {
-			return
+			must(fmt.Errorf("the watch has ended: %v", end))
 		}
 		fmt.Println("-- the watch goes on after a login that failed")
 		answers = f.client.Watch(context.Background(), "fail/", clientv3.WithPrefix(), clientv3.WithRev(max(f.start, f.seen.Load()+1)))

@@ -11,6 +11,8 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"os"
 	"os/exec"
@@ -59,10 +61,25 @@ func end() {
 	os.Exit(min(failed, 1))
 }
 
+// tlsConfig is nil unless CLIENTS_TLS names a folder with certificates.
+func tlsConfig() *tls.Config {
+	folder := os.Getenv("CLIENTS_TLS")
+	if folder == "" {
+		return nil
+	}
+	ca, err := os.ReadFile(folder + "/ca.pem")
+	must(err)
+	own, err := tls.LoadX509KeyPair(folder+"/client.pem", folder+"/client.key")
+	must(err)
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(ca)
+	return &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{own}}
+}
+
 // connect prefers the first of the endpoints and knows the others.
 func connect(endpoints []string) *clientv3.Client {
 	client, err := clientv3.New(clientv3.Config{
-		Endpoints: endpoints, DialTimeout: patience, Logger: zap.NewNop()})
+		Endpoints: endpoints, TLS: tlsConfig(), DialTimeout: patience, Logger: zap.NewNop()})
 	must(err)
 	return client
 }
