@@ -1,4 +1,4 @@
-# Publishes a release when a tag "vVERSION" is pushed. docs/operating/releases.md lists the variables and secrets.
+# Publishes a release when a tag "vVERSION" is pushed. docs/releasing.md lists the variables and secrets.
 name: release
 
 on:

@@ -7,7 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: against etcd, or a member without a backup, each `backup` command says why it cannot
-/// work. `docs/operating/continuous-backup.md` runs them against a member with one.
+/// work. `docs/operating/backup.md` runs them against a member with one.
 class BackupCommandsTest {
   @Test
   void aServerWithoutABackupIsNamedAsSuch() {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: `check` names what a start would refuse or warn of, and writes nothing.
-/// `docs/operating/check.md` runs it on the data directory of a real etcd.
+/// `docs/operating/migration.md` runs it on the data directory of a real etcd.
 class UtlCheckTest {
   private static final String TLS =
       " --listen-client-urls=https://127.0.0.1:1 --advertise-client-urls=https://127.0.0.1:1";

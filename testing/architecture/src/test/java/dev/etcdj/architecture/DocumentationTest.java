@@ -95,7 +95,7 @@ class DocumentationTest {
   void everyAlertIsExplained() throws IOException {
     assertEquals(
         find("alert: (\\w+)", Files.readString(DOCS.resolve("operating/monitoring/alerts.yaml"))),
-        find("(?m)^\\| `(\\w+)`", Files.readString(DOCS.resolve("operating/alerts.md"))));
+        find("(?m)^\\| `(\\w+)`", Files.readString(DOCS.resolve("operating/monitoring.md"))));
   }
 
   /// The texts of the links that lead nowhere.

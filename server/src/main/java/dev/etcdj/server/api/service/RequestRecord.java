@@ -186,7 +186,7 @@ public final class RequestRecord {
   }
 
   /// The nanoseconds of each stage that the request reached, in their order. They add up to
-  /// [#durationNanos]. docs/operating/slow-log.md explains the names.
+  /// [#durationNanos]. docs/operating/load.md explains the names.
   public Map<String, Long> stages() {
     Map<String, Long> ends = new LinkedHashMap<>();
     if (route != Route.PROPOSE) {

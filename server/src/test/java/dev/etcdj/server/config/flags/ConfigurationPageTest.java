@@ -52,7 +52,7 @@ class ConfigurationPageTest {
       - a flag or variable beside `--config-file`
       - a setting that needs another one, such as `--backup-retention` without `--backup-url`
 
-      [`etcdutl-j check --strict`](operating/check.md) turns these warnings into an exit status.
+      [`etcdutl-j check --strict`](operating/migration.md#check-first) turns these warnings into an exit status.
 
       A flag marked *no effect* is accepted, so that etcd's command lines work unchanged, and the
       member logs a warning. A flag marked *refused* stops the start when it is set. The
