@@ -5,8 +5,8 @@ import dev.etcdj.mvcc.compaction.Compactor;
 import java.util.List;
 import java.util.function.Function;
 
-/// Delays the physical work of later compactions, so that a [PagedRange] stays readable at its
-/// revision. All other readers see those compactions at once. Thread-safe.
+/// Delays the physical work of later compactions, so that a [PagedRange] or the history that
+/// watchers need stays readable. All other readers see those compactions at once. Thread-safe.
 public final class CompactionHold implements AutoCloseable {
   private final KvStore store;
   private final Compactor.Hold hold;
@@ -23,10 +23,15 @@ public final class CompactionHold implements AutoCloseable {
 
   /// Holds the store that `range` reads.
   public static CompactionHold on(PagedRange range) {
+    return on(range.store);
+  }
+
+  /// Keeps the history of `store` from [#compactedRevision] on.
+  public static CompactionHold on(KvStore store) {
     while (true) {
-      CompactionHold hold = new CompactionHold(range.store);
+      CompactionHold hold = new CompactionHold(store);
       // A compaction is visible before it is queued, so none can have started unseen.
-      if (hold.compacted == range.store.compactedRevision()) {
+      if (hold.compacted == store.compactedRevision()) {
         return hold;
       }
       hold.close();
@@ -39,6 +44,11 @@ public final class CompactionHold implements AutoCloseable {
   public boolean protect(List<PagedRange> ranges) {
     return ranges.stream()
         .allMatch(range -> range.store.equals(store) && range.use(this, compacted));
+  }
+
+  /// The store's compacted revision when this hold began.
+  public long compactedRevision() {
+    return compacted;
   }
 
   /// Whether a compaction waits for [#close].

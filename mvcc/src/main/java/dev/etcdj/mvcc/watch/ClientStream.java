@@ -392,6 +392,7 @@ final class ClientStream implements WatchStream {
 
   /// The watcher needs history.
   void toUnsynced(StoreWatcher watcher) {
+    watcher.wasSynced |= watcher.entry != null;
     watcher.following |= watcher.entry != null;
     watcher.entry = null;
     requestedProgress.fellBehind();

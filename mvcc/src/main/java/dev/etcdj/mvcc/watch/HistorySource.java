@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 /// The store that is in use now. Reads hold a shared lock, so that nobody reads a store while it is
 /// replaced. Thread-safe.
 final class HistorySource implements WatchEvent.Values {
+  final HistoryHolds holds = new HistoryHolds();
+
   private final ReadWriteLock use = new ReentrantReadWriteLock();
   private final CachedValues cached;
 
@@ -29,6 +31,7 @@ final class HistorySource implements WatchEvent.Values {
   WatchableStore replace(Supplier<WatchableStore> replacement) {
     use.writeLock().lock();
     try {
+      holds.reset(null);
       WatchableStore history = replacement.get();
       current = history;
       return history;
@@ -56,6 +59,11 @@ final class HistorySource implements WatchEvent.Values {
     return attached().compactedRevision();
   }
 
+  /// No compaction has removed an event of this revision or a later one.
+  long completeFrom() {
+    return Math.min(compactedRevision(), holds.heldFrom());
+  }
+
   @Override
   public byte @Nullable [] valueAt(ByteString key, long revision) {
     use.readLock().lock();
@@ -68,7 +76,7 @@ final class HistorySource implements WatchEvent.Values {
 
   /// Reads `from` to at most `to`, whole revisions, fewer once `maxBytes` are reached.
   ///
-  /// @return null if `from` fell below the compacted revision before all was read
+  /// @return null if `from` fell below [#completeFrom] before all was read
   @Nullable HistoryChunk load(long from, long to, long maxBytes, long largeBytes) {
     use.readLock().lock();
     try {
@@ -76,7 +84,7 @@ final class HistorySource implements WatchEvent.Values {
       Loader loader = new Loader(to, maxBytes, largeBytes);
       history.scan(from, to, loader::visit);
       // Compaction is announced before it removes anything: what was read above it is complete.
-      return from < history.compactedRevision() ? null : loader.chunk(from);
+      return from < completeFrom() ? null : loader.chunk(from);
     } finally {
       use.readLock().unlock();
     }

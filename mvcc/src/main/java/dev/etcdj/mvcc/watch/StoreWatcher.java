@@ -31,6 +31,9 @@ final class StoreWatcher {
   /// Whether the watcher has ever been synced. If it is behind now, it did not ask for that.
   boolean following;
 
+  /// As `following`, but a [LargeResponse] does not clear it.
+  boolean wasSynced;
+
   /// No revision above `lastMark` and up to `markedThrough` concerns the watcher. Set when it
   /// leaves the synced group, so that it does not search those in history.
   long lastMark;

@@ -103,11 +103,10 @@ final class UnsyncedSender {
     if (watcher.cancelled || tryMarkSynced(watcher)) {
       return null;
     }
-    long compacted = hub.history.compactedRevision();
-    if (watcher.next < compacted) {
-      watcher.compacted = true;
-      return new WatchMessage.Compacted(watcher.id, compacted);
+    if (watcher.next < oldestFor(watcher)) {
+      return endCompacted(watcher);
     }
+    long compacted = hub.history.compactedRevision();
     EventBatch batch = new EventBatch(watcher, hub.options.catchUpRevisions(), compacted, selector);
     long from = watcher.next;
     boolean found = true;
@@ -146,11 +145,9 @@ final class UnsyncedSender {
 
   private @Nullable WatchMessage advance(LargeResponse response) {
     // Compaction is announced before it removes anything, so what was read before is complete.
-    long compacted = hub.history.compactedRevision();
-    if (response.revision < compacted) {
+    if (response.revision < oldestFor(response.watcher)) {
       endLarge();
-      response.watcher.compacted = true;
-      return new WatchMessage.Compacted(response.watcher.id, compacted);
+      return endCompacted(response.watcher);
     }
     if (response.state() == LargeResponse.State.READY) {
       return send(response);
@@ -183,6 +180,16 @@ final class UnsyncedSender {
     }
     watcher.sentSinceTick = true;
     return message;
+  }
+
+  /// Only a watcher that has been synced may read what [HistoryHolds] keeps.
+  private long oldestFor(StoreWatcher watcher) {
+    return watcher.wasSynced ? hub.history.completeFrom() : hub.history.compactedRevision();
+  }
+
+  private WatchMessage endCompacted(StoreWatcher watcher) {
+    watcher.compacted = true;
+    return new WatchMessage.Compacted(watcher.id, hub.history.compactedRevision());
   }
 
   private void endLarge() {

@@ -92,7 +92,7 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
 
   /// Sets the store to read history from, before the first stream is opened.
   public void attach(KvStore store) {
-    attach(WatchableStore.of(store));
+    replaceStore(() -> store);
   }
 
   void attach(WatchableStore store) {
@@ -103,7 +103,12 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
   /// history is read while it runs, and no commit may run either. Watchers go on from the new
   /// store's history (WATCH-85).
   public void replaceStore(Supplier<KvStore> replacement) {
-    replace(() -> WatchableStore.of(replacement.get()));
+    replace(
+        () -> {
+          KvStore store = replacement.get();
+          history.holds.reset(store);
+          return WatchableStore.of(store);
+        });
   }
 
   void replace(Supplier<WatchableStore> replacement) {
@@ -130,7 +135,13 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
   @Override
   public void committed(long revision, List<StoreEvent> events) {
     group.committed(revision, events);
-    if (expiry.needsStart()) {
+    // A revision with many events may become large through its previous values.
+    RevisionEvents made = group.recent.get(revision);
+    boolean hold = made != null && made.isIndexed() && group.open() > 0;
+    if (hold) {
+      history.holds.add(nanoClock.getAsLong());
+    }
+    if (hold || expiry.needsStart()) {
       wakeSync.run();
     }
   }
@@ -142,6 +153,7 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
   public boolean doWork() {
     long now = nanoClock.getAsLong();
     expiry.run(now);
+    history.holds.expire(now, () -> pendingEvents() == 0 && unsyncedCount() == 0);
     boolean fired = timers.fire(now);
     return loader.doWork() || fired;
   }
@@ -151,7 +163,7 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
   public long nanosUntilDue() {
     long now = nanoClock.getAsLong();
     long timed = Math.min(timers.nanosUntilDue(now), expiry.nanosUntilDue(now));
-    return Math.min(loader.nanosUntilDue(), timed);
+    return Math.min(loader.nanosUntilDue(), Math.min(timed, history.holds.nanosUntilDue(now)));
   }
 
   /// The latest revision that watchers can be sent. Any thread.
@@ -198,6 +210,7 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
 
   @Override
   public void close() {
+    history.holds.reset(null);
     cache.clear();
   }
 }

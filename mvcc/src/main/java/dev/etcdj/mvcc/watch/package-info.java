@@ -24,7 +24,7 @@
 /// | event-loop | `ClientStream` and its parts | marks, grants, ticks | asks to `HistoryRequests` |
 /// | watch-sync | `HistoryLoader`, the expiry  | requests for history | grants to `StreamInbox`   |
 ///
-/// The apply loop waits for the lock of `SyncedGroup` only. An event loop waits for the leaf locks
+/// The apply loop waits for `SyncedGroup` and `HistoryHolds`. An event loop waits for the locks
 /// below, and for the store when a watcher with prev_kv gets a recent event whose previous value
 /// nobody has looked up yet; this happens once per event for all watchers. It also reads up to 256
 /// events of a large revision (`EventSelector`). All other reads are those of watch-sync.
@@ -40,7 +40,9 @@
 /// | `HistorySource`   | which store is read: shared for reads, exclusive for replacement |
 ///
 /// Lock order: the monitors are leaves, none is held while another lock is taken, and nothing is
-/// woken under one of them. `HistorySource` is held while the store takes its own locks.
+/// woken under one of them. `HistorySource` is held while the store takes its own locks. The
+/// exception is `HistoryHolds`, which delays compaction after a large revision: its monitor is held
+/// while `SyncedGroup` is asked, and while the compactor is woken.
 ///
 /// `Marks`, `StreamInbox` and `WatchEvent` carry values between threads without a lock; each says
 /// of every field who writes it.

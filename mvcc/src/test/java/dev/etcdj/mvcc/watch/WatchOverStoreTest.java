@@ -1,6 +1,7 @@
 package dev.etcdj.mvcc.watch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,8 +18,11 @@ import dev.etcdj.mvcc.schema.WireKeyValue;
 import dev.etcdj.mvcc.txn.TxnOp;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The same over the real store: history, previous values and compaction as it keeps them.
 class WatchOverStoreTest {
@@ -42,7 +46,7 @@ class WatchOverStoreTest {
   private final MemoryBackend backend = new MemoryBackend(BackendOptions.of(() -> nanos, () -> {}));
   private final WatchHub hub =
       new WatchHub(
-          new WatchHub.Options(1 << 20, 3, 2 << 20, Rig.SECOND, 1000),
+          new WatchHub.Options(() -> 1 << 20, 3, 2 << 20, Rig.SECOND, 1000, 10_000, 1 << 20),
           () -> nanos,
           bound -> 0,
           () -> {});
@@ -76,10 +80,15 @@ class WatchOverStoreTest {
     write.commit();
   }
 
-  private void compact(long revision) {
+  private CompletableFuture<Void> compact(long revision) {
     WriteBatch unit = backend.begin();
-    store.compact(revision, unit);
+    CompletableFuture<Void> done = store.compact(revision, unit);
     unit.publish();
+    runCompactorForASecond();
+    return done;
+  }
+
+  private void runCompactorForASecond() {
     for (int i = 0; i < 100; i++) {
       nanos += 10_000_000;
       store.doWork();
@@ -126,7 +135,7 @@ class WatchOverStoreTest {
     }
     delete("a", "");
     put("a", "10");
-    compact(9);
+    var _ = compact(9);
     stream.create(Rig.key("a").from(8).spec());
     stream.create(Rig.key("a").from(9).prevKv(true).spec());
     assertEquals(
@@ -141,7 +150,7 @@ class WatchOverStoreTest {
     put("a", "3");
     stream.create(Rig.key("a").from(3).prevKv(true).spec());
     assertEquals(List.of("created 0 @4", "events 0 @4 a=2#3<1#2> a=3#4<2#3>"), read());
-    compact(3);
+    var _ = compact(3);
     stream.create(Rig.key("a").from(3).prevKv(true).spec());
     assertEquals(List.of("created 1 @4", "events 1 @4 a=2#3 a=3#4<2#3>"), read());
   }
@@ -157,8 +166,60 @@ class WatchOverStoreTest {
 
     assertSame(cached, store.valueAt(key, 3, cache));
     assertEquals("2", WireKeyValue.parse(store.valueAt(key, 4, cache)).value().toStringUtf8());
-    compact(4);
+    var _ = compact(4);
     assertNull(store.valueAt(key, 3, cache));
+  }
+
+  /// Deletes 500 watched keys at revision 502, writes `puts` times, and compacts all of it.
+  private CompletableFuture<Void> deleteAndCompact(int puts) {
+    for (int i = 0; i < 500; i++) {
+      put("k" + i, "v");
+    }
+    stream.create(Rig.range("k", "l").spec());
+    read();
+    delete("k", "l");
+    for (int i = 0; i < puts; i++) {
+      put("k", "v");
+    }
+    return compact(store.revision());
+  }
+
+  /// With five puts, the deletion has left the recent events.
+  @ParameterizedTest
+  @ValueSource(ints = {1, 5})
+  void aSyncedWatcherGetsALargeRevisionThatIsCompactedAtOnce(int puts) {
+    CompletableFuture<Void> compaction = deleteAndCompact(puts);
+    stream.create(Rig.range("k", "l").from(502).spec());
+    List<String> got = new ArrayList<>();
+    for (int turn = 0; turn < 10; turn++) {
+      got.addAll(read());
+    }
+    assertEquals(500 + puts, String.join("", got).chars().filter(each -> each == '#').count());
+    assertEquals(
+        List.of("compacted 1 at " + store.revision()),
+        got.stream().filter(text -> text.startsWith("compacted")).toList());
+
+    stream.cancel(1);
+    nanos += HistoryHolds.CHECK_NANOS;
+    read();
+    runCompactorForASecond();
+    assertTrue(compaction.isDone());
+  }
+
+  @Test
+  void aWatcherThatDoesNotReadDelaysACompactionOnlyBriefly() {
+    CompletableFuture<Void> compaction = deleteAndCompact(1);
+    hub.doWork();
+    runCompactorForASecond();
+    assertFalse(compaction.isDone());
+
+    nanos = HistoryHolds.MAX_NANOS;
+    put("k", "a later large revision does not extend the delay".repeat(1_000));
+    assertEquals(0, hub.nanosUntilDue());
+    hub.doWork();
+    runCompactorForASecond();
+    assertTrue(compaction.isDone());
+    assertEquals(List.of("compacted 0 at 503"), read());
   }
 
   private static List<String> sorted(List<String> texts) {
