@@ -12,10 +12,14 @@ import org.jspecify.annotations.Nullable;
 /// The memory of one stream's messages, from before they are made until the transport has room
 /// again.
 ///
-/// While memory is plentiful a message is only counted. Otherwise it waits in
+/// While memory is plentiful a short message is only counted. Otherwise it waits in
 /// [Admission#streamMessages].
 @OwnedBy("event-loop")
 final class UnreadMessages implements Waiter {
+  /// A longer message always takes its turn. Slow clients hold such messages for long, and would
+  /// use up the memory with which ordinary events pass the queue.
+  private static final int MAX_SHORT_BYTES = 512 << 10;
+
   private final Admission admission;
   private final StreamCall call;
   private final Runnable room;
@@ -54,7 +58,7 @@ final class UnreadMessages implements Waiter {
     if (waiting) {
       return false;
     }
-    if (admission.pool().tryAcquire(Use.STREAM_MESSAGES, bytes)) {
+    if (bytes <= MAX_SHORT_BYTES && admission.pool().tryAcquire(Use.STREAM_MESSAGES, bytes)) {
       countedBytes += bytes;
       creditBytes += bytes;
       return true;

@@ -12,6 +12,7 @@ import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.mvcc.txn.TxnOp;
 import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
+import dev.etcdj.proto.etcdserverpb.WatchProgressRequest;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
 import dev.etcdj.proto.status.EtcdException;
@@ -92,9 +93,13 @@ final class WatchHandlerTest {
     }
 
     Client(long startRevision) {
+      this(KEY, startRevision);
+    }
+
+    Client(ByteString key, long startRevision) {
       assertTrue(call.admit());
       call.start();
-      var create = WatchCreateRequest.newBuilder().setKey(KEY).setStartRevision(startRevision);
+      var create = WatchCreateRequest.newBuilder().setKey(key).setStartRevision(startRevision);
       call.onRequest(WatchRequest.newBuilder().setCreateRequest(create).build());
       queuedBytes = 0;
     }
@@ -219,9 +224,13 @@ final class WatchHandlerTest {
   }
 
   private void write(int valueBytes) {
+    write(KEY, valueBytes);
+  }
+
+  private void write(ByteString key, int valueBytes) {
     ByteString value = ByteString.copyFrom(new byte[valueBytes]);
     WriteTxn write = store.beginWrite();
-    var _ = write.put(new TxnOp.Put(KEY, value, 0, false, false, false));
+    var _ = write.put(new TxnOp.Put(key, value, 0, false, false, false));
     write.commit();
   }
 
@@ -246,6 +255,40 @@ final class WatchHandlerTest {
     clients.subList(0, 499).forEach(client -> client.call.close());
     last.read();
     assertTrue(last.queuedBytes > ownBytes, "the budget is back");
+  }
+
+  @Test
+  void largeResponsesOfSlowClientsDelayOnlyEachOther() {
+    ByteString largeKey = ByteString.copyFromUtf8("large");
+    int largeBytes = 900_000;
+    List<Client> slow = new ArrayList<>();
+    for (int i = 0; i < 8; i++) {
+      slow.add(new Client(largeKey, 0));
+    }
+    Client other = new Client();
+    write(largeKey, largeBytes);
+    runTasks();
+    assertTrue(admission.streamMessages().waiting() > 0);
+
+    var progress = WatchProgressRequest.getDefaultInstance();
+    other.call.onRequest(WatchRequest.newBuilder().setProgressRequest(progress).build());
+    runTasks();
+    assertTrue(other.queuedBytes > 0, "progress");
+    for (int bytes : List.of(VALUE_BYTES, 100 * VALUE_BYTES)) {
+      other.read();
+      write(bytes);
+      runTasks();
+      assertTrue(other.queuedBytes > bytes, "an event of " + bytes + " bytes");
+    }
+
+    // No deadlock: until all are served, one of them always has its response.
+    while (!slow.isEmpty()) {
+      Client served =
+          slow.stream().filter(each -> each.queuedBytes > largeBytes).findFirst().orElseThrow();
+      slow.remove(served);
+      served.read();
+    }
+    assertEquals(0, admission.streamMessages().usedBytes());
   }
 
   @Test
