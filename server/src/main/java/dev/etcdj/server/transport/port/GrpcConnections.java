@@ -68,7 +68,7 @@ final class GrpcConnections {
             .build();
     ChannelPipeline pipeline = first.pipeline();
     Http2Connection.PropertyKey httpKey = http2.connection().newKey();
-    RequestFlow.install(codec, requests, maxMessageBytes, httpKey);
+    RequestFlow flow = RequestFlow.install(codec, requests, maxMessageBytes, httpKey);
     FinishedStreams.install(http2, pipeline);
     // The limit holds once the client has confirmed it. If it held before, a client that begins
     // with more calls would lose its connection.
@@ -78,6 +78,7 @@ final class GrpcConnections {
     pipeline.addAfter(first.name(), null, reads);
     // Each frame listener stands in front of those installed before it.
     DirectCalls.install(context, codec, direct, attributes);
+    flow.markUnaryCalls(unaryPaths);
     CallDeadlines.install(codec, unaryPaths);
     CallHeaders.install(codec);
     if (routes != null) {

@@ -12,9 +12,12 @@ import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2FrameWriter;
+import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// message is held back until [RequestBudget] has room for it. The sender's other calls go on.
 ///
 /// The rest stays reserved until the call has ended, because the bytes live on in the proposal.
-/// On streams that stay open it is forgotten when it is whole.
+/// In a streaming call it is forgotten when it is whole. A unary request is served only at the end
+/// of its stream, and counts as incomplete until then.
 @OwnedBy("event-loop")
 final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlowController {
   private static final int WINDOW_BYTES = RequestBudget.WINDOW_BYTES;
@@ -47,6 +51,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
   private final int maxMessageBytes;
   private final Http2Connection.PropertyKey bodyKey;
   private final Http2Connection.PropertyKey httpKey;
+  private final Http2Connection.PropertyKey unaryKey;
   private @Nullable ChannelHandlerContext context;
   private boolean widened;
 
@@ -68,12 +73,13 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     this.memory = memory;
     this.maxMessageBytes = maxMessageBytes;
     this.bodyKey = connection.newKey();
+    this.unaryKey = connection.newKey();
   }
 
   /// Before the first frame of a connection.
   ///
   /// @param httpKey marks the streams of [HttpStreams], which carry no gRPC messages
-  static void install(
+  static RequestFlow install(
       GrpcCodec codec,
       RequestBudget memory,
       int maxMessageBytes,
@@ -81,6 +87,31 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     RequestFlow flow = new RequestFlow(codec, memory, maxMessageBytes, httpKey);
     flow.connection.local().flowController(flow);
     flow.connection.addListener(flow);
+    return flow;
+  }
+
+  /// Before the first frame of a connection, and after the listeners that begin calls.
+  void markUnaryCalls(Set<CharSequence> unaryPaths) {
+    var marker =
+        new Http2FrameListenerDecorator(grpc.decoder().frameListener()) {
+          @Override
+          public void onHeadersRead(
+              ChannelHandlerContext ctx,
+              int id,
+              Http2Headers headers,
+              int dependency,
+              short weight,
+              boolean exclusive,
+              int padding,
+              boolean ends)
+              throws Http2Exception {
+            if (unaryPaths.contains(headers.path())) {
+              connection.stream(id).setProperty(unaryKey, true);
+            }
+            listener.onHeadersRead(ctx, id, headers, dependency, weight, exclusive, padding, ends);
+          }
+        };
+    grpc.decoder().frameListener(marker);
   }
 
   /// @param stream null for one that is closed, whose sender does not know it yet
@@ -251,7 +282,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     /// Resets the stream. A request that has arrived whole meanwhile is left to admission: it may
     /// have been proposed already.
     private void refuse(ChannelHandlerContext ctx) {
-      if (!ended && stream.state() != Http2Stream.State.CLOSED && !stream.isResetSent()) {
+      if (!ended && stream.state().remoteSideOpen() && !stream.isResetSent()) {
         memory.countReset();
         codec.abort(ctx, stream, Http2Error.ENHANCE_YOUR_CALM, Status.RESOURCE_EXHAUSTED);
       }
@@ -304,7 +335,8 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     }
 
     private void sweep(ChannelHandlerContext ctx) {
-      boolean whole = missingBytes == 0 && prefixBytes == 0;
+      boolean awaitsEnd = stream.getProperty(unaryKey) != null && stream.state().remoteSideOpen();
+      boolean whole = missingBytes == 0 && prefixBytes == 0 && !awaitsEnd;
       if (whole && !ended) {
         forget();
       } else if (!whole && !waits && silent && memory.isWanted()) {

@@ -18,7 +18,11 @@ import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.http.ListenPoint;
 import dev.etcdj.server.transport.http.Router;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
@@ -30,6 +34,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -37,6 +42,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -198,6 +204,35 @@ class RequestFlowTest {
     kv.holding = false;
     kv.answerAll();
     assertEquals(20, Futures.allAsList(responses).get().size());
+    awaitNothingHeld();
+  }
+
+  /// Waits for two sweeps. The memory must not become free while the request is still in the heap.
+  @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
+  void aUnaryRequestWhoseStreamNeverEndsCountsUntilItIsReset() throws Exception {
+    open(LIMIT);
+    // The client flushes a message without the end of its stream only in a streaming call.
+    var method = KVGrpc.getPutMethod().toBuilder().setType(MethodType.BIDI_STREAMING).build();
+    var call = channels.getFirst().newCall(method, CallOptions.DEFAULT);
+    CompletableFuture<Status> closed = new CompletableFuture<>();
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            closed.complete(status);
+          }
+        },
+        new Metadata());
+    call.sendMessage(
+        PutRequest.newBuilder().setValue(ByteString.copyFrom(new byte[900_000])).build());
+    while (memory.admittedBytes() == 0) {
+      Thread.sleep(5);
+    }
+
+    assertNotNull(put(1, 900_000).get());
+    assertEquals(Status.Code.RESOURCE_EXHAUSTED, closed.get().getCode());
+    assertEquals(1, kv.served.get());
     awaitNothingHeld();
   }
 
