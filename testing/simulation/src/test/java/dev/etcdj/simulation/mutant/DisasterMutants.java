@@ -38,7 +38,7 @@ final class DisasterMutants {
               "disaster: a recovered quorum keeps its revision",
               SERVER + "durable/QuorumRecovery.java",
               "RestoredDataDir.bumpTo(",
-              "if (false) RestoredDataDir.bumpTo("),
+              "var _ = List.of("),
           Mutant.ofRule(
               Rule.ADVICE,
               "disaster: recover-quorum is advised although members do not respond",
@@ -60,9 +60,9 @@ final class DisasterMutants {
           Mutant.ofRule(
               Rule.EXITS,
               "disaster: a deliberate restore does not claim its backup",
-              SERVER + "backup/archive/TimelineClaim.java",
-              "new TimelineClaim(Kind.RESTORED, timelineId)",
-              "new TimelineClaim(Kind.RESTORED, ~timelineId)"),
+              SERVER + "backup/upload/BackupOwnership.java",
+              "claims().contains(TimelineClaim.restored(head.timelineId()))",
+              "false"),
           Mutant.ofRule(
               Rule.EXITS,
               "disaster: the advised claim of a backup has no effect",
