@@ -61,13 +61,19 @@ final class BodyMemory {
           budget.newRest(
               call.connection(),
               body.firstKey(),
-              () -> call.loop().enqueue(() -> endWait(number, this::read)),
+              () -> call.loop().enqueue(() -> endWait(number, this::resume)),
               () -> call.loop().enqueue(() -> endWait(number, this::refuse)));
       // The body's array grows by doubling.
       waiting = !rest.reserve(Math.min(2L * origin.contentLength(), body.maxBytes()));
     }
     origin.limitSilence(call, !waiting && (rest != null || arrived > RequestBudget.LIGHT_BYTES));
     return !waiting && !call.hasEnded();
+  }
+
+  /// [#read] would give the memory back if the transport holds all that has arrived.
+  private void resume() {
+    origin.limitSilence(call, true);
+    exchange.read();
   }
 
   private void endWait(int number, Runnable then) {

@@ -174,6 +174,8 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
 
   /// Netty collects a whole frame before it hands it on, so the call has to pay for it meanwhile.
   private final class FrameDecoder extends WebSocket13FrameDecoder {
+    private boolean readHadFrame;
+
     FrameDecoder(int maxBytes) {
       super(true, false, maxBytes);
     }
@@ -186,19 +188,21 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
         return;
       }
       super.decode(context, in, out);
+      readHadFrame |= !out.isEmpty();
       if (out.isEmpty() && in.isReadable() && body != null) {
         paused = !body.buffered(in.readableBytes());
       }
     }
 
-    /// A decoder that has no whole frame would ask for more by itself.
+    /// Reads on if no frame is whole yet. The superclass would do so during a pause too.
     @Override
-    public void channelReadComplete(ChannelHandlerContext context) throws Exception {
-      if (paused && body != null) {
-        context.fireChannelReadComplete();
-      } else {
-        super.channelReadComplete(context);
+    public void channelReadComplete(ChannelHandlerContext context) {
+      discardSomeReadBytes();
+      if (!readHadFrame && (!paused || body == null)) {
+        context.read();
       }
+      readHadFrame = false;
+      context.fireChannelReadComplete();
     }
   }
 
