@@ -65,7 +65,8 @@ class JoinerTest {
     List<Joiner.Decision> decisions = new ArrayList<>();
     new Joiner(
             config,
-            (url, _, _, _, answer) -> answer.done(url.contains("m1") ? code : 0, status),
+            (urls, _, _, _, answer) ->
+                answer.done(urls.contains("http://m1:2380") ? code : 0, status),
             size -> size.accept(1),
             timers,
             () -> 1)

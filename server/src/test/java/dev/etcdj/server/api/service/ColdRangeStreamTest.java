@@ -112,13 +112,15 @@ class ColdRangeStreamTest implements StreamTransport, CallOrigin, CallExecutor {
     if (Thread.currentThread().equals(loop)) {
       task.run();
     } else {
-      resultsFromOtherThreads.incrementAndGet();
-      tasks.add(task);
+      enqueue(task);
     }
   }
 
   @Override
   public void enqueue(Runnable task) {
+    if (!Thread.currentThread().equals(loop)) {
+      resultsFromOtherThreads.incrementAndGet();
+    }
     tasks.add(task);
   }
 
