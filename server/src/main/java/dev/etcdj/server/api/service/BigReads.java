@@ -12,6 +12,7 @@ import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.MemoryQueue;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.Waiter;
+import dev.etcdj.server.durable.snapshot.ListSpool;
 import dev.etcdj.server.statemachine.wire.PagedReplies;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
@@ -76,7 +77,7 @@ public final class BigReads {
   public BigReads(Limits limits, MemoryQueue memory, Executor executor) {
     this.limits = limits;
     this.memory = memory;
-    this.spool = new ListSpool(limits.spoolFolder());
+    this.spool = new ListSpool(limits.spoolFolder(), WorkerThreads::tryStart);
     this.executor = executor;
   }
 

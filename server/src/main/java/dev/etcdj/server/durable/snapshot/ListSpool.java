@@ -1,4 +1,4 @@
-package dev.etcdj.server.api.service;
+package dev.etcdj.server.durable.snapshot;
 
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,7 +33,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// The files take at most a quarter of the disk's free space. Without a file the compaction waits
 /// for a minute, and then the call fails as compacted. Thread-safe.
-final class ListSpool {
+public final class ListSpool {
   private static final Logger LOG = LoggerFactory.getLogger(ListSpool.class);
   private static final Duration POLL = Duration.ofMillis(250);
   private static final int MAX_POLLS = 240;
@@ -42,6 +43,7 @@ final class ListSpool {
   private static final int MAX_FILES = 32;
 
   private final @Nullable Path folder;
+  private final BiPredicate<String, Runnable> threads;
 
   /// The thread `list-spool` runs while there are any. It makes one copy at a time, because the WAL
   /// may share the disk.
@@ -53,12 +55,14 @@ final class ListSpool {
   private long fileBytes;
 
   /// @param folder null if no file may be made
-  ListSpool(@Nullable Path folder) {
+  /// @param threads starts a thread with a name, and returns false if it cannot
+  public ListSpool(@Nullable Path folder, BiPredicate<String, Runnable> threads) {
+    this.threads = threads;
     this.folder = folder;
   }
 
   /// Hands `pages` to `send`, which may block for long, and closes `hold`.
-  void send(WireMessage pages, CompactionHold hold, Consumer<WireMessage> send) {
+  public void send(WireMessage pages, CompactionHold hold, Consumer<WireMessage> send) {
     Response response = new Response(pages, hold);
     try (hold) {
       add(response);
@@ -69,7 +73,7 @@ final class ListSpool {
   }
 
   private synchronized void add(Response response) {
-    if (!responses.isEmpty() || WorkerThreads.tryStart("list-spool", this::pollAll)) {
+    if (!responses.isEmpty() || threads.test("list-spool", this::pollAll)) {
       responses.add(response);
     } else {
       // Nothing would end the hold of a client that stalls.
