@@ -56,9 +56,10 @@ class UtlGoldenTest {
       }
       assertSame(recorded, theirs);
     }
-    // etcdutl's migrate has no --wal-dir.
+    // etcdutl's migrate has no --wal-dir, and its restore no --raise-revision.
     String ours =
-        session(calls, UtlGoldenTest::run).replaceAll(". +--wal-dir .*the member's WAL.*\n", "");
+        session(calls, UtlGoldenTest::run)
+            .replaceAll(". +--(wal-dir .*the member's WAL|raise-revision ).*\n", "");
     assertSame(recorded, ours.replaceAll(". Additional Commands:\n(. {3}.*\n)+.\n", ""));
   }
 
