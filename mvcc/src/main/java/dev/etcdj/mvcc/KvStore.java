@@ -197,7 +197,7 @@ public final class KvStore implements AutoCloseable {
   /// thread.
   public long deletionHeapBytes(ByteString key, ByteString rangeEnd, long maxBytes) {
     long[] bytes = {0};
-    state
+    readableState()
         .index()
         .scan(
             IndexRange.of(key, rangeEnd),
@@ -566,8 +566,6 @@ public final class KvStore implements AutoCloseable {
     return closed ? Long.MAX_VALUE : compactor.nanosUntilDue();
   }
 
-  /// A reader that finds rows gone because another store took this one's place: its client may ask
-  /// again.
   private StoreState readableState() {
     StoreState now = state;
     if (closed && now.index().count(IndexRange.all(), now.revision()) == 0) {
@@ -576,6 +574,8 @@ public final class KvStore implements AutoCloseable {
     return now;
   }
 
+  /// A reader that finds rows gone because another store took this one's place: its client may ask
+  /// again.
   private void refuseWhenClosed() {
     if (closed) {
       throw RpcError.LEADER_CHANGED.exception();

@@ -49,6 +49,20 @@ class KvStoreCloseTest {
   }
 
   @Test
+  void aDiscardedIndexIsNotTakenForAnEmptyStore() {
+    fixture.put("a", "1");
+    KvStore store = fixture.store;
+    store.close();
+    store.discardIndex();
+    assertThrows(EtcdException.class, () -> store.range(EVERYTHING));
+    assertThrows(EtcdException.class, () -> store.openRange(EVERYTHING, Long.MAX_VALUE));
+    assertThrows(EtcdException.class, () -> store.hash(0));
+    assertThrows(
+        EtcdException.class,
+        () -> store.deletionHeapBytes(EVERYTHING.key(), EVERYTHING.rangeEnd(), Long.MAX_VALUE));
+  }
+
+  @Test
   void missingRowsOfAnOpenStoreAreOurBug() {
     fixture.put("a", "1");
     removeRow(2);
