@@ -147,8 +147,12 @@ func (r *run) maintenanceBursts(c clients, count, scans int) {
 
 func (r *run) concurrencyBursts(c clients, count int) {
 	const contenders = 5
+	// These calls share one watch stream inside etcd, and hundreds of contended locks at once hang it for good.
+	watching := make(chan struct{}, 10)
 	r.grant(c, count, count, longTTL)
 	r.burst("Lock and Unlock", count, func(n int) (proto.Message, error) {
+		watching <- struct{}{}
+		defer func() { <-watching }()
 		lock, err := c.of(n).Lock(r.ctx, &v3lockpb.LockRequest{Name: prefix("/locks/").key(n / contenders), Lease: leaseID(n)})
 		if err == nil {
 			_, err = c.of(n).Unlock(r.ctx, &v3lockpb.UnlockRequest{Key: lock.Key})
@@ -169,6 +173,8 @@ func (r *run) concurrencyBursts(c clients, count int) {
 		return c.of(n).Leader(r.ctx, &v3electionpb.LeaderRequest{Name: elections.key(n)})
 	})
 	r.burst("Observe", count, func(n int) (proto.Message, error) {
+		watching <- struct{}{}
+		defer func() { <-watching }()
 		ctx, cancel := context.WithCancel(r.ctx)
 		defer cancel()
 		stream, err := c.of(n).Observe(ctx, &v3electionpb.LeaderRequest{Name: elections.key(n)})
