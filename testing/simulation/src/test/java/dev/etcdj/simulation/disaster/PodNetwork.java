@@ -92,7 +92,15 @@ final class PodNetwork {
           if (message instanceof Message.InstallSnapshot install) {
             sendSnapshot(pod, to, install);
           } else if (passes(pod, to)) {
-            world.time.after(delayNanos(), () -> deliver(to, clusterId, message));
+            world.time.after(
+                delayNanos(),
+                () -> {
+                  // A new bootstrap reuses the member IDs, at the instant of the loss. No stream
+                  // leads from a lost machine to the one that has replaced its peer.
+                  if (process.isAlive() || !world.checks.isBootstrapping) {
+                    deliver(to, clusterId, message);
+                  }
+                });
           }
         }
       }
