@@ -69,7 +69,8 @@ final class PodNetwork {
             callDelayNanos(),
             () -> {
               PeerServer.Answering route = to.process == null ? null : to.process.routes.get(path);
-              if (route == null) {
+              // As with the streams in `transport`, a lost machine's call ends with it.
+              if (route == null || (!caller.isAlive() && world.checks.isBootstrapping)) {
                 back.done(0, new byte[0]);
               } else {
                 route.serve(body, back);
