@@ -150,6 +150,12 @@ public final class RestorePlan {
           }
           throw unreachable("the last point that can be reached is " + walk.end());
         }
+        if (cut != null && cut.hasOtherClock(walk.header())) {
+          throw unreachable(
+              "the log after "
+                  + before
+                  + " has the times of another clock; choose the state with --revision");
+        }
         long nextMillis =
             entries.isEmpty() ? walk.end().timeMillis() : entries.getFirst().timeMillis();
         if (cut != null

@@ -107,6 +107,14 @@ record TimeCut(long millis, LogHeader last, List<LogHeader> runs) {
     return header != null && header.sequence() > run().sequence();
   }
 
+  /// Whether a slow upload has replaced an object of the run with one that another clock has dated.
+  boolean hasOtherClock(@Nullable LogHeader header) {
+    return header != null
+        && run().sequence() != 0
+        && header.sequence() >= run().sequence()
+        && !header.times().run().equals(run());
+  }
+
   /// Whether the clock has jumped over the wanted time between two objects of the run. When
   /// another member takes over in an idle cluster, such a jump looks like a pause, until another
   /// run begins or ends within it.
