@@ -102,7 +102,10 @@
               </compileSourceRoots>
               <proc>none</proc>
               <showWarnings>false</showWarnings>
-              <compilerArgs combine.self="override"/>
+              <compilerArgs combine.self="override">
+                <arg>-J-XX:TieredStopAtLevel=1</arg>
+                <arg>-J-XX:+UseSerialGC</arg>
+              </compilerArgs>
               <annotationProcessorPaths combine.self="override"/>
             </configuration>
           </execution>

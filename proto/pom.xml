@@ -92,7 +92,10 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <!-- Generated code is not held to our lint. -->
-          <compilerArgs combine.self="override"/>
+          <compilerArgs combine.self="override">
+            <arg>-J-XX:TieredStopAtLevel=1</arg>
+            <arg>-J-XX:+UseSerialGC</arg>
+          </compilerArgs>
           <annotationProcessorPaths combine.self="override"/>
           <showWarnings>false</showWarnings>
         </configuration>
