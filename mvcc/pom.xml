@@ -11,6 +11,10 @@
   <artifactId>etcd-j-mvcc</artifactId>
   <name>etcd-j-mvcc</name>
 
+  <properties>
+    <tests.forks>2</tests.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.etcdj</groupId>
@@ -41,7 +45,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- The server waits for this module. -->
-          <forkCount>2</forkCount>
+          <forkCount>${tests.forks}</forkCount>
         </configuration>
       </plugin>
     </plugins>

@@ -12,6 +12,10 @@
   <name>etcd-j-server</name>
 
 
+  <properties>
+    <tests.forks>3</tests.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.etcdj</groupId>
@@ -187,7 +191,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- Most modules wait for this one, and its tests wait for timeouts about half of the time. -->
-          <forkCount>3</forkCount>
+          <forkCount>${tests.forks}</forkCount>
           <systemPropertyVariables>
             <!-- A member sets these, but the JDK reads them only once, and a mock may serve TLS first. -->
             <jdk.tls.rejectClientInitiatedRenegotiation>true</jdk.tls.rejectClientInitiatedRenegotiation>

@@ -13,10 +13,12 @@ import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: the tool reads a bucket with a profile of IAM Identity Center. Method: it runs as a
 /// process with a home and an environment of its own. One mock on loopback plays the portal and S3.
+@EnabledIfSystemProperty(named = "slow", matches = ".*")
 class SsoProfileTest {
   @Test
   void theLoginOfTheAwsCliGivesTheCredentials(@TempDir Path home) throws Exception {

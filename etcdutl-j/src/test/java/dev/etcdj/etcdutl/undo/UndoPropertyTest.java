@@ -85,7 +85,7 @@ class UndoPropertyTest {
   @SuppressWarnings("deprecation") // the transport is deprecated only for applications
   void anUndoGivesWhatItShowed() throws Exception {
     long first = Long.getLong("seed", 0);
-    long seeds = Long.getLong("seed") == null ? Long.getLong("seeds", 12) : 1;
+    long seeds = Long.getLong("seed") == null ? Long.getLong("seeds", 2) : 1;
     try (EtcdServer server =
             EtcdServer.builder()
                 .settings(

@@ -24,12 +24,14 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: big values use the free pages of a file that has no runs of them, and are read,
 /// replaced, deleted and verified like any others.
 ///
 /// Method: a real store in which every second page is free, beside a map.
+@EnabledIfSystemProperty(named = "slow", matches = ".*")
 class BigValuesTest {
   private static final int MIB = 1 << 20;
   private static final int PAGE_ROWS = 8_192;

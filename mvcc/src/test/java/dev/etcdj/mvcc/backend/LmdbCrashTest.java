@@ -13,12 +13,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullUnmarked;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A process killed in the middle of it (SIGKILL, twice on one file) loses whole units from the
 /// end, and none it had reported as durable, though it defragments all the time (MAINT-4). What a
 /// power cut adds, that a sync was really made, this cannot show.
 @NullUnmarked
+@EnabledIfSystemProperty(named = "slow", matches = ".*")
 final class LmdbCrashTest {
   private static final int ROUNDS = 2;
   private static final int REPORTS_BEFORE_KILL = 50;

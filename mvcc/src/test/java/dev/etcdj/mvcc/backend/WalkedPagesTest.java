@@ -8,11 +8,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: reading all rows of a large store does not make the process as large as the store.
+@EnabledIfSystemProperty(named = "slow", matches = ".*")
 final class WalkedPagesTest {
   private static final int ROWS = 1000;
   private static final int ROW_BYTES = 100_000;

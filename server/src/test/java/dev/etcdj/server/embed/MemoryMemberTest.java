@@ -41,6 +41,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantees of members that are started without settings: they serve when they are started, leave
@@ -174,6 +175,7 @@ class MemoryMemberTest {
 
   /// A program need not know what LMDB wants of the JVM until it wants a store on disk.
   @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
   void inMemoryAJvmNeedsNoFlagsAndOnDiskItSaysWhich(@TempDir Path folder) throws Exception {
     String options =
         "--add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED";

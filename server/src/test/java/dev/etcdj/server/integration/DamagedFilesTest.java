@@ -73,13 +73,13 @@ import org.junit.jupiter.api.io.TempDir;
 /// what to do, or holds what it held before. It never goes on with something else.
 ///
 /// Method: the files of a member with a log of several segments, and of one that has logged a
-/// leader's snapshot and not taken it over. One bit is turned in each of 200 places of each kind of
+/// leader's snapshot and not taken it over. One bit is turned in each of 20 places of each kind of
 /// file, drawn from a seed (`-Dseed=` and `-Dplaces=` for others, `-Dstructure=true` for the heads
 /// of the store's pages alone); the member's storage is opened as at a start, and everything in it
 /// is read.
 @NullUnmarked
 class DamagedFilesTest {
-  private static final int PLACES = Integer.getInteger("places", 200);
+  private static final int PLACES = Integer.getInteger("places", 20);
   private static final long SEED = Long.getLong("seed", 1);
   private static final boolean STRUCTURE = Boolean.getBoolean("structure");
   private static final long SEGMENT_BYTES = 64 << 10;

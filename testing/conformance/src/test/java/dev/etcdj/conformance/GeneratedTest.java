@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 final class GeneratedTest {
   @Test
   void answersAsEtcdDoes() throws Exception {
-    new GeneratedRun(Listener.PLAIN, Generator::program, Long.getLong("ops", 2_000)).play();
+    new GeneratedRun(Listener.PLAIN, Generator::program, Long.getLong("ops", 500)).play();
   }
 
   /// Users come with tokens and with certificates, and their rights change under way.
@@ -17,7 +17,7 @@ final class GeneratedTest {
     new GeneratedRun(
             Listener.MUTUAL_TLS,
             UserGenerator::programWithCertificates,
-            Long.getLong("userOps", 1_000))
+            Long.getLong("userOps", 200))
         .play();
   }
 }

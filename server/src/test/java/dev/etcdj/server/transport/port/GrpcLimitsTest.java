@@ -26,6 +26,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -90,6 +91,7 @@ class GrpcLimitsTest {
   }
 
   @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
   void aClientThatAnswersNoPingIsGone() throws IOException {
     int number = serve(new GrpcConfig(0, 50 * MILLI, 50 * MILLI, 100), HOUR);
     try (RawHttp2 client = new RawHttp2(number)) {

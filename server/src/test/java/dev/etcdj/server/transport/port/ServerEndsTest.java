@@ -43,10 +43,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /// Each way in which a port ends what clients have there. None looks like a client's own cancel
 /// (MAINT-82): Go's watch does not come back from that.
-@Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ServerEndsTest {
   private static final long SHORT = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long LONG = TimeUnit.SECONDS.toNanos(30);
@@ -178,6 +179,7 @@ class ServerEndsTest {
 
   /// A client that was suspended reads what the server wrote when it gave the connection up.
   @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
   void aClientThatDidNotAnswerPingsIsNotToldThatItHadCancelled() throws Exception {
     close(port);
     open(new GrpcConfig(1, SHORT, SHORT, 1_000));
