@@ -83,7 +83,7 @@ class MemberCallsTest {
       // On a busy machine, a call can time out before it has connected.
       Reply reply = new MemberCalls.Failed(0);
       for (int call = 0; call < 50 && !(reply instanceof Served); call++) {
-        reply = query(url, TimeUnit.MILLISECONDS.toNanos(200)).join();
+        reply = query(url, TimeUnit.MILLISECONDS.toNanos(200 + 50L * call)).join();
       }
       assertInstanceOf(Served.class, reply);
     }

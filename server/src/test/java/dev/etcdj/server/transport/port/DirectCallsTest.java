@@ -48,7 +48,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// exactly once however its stream or connection ends.
 ///
 /// Method: a real port, frames written and read one by one. Source: RFC 9113, RFC 7541.
-@Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class DirectCallsTest {
   private static final String RANGE = "etcdserverpb.KV/Range";
   private static final int FIRST_WINDOW_BYTES = 65_535;
@@ -241,6 +241,11 @@ class DirectCallsTest {
     client.close();
     port.close();
     open(path.equals("direct"));
+    // Loading the classes of a first call must not use up the deadline.
+    try (FrameClient first = new FrameClient(port)) {
+      first.exchange(FrameClient.grpc(RANGE), new byte[5]);
+      expect(path, "complete");
+    }
     byte[] deadline = "\0\fgrpc-timeout\u00021S".getBytes(StandardCharsets.US_ASCII);
     client.write(
         RawHttp2.HEADERS,

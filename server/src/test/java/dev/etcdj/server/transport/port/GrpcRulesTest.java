@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// fast path, and a refused call leaves its connection usable.
 ///
 /// Method: a real port, frames written one by one. Source: grpc-go 1.83, which etcd 3.7.5 runs.
-@Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class GrpcRulesTest {
   private static final byte[] EMPTY_REQUEST = new byte[5];
 

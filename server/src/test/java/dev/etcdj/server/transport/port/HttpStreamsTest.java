@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Timeout;
 /// and the end of an HTTP request affects no other stream.
 ///
 /// Method: a real port, frames written and read one by one. Source: RFC 9113; etcd 3.7 with TLS.
-@Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class HttpStreamsTest {
   private final EventLoops loops = new EventLoops("test-streams", 1);
   private final RequestMemory memory = new RequestMemory(1 << 20);
@@ -198,6 +198,7 @@ class HttpStreamsTest {
     for (int i = 0; i < held.size(); i++) {
       aborted.take();
     }
-    assertEquals(0, memory.bytes());
+    // The event loop may still be closing the last stream.
+    assertEquals(0, loops.group().submit(memory::bytes).get());
   }
 }

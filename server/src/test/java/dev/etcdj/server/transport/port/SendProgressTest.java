@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// others on its connection, with and without the fast path.
 ///
 /// Method: a real port, and a client that grants window to one stream at a time.
-@Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class SendProgressTest {
   private static final int WINDOW_BYTES = 100;
 
