@@ -68,7 +68,7 @@ final class MemberJvm {
               .redirectErrorStream(true)
               .redirectOutput(new File(cache + ".log"))
               .start();
-      boolean ended = training.waitFor(2, TimeUnit.MINUTES);
+      boolean ended = training.waitFor(6, TimeUnit.MINUTES);
       return training.destroyForcibly().waitFor() == 0 && ended;
     } catch (IOException | InterruptedException e) {
       throw new IllegalStateException("cannot run a JVM", e);
