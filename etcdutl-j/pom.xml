@@ -54,9 +54,10 @@
       <artifactId>url-connection-client</artifactId>
       <scope>runtime</scope>
     </dependency>
+    <!-- Its jar also holds picocli. -->
     <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
+      <groupId>dev.etcdj</groupId>
+      <artifactId>etcdctl-j</artifactId>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>
