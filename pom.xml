@@ -55,6 +55,7 @@
     <netty.version>4.2.18.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <gson.version>2.14.0</gson.version>
+    <jackson.version>2.23.0</jackson.version>
     <nimbus.version>10.10</nimbus.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <jctools.version>4.0.7</jctools.version>

@@ -14,7 +14,8 @@ add_completions() {
 }
 
 # add_licences TREE: the licences of the libraries that are linked into lib/native. Most jars lack them, so they
-# come from Debian's packages of the same libraries. Those of the page's libraries come from our jar.
+# come from Debian's packages of the same libraries. Those of the page's libraries and of Kubernetes'
+# schemas come from our jar.
 add_licences() {
   local files pair library
   files=$(debian_files licences "$(uname -m)" 30 libapr1t64,libffi8,liblmdb0,libzstd1) || return 1
@@ -27,6 +28,7 @@ add_licences() {
   for library in echarts zrender diff; do
     unzip -p "$1"/lib/etcdctl-j-*.jar "*/ui/lib/$library/[LN]*" >"$1/licenses/$library.txt"
   done
+  unzip -p "$1"/lib/etcdctl-j-*.jar '*/kubernetes.schemas' | sed -n '1,2s/^# //p' >"$1/licenses/kubernetes.txt"
 }
 
 # write_trust_store FILE: Mozilla's CAs. The build's JDK may also trust the CAs of the machine that builds.

@@ -1,0 +1,3 @@
+module etcdj.dev/schemas
+
+go 1.24
