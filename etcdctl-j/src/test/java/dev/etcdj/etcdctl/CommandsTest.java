@@ -60,6 +60,7 @@ class CommandsTest {
     List<String> shared =
         walk(CommandsTest::here).stream()
             .filter(line -> !line.startsWith("backup"))
+            .filter(line -> !line.contains(" --decode"))
             .filter(line -> !CommandTree.OWN.contains(line.split(" ")[0]))
             .toList();
     assertEquals(Files.readString(RECORDED), String.join("\n", shared) + "\n");

@@ -11,6 +11,7 @@ import dev.etcdj.client.kv.Kv;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.output.DecodedPrinter;
 import dev.etcdj.etcdctl.output.Printer;
 import java.util.List;
 import java.util.Locale;
@@ -37,6 +38,7 @@ public final class GetCommand implements CtlCommand {
     return List.of(
         Flag.text("consistency", "l", "Linearizable(l) or Serializable(s)"),
         Flag.bool("count-only", "Get only the count"),
+        DecodedPrinter.FLAG,
         Flag.bool(
             "from-key",
             "Get keys that are greater than or equal to the given key using byte compare"),
@@ -57,16 +59,24 @@ public final class GetCommand implements CtlCommand {
   @Override
   public int run(Arguments arguments, Session session) {
     GetRequest request = request(arguments);
+    boolean decodes = arguments.is("decode");
+    if (decodes && request.content() != Content.PAIRS) {
+      throw new Failure(
+          Failure.BAD_ARGS, "--decode cannot be used with --keys-only or --count-only");
+    }
+    Printer printer =
+        decodes
+            ? new DecodedPrinter(session.console(), session.globals().arguments())
+            : session.printer();
     Kv kv = session.client().kv();
     GetResponse response =
         session.await(arguments.is("stream") ? kv.getStreamed(request) : kv.get(request));
-    Printer printer = session.printer();
     // etcdctl looks at these two only now, with the answer in hand.
     if (request.content() == Content.COUNT_ONLY && !printer.format().equals("fields")) {
       throw new Failure(Failure.BAD_ARGS, "--count-only is only for `--write-out=fields`");
     }
     boolean valueOnly = arguments.is("print-value-only");
-    if (valueOnly && !printer.format().equals("simple")) {
+    if (valueOnly && !decodes && !printer.format().equals("simple")) {
       throw new Failure(Failure.BAD_ARGS, "print-value-only is only for `--write-out=simple`");
     }
     printer.get(response, valueOnly ? Printer.View.VALUE : Printer.View.PAIR);

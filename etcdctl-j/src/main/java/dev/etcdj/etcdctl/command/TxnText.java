@@ -7,6 +7,7 @@ import dev.etcdj.client.kv.Op;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.flags.FlagParser;
 import dev.etcdj.etcdctl.text.GoText;
 import dev.etcdj.etcdctl.text.RawText;
@@ -114,7 +115,10 @@ final class TxnText {
         };
     Arguments arguments;
     try {
-      arguments = new FlagParser(command.flags()).parse(words.subList(1, words.size()));
+      // The printer of a transaction does not decode.
+      List<Flag> flags =
+          command.flags().stream().filter(flag -> !flag.name().equals("decode")).toList();
+      arguments = new FlagParser(flags).parse(words.subList(1, words.size()));
     } catch (Failure bad) {
       throw new Failure(Failure.INVALID_INPUT, "invalid txn request: " + line);
     }

@@ -6,6 +6,7 @@ import dev.etcdj.etcdctl.console.LineReader;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.flags.FlagParser;
+import dev.etcdj.etcdctl.output.DecodedPrinter;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -31,6 +32,7 @@ public final class WatchCommand implements CtlCommand {
   @Override
   public List<Flag> flags() {
     return List.of(
+        DecodedPrinter.FLAG,
         Flag.bool("interactive", "Interactive mode").withLetter('i'),
         Flag.bool("prefix", "Watch on a prefix if prefix is set"),
         Flag.bool("prev-kv", "get the previous key-value pair before the event happens"),
@@ -46,18 +48,21 @@ public final class WatchCommand implements CtlCommand {
   @Override
   public int run(Arguments arguments, Session session) {
     if (arguments.is("interactive")) {
-      return interactive(session);
+      return interactive(session, arguments.is("decode"));
     }
     WatchPrinter watch =
         WatchPrinter.start(
-            WatchText.request(arguments, session.console()), session, arguments.executed());
+            WatchText.request(arguments, session.console()),
+            session,
+            arguments.executed(),
+            arguments.is("decode"));
     int exit = watch.untilEnd();
     throw exit == 0
         ? new Failure(Failure.INTERRUPTED, "watch is canceled by the server")
         : new Failure(exit, "");
   }
 
-  private int interactive(Session session) {
+  private int interactive(Session session, boolean decodesAll) {
     LineReader lines = new LineReader(session.console().in());
     List<Watcher> watchers = new ArrayList<>();
     session.globals();
@@ -77,12 +82,12 @@ public final class WatchCommand implements CtlCommand {
         complain(
             "Invalid command " + line.strip() + " (command type or key is not provided)", session);
       } else {
-        watchers.add(another(words.subList(1, words.size()), session));
+        watchers.add(another(words.subList(1, words.size()), session, decodesAll));
       }
     }
   }
 
-  private Watcher another(List<String> words, Session session) {
+  private Watcher another(List<String> words, Session session, boolean decodesAll) {
     int dashes = words.indexOf("--");
     List<String> own = dashes < 0 ? words : words.subList(0, dashes);
     List<String> program = dashes < 0 ? List.of() : words.subList(dashes + 1, words.size());
@@ -93,7 +98,11 @@ public final class WatchCommand implements CtlCommand {
       throw new Failure(Failure.BAD_ARGS, bad.text());
     }
     WatchPrinter watch =
-        WatchPrinter.start(WatchText.request(arguments, session.console()), session, program);
+        WatchPrinter.start(
+            WatchText.request(arguments, session.console()),
+            session,
+            program,
+            decodesAll || arguments.is("decode"));
     Thread.ofPlatform().daemon().name("watch-printer").start(watch::untilEnd);
     return watch.watcher();
   }

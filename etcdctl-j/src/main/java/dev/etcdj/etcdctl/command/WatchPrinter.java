@@ -8,6 +8,8 @@ import dev.etcdj.client.watch.WatchResponse;
 import dev.etcdj.client.watch.Watcher;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.output.DecodedPrinter;
+import dev.etcdj.etcdctl.output.Printer;
 import dev.etcdj.etcdctl.text.ErrorText;
 import dev.etcdj.etcdctl.text.GoText;
 import dev.etcdj.proto.status.RpcError;
@@ -20,17 +22,24 @@ final class WatchPrinter {
   private final Watcher watcher;
   private final Session session;
   private final List<String> program;
+  private final Printer printer;
 
-  private WatchPrinter(Watcher watcher, Session session, List<String> program) {
+  private WatchPrinter(Watcher watcher, Session session, List<String> program, Printer printer) {
     this.watcher = watcher;
     this.session = session;
     this.program = program;
+    this.printer = printer;
   }
 
   /// A member without a leader would accept the watch and never have anything to tell.
-  static WatchPrinter start(WatchRequest request, Session session, List<String> program) {
+  static WatchPrinter start(
+      WatchRequest request, Session session, List<String> program, boolean decodes) {
+    Printer printer =
+        decodes
+            ? new DecodedPrinter(session.console(), session.globals().arguments())
+            : session.printer();
     Watch watch = session.client().watch().with(new CallSettings(null, true));
-    return new WatchPrinter(watch.start(request), session, program);
+    return new WatchPrinter(watch.start(request), session, program, printer);
   }
 
   Watcher watcher() {
@@ -54,7 +63,7 @@ final class WatchPrinter {
   private int handle(WatchResponse response) {
     Console console = session.console();
     synchronized (console) { // watches of one session share its output
-      session.printer().watch(response);
+      printer.watch(response);
       console.flush();
       String reason =
           switch (response) {
