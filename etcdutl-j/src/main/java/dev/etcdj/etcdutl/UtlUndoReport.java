@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import dev.etcdj.etcdutl.undo.KeyChange;
 import dev.etcdj.etcdutl.undo.KeyChange.Kind;
+import dev.etcdj.etcdutl.undo.ObjectPreview;
 import dev.etcdj.etcdutl.undo.RecentChanges;
 import dev.etcdj.etcdutl.undo.UndoListener;
 import dev.etcdj.etcdutl.undo.UndoListener.Outcome;
@@ -45,6 +46,7 @@ final class UtlUndoReport implements UndoListener {
     } else if (outcome == Outcome.ACCEPTED && planned == 0) {
       if (listsAll || number <= LISTED_KEYS) {
         list(change.kind().verb(), change);
+        ObjectPreview.of(change).forEach(line -> root.out.print("            " + line + "\n"));
       } else if (number == LISTED_KEYS + 1) {
         root.out.print("  " + change.kind().verb() + "  ... (--list-all shows the others)\n");
       }
