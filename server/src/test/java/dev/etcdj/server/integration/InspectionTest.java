@@ -405,4 +405,16 @@ class InspectionTest {
         audited("/other/put"));
     assertTrue(audited("/other/watch").matches("\\{'user':'alice',.*'result':'denied'.*"));
   }
+
+  @Test
+  void theAuditLogEscapesControlCharacters() throws Exception {
+    int[] controls = {0x7f, 0x9b, 0x202e, 0xe0041};
+    String odd = new String(controls, 0, controls.length);
+    var _ = KVGrpc.newBlockingStub(alice).put(put("/alice/odd" + odd).build());
+    assertThrows(StatusRuntimeException.class, () -> token("trudy" + odd, SECRET));
+
+    assertTrue(audited("/alice/odd").contains("'key':'/alice/odd" + odd + "'"));
+    assertTrue(audited("trudy").contains("'user':'trudy" + odd + "'"));
+    assertEquals("", auditText().replaceAll("[ -~\n]", ""));
+  }
 }

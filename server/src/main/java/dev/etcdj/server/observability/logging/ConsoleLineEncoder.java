@@ -5,6 +5,7 @@ import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
 import com.google.gson.FormattingStyle;
 import com.google.gson.stream.JsonWriter;
+import dev.etcdj.proto.text.LogText;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -37,16 +38,30 @@ final class ConsoleLineEncoder extends EncoderBase<ILoggingEvent> {
       line.append('\t').append(event.getLoggerName());
     }
     line.append('\t').append(LineParts.caller(event));
-    line.append('\t').append(event.getFormattedMessage());
+    line.append('\t').append(LogText.escape(String.valueOf(event.getFormattedMessage())));
     String fields = fields(event);
     if (!fields.equals("{}")) {
-      line.append('\t').append(fields);
+      line.append('\t').append(LogText.escape(fields));
     }
     line.append('\n');
     if (event.getThrowableProxy() != null) {
-      line.append(ThrowableProxyUtil.asString(event.getThrowableProxy()));
+      appendStackTrace(line, ThrowableProxyUtil.asString(event.getThrowableProxy()));
     }
     return line.toString().getBytes(StandardCharsets.UTF_8);
+  }
+
+  /// The further lines of an exception's message are indented, so that none looks like a log line.
+  private static void appendStackTrace(StringBuilder line, String trace) {
+    boolean first = true;
+    for (String part : trace.lines().toList()) {
+      int tabs = 0;
+      while (part.startsWith("\t", tabs)) {
+        tabs++;
+      }
+      line.repeat('\t', first || part.startsWith("Caused by: ") ? 0 : Math.max(1, tabs));
+      line.append(LogText.escape(part.substring(tabs))).append('\n');
+      first = false;
+    }
   }
 
   private static String fields(ILoggingEvent event) {

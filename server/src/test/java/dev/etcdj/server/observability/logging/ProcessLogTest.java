@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
+import com.google.gson.JsonParser;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.LogConfig;
 import dev.etcdj.server.config.LogConfig.Format;
@@ -20,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.Logger;
 
 /// Where lines go and which: formats, several outputs, levels, rotation.
@@ -60,6 +63,28 @@ class ProcessLogTest {
     assertMatches(time + "\tinfo\tlogging/ProcessLogTest.java:\\d+\tand that", lines.get(1));
     assertMatches(
         time + "\tinfo\traft\tlogging/ProcessLogTest.java:\\d+\tbecame leader", lines.get(2));
+  }
+
+  @ParameterizedTest
+  @EnumSource(Format.class)
+  void controlCharactersAreEscapedInEveryPartOfALine(Format format) throws IOException {
+    int[] controls = {0x1b, 0x7f, 0x85, 0x9b, 0x200b, 0x202e, 0x2066, 0xe0041};
+    String text = "é" + new String(controls, 0, controls.length) + "\r\nsecond";
+    Path file = folder.resolve("a.log");
+    logger("info", format, null, file)
+        .atWarn()
+        .addKeyValue("user", text)
+        .setCause(new IOException(text, new IOException(text)))
+        .log(text);
+
+    String written = Files.readString(file);
+    assertEquals("", written.replaceAll("[ -~é\t\n]", ""));
+    assertTrue(written.contains("é\\u001b\\u007f"), written);
+    assertTrue(written.lines().noneMatch(line -> line.startsWith("second")), written);
+    if (format == Format.JSON) {
+      assertEquals(
+          text, JsonParser.parseString(written).getAsJsonObject().get("user").getAsString());
+    }
   }
 
   private static void assertMatches(String pattern, String line) {
