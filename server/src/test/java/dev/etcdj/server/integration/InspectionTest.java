@@ -28,9 +28,11 @@ import dev.etcdj.proto.etcdserverpb.Compare;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseGrpc;
+import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RequestOp;
+import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchGrpc;
@@ -39,14 +41,17 @@ import dev.etcdj.proto.etcdserverpb.WatchResponse;
 import dev.etcdj.server.config.flags.ConfigLoader;
 import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.testkit.FreePorts;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.BlockingClientCall;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -54,6 +59,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.WebSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -416,5 +422,73 @@ class InspectionTest {
     assertTrue(audited("/alice/odd").contains("'key':'/alice/odd" + odd + "'"));
     assertTrue(audited("trudy").contains("'user':'trudy" + odd + "'"));
     assertEquals("", auditText().replaceAll("[ -~\n]", ""));
+  }
+
+  @Test
+  void theAuditLogHasSnapshotsOfEveryTransport() throws Exception {
+    SnapshotRequest request = SnapshotRequest.getDefaultInstance();
+    long bytes = 0;
+    for (var parts = MaintenanceGrpc.newBlockingStub(root).snapshot(request); parts.hasNext(); ) {
+      bytes += parts.next().getSerializedSize();
+    }
+    assertEquals(
+        "{'user':'root','method':'/etcdserverpb.Maintenance/Snapshot','request':{},"
+            + "'response_size':%d,'result':'ok'}".formatted(bytes),
+        audited("Maintenance/Snapshot"));
+
+    String path = "/v3/maintenance/snapshot";
+    assertEquals(200, post(port(), path, rootToken, "").statusCode());
+    awaitSnapshots(2, "root", "ok");
+
+    HttpClient http = HttpClient.newHttpClient();
+    try {
+      http.newWebSocketBuilder()
+          .subprotocols("Bearer", rootToken)
+          .buildAsync(URI.create("ws://127.0.0.1:" + port() + path), new WebSocket.Listener() {})
+          .get()
+          .sendText("{}", true)
+          .get();
+      awaitSnapshots(3, "root", "ok");
+    } finally {
+      http.shutdownNow();
+    }
+
+    assertThrows(
+        StatusRuntimeException.class,
+        MaintenanceGrpc.newBlockingStub(alice).snapshot(request)::next);
+    awaitSnapshots(1, "alice", "denied");
+
+    // The store must be larger than what the member can send to a client that does not read.
+    ByteString value = ByteString.copyFrom(new byte[1 << 20]);
+    for (int i = 0; i < 4; i++) {
+      var _ = KVGrpc.newBlockingStub(root).put(put("/large").setValue(value).build());
+    }
+    ManagedChannel narrow =
+        NettyChannelBuilder.forAddress(server.clientAddresses().getFirst())
+            .usePlaintext()
+            .flowControlWindow(16 << 10)
+            .build();
+    try {
+      var _ = MaintenanceGrpc.newBlockingStub(with(narrow, rootToken)).snapshot(request).next();
+    } finally {
+      narrow.shutdownNow();
+    }
+    awaitSnapshots(1, "root", "unknown");
+  }
+
+  private static void awaitSnapshots(int count, String user, String result)
+      throws InterruptedException {
+    String pattern = ".*\"%s\".*Maintenance/Snapshot.*\"result\":\"%s\".*".formatted(user, result);
+    await(() -> auditText().lines().filter(line -> line.matches(pattern)).count() == count);
+  }
+
+  @Test
+  void aCallWithoutARequestGetsNoSnapshot() {
+    var call =
+        ClientCalls.blockingBidiStreamingCall(
+            root, MaintenanceGrpc.getSnapshotMethod(), CallOptions.DEFAULT);
+    call.halfClose();
+    StatusException refused = assertThrows(StatusException.class, call::read);
+    assertEquals("half-closed without a request", refused.getStatus().getDescription());
   }
 }

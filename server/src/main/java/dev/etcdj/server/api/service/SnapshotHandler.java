@@ -39,6 +39,9 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
   private final Access access;
   private final Semaphore room = new Semaphore(CHUNKS_AHEAD);
 
+  /// Whether the request has arrived. On the call's loop.
+  private boolean requested;
+
   /// Sent while there was no room in the transport. On the call's loop.
   private int unread;
 
@@ -63,11 +66,18 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
   }
 
   @Override
-  public void onRequest(SnapshotRequest request) {}
+  public void onRequest(SnapshotRequest request) {
+    requested = true;
+  }
 
   @Override
   public void onHalfClose() {
-    begin();
+    // The audit log sees only requests, so a call without one must not get the store.
+    if (requested) {
+      begin();
+    } else {
+      call.fail(new EtcdException(RpcError.Code.INTERNAL, "half-closed without a request"));
+    }
   }
 
   @Override

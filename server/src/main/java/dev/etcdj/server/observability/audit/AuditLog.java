@@ -5,6 +5,7 @@ import dev.etcdj.mvcc.txn.OpResult;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.AuthenticateRequest;
 import dev.etcdj.proto.etcdserverpb.DowngradeRequest;
+import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.api.service.RequestRecord;
@@ -91,7 +92,9 @@ public final class AuditLog implements AutoCloseable {
   public void ended(RequestRecord record) {
     EtcdException error = record.error();
     boolean denied = error != null && isDenial(error);
-    if (!denied && !mayHaveChanged(record)) {
+    // A snapshot changes nothing, but it copies every value and password hash.
+    boolean copied = record.request() instanceof SnapshotRequest && record.responseBytes() > 0;
+    if (!denied && !copied && !mayHaveChanged(record)) {
       return;
     }
     MessageLite request = record.request();
@@ -103,10 +106,13 @@ public final class AuditLog implements AutoCloseable {
             .text("address", record.call().address())
             .text("method", "/" + record.call().method())
             .request(request, record.result());
+    if (copied) {
+      line.number("response_size", record.responseBytes());
+    }
     if (error == null || isApplied(record.result())) {
       line.text("result", "ok");
     } else {
-      boolean certain = record.wasRefusedForNow() || isCertain(error);
+      boolean certain = !copied && (record.wasRefusedForNow() || isCertain(error));
       line.text("result", denied ? "denied" : certain ? "failed" : "unknown");
     }
     if (error != null) {

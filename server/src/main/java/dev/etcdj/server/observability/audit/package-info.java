@@ -1,4 +1,4 @@
-/// Writes a JSON line for each change, and for each refused login or permission.
+/// Writes a JSON line for each change and snapshot, and for each refused login or permission.
 ///
 /// Read in this order: [AuditLog] (what gets a line), `AuditLine` (its fields), `AuditWriter` (the
 /// queue and the file).
