@@ -89,15 +89,18 @@ final class HottestPrefixes implements AutoCloseable {
         / Math.max(1, entry.getReads() + entry.getWrites());
   }
 
-  /// Members count all keys without a slash under the empty prefix; here each stands for itself.
+  /// Members count all keys without a separator under the empty prefix; here each stands for
+  /// itself. For members up to 0.3.0, only the slash is a separator.
   private static TopResponse prefixes(MemberInspector member) {
     TopResponse top = member.top(TopRequest.Group.PREFIX, TopRequest.Order.REQUESTS, FETCHED);
     List<TopEntry> entries = new ArrayList<>(top.getEntriesList());
     if (!entries.removeIf(entry -> entry.getName().isEmpty())) {
       return top;
     }
+    List<ByteString> counted = entries.stream().map(TopEntry::getName).toList();
     member.top(TopRequest.Group.KEY, TopRequest.Order.REQUESTS, FETCHED).getEntriesList().stream()
         .filter(key -> key.getName().toStringUtf8().indexOf('/', 1) < 0)
+        .filter(key -> counted.stream().noneMatch(key.getName()::startsWith))
         .forEach(entries::add);
     return top.toBuilder().clearEntries().addAllEntries(entries).build();
   }

@@ -1,6 +1,7 @@
 package dev.etcdj.etcdctl.top;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.proto.text.KeySeparators;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -21,7 +22,7 @@ public final class PrefixCounts {
   /// How often keys that begin with `prefix` were put or deleted.
   public record PrefixCount(ByteString prefix, long changes) {}
 
-  /// @param depth parts of a key, between slashes, that make its prefix
+  /// @param depth parts of a key, between separators, that make its prefix
   public PrefixCounts(long depth) {
     this.depth = depth;
   }
@@ -36,17 +37,10 @@ public final class PrefixCounts {
     }
   }
 
-  /// Up to the last slash within the depth; a key without one stands for itself.
+  /// Up to the last separator within the depth; a key without one stands for itself.
   static ByteString prefixOf(ByteString key, long depth) {
-    int length = Math.min(key.size(), MAX_PREFIX_BYTES);
-    int end = length;
-    int parts = 0;
-    for (int at = 1; at < length && parts < depth; at++) {
-      if (key.byteAt(at) == '/') {
-        end = at + 1;
-        parts++;
-      }
-    }
+    int length = KeySeparators.prefixLength(key, depth, MAX_PREFIX_BYTES);
+    int end = length > 0 ? length : Math.min(key.size(), MAX_PREFIX_BYTES);
     // A copy, so that the long key is not kept.
     return ByteString.copyFrom(key.substring(0, end).toByteArray());
   }

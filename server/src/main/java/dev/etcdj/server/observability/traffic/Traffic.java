@@ -1,5 +1,7 @@
 package dev.etcdj.server.observability.traffic;
 
+import static dev.etcdj.proto.text.KeySeparators.parentOf;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
@@ -7,6 +9,7 @@ import dev.etcdj.proto.etcdjpb.TopRequest;
 import dev.etcdj.proto.etcdjpb.TopResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.proto.text.KeySeparators;
 import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.RequestClass;
 import dev.etcdj.server.api.service.CallLifecycle;
@@ -134,7 +137,8 @@ public final class Traffic {
     }
     Supplier<String> who = () -> name(sample) + " from " + sample.address;
     keys.add(key, slot, amounts, who);
-    ByteString prefix = key.substring(0, Flow.prefixLength(key, Flow.MAX_SEGMENTS));
+    ByteString prefix =
+        key.substring(0, KeySeparators.prefixLength(key, Flow.MAX_SEGMENTS, Flow.MAX_PREFIX_BYTES));
     prefixes.add(prefix, slot, amounts, who);
     for (ByteString parent = parentOf(prefix); !parent.isEmpty(); parent = parentOf(parent)) {
       parentPrefixes.add(parent, slot, amounts, who);
@@ -166,12 +170,6 @@ public final class Traffic {
     return end > 0 && address.byteAt(end) == ':' ? address.substring(0, end) : ByteString.EMPTY;
   }
 
-  /// Returns a prefix without its last segment.
-  private static ByteString parentOf(ByteString prefix) {
-    ByteString open = prefix.substring(0, Math.max(0, prefix.size() - 1));
-    return prefix.substring(0, Flow.prefixLength(open, Flow.MAX_SEGMENTS));
-  }
-
   /// Builds the response of `Inspect.Top`.
   ///
   /// @throws EtcdException if the group or the order is unknown
@@ -181,7 +179,7 @@ public final class Traffic {
     }
     return switch (request.getGroup()) {
       case CLIENT -> top(request, clients, hosts, Traffic::hostOf, nowNanos);
-      case PREFIX -> top(request, prefixes, parentPrefixes, Traffic::parentOf, nowNanos);
+      case PREFIX -> top(request, prefixes, parentPrefixes, KeySeparators::parentOf, nowNanos);
       case USER -> top(request, users, null, _ -> ByteString.EMPTY, nowNanos);
       case KEY -> top(request, keys, null, _ -> ByteString.EMPTY, nowNanos);
       case UNRECOGNIZED -> throw unknown("group", request.getGroupValue());

@@ -89,6 +89,21 @@ class TrafficTest {
   }
 
   @Test
+  void keysWithoutASlashAreGroupedByColonsOrDots() {
+    put("a:1", "session:user:a.b", 500);
+    put("a:1", "app.flags.dark", 400);
+    put("a:1", "/roles/system:node", 300);
+    put("a:1", "plain", 200);
+    assertEquals(
+        List.of("session:user:", "app.flags.", "/roles/", ""), names(Group.PREFIX, Order.BYTES));
+
+    for (int i = 0; i < 20; i++) {
+      put("a:1", "job:" + i + ":state", 100);
+    }
+    assertEquals("job:", names(Group.PREFIX, Order.BYTES).getFirst());
+  }
+
+  @Test
   void aNewHotKeyOvertakesAFullTableAmongSingleKeys() {
     for (int i = 0; i < 100 * ROWS; i++) {
       put("a:1", "old" + i % ROWS, 100);
