@@ -2,7 +2,6 @@ package dev.etcdj.server.transport.http;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.DefaultEventLoopGroup;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
@@ -72,7 +71,7 @@ public final class EventLoops implements AutoCloseable {
   private EventLoopGroup loops(String prefix, int threads) {
     ThreadFactory factory = new DefaultThreadFactory(prefix, true);
     if (local) {
-      return new DefaultEventLoopGroup(threads, factory);
+      return new LocalEventLoopGroup(threads, factory);
     }
     // A conditional expression would name the common superclass, which only Netty 4.2 has.
     if (epoll) {
