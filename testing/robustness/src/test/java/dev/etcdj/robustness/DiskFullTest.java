@@ -121,8 +121,12 @@ class DiskFullTest {
 
   /// The log names the full disk, in one line.
   private static void requireOneLine(ProcessCluster cluster, int member) throws Exception {
-    await("the log names the disk", () -> cluster.member(member).logText().contains(LINE));
+    long end = System.nanoTime() + START.toNanos();
+    while (!cluster.member(member).logText().contains(LINE) && System.nanoTime() < end) {
+      Thread.sleep(20);
+    }
     String text = cluster.member(member).logText();
+    assertTrue(text.contains(LINE), () -> "no line names the disk in\n" + text);
     assertEquals(text.indexOf(LINE), text.lastIndexOf(LINE), text);
   }
 
