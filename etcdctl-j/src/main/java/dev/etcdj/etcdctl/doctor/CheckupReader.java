@@ -14,7 +14,10 @@ import dev.etcdj.proto.etcdjpb.TopRequest.Group;
 import dev.etcdj.proto.etcdjpb.TopRequest.Order;
 import dev.etcdj.proto.etcdjpb.TopResponse;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
+import dev.etcdj.proto.etcdserverpb.ClusterGrpc;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
+import dev.etcdj.proto.etcdserverpb.MemberListRequest;
+import dev.etcdj.proto.etcdserverpb.MemberListResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import java.security.cert.X509Certificate;
@@ -54,6 +57,7 @@ final class CheckupReader {
     Sample last = sample();
     if (last.status() != null) {
       List.of(
+              start(Detail.MEMBERS, this::memberList),
               start(Detail.BACKUP, member::backup),
               start(Detail.QUOTAS, member::quotas),
               start(Detail.WATCHES, () -> member.watchStreams(LISTED)),
@@ -111,14 +115,20 @@ final class CheckupReader {
     details.remove(Detail.DESCRIPTION);
     Reply<StatusResponse> status = Reply.of(member, MemberInspector::status);
     if (!status.isOk() && !status.isDenied()) {
-      return new Sample(start, start, null, MetricsPage.EMPTY, status.problem());
+      return new Sample(start, start, null, MetricsPage.EMPTY, status.problem(), false);
     }
     Reply<String> metrics =
         Reply.of(member, _ -> member.metricsText(fetch(Detail.DESCRIPTION, member::describe)));
     long end = System.currentTimeMillis();
     metricsText = metrics.orElse("");
     String problem = status.isOk() ? metrics.problem() : status.problem();
-    return new Sample(start, end, status.value(), MetricsPage.parse(metricsText), problem);
+    MetricsPage page = MetricsPage.parse(metricsText);
+    // A proxy serves metrics of its own.
+    if (metrics.isOk() && !page.has("etcd_server_id")) {
+      page = MetricsPage.EMPTY;
+      problem = problem.isEmpty() ? "its /metrics is not that of a member" : problem;
+    }
+    return new Sample(start, end, status.value(), page, problem, status.isDenied());
   }
 
   /// Lists the alarms again and again. That changes nothing, but goes through the Raft log, so it
@@ -144,6 +154,10 @@ final class CheckupReader {
       LockSupport.parkNanos(Math.min(PROBE_PAUSE.toNanos(), end - System.nanoTime()));
     }
     return new Probes(committed, timedOut);
+  }
+
+  private MemberListResponse memberList() {
+    return member.call(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
   }
 
   private TopResponse top(Group group, Order order) {

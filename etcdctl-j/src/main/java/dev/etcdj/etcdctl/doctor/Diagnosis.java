@@ -41,6 +41,7 @@ public record Diagnosis(List<String> members, List<Finding> findings, List<Strin
     JsonObject json = new JsonObject();
     json.addProperty("severity", finding.severity().word());
     json.addProperty("check", finding.check().word());
+    json.addProperty("kind", finding.kind().word());
     json.addProperty("member", finding.member());
     json.addProperty("summary", finding.summary());
     json.add("evidence", Report.array(finding.evidence()));
@@ -64,7 +65,9 @@ public record Diagnosis(List<String> members, List<Finding> findings, List<Strin
       return List.of(
           members.isEmpty()
               ? "No member could be examined."
-              : "No problems found on " + String.join(", ", members) + ".");
+              : "No problems found on "
+                  + String.join(", ", members)
+                  + (notes.isEmpty() ? "." : ", but see the notes."));
     }
     List<String> lines = new ArrayList<>();
     for (Finding finding : findings) {

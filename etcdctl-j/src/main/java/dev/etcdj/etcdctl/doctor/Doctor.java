@@ -1,6 +1,6 @@
 package dev.etcdj.etcdctl.doctor;
 
-import dev.etcdj.etcdctl.doctor.MemberCheckup.Detail;
+import dev.etcdj.client.maintenance.StatusResponse;
 import dev.etcdj.etcdctl.inspect.ClusterInspector;
 import dev.etcdj.etcdctl.inspect.MemberInspector;
 import dev.etcdj.etcdctl.inspect.Reply;
@@ -11,25 +11,15 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
+import java.util.Optional;
 
 /// Reads all members and applies the rules.
 public final class Doctor {
   /// The default time between the two samples of a member.
   public static final Duration WINDOW = Duration.ofSeconds(3);
-
-  /// What cannot be checked without each detail.
-  private static final List<Map.Entry<Detail<?>, String>> SUBJECTS =
-      List.of(
-          Map.entry(Detail.DESCRIPTION, "most settings, clocks, peer and CA certificates"),
-          Map.entry(Detail.QUOTAS, "prefix quotas"),
-          Map.entry(Detail.WATCHES, "watch streams"),
-          Map.entry(Detail.CLIENTS_BY_REQUESTS, "busy clients and keys"),
-          Map.entry(Detail.USAGE, "usage by prefix"));
 
   private Doctor() {}
 
@@ -40,15 +30,22 @@ public final class Doctor {
 
   /// Observes the members for `window`, and returns what is wrong. It changes no data, but adds a
   /// few entries a second to the Raft log. Members that do not respond are findings, not errors.
-  public static Diagnosis examine(ClusterInspector cluster, Duration window) {
-    return examineFully(cluster, window).diagnosis();
+  public static Diagnosis examine(
+      ClusterInspector cluster, Duration window, CommandLines commands) {
+    return examineFully(cluster, window, commands).diagnosis();
   }
 
-  static Examination examineFully(ClusterInspector cluster, Duration window) {
+  /// The same with next commands that have no connection flags.
+  public static Diagnosis examine(ClusterInspector cluster, Duration window) {
+    return examine(cluster, window, CommandLines.PLAIN);
+  }
+
+  static Examination examineFully(
+      ClusterInspector cluster, Duration window, CommandLines commands) {
     List<String> notes = new ArrayList<>();
     List<MemberInspector> members;
     try {
-      members = cluster.members();
+      members = withUnlistedEndpoints(cluster, notes);
     } catch (EtcdException e) {
       members = cluster.endpoints();
       notes.add(
@@ -63,61 +60,60 @@ public final class Doctor {
             members, member -> Objects.requireNonNull(readers.get(member)).read(window))
         .forEach(reply -> checkups.add(reply.get()));
     Instant now = Instant.now();
-    SpaceRules.needingUsage(checkups, now)
+    boolean needsRoot =
+        inOrder.stream().flatMap(one -> one.failures().values().stream()).anyMatch(Reply::isDenied);
+    NextSteps next = new NextSteps(commands, checkups, needsRoot);
+    new SpaceRules(next)
+        .needingUsage(checkups, now)
         .map(checkups::indexOf)
         .ifPresent(at -> checkups.set(at, inOrder.get(at).withUsage(checkups.get(at))));
-    SetupRules.revisionNote(checkups).ifPresent(notes::add);
-    notes.addAll(notChecked(checkups, inOrder));
+    notes.addAll(Notes.of(checkups, inOrder, now));
     List<String> examined =
         checkups.stream().filter(MemberCheckup::hasStatus).map(MemberCheckup::name).toList();
     return new Examination(
-        new Diagnosis(examined, findings(checkups, now), notes),
+        new Diagnosis(examined, findings(checkups, now, next), notes),
         checkups,
         inOrder.stream().map(CheckupReader::metricsText).toList());
   }
 
-  /// Applies all rules, and returns the worst finding first.
-  static List<Finding> findings(List<MemberCheckup> members, Instant now) {
-    List<Finding> findings = new ArrayList<>(DiskRules.check(members));
-    findings.addAll(ConsensusRules.check(members, !findings.isEmpty()));
-    findings.addAll(LoadRules.check(members, List.copyOf(findings)));
-    findings.addAll(SpaceRules.check(members, now));
-    findings.addAll(SetupRules.check(members, now));
-    return findings.stream().sorted(Finding.WORST_FIRST).toList();
-  }
-
-  private static List<String> notChecked(
-      List<MemberCheckup> checkups, List<CheckupReader> readers) {
-    List<String> notes = new ArrayList<>();
-    Map<String, Set<String>> members = new LinkedHashMap<>();
-    Map<String, Set<String>> subjects = new LinkedHashMap<>();
-    for (int i = 0; i < checkups.size(); i++) {
-      MemberCheckup checkup = checkups.get(i);
-      if (checkup.last().responded() && !checkup.last().problem().isEmpty()) {
-        notes.add(
-            "Most checks were skipped on %s, which sent no %s: %s."
-                .formatted(
-                    checkup.name(),
-                    checkup.hasStatus() ? "metrics" : "status",
-                    checkup.last().problem()));
-      }
-      for (Map.Entry<Detail<?>, String> subject : SUBJECTS) {
-        Reply<?> failure = readers.get(i).failures().get(subject.getKey());
-        if (failure != null && checkup.hasStatus()) {
-          String cause = failure.isDenied() ? "only root may read them" : failure.problem();
-          members.computeIfAbsent(cause, _ -> new LinkedHashSet<>()).add(checkup.name());
-          subjects.computeIfAbsent(cause, _ -> new LinkedHashSet<>()).add(subject.getValue());
-        }
+  /// The member list comes from one endpoint, and another may belong to a different cluster.
+  private static List<MemberInspector> withUnlistedEndpoints(
+      ClusterInspector cluster, List<String> notes) {
+    List<MemberInspector> members = new ArrayList<>(cluster.members());
+    List<MemberInspector> unlisted =
+        cluster.endpoints().stream()
+            .filter(
+                given ->
+                    members.stream().noneMatch(one -> one.endpoint().endsWith(given.endpoint())))
+            .toList();
+    List<Reply<StatusResponse>> replies = ClusterInspector.ask(unlisted, MemberInspector::status);
+    for (Reply<StatusResponse> reply : replies) {
+      if (reply.isOk()
+          && members.stream().noneMatch(one -> one.id() == reply.get().header().memberId())) {
+        members.add(reply.member());
       }
     }
-    subjects.forEach(
-        (cause, missing) ->
-            notes.add(
-                "Not checked on %s: %s. Cause: %s."
-                    .formatted(
-                        String.join(", ", members.getOrDefault(cause, Set.of())),
-                        String.join(", ", missing),
-                        cause)));
-    return notes;
+    notes.addAll(Reply.missing("status", replies));
+    return members;
+  }
+
+  /// Applies all rules, and returns the worst finding first.
+  static List<Finding> findings(List<MemberCheckup> members, Instant now, NextSteps next) {
+    ConsensusRules consensus = new ConsensusRules(next);
+    Optional<Finding> mixed = consensus.differentClusters(members);
+    if (mixed.isPresent()) {
+      // The command of any other finding, such as a compaction, could reach the wrong cluster.
+      return List.of(mixed.get());
+    }
+    List<Finding> findings = new ArrayList<>(new DiskRules(next).check(members));
+    findings.addAll(consensus.check(members, !findings.isEmpty()));
+    findings.addAll(new PeerRules(next).check(members));
+    findings.addAll(new LoadRules(next).check(members, List.copyOf(findings)));
+    findings.addAll(new SpaceRules(next).check(members, now));
+    findings.addAll(new PrefixQuotaRules(next).check(members));
+    findings.addAll(new BackupRules(next).check(members));
+    findings.addAll(new SetupRules(next).check(members, now));
+    findings.addAll(new ErrorRules(next).check(members, List.copyOf(findings)));
+    return findings.stream().sorted(Finding.WORST_FIRST).toList();
   }
 }

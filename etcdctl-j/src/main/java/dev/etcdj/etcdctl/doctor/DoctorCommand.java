@@ -70,7 +70,8 @@ public final class DoctorCommand implements CtlCommand {
     }
     Printer printer = session.reportPrinter();
     ClusterInspector cluster = connect(arguments, session);
-    Examination examination = Doctor.examineFully(cluster, window);
+    Examination examination =
+        Doctor.examineFully(cluster, window, CommandLines.of(arguments, session));
     printer.report(examination.diagnosis());
     if (arguments.has("bundle")) {
       writeBundle(arguments.text("bundle"), examination, cluster);

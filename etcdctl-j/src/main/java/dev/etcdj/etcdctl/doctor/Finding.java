@@ -3,6 +3,7 @@ package dev.etcdj.etcdctl.doctor;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /// A problem that `doctor` has found.
 ///
@@ -12,13 +13,31 @@ import java.util.Locale;
 /// @param next the command to run next; a shell comment may follow it
 public record Finding(
     Severity severity,
-    Check check,
+    Kind kind,
     String member,
     String summary,
     List<String> evidence,
     String next) {
   static final Comparator<Finding> WORST_FIRST =
       Comparator.comparing(Finding::severity).thenComparing(Finding::check);
+
+  /// Returns a finding if there is evidence for it.
+  static Optional<Finding> ifAny(
+      Severity severity,
+      Kind kind,
+      String member,
+      String summary,
+      List<String> evidence,
+      String next) {
+    return evidence.isEmpty()
+        ? Optional.empty()
+        : Optional.of(new Finding(severity, kind, member, summary, evidence, next));
+  }
+
+  /// Returns the group of its kind.
+  public Check check() {
+    return kind.check;
+  }
 
   /// How urgent a finding is, the worst first.
   public enum Severity {
@@ -37,7 +56,7 @@ public record Finding(
     }
   }
 
-  /// The kinds of findings. Within a severity they are listed in this order, causes before their
+  /// The groups of findings. Within a severity they are listed in this order, causes before their
   /// effects.
   public enum Check {
     DIFFERENT_CLUSTERS,
@@ -58,9 +77,70 @@ public record Finding(
     STALLED_WATCHER,
     NO_COMPACTION,
     SETTINGS,
-    CLOCKS;
+    CLOCKS,
+    NETWORK,
+    ERRORS,
+    AUDIT,
+    FRAGMENTATION;
 
     /// Returns the name in JSON, such as `slow-disk`.
+    public String word() {
+      return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+  }
+
+  /// What exactly was found. `IncidentCoverageTest` requires a test for each that causes it on real
+  /// members and ends it with the printed commands.
+  public enum Kind {
+    DIFFERENT_CLUSTERS(Check.DIFFERENT_CLUSTERS),
+    NO_LEADER(Check.NO_LEADER),
+    CUT_OFF(Check.NO_LEADER),
+    NOSPACE(Check.ALARM),
+    CORRUPT(Check.ALARM),
+    DISK_FULL(Check.ALARM),
+    MEMBER_DOWN(Check.UNREACHABLE),
+    PEER_DOWN(Check.UNREACHABLE),
+    NEVER_STARTED(Check.UNREACHABLE),
+    CLIENT_URL(Check.UNREACHABLE),
+    STALLED_WAL(Check.SLOW_DISK),
+    SLOW_WAL(Check.SLOW_DISK),
+    SLOW_STORE(Check.SLOW_DISK),
+    NO_COMMITS(Check.NO_COMMITS),
+    ELECTIONS(Check.ELECTIONS),
+    LEADER_TRANSFER(Check.ELECTIONS),
+    STORE_QUOTA(Check.QUOTA),
+    INDEX_MEMORY(Check.QUOTA),
+    PREFIX_NEARLY_FULL(Check.PREFIX_QUOTA),
+    PREFIX_REFUSES(Check.PREFIX_QUOTA),
+    QUOTA_FILE(Check.PREFIX_QUOTA),
+    DOMINANT_CLIENT(Check.DOMINANT_CLIENT),
+    HOT_KEY(Check.HOT_KEY),
+    REFUSED_REQUESTS(Check.OVERLOAD),
+    REFUSED_CONNECTIONS(Check.OVERLOAD),
+    SLOW_REQUESTS(Check.OVERLOAD),
+    LAGGING(Check.LAGGING),
+    BACKUP_STALE(Check.BACKUP),
+    BACKUP_REFUSED(Check.BACKUP),
+    BACKUP_DAMAGED(Check.BACKUP),
+    CERTIFICATE(Check.CERTIFICATE),
+    STALLED_WATCHER(Check.STALLED_WATCHER),
+    SLOW_WATCHERS(Check.STALLED_WATCHER),
+    NO_COMPACTION(Check.NO_COMPACTION),
+    SETTINGS(Check.SETTINGS),
+    CLOCKS(Check.CLOCKS),
+    BROKEN_LINK(Check.NETWORK),
+    SLOW_LINK(Check.NETWORK),
+    FAILED_REQUESTS(Check.ERRORS),
+    AUDIT_DROPPED(Check.AUDIT),
+    FRAGMENTATION(Check.FRAGMENTATION);
+
+    private final Check check;
+
+    Kind(Check check) {
+      this.check = check;
+    }
+
+    /// Returns the name in JSON, such as `slow-wal`.
     public String word() {
       return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

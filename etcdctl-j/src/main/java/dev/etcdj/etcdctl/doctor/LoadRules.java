@@ -1,6 +1,7 @@
 package dev.etcdj.etcdctl.doctor;
 
 import dev.etcdj.etcdctl.doctor.Finding.Check;
+import dev.etcdj.etcdctl.doctor.Finding.Kind;
 import dev.etcdj.etcdctl.doctor.Finding.Severity;
 import dev.etcdj.etcdctl.doctor.MemberCheckup.Detail;
 import dev.etcdj.etcdctl.inspect.Buckets;
@@ -22,11 +23,15 @@ import java.util.Set;
 final class LoadRules {
   private static final String REFUSED = "etcdj_server_requests_refused_total";
   private static final String REQUESTS = "etcd_server_request_duration_seconds";
+  private static final String CALLS = "grpc_server_handling_seconds";
   private static final String SLOW_WATCHERS = "etcd_debugging_mvcc_slow_watcher_total";
 
   private static final double SLOW_REQUEST_SECONDS = 0.512;
   private static final int MIN_SLOW_REQUESTS = 10;
   private static final long STALL_MILLIS = 5_000;
+
+  /// As the alert `etcdGRPCRequestsSlow`.
+  private static final double CALL_P99_SECONDS = 0.15;
 
   /// Below these rates, even the only client of a member is not the cause of its trouble.
   private static final double MIN_REQUESTS_PER_SECOND = 50;
@@ -37,23 +42,27 @@ final class LoadRules {
   private static final Set<Check> TROUBLE =
       Set.of(Check.SLOW_DISK, Check.NO_COMMITS, Check.LAGGING);
 
-  private LoadRules() {}
+  private final NextSteps next;
+
+  LoadRules(NextSteps next) {
+    this.next = next;
+  }
 
   /// @param others the findings about disks and consensus
-  static List<Finding> check(List<MemberCheckup> members, List<Finding> others) {
+  List<Finding> check(List<MemberCheckup> members, List<Finding> others) {
     List<Finding> findings = new ArrayList<>();
     for (MemberCheckup member : members) {
       Optional<Finding> overload = overload(member);
       overload.ifPresent(findings::add);
       // On a healthy member it is normal that one client, such as an API server, sends the most.
       if (overload.isPresent() || others.stream().anyMatch(other -> troubles(other, member))) {
-        dominant(member, Detail.CLIENTS_BY_BYTES, Order.BYTES, Check.DOMINANT_CLIENT)
+        dominant(member, Detail.CLIENTS_BY_BYTES, Order.BYTES, Kind.DOMINANT_CLIENT)
             .or(
                 () ->
                     dominant(
-                        member, Detail.CLIENTS_BY_REQUESTS, Order.REQUESTS, Check.DOMINANT_CLIENT))
+                        member, Detail.CLIENTS_BY_REQUESTS, Order.REQUESTS, Kind.DOMINANT_CLIENT))
             .ifPresent(findings::add);
-        dominant(member, Detail.KEYS_BY_REQUESTS, Order.REQUESTS, Check.HOT_KEY)
+        dominant(member, Detail.KEYS_BY_REQUESTS, Order.REQUESTS, Kind.HOT_KEY)
             .ifPresent(findings::add);
       }
       stalledWatchers(member).or(() -> slowWatchers(member)).ifPresent(findings::add);
@@ -66,26 +75,20 @@ final class LoadRules {
         && (finding.member().isEmpty() || finding.member().equals(member.name()));
   }
 
-  private static Optional<Finding> overload(MemberCheckup member) {
+  private Optional<Finding> overload(MemberCheckup member) {
     String window = Units.seconds(member.seconds());
     List<String> evidence = new ArrayList<>();
-    boolean refuses = member.increase(REFUSED) > 0;
-    if (refuses) {
-      Map<String, Double> before = member.first().metrics().sums(REFUSED, "reason");
-      member
-          .last()
-          .metrics()
-          .sums(REFUSED, "reason")
-          .forEach(
-              (reason, count) -> {
-                long added = Math.round(count - before.getOrDefault(reason, 0.0));
-                if (added > 0) {
-                  evidence.add(
-                      "In the last %s, it refused %s requests with the reason %s."
-                          .formatted(window, Units.count(added), SafeText.of(reason)));
-                }
-              });
-    }
+    member
+        .increases(REFUSED)
+        .forEach(
+            (labels, count) ->
+                evidence.add(
+                    member.lately(
+                        "it refused %s requests with the reason %s"
+                            .formatted(
+                                Units.count(count),
+                                SafeText.of(labels.getOrDefault("reason", ""))))));
+    boolean refuses = !evidence.isEmpty();
     Buckets requests = member.recorded(REQUESTS);
     double slow = requests.countAbove(SLOW_REQUEST_SECONDS);
     if (slow >= MIN_SLOW_REQUESTS && slow > requests.total() / 2) {
@@ -93,21 +96,41 @@ final class LoadRules {
           "In the last %s, %s of its %s requests took over half a second."
               .formatted(window, Units.count((long) slow), Units.count((long) requests.total())));
     }
+    evidence.addAll(slowMethods(member));
     if (evidence.isEmpty()) {
       return Optional.empty();
     }
     return Optional.of(
         new Finding(
             Severity.criticalIf(refuses),
-            Check.OVERLOAD,
+            refuses ? Kind.REFUSED_REQUESTS : Kind.SLOW_REQUESTS,
             member.name(),
             member.name() + (refuses ? " refuses requests." : " responds slowly."),
             evidence,
-            refuses ? "etcdctl-j top --by client --sort bytes" : "etcdctl-j slow"));
+            refuses
+                ? next.ranking(
+                    member,
+                    "top --by client --sort bytes",
+                    "throttle the busiest client, or raise --memory-limit")
+                : next.ranking(member, "slow", "shows where the time goes")));
   }
 
-  private static Optional<Finding> dominant(
-      MemberCheckup member, Detail<TopResponse> detail, Order order, Check check) {
+  /// Only a member with `--metrics=extensive` has this histogram.
+  private static List<String> slowMethods(MemberCheckup member) {
+    List<String> evidence = new ArrayList<>();
+    for (String method : member.last().metrics().sums(CALLS + "_count", "grpc_method").keySet()) {
+      Buckets calls = member.recorded(CALLS, Map.of("grpc_method", method, "grpc_type", "unary"));
+      if (!method.equals("Defragment")
+          && calls.total() >= MIN_SLOW_REQUESTS
+          && member.hasSlowTail(calls, CALL_P99_SECONDS)) {
+        evidence.add(member.describeTail(calls, "calls of " + SafeText.of(method)));
+      }
+    }
+    return evidence;
+  }
+
+  private Optional<Finding> dominant(
+      MemberCheckup member, Detail<TopResponse> detail, Order order, Kind kind) {
     TopResponse top = member.get(detail);
     if (top.getEntriesCount() == 0) {
       return Optional.empty();
@@ -120,7 +143,7 @@ final class LoadRules {
     if (own <= all / 2 || own < (bytes ? MIN_BYTES_PER_SECOND : MIN_REQUESTS_PER_SECOND)) {
       return Optional.empty();
     }
-    String by = check == Check.HOT_KEY ? "key" : "client";
+    String by = kind == Kind.HOT_KEY ? "key" : "client";
     String unit = bytes ? "bytes" : "requests";
     List<String> evidence = new ArrayList<>();
     evidence.add(
@@ -137,16 +160,16 @@ final class LoadRules {
     return Optional.of(
         new Finding(
             Severity.WARNING,
-            check,
+            kind,
             member.name(),
             "The %s %s accounts for %s of the %s on %s."
                 .formatted(
                     by, SafeText.of(first.getName()), Units.percent(own, all), unit, member.name()),
             evidence,
-            "etcdctl-j top --by " + by + " --sort " + unit));
+            next.read("top --by " + by + " --sort " + unit, "throttle or stop the sender")));
   }
 
-  private static Optional<Finding> stalledWatchers(MemberCheckup member) {
+  private Optional<Finding> stalledWatchers(MemberCheckup member) {
     List<WatchStreamInfo> stalled =
         member.get(Detail.WATCHES).getStreamsList().stream()
             .filter(stream -> stream.getStalledMillis() >= STALL_MILLIS)
@@ -157,14 +180,14 @@ final class LoadRules {
     return Optional.of(
         new Finding(
             Severity.WARNING,
-            Check.STALLED_WATCHER,
+            Kind.STALLED_WATCHER,
             member.name(),
             stalled.size() == 1
                 ? "The client %s does not read its watch events from %s."
                     .formatted(SafeText.of(stalled.getFirst().getAddress()), member.name())
                 : "Several clients do not read their watch events from " + member.name() + ".",
             stalled.stream().map(LoadRules::describe).toList(),
-            "etcdctl-j top --by watcher"));
+            next.read("top --by watcher", "restart the clients that are stalled")));
   }
 
   private static String describe(WatchStreamInfo stream) {
@@ -178,7 +201,7 @@ final class LoadRules {
   }
 
   /// For members that do not list their watch streams.
-  private static Optional<Finding> slowWatchers(MemberCheckup member) {
+  private Optional<Finding> slowWatchers(MemberCheckup member) {
     long behind =
         (long) Math.min(member.first().metrics().sum(SLOW_WATCHERS), member.metric(SLOW_WATCHERS));
     if (member.has(Detail.WATCHES) || behind == 0) {
@@ -187,12 +210,12 @@ final class LoadRules {
     return Optional.of(
         new Finding(
             Severity.WARNING,
-            Check.STALLED_WATCHER,
+            Kind.SLOW_WATCHERS,
             member.name(),
             "Watchers on " + member.name() + " do not keep up.",
             List.of(
                 "%s was at least %d at both ends of the last %s."
                     .formatted(SLOW_WATCHERS, behind, Units.seconds(member.seconds()))),
-            "etcdctl-j top --by watcher"));
+            next.top("the member does not name them; restart the clients whose events are late")));
   }
 }

@@ -5,6 +5,7 @@ import dev.etcdj.client.cluster.ClusterMember;
 import dev.etcdj.client.maintenance.StatusResponse;
 import dev.etcdj.etcdctl.inspect.Buckets;
 import dev.etcdj.etcdctl.inspect.MetricsPage;
+import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.proto.etcdjpb.BackupResponse;
 import dev.etcdj.proto.etcdjpb.CertificateInfo;
 import dev.etcdj.proto.etcdjpb.DescribeResponse;
@@ -12,8 +13,12 @@ import dev.etcdj.proto.etcdjpb.QuotasResponse;
 import dev.etcdj.proto.etcdjpb.TopResponse;
 import dev.etcdj.proto.etcdjpb.UsageResponse;
 import dev.etcdj.proto.etcdjpb.WatchStreamsResponse;
+import dev.etcdj.proto.etcdserverpb.MemberListResponse;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// What one member reported during a checkup.
@@ -29,6 +34,10 @@ record MemberCheckup(
     Sample last,
     Probes probes,
     Map<Detail<?>, Message> details) {
+  static final String HAS_LEADER = "etcd_server_has_leader";
+
+  /// In a shorter checkup, one pause of a member decides a 99th percentile.
+  private static final double LONG_SECONDS = 60;
 
   /// A member's status and metrics at one time.
   ///
@@ -37,19 +46,39 @@ record MemberCheckup(
   /// @param status null if the member did not send it
   /// @param metrics empty if the member did not send them
   /// @param problem why one of the two is missing
+  /// @param denied whether the member responded that the user may not read its status
   record Sample(
       long startMillis,
       long endMillis,
       @Nullable StatusResponse status,
       MetricsPage metrics,
-      String problem) {
+      String problem,
+      boolean denied) {
 
     boolean responded() {
-      return status != null || !metrics.series().isEmpty();
+      return status != null || denied;
     }
 
     boolean hasLeader() {
-      return status == null ? metrics.sum("etcd_server_has_leader") > 0 : status.leader() != 0;
+      return status == null ? metrics.sum(HAS_LEADER) > 0 : status.leader() != 0;
+    }
+
+    /// Like [#hasLeader], it is false if that is not known.
+    boolean lacksLeader() {
+      return !hasLeader() && (status != null || hasMetrics());
+    }
+
+    boolean hasMetrics() {
+      return !metrics.series().isEmpty();
+    }
+
+    /// A peer that has never been connected has no series.
+    boolean lacksConnectionTo(long peer) {
+      return hasMetrics()
+          && metrics
+                  .sums("etcd_network_active_peers", "Remote")
+                  .getOrDefault(Long.toHexString(peer), 0.0)
+              <= 0;
     }
   }
 
@@ -70,6 +99,8 @@ record MemberCheckup(
     static final Detail<CertificateInfo> SERVER_CERTIFICATE =
         new Detail<>("certificate", CertificateInfo.class, CertificateInfo.getDefaultInstance());
 
+    static final Detail<MemberListResponse> MEMBERS =
+        new Detail<>("members", MemberListResponse.class, MemberListResponse.getDefaultInstance());
     static final Detail<BackupResponse> BACKUP =
         new Detail<>("backup", BackupResponse.class, BackupResponse.getDefaultInstance());
     static final Detail<QuotasResponse> QUOTAS =
@@ -110,12 +141,72 @@ record MemberCheckup(
     return hasStatus() && status().leader() == status().header().memberId();
   }
 
+  boolean isLearner() {
+    return hasStatus() ? status().isLearner() : member.isLearner();
+  }
+
+  /// Whether the member is known to run etcd-j.
+  boolean isEtcdJ() {
+    return last.metrics.has("etcdj_version");
+  }
+
+  /// Whether requests through its Raft log timed out, and none completed.
+  boolean isStuck() {
+    return probes.committed == 0 && probes.timedOut > 0;
+  }
+
+  /// Returns the member's ID, or 0 if it is not known.
+  long id() {
+    return hasStatus()
+        ? status().header().memberId()
+        : ids("etcd_server_id", "server_id").findFirst().orElse(member.id());
+  }
+
+  /// Returns the members that this one knows. Without its member list, IDs serve as their names.
+  List<ClusterMember> peers() {
+    if (!has(Detail.MEMBERS)) {
+      return ids("etcd_network_known_peers", "Remote")
+          .map(id -> new ClusterMember(id, Long.toHexString(id), List.of(), List.of(), false))
+          .toList();
+    }
+    return get(Detail.MEMBERS).getMembersList().stream()
+        .map(
+            one ->
+                new ClusterMember(
+                    one.getID(),
+                    one.getName(),
+                    one.getPeerURLsList(),
+                    one.getClientURLsList(),
+                    one.getIsLearner()))
+        .toList();
+  }
+
+  private Stream<Long> ids(String metric, String label) {
+    return last.metrics.sums(metric, label).entrySet().stream()
+        .filter(series -> series.getValue() > 0 && series.getKey().matches("[0-9a-f]{1,16}"))
+        .map(series -> Long.parseUnsignedLong(series.getKey(), 16));
+  }
+
+  /// Whether this member received Raft messages from `other` between the samples. etcd counts the
+  /// heartbeats of all its streams under the ID 0.
+  boolean hearsFrom(MemberCheckup other) {
+    return other.id() != 0
+        && increases("etcd_network_peer_received_bytes_total")
+            .containsKey(Map.of("From", Long.toHexString(other.id())));
+  }
+
+  /// Whether the checkup was long enough for the percentiles and trends that the alerts use.
+  boolean isLong() {
+    return seconds() >= LONG_SECONDS;
+  }
+
   /// Returns the time between the samples.
   double seconds() {
     return Math.max(1, last.endMillis - first.endMillis) / 1e3;
   }
 
-  /// Returns the last value of a metric, summed over its labels; 0 if it is missing.
+  /// Returns the last value of a metric, summed over its labels; 0 if it is missing. A rule
+  /// must not conclude anything from 0 unless the page has the metric.
   double metric(String metric) {
     return last.metrics.sum(metric);
   }
@@ -123,8 +214,8 @@ record MemberCheckup(
   /// Whether both samples have metrics, and of the same process.
   boolean hasChanges() {
     String start = "process_start_time_seconds";
-    return !first.metrics.series().isEmpty()
-        && !last.metrics.series().isEmpty()
+    return first.hasMetrics()
+        && last.hasMetrics()
         && Math.abs(first.metrics.sum(start) - metric(start)) < 1;
   }
 
@@ -133,9 +224,53 @@ record MemberCheckup(
     return hasChanges() ? metric(metric) - first.metrics.sum(metric) : 0;
   }
 
+  /// Returns the series of a counter that have grown between the samples, by their labels.
+  Map<Map<String, String>, Long> increases(String counter) {
+    Map<Map<String, String>, Long> added = new LinkedHashMap<>();
+    if (hasChanges()) {
+      for (MetricsPage.Series one : last.metrics.series().getOrDefault(counter, List.of())) {
+        added.put(one.labels(), Math.round(one.value()));
+      }
+      for (MetricsPage.Series one : first.metrics.series().getOrDefault(counter, List.of())) {
+        added.merge(one.labels(), -Math.round(one.value()), Long::sum);
+      }
+      added.values().removeIf(count -> count <= 0);
+    }
+    return added;
+  }
+
   /// Returns what a histogram has recorded between the samples.
   Buckets recorded(String histogram) {
-    Buckets now = last.metrics.buckets(histogram, Map.of());
-    return now.since(hasChanges() ? first.metrics.buckets(histogram, Map.of()) : now);
+    return recorded(histogram, Map.of());
+  }
+
+  /// The same for the series that have these labels.
+  Buckets recorded(String histogram, Map<String, String> labels) {
+    Buckets now = last.metrics.buckets(histogram, labels);
+    return now.since(hasChanges() ? first.metrics.buckets(histogram, labels) : now);
+  }
+
+  /// Whether the checkup was long, and the 99th percentile exceeded an alert's limit.
+  boolean hasSlowTail(Buckets recorded, double limitSeconds) {
+    return isLong() && p99(recorded) > limitSeconds;
+  }
+
+  String describeTail(Buckets recorded, String what) {
+    return lately("the p99 of the %s was %s".formatted(what, Units.seconds(p99(recorded))));
+  }
+
+  private static double p99(Buckets recorded) {
+    return Objects.requireNonNullElse(recorded.quantile(0.99), 0.0);
+  }
+
+  /// Returns a sentence about the time between the samples.
+  String lately(String clause) {
+    return "In the last %s, %s.".formatted(Units.seconds(seconds()), clause);
+  }
+
+  /// Returns a sentence if the counter has grown, with the increase in place of `%s`.
+  List<String> counted(String counter, String clause) {
+    long added = Math.round(increase(counter));
+    return added > 0 ? List.of(lately(clause.replace("%s", Units.count(added)))) : List.of();
   }
 }

@@ -1,12 +1,11 @@
 package dev.etcdj.etcdctl.doctor;
 
-import dev.etcdj.etcdctl.doctor.Finding.Check;
+import dev.etcdj.etcdctl.doctor.Finding.Kind;
 import dev.etcdj.etcdctl.doctor.Finding.Severity;
 import dev.etcdj.etcdctl.doctor.MemberCheckup.Detail;
 import dev.etcdj.etcdctl.inspect.MetricsPage;
 import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.etcdctl.text.Units;
-import dev.etcdj.proto.etcdjpb.BackupResponse;
 import dev.etcdj.proto.etcdjpb.CertificateInfo;
 import dev.etcdj.proto.etcdjpb.QuotaUsage;
 import java.time.Duration;
@@ -22,8 +21,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/// Finds certificates that expire, a stale backup, members with different settings or clocks, and
-/// a revision that some clients round.
+/// Finds certificates that expire, members with different settings or clocks, and a revision
+/// that some clients round.
 final class SetupRules {
   private static final Duration CERTIFICATE_WARNING = Duration.ofDays(14);
   private static final Duration CERTIFICATE_CRITICAL = Duration.ofHours(12);
@@ -31,23 +30,22 @@ final class SetupRules {
   /// The metric counts whole days, so 0 does not mean that the certificate has expired.
   private static final int PART_OF_DAY_HOURS = 11;
 
-  /// As the alert `etcdjBackupOld`.
-  private static final long STALE_BACKUP_MILLIS = 60_000;
-
   /// etcd warns of the same difference.
   private static final long MAX_CLOCK_DIFFERENCE_MILLIS = 1_000;
 
   /// Lua prints 14 digits of a number.
   private static final long FIRST_ROUNDED_REVISION = 100_000_000_000_000L;
 
-  private SetupRules() {}
+  private final NextSteps next;
 
-  static List<Finding> check(List<MemberCheckup> all, Instant now) {
+  SetupRules(NextSteps next) {
+    this.next = next;
+  }
+
+  List<Finding> check(List<MemberCheckup> all, Instant now) {
     List<MemberCheckup> members = all.stream().filter(MemberCheckup::hasStatus).toList();
     List<Finding> findings = new ArrayList<>();
     members.forEach(member -> certificates(member, now).ifPresent(findings::add));
-    members.forEach(member -> quotaFile(member).ifPresent(findings::add));
-    backup(members).ifPresent(findings::add);
     settings(members).ifPresent(findings::add);
     clocks(members).ifPresent(findings::add);
     return findings;
@@ -80,7 +78,7 @@ final class SetupRules {
     return expiries;
   }
 
-  private static Optional<Finding> certificates(MemberCheckup member, Instant now) {
+  private Optional<Finding> certificates(MemberCheckup member, Instant now) {
     List<Expiry> soon =
         expiries(member, now).stream()
             .filter(expiry -> expiry.time.isBefore(now.plus(CERTIFICATE_WARNING)))
@@ -95,7 +93,7 @@ final class SetupRules {
     return Optional.of(
         new Finding(
             Severity.criticalIf(left.compareTo(CERTIFICATE_CRITICAL) < 0),
-            Check.CERTIFICATE,
+            Kind.CERTIFICATE,
             member.name(),
             "A certificate of %s %s."
                 .formatted(member.name(), left.isPositive() ? "expires in " + when : "has expired"),
@@ -107,50 +105,15 @@ final class SetupRules {
                                 SafeText.of(expiry.certificate),
                                 expiry.time.truncatedTo(ChronoUnit.SECONDS)))
                 .toList(),
-            "openssl x509 -noout -subject -enddate -in FILE  # on %s; then replace that file"
-                .formatted(member.name())));
-  }
-
-  /// The backup is good if any member says so; the others may only not have heard of it.
-  private static Optional<Finding> backup(List<MemberCheckup> members) {
-    List<MemberCheckup> with = members.stream().filter(one -> one.has(Detail.BACKUP)).toList();
-    if (with.stream().anyMatch(member -> member.get(Detail.BACKUP).getState().equals("healthy"))) {
-      return Optional.empty();
-    }
-    return with.stream()
-        .filter(member -> !isStarting(member.get(Detail.BACKUP)))
-        .min(Comparator.comparingLong(member -> member.get(Detail.BACKUP).getAgeMillis()))
-        .map(SetupRules::backup);
-  }
-
-  private static boolean isStarting(BackupResponse backup) {
-    boolean noSnapshotYet = backup.getState().equals("unrestorable") && backup.getRevision() == 0;
-    return (backup.getState().equals("waiting") || noSnapshotYet)
-        && backup.getAgeMillis() < STALE_BACKUP_MILLIS;
-  }
-
-  private static Finding backup(MemberCheckup member) {
-    BackupResponse backup = member.get(Detail.BACKUP);
-    boolean hasState = backup.getRevision() != 0;
-    return new Finding(
-        Severity.criticalIf(!hasState || backup.getAgeMillis() >= STALE_BACKUP_MILLIS),
-        Check.BACKUP,
-        "",
-        hasState
-            ? "The backup is stale: a restore would lose the writes of the last %s."
-                .formatted(Units.seconds(backup.getAgeMillis() / 1e3))
-            : "The members know no state that can be restored from the backup.",
-        List.of(
-            SafeText.of(
-                "%s reports the state %s: %s."
-                    .formatted(member.name(), backup.getState(), backup.getReason())),
-            SafeText.of("Its remedy: " + backup.getRemedy() + ".")),
-        "etcdctl-j backup status --cluster");
+            next.after(
+                "you have replaced those files on "
+                    + member.name()
+                    + "; etcd reads a CA file only when it starts")));
   }
 
   /// A setting is compared among the members that report it, because versions differ in their
   /// flags, and etcd reports only its version and its quota.
-  private static Optional<Finding> settings(List<MemberCheckup> members) {
+  private Optional<Finding> settings(List<MemberCheckup> members) {
     Map<String, Map<String, List<String>>> holders = new TreeMap<>();
     for (MemberCheckup member : members) {
       settings(member)
@@ -168,13 +131,13 @@ final class SetupRules {
     return Optional.of(
         new Finding(
             Severity.WARNING,
-            Check.SETTINGS,
+            Kind.SETTINGS,
             "",
             "The members differ in " + SafeText.of(String.join(", ", holders.keySet())) + ".",
             holders.entrySet().stream()
                 .map(setting -> SafeText.of(setting.getKey() + ": " + values(setting.getValue())))
                 .toList(),
-            "etcdctl-j doctor  # after you have aligned the members, one restart at a time"));
+            next.after("you have aligned the members, one restart at a time")));
   }
 
   private static Map<String, String> settings(MemberCheckup member) {
@@ -214,21 +177,6 @@ final class SetupRules {
             quota.getEnforced() ? "" : "(observe)");
   }
 
-  private static Optional<Finding> quotaFile(MemberCheckup member) {
-    String valid = "etcdj_quota_file_valid";
-    if (!member.last().metrics().has(valid) || member.metric(valid) != 0) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        new Finding(
-            Severity.WARNING,
-            Check.PREFIX_QUOTA,
-            member.name(),
-            member.name() + " cannot use its --prefix-quota-file, and keeps the earlier quotas.",
-            List.of(valid + " is 0."),
-            "grep quota LOG  # the log of " + member.name() + " names the mistake"));
-  }
-
   private static String values(Map<String, List<String>> holders) {
     return holders.entrySet().stream()
         .map(
@@ -256,12 +204,13 @@ final class SetupRules {
     return Optional.of(
         new Finding(
             Severity.WARNING,
-            Check.CLOCKS,
+            Kind.CLOCKS,
             "",
             "The clock of %s is %s ahead of that of %s."
                 .formatted(ahead.name(), Units.seconds(gapMillis / 1e3), behind.name()),
             known.stream().map(SetupRules::offset).toList(),
-            "timedatectl  # on the machines of " + ahead.name() + " and " + behind.name()));
+            "date -u  # on the machines of %s and %s; synchronize the wrong one with NTP"
+                .formatted(ahead.name(), behind.name())));
   }
 
   private static long minOffset(MemberCheckup member) {

@@ -3,17 +3,18 @@ package dev.etcdj.etcdctl.doctor;
 import com.google.protobuf.ByteString;
 import dev.etcdj.client.maintenance.StatusResponse;
 import dev.etcdj.etcdctl.doctor.Finding.Check;
+import dev.etcdj.etcdctl.doctor.Finding.Kind;
 import dev.etcdj.etcdctl.doctor.Finding.Severity;
 import dev.etcdj.etcdctl.doctor.MemberCheckup.Detail;
 import dev.etcdj.etcdctl.du.UsageReport;
 import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.proto.etcdjpb.PrefixUsage;
-import dev.etcdj.proto.etcdjpb.QuotaUsage;
 import dev.etcdj.proto.etcdjpb.TopEntry;
 import dev.etcdj.proto.etcdjpb.UsageResponse;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -37,8 +38,21 @@ final class SpaceRules {
   private static final double MIN_EXTRAPOLATED_SHARE = 0.1;
   private static final double HORIZON_SECONDS = 120;
 
-  private static final double PREFIX_NEARLY_FULL = 0.9;
-  private static final double PREFIX_FULL = 0.99;
+  /// A checkup of five minutes looks four hours ahead, as `etcdExcessiveDatabaseGrowth` does.
+  private static final double HORIZON_WINDOWS = 48;
+
+  private static final double MAX_HORIZON_SECONDS = 4 * 3600;
+
+  /// As the alert `etcdDatabaseHighFragmentationRatio`.
+  private static final long MIN_FRAGMENTED_BYTES = 100 << 20;
+
+  /// A full store is worth compacting or defragmenting for this share of its size.
+  private static final double WORTH_FREEING = 0.1;
+
+  private static final String COMPACTED = "etcd_debugging_mvcc_compact_revision";
+  private static final String KEYS = "etcd_debugging_mvcc_keys_total";
+  private static final String UNKNOWN_RETENTION =
+      "Whether the leader has --auto-compaction-retention is not known.";
 
   /// Periodic compaction runs at least hourly, and Kubernetes compacts every five minutes.
   private static final double COMPACTION_OVERDUE_SECONDS = 2 * 3600;
@@ -46,27 +60,31 @@ final class SpaceRules {
   private static final long MANY_REVISIONS = 10_000;
   private static final long LARGE_STORE_BYTES = 64_000_000;
 
-  private SpaceRules() {}
+  private final NextSteps next;
 
-  static List<Finding> check(List<MemberCheckup> all, Instant now) {
+  SpaceRules(NextSteps next) {
+    this.next = next;
+  }
+
+  List<Finding> check(List<MemberCheckup> all, Instant now) {
     List<MemberCheckup> members = all.stream().filter(MemberCheckup::hasStatus).toList();
     List<Finding> findings = new ArrayList<>(alarms(members, all));
     members.forEach(member -> shortage(member).ifPresent(findings::add));
     quota(members).ifPresent(findings::add);
     index(members).ifPresent(findings::add);
-    findings.addAll(prefixQuotas(members));
+    fragmentation(members).ifPresent(findings::add);
     noCompaction(members, now).ifPresent(findings::add);
     return findings;
   }
 
   /// Returns a member to ask for its usage by prefix, if a finding would use that.
-  static Optional<MemberCheckup> needingUsage(List<MemberCheckup> members, Instant now) {
+  Optional<MemberCheckup> needingUsage(List<MemberCheckup> members, Instant now) {
     boolean needed =
-        check(members, now).stream().anyMatch(finding -> finding.check() != Check.PREFIX_QUOTA);
+        check(members, now).stream().anyMatch(finding -> finding.check() != Check.FRAGMENTATION);
     return members.stream().filter(member -> needed && member.has(Detail.DESCRIPTION)).findFirst();
   }
 
-  private static List<Finding> alarms(List<MemberCheckup> members, List<MemberCheckup> all) {
+  private List<Finding> alarms(List<MemberCheckup> members, List<MemberCheckup> all) {
     Map<String, List<String>> raisedBy = new LinkedHashMap<>();
     members.stream()
         .flatMap(member -> member.status().errors().stream())
@@ -91,29 +109,48 @@ final class SpaceRules {
         .orElse("member " + decimalId);
   }
 
-  private static Finding alarm(String type, String names, List<MemberCheckup> members) {
+  private Finding alarm(String type, String names, List<MemberCheckup> members) {
     String raised = "The alarm was raised for " + names + ".";
     if (!type.equals("NOSPACE")) {
       return new Finding(
           Severity.CRITICAL,
-          Check.ALARM,
+          Kind.CORRUPT,
           "",
           "The %s alarm is active, so the cluster refuses requests.".formatted(type),
           List.of(raised),
-          "etcdctl-j endpoint hashkv --cluster  # repair the member that differs");
+          next.on(
+              members.stream().filter(one -> !one.isLearner() || members.size() == 1).toList(),
+              "endpoint hashkv",
+              "refetch the member that differs, see \"Repairing a member\""
+                  + next.thenRun("alarm disarm")));
     }
-    boolean freed = quota(members).isEmpty() && index(members).isEmpty();
+    MemberCheckup fullest = Collections.max(members, Comparator.comparingDouble(SpaceRules::share));
+    String state =
+        "It stays until you have freed space and disarmed it; run doctor after each step.";
+    Optional<String> step;
+    if (quotaBytes(fullest) == 0) {
+      state = "The quota is not known, so neither is whether there is space.";
+      step = Optional.of(compaction(fullest, members, next.thenRun("alarm disarm")));
+    } else if (share(fullest) >= FULL) {
+      step = quota(members).map(Finding::next);
+    } else {
+      step =
+          index(members)
+              .filter(finding -> finding.severity() == Severity.CRITICAL)
+              .map(Finding::next);
+    }
     return new Finding(
         Severity.CRITICAL,
-        Check.ALARM,
+        Kind.NOSPACE,
         "",
         "The NOSPACE alarm is active, so the cluster accepts only reads and deletes.",
         List.of(
             raised,
-            freed
-                ? "The members have space again, but the alarm stays until it is disarmed."
-                : "It stays until you have freed space and disarmed it."),
-        "etcdctl-j alarm disarm" + (freed ? "" : "  # after you have freed space, see below"));
+            step.isPresent()
+                ? state
+                : "There is space on %s, but the alarm stays until it is disarmed."
+                    .formatted(ConsensusRules.names(members))),
+        step.orElse(next.change("alarm disarm", "")));
   }
 
   /// A full disk raises no alarm, because only its own member is affected.
@@ -124,21 +161,20 @@ final class SpaceRules {
             shortage ->
                 new Finding(
                     Severity.CRITICAL,
-                    Check.ALARM,
+                    Kind.DISK_FULL,
                     member.name(),
                     member.name() + " has run out of space, and refuses writes.",
                     List.of("It reports: " + SafeText.of(shortage) + "."),
-                    "df -h  # on the machine of " + member.name()));
+                    "df -h  # on the machine of " + member.name() + "; free space on that disk"));
   }
 
   /// etcd counts the whole file against the quota; etcd-j counts only the pages in use.
   private static long counted(MemberCheckup member, StatusResponse status) {
-    boolean reusesPages = member.last().metrics().has("etcdj_version");
-    return reusesPages ? status.size().dbInUse() : status.size().db();
+    return member.isEtcdJ() ? status.size().dbInUse() : status.size().db();
   }
 
-  /// Returns 0 or less if the member has no quota.
-  private static long quotaBytes(MemberCheckup member) {
+  /// Returns 0 if the quota is not known, and less if the member has none.
+  static long quotaBytes(MemberCheckup member) {
     long reported = member.status().size().dbQuota();
     return reported != 0 ? reported : (long) member.metric("etcd_server_quota_backend_bytes");
   }
@@ -148,13 +184,13 @@ final class SpaceRules {
     return quota <= 0 ? 0 : (double) counted(member, member.status()) / quota;
   }
 
-  private static Optional<Finding> quota(List<MemberCheckup> members) {
+  private Optional<Finding> quota(List<MemberCheckup> members) {
     return members.stream()
         .max(Comparator.comparingDouble(SpaceRules::share))
         .flatMap(member -> quota(member, members));
   }
 
-  private static Optional<Finding> quota(MemberCheckup member, List<MemberCheckup> members) {
+  private Optional<Finding> quota(MemberCheckup member, List<MemberCheckup> members) {
     StatusResponse.Size size = member.status().size();
     StatusResponse before = member.first().status();
     long quota = quotaBytes(member);
@@ -164,7 +200,11 @@ final class SpaceRules {
     double secondsLeft =
         growth > 0 ? Math.max(0, quota - size.dbInUse()) / growth : Double.POSITIVE_INFINITY;
     boolean imminent = share >= MIN_EXTRAPOLATED_SHARE && secondsLeft < HORIZON_SECONDS;
-    boolean soon = imminent || (share >= 0.5 && secondsLeft < HALF_FULL_HORIZON_SECONDS);
+    boolean steady =
+        member.isLong()
+            && quota > 0
+            && secondsLeft < Math.min(MAX_HORIZON_SECONDS, HORIZON_WINDOWS * member.seconds());
+    boolean soon = imminent || steady || (share >= 0.5 && secondsLeft < HALF_FULL_HORIZON_SECONDS);
     if (share < NEARLY_FULL && !soon) {
       return Optional.empty();
     }
@@ -182,30 +222,114 @@ final class SpaceRules {
     Optional<PrefixUsage> largest = largest(usage);
     largest.ifPresent(prefix -> evidence.add(describe(prefix, usage.getTotal())));
     mostWritten(members).ifPresent(evidence::add);
-    String next =
-        "etcdctl-j du" + largest.map(one -> " " + SafeText.shellWord(one.getPrefix())).orElse("");
-    if (size.dbInUse() < counted(member, member.status()) / 2) {
+    if (hasFreePages(member)) {
       evidence.add("Only %s of the file is in use.".formatted(Units.bytes(size.dbInUse())));
-      next = "etcdctl-j defrag --cluster";
-    } else if (usage.getTotal().getHistoryBytes() > usage.getTotal().getLiveBytes()) {
-      next = compaction(member);
+    } else if (!knowsUsage(members) && mayHaveHistory(member)) {
+      evidence.add(
+          "How much of it is history is not known. `etcdctl-j du` shows the size of the live keys.");
     }
+    String deletion =
+        next.du(
+            largest.map(PrefixUsage::getPrefix).orElse(ByteString.EMPTY),
+            "delete keys and run doctor again, or raise --quota-backend-bytes");
     return Optional.of(
         new Finding(
             Severity.criticalIf(share >= FULL || imminent),
-            Check.QUOTA,
+            Kind.STORE_QUOTA,
             member.name(),
             "The store is at %s of its quota%s."
                 .formatted(
                     Units.percent(share, 1),
                     soon ? ", and at this rate it is full in " + Units.seconds(secondsLeft) : ""),
             evidence,
-            next));
+            reclaim(member, members).orElse(deletion)));
   }
 
-  private static String compaction(MemberCheckup member) {
-    return "etcdctl-j compaction %d  # discards all history"
-        .formatted(member.status().header().revision());
+  /// Returns the command that frees space without deleting a key, if there is one.
+  private Optional<String> reclaim(MemberCheckup member, List<MemberCheckup> members) {
+    boolean canDefragment = hasFreePages(member) && share(member) >= NEARLY_FULL;
+    boolean thatIsEnough = member.status().size().dbInUse() < NEARLY_FULL * quotaBytes(member);
+    if (!(canDefragment && thatIsEnough) && compactionHelps(member, share(member), members)) {
+      return Optional.of(compaction(member, members, ""));
+    }
+    return canDefragment
+        ? Optional.of(defragmentation(members.stream().filter(SpaceRules::hasFreePages).toList()))
+        : Optional.empty();
+  }
+
+  /// Whether free pages take much of the member's quota. A file that was just defragmented has
+  /// almost none, so this advice is not repeated.
+  private static boolean hasFreePages(MemberCheckup member) {
+    return member.status().size().dbInUse()
+        < (1 - WORTH_FREEING) * counted(member, member.status());
+  }
+
+  /// @param share how full the store or the index is
+  private static boolean compactionHelps(
+      MemberCheckup member, double share, List<MemberCheckup> members) {
+    if (!mayHaveHistory(member)) {
+      return false;
+    }
+    if (!knowsUsage(members)) {
+      return share >= NEARLY_FULL;
+    }
+    PrefixUsage total = usage(members).getTotal();
+    double history = (double) total.getHistoryBytes() / Math.max(1, UsageReport.size(total));
+    return history > 0.5
+        || (share >= NEARLY_FULL && share * (1 - history) < NEARLY_FULL)
+        || (share >= FULL && history >= WORTH_FREEING);
+  }
+
+  /// A second compaction at the same revision fails.
+  private static boolean mayHaveHistory(MemberCheckup member) {
+    return revisionsKept(member) > 0;
+  }
+
+  private static long revisionsKept(MemberCheckup member) {
+    return member.status().header().revision() - Math.max(0, (long) member.metric(COMPACTED));
+  }
+
+  private String compaction(MemberCheckup member, List<MemberCheckup> members, String comment) {
+    return next.compaction(
+        member.status().header().revision(),
+        members.stream().filter(one -> !one.isEtcdJ() && !one.isLearner()).toList(),
+        comment);
+  }
+
+  private String defragmentation(List<MemberCheckup> members) {
+    boolean blocks = !members.stream().allMatch(MemberCheckup::isEtcdJ);
+    return next.on(members, "defrag", blocks ? "etcd does not respond while it defragments" : "");
+  }
+
+  private Optional<Finding> fragmentation(List<MemberCheckup> members) {
+    List<MemberCheckup> fragmented = members.stream().filter(SpaceRules::isFragmented).toList();
+    return Finding.ifAny(
+        Severity.WARNING,
+        Kind.FRAGMENTATION,
+        fragmented.size() == 1 ? fragmented.getFirst().name() : "",
+        "Free pages take disk space on " + ConsensusRules.names(fragmented) + ".",
+        fragmented.stream()
+            .map(
+                one ->
+                    "%s uses %s of a file of %s."
+                        .formatted(
+                            one.name(),
+                            Units.bytes(one.status().size().dbInUse()),
+                            Units.bytes(one.status().size().db())))
+            .toList(),
+        defragmentation(fragmented));
+  }
+
+  /// The alert `etcdDatabaseQuotaLowSpace` compares the whole file with the quota, also on etcd-j.
+  private static boolean isFragmented(MemberCheckup member) {
+    StatusResponse.Size size = member.status().size();
+    boolean mostlyFree = size.dbInUse() < size.db() / 2 && size.dbInUse() > MIN_FRAGMENTED_BYTES;
+    boolean looksFull = quotaBytes(member) > 0 && size.db() > FULL * quotaBytes(member);
+    return share(member) < NEARLY_FULL && (mostlyFree || looksFull);
+  }
+
+  private static boolean knowsUsage(List<MemberCheckup> members) {
+    return members.stream().anyMatch(member -> member.has(Detail.USAGE));
   }
 
   private static UsageResponse usage(List<MemberCheckup> members) {
@@ -276,7 +400,7 @@ final class SpaceRules {
     return limit <= 0 ? 0 : member.metric("etcdj_mvcc_index_bytes") / limit;
   }
 
-  private static Optional<Finding> index(List<MemberCheckup> members) {
+  private Optional<Finding> index(List<MemberCheckup> members) {
     return members.stream()
         .max(Comparator.comparingDouble(SpaceRules::indexShare))
         .filter(member -> indexShare(member) >= NEARLY_FULL)
@@ -284,7 +408,7 @@ final class SpaceRules {
             member ->
                 new Finding(
                     Severity.criticalIf(indexShare(member) >= FULL),
-                    Check.QUOTA,
+                    Kind.INDEX_MEMORY,
                     member.name(),
                     "The key index of %s is at %s of its share of memory."
                         .formatted(member.name(), Units.percent(indexShare(member), 1)),
@@ -292,94 +416,91 @@ final class SpaceRules {
                         "It takes %s for %s keys. When it is full, the member raises NOSPACE."
                             .formatted(
                                 Units.bytes((long) member.metric("etcdj_mvcc_index_bytes")),
-                                Units.count(
-                                    (long) member.metric("etcd_debugging_mvcc_keys_total")))),
-                    "etcdctl-j du  # delete keys and compact, or raise --memory-limit"));
-  }
-
-  private static List<Finding> prefixQuotas(List<MemberCheckup> members) {
-    Map<List<?>, QuotaUsage> fullest = new LinkedHashMap<>();
-    for (MemberCheckup member : members) {
-      for (QuotaUsage quota : member.get(Detail.QUOTAS).getQuotasList()) {
-        fullest.merge(
-            List.of(quota.getPrefix(), quota.getResource()),
-            quota,
-            (one, other) -> usedShare(one) >= usedShare(other) ? one : other);
-      }
-    }
-    return fullest.values().stream()
-        .filter(quota -> usedShare(quota) >= PREFIX_NEARLY_FULL)
-        .map(SpaceRules::prefixQuota)
-        .toList();
-  }
-
-  private static double usedShare(QuotaUsage quota) {
-    return (double) quota.getUsed() / Math.max(1, quota.getLimit());
-  }
-
-  private static Finding prefixQuota(QuotaUsage quota) {
-    return new Finding(
-        Severity.criticalIf(quota.getEnforced() && usedShare(quota) >= PREFIX_FULL),
-        Check.PREFIX_QUOTA,
-        "",
-        "The prefix %s is at %s of its quota %s."
-            .formatted(
-                SafeText.of(quota.getPrefix()),
-                Units.percent(usedShare(quota), 1),
-                SafeText.of(quota.getResource())),
-        List.of(
-            "It uses %s of %s. %s"
-                .formatted(
-                    Units.count(quota.getUsed()),
-                    Units.count(quota.getLimit()),
-                    quota.getEnforced()
-                        ? "Writes beyond the limit are refused."
-                        : "The limit is only observed.")),
-        "etcdctl-j du " + SafeText.shellWord(quota.getPrefix()));
+                                Units.count((long) member.metric(KEYS)))),
+                    compactionHelps(member, indexShare(member), members)
+                        ? compaction(member, List.of(), "")
+                        : next.du(
+                            ByteString.EMPTY,
+                            "delete keys and run doctor again, or raise --memory-limit")));
   }
 
   /// A client such as Kubernetes may compact, so a missing flag alone is no finding. A young
   /// cluster gets the benefit of the doubt until its history is large.
-  private static Optional<Finding> noCompaction(List<MemberCheckup> members, Instant now) {
-    Optional<MemberCheckup> oldest =
-        members.stream()
-            .filter(member -> member.last().metrics().has("etcd_debugging_mvcc_compact_revision"))
-            .max(Comparator.comparingDouble(member -> secondsWithoutCompaction(member, now)));
-    if (oldest.isEmpty() || members.stream().anyMatch(SpaceRules::compactsItself)) {
+  private static Optional<MemberCheckup> uncompacted(List<MemberCheckup> members, Instant now) {
+    if (members.stream().anyMatch(SpaceRules::compactsItself)) {
       return Optional.empty();
     }
-    MemberCheckup member = oldest.get();
-    long compacted = Math.max(0, (long) member.metric("etcd_debugging_mvcc_compact_revision"));
-    long revisions = member.status().header().revision() - compacted;
-    long keys = (long) member.metric("etcd_debugging_mvcc_keys_total");
-    double perKey = (double) revisions / Math.max(1, keys);
-    long inUse = member.status().size().dbInUse();
-    double seconds = secondsWithoutCompaction(member, now);
-    boolean overdue =
-        seconds >= COMPACTION_OVERDUE_SECONDS && revisions >= MANY_REVISIONS && perKey >= 2;
-    boolean large =
-        (share(member) >= 0.25 && perKey >= 10) || (inUse >= LARGE_STORE_BYTES && perKey >= 100);
-    if (!overdue && !(compacted == 0 && large)) {
-      return Optional.empty();
-    }
+    return members.stream()
+        .filter(MemberCheckup::hasStatus)
+        .filter(one -> one.last().metrics().has(COMPACTED) && one.last().metrics().has(KEYS))
+        .max(Comparator.comparingDouble(member -> secondsWithoutCompaction(member, now)))
+        .filter(member -> isOverdue(member, now) || hasLargeHistory(member));
+  }
+
+  private static double revisionsPerKey(MemberCheckup member) {
+    return revisionsKept(member) / Math.max(1, member.metric(KEYS));
+  }
+
+  private static boolean isOverdue(MemberCheckup member, Instant now) {
+    return secondsWithoutCompaction(member, now) >= COMPACTION_OVERDUE_SECONDS
+        && revisionsKept(member) >= MANY_REVISIONS
+        && revisionsPerKey(member) >= 2;
+  }
+
+  private static boolean hasLargeHistory(MemberCheckup member) {
+    double perKey = revisionsPerKey(member);
+    boolean isLarge = member.status().size().dbInUse() >= LARGE_STORE_BYTES;
+    return member.metric(COMPACTED) <= 0
+        && ((share(member) >= 0.25 && perKey >= 10) || (isLarge && perKey >= 100));
+  }
+
+  /// Only the leader compacts, and etcd does not report its settings.
+  private static boolean knowsRetention(List<MemberCheckup> members) {
+    return members.stream().anyMatch(member -> member.isLeader() && member.has(Detail.DESCRIPTION));
+  }
+
+  /// The first automatic compaction comes only after a whole retention period.
+  static Optional<String> compactionNote(List<MemberCheckup> members, Instant now) {
+    return uncompacted(members, now)
+        .filter(member -> !knowsRetention(members) && !isOverdue(member, now))
+        .map(
+            member ->
+                "The store has not been compacted yet, and keeps %s revisions. %s"
+                    .formatted(Units.count(revisionsKept(member)), UNKNOWN_RETENTION));
+  }
+
+  private Optional<Finding> noCompaction(List<MemberCheckup> members, Instant now) {
+    return uncompacted(members, now)
+        .filter(member -> knowsRetention(members) || isOverdue(member, now))
+        .map(member -> noCompaction(member, members, now));
+  }
+
+  private Finding noCompaction(MemberCheckup member, List<MemberCheckup> members, Instant now) {
     List<String> evidence = new ArrayList<>();
     evidence.add(
-        "The store keeps %s revisions for %s keys, and takes %s."
-            .formatted(Units.count(revisions), Units.count(keys), Units.bytes(inUse)));
-    evidence.add(
-        compacted == 0
-            ? "It has never been compacted."
-            : "It has not been compacted for at least " + Units.seconds(seconds) + ".");
+        "It keeps %s revisions for %s keys, and takes %s."
+            .formatted(
+                Units.count(revisionsKept(member)),
+                Units.count((long) member.metric(KEYS)),
+                Units.bytes(member.status().size().dbInUse())));
+    evidence.add(knowsRetention(members) ? "Automatic compaction is off." : UNKNOWN_RETENTION);
     UsageResponse usage = usage(members);
     largest(usage).ifPresent(prefix -> evidence.add(describe(prefix, usage.getTotal())));
-    return Optional.of(
-        new Finding(
-            Severity.WARNING,
-            Check.NO_COMPACTION,
-            "",
-            "Nothing compacts the store, so its history keeps growing.",
-            evidence,
-            compaction(member) + "; then set --auto-compaction-retention"));
+    return new Finding(
+        Severity.WARNING,
+        Kind.NO_COMPACTION,
+        "",
+        member.metric(COMPACTED) <= 0
+            ? "The store has never been compacted, so its history keeps growing."
+            : "The store has not been compacted for at least %s, so its history keeps growing."
+                .formatted(Units.seconds(secondsWithoutCompaction(member, now))),
+        evidence,
+        compaction(
+            member,
+            List.of(),
+            knowsRetention(members)
+                ? "; then set --auto-compaction-retention"
+                : "; skip this if a longer --auto-compaction-retention is set"));
   }
 
   private static boolean compactsItself(MemberCheckup member) {

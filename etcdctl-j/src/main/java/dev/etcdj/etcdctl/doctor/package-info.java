@@ -3,7 +3,8 @@
 /// Read in this order: `Doctor`, `CheckupReader` (asks the members), `MemberCheckup` (what one of
 /// them said), then the rules, which turn readings into `Finding`s. The rules ask no member and
 /// read no clock. They judge counters by their change during the checkup, never by their totals, so
-/// that trouble that is over is not reported and new trouble is not averaged away.
+/// that trouble that is over is not reported and new trouble is not averaged away. `Notes` says
+/// what they could not judge. `NextSteps` and `CommandLines` write the commands of the findings.
 @NullMarked
 package dev.etcdj.etcdctl.doctor;
 

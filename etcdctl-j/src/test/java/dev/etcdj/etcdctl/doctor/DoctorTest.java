@@ -44,9 +44,7 @@ class DoctorTest {
   private static Diagnosis diagnose(Consumer<Members> change) {
     Members members = new Members(new Readings(1), new Readings(2), new Readings(3));
     change.accept(members);
-    List<MemberCheckup> checkups =
-        List.of(members.m1.checkup(), members.m2.checkup(), members.m3.checkup());
-    return new Diagnosis(List.of("m1"), Doctor.findings(checkups, NOW), List.of());
+    return Readings.diagnose(List.of(members.m1, members.m2, members.m3));
   }
 
   /// @param expected severity, check and member of each finding
@@ -97,7 +95,21 @@ class DoctorTest {
             "critical slow-disk m2",
             "3 of its 33 WAL fsyncs",
             c -> c.m2.last.observe(FSYNCS, 3, 0.7)),
-        finds("critical slow-disk m3", "is stalled", c -> c.m3.fsyncs(0, 0)),
+        finds(
+            "critical slow-disk m3",
+            "is stalled",
+            c -> {
+              c.m3.fsyncs(0, 0);
+              c.m1.last.add("etcd_network_peer_received_bytes_total{From=\"3\"}", 99);
+            }),
+        nothing(
+            "etcd without fsync",
+            c ->
+                c.each(
+                    m -> {
+                      m.runsEtcd();
+                      m.fsyncs(0, 0);
+                    })),
         finds("warning slow-disk m3", "2 commits", c -> c.m3.last.observe(COMMITS, 2, 1.4)),
         finds(
             "warning slow-disk m1, warning slow-disk m2",
@@ -146,7 +158,7 @@ class DoctorTest {
               c.m1.last.add("etcd_network_peer_received_bytes_total{From=\"3\"}", 99);
             }),
         finds(
-            "warning unreachable m3",
+            "warning unreachable 3",
             "member remove 3",
             c -> {
               c.m3.down();
@@ -165,7 +177,7 @@ class DoctorTest {
   @TestFactory
   Stream<DynamicTest> space() {
     return Stream.of(
-        nothing("etcd-j reuses free pages", c -> c.each(m -> m.size(QUOTA, 900_000))),
+        finds("warning fragmentation", "m3:2379 defrag", c -> c.each(m -> m.size(QUOTA, 900_000))),
         nothing("a nearly empty store is being loaded", c -> c.m1.last.inUse = 150_000_000),
         finds(
             "warning quota m2",
@@ -176,7 +188,7 @@ class DoctorTest {
             }),
         finds(
             "warning quota m2",
-            "Next: etcdctl-j compaction 900",
+            "compaction --physical 900",
             c -> {
               c.m2.size(QUOTA, QUOTA * 85 / 100);
               c.m1.details.put(Detail.USAGE, usage(2));
@@ -190,7 +202,7 @@ class DoctorTest {
             }),
         finds(
             "critical quota m1",
-            "Next: etcdctl-j defrag",
+            "m1:2379 defrag",
             c -> {
               c.each(Readings::runsEtcd);
               c.m1.size(QUOTA, 900_000);
@@ -204,7 +216,7 @@ class DoctorTest {
             }),
         finds(
             "critical alarm",
-            "raised for m2.\n  The members have space again",
+            "raised for m2.\n  There is space on m1, m2, m3",
             c -> c.each(m -> m.last.errors.add("memberID:2  alarm:NOSPACE"))),
         finds("critical alarm", "hashkv", c -> c.m1.last.errors.add("alarm:CORRUPT")),
         finds(
@@ -338,6 +350,52 @@ class DoctorTest {
   }
 
   @Test
+  void aPeerThatWasNotAskedIsJudgedByItsConnection() {
+    Readings member = new Readings(1);
+    assertEquals(
+        List.of("These members were not asked: 2, 3."), Readings.diagnose(List.of(member)).notes());
+    member.metric("etcd_network_active_peers{Remote=\"3\"}", 0);
+    assertEquals(
+        List.of("3 is down, or cut off from m1."),
+        Readings.diagnose(List.of(member)).findings().stream().map(Finding::summary).toList());
+  }
+
+  @Test
+  void withoutALeaderNoCommandNeedsOne() {
+    Diagnosis diagnosis =
+        diagnose(
+            c -> {
+              c.each(m -> m.last.leader = 0);
+              c.m1.last.errors.add("alarm:NOSPACE");
+              c.m1.size(QUOTA, QUOTA);
+              c.m3.down();
+              c.m3.started = false;
+            });
+    assertEquals(4, diagnosis.findings().size());
+    diagnosis
+        .findings()
+        .forEach(one -> assertTrue(one.next().startsWith("etcdctl-j doctor  # after"), one::next));
+  }
+
+  @Test
+  void whatIsUnknownOrOverIsANote() {
+    Diagnosis diagnosis =
+        diagnose(
+            c -> {
+              c.m1.first.add("process_start_time_seconds", -500);
+              c.m2.probes = Probes.NONE;
+              c.m3.metric("etcdj_audit_dropped_lines_total", 7);
+            });
+    assertEquals(List.of("No problems found on m1, but see the notes."), diagnosis.lines());
+    assertEquals(
+        List.of(
+            "Rates and latencies are not known for m1, which restarted or sent its metrics only once.",
+            "It is not known whether m2 commits: it refused to list the alarms.",
+            "Since m3 started, the number of audit lines that it dropped is 7."),
+        diagnosis.notes());
+  }
+
+  @Test
   void theBundleHasNoCredentialsOfUrls() {
     assertEquals("s3://REDACTED@bucket/a@b", Bundle.redacted("s3://id:p@ss@bucket/a@b"));
   }
@@ -358,7 +416,7 @@ class DoctorTest {
     return usage.build();
   }
 
-  private static void quota(Readings member, long used, boolean enforced) {
+  static void quota(Readings member, long used, boolean enforced) {
     QuotaUsage.Builder quota =
         QuotaUsage.newBuilder()
             .setPrefix(copyFromUtf8("/a b\033/"))
@@ -397,7 +455,7 @@ class DoctorTest {
                     .setNotAfterMillis(NOW.plus(left).toEpochMilli())));
   }
 
-  private static void backup(Readings member, String state, long revision, long ageSeconds) {
+  static void backup(Readings member, String state, long revision, long ageSeconds) {
     member.details.put(
         Detail.BACKUP,
         BackupResponse.newBuilder()

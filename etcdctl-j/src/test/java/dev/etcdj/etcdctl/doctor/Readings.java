@@ -24,13 +24,13 @@ final class Readings {
   static final String FSYNCS = "etcd_disk_wal_fsync_duration_seconds";
   static final long QUOTA = 2_000_000_000L;
 
-  private static final long WINDOW_MILLIS = 3_000;
   private static final long CALL_MILLIS = 10;
 
   final State first = new State(1_000);
   final State last = new State(1_030);
   final Map<Detail<?>, Message> details = new HashMap<>();
   Probes probes = new Probes(12, 0);
+  long windowMillis = 3_000;
   boolean started = true;
   private final long id;
 
@@ -52,12 +52,19 @@ final class Readings {
     }
 
     void observe(String histogram, int count, double seconds) {
+      observe(histogram, "", count, seconds);
+    }
+
+    /// @param labels each followed by a comma
+    void observe(String histogram, String labels, int count, double seconds) {
       for (int bucket = 0; bucket < 14; bucket++) {
         double bound = (1 << bucket) / 1e3;
-        add(histogram + "_bucket{le=\"" + bound + "\"}", seconds <= bound ? count : 0);
+        add(
+            histogram + "_bucket{" + labels + "le=\"" + bound + "\"}",
+            seconds <= bound ? count : 0);
       }
-      add(histogram + "_bucket{le=\"+Inf\"}", count);
-      add(histogram + "_count", count);
+      add(histogram + "_bucket{" + labels + "le=\"+Inf\"}", count);
+      add(histogram + "_count" + (labels.isEmpty() ? "" : "{" + labels + "}"), count);
       add(histogram + "_sum", count * seconds);
     }
 
@@ -71,6 +78,10 @@ final class Readings {
     metric("etcdj_version{version=\"0.2.0\"}", 1);
     metric("etcd_debugging_mvcc_compact_revision", 0);
     metric("etcd_debugging_mvcc_keys_total", 500);
+    for (int peer = 1; peer <= 3; peer++) {
+      metric("etcd_network_known_peers{Remote=\"" + peer + "\"}", 1);
+      metric("etcd_network_active_peers{Remote=\"" + peer + "\"}", peer == id ? 0 : 1);
+    }
     uptime(60);
     earlierFsyncs(100_000, 0.001);
     last.observe(FSYNCS, 30, 0.001);
@@ -83,6 +94,13 @@ final class Readings {
             .build());
     details.put(Detail.WATCHES, WatchStreamsResponse.getDefaultInstance());
     details.put(Detail.QUOTAS, QuotasResponse.getDefaultInstance());
+  }
+
+  static Diagnosis diagnose(List<Readings> members) {
+    List<MemberCheckup> checkups = members.stream().map(Readings::checkup).toList();
+    NextSteps next = new NextSteps(CommandLines.PLAIN, checkups, false);
+    return new Diagnosis(
+        List.of("m1"), Doctor.findings(checkups, NOW, next), Notes.of(checkups, NOW));
   }
 
   /// Sets a series in both samples.
@@ -146,7 +164,7 @@ final class Readings {
         new ClusterMember(id, started ? name : "", List.of("http://peer"), List.of(url), false),
         name,
         url,
-        sample(first, NOW.toEpochMilli() - WINDOW_MILLIS),
+        sample(first, NOW.toEpochMilli() - windowMillis),
         sample(last, NOW.toEpochMilli()),
         probes,
         Map.copyOf(details));
@@ -154,7 +172,7 @@ final class Readings {
 
   private Sample sample(State state, long millis) {
     if (!state.responds) {
-      return new Sample(millis, millis, null, MetricsPage.EMPTY, "connection refused");
+      return new Sample(millis, millis, null, MetricsPage.EMPTY, "connection refused", false);
     }
     StatusResponse status =
         new StatusResponse(
@@ -171,6 +189,6 @@ final class Readings {
         state.metrics.entrySet().stream()
             .map(series -> series.getKey() + " " + series.getValue())
             .collect(Collectors.joining("\n"));
-    return new Sample(millis - CALL_MILLIS, millis, status, MetricsPage.parse(page), "");
+    return new Sample(millis - CALL_MILLIS, millis, status, MetricsPage.parse(page), "", false);
   }
 }
