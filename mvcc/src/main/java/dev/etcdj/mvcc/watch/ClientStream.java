@@ -54,6 +54,10 @@ final class ClientStream implements WatchStream {
   /// Both get the same share of the stream, although a response from history is much longer.
   private long syncedCreditBytes;
 
+  /// Whether a watcher has left the synced group, and may not have caught up yet. Written by
+  /// the event loop, read by watch-sync.
+  private volatile boolean fellBehind;
+
   private boolean closed;
   private final WatchHub hub;
   private final StreamMemory memory;
@@ -76,12 +80,12 @@ final class ClientStream implements WatchStream {
     this.group = hub.group;
     this.inbox = new StreamInbox(wake);
     this.marked = new MarkedStream(inbox);
-    hub.streamOpened(marked);
     this.fragments = new Fragments(hub.options.maxResponseBytes());
     this.syncedSender = new SyncedSender(this, hub);
     this.unsyncedSender = new UnsyncedSender(this, hub, inbox, marked);
     this.periodicProgress = new PeriodicProgress(hub, inbox, number, progressIntervalNanos);
     this.requestedProgress = new RequestedProgress(hub, inbox, byAge);
+    hub.streamOpened(this);
   }
 
   // Requests
@@ -248,6 +252,30 @@ final class ClientStream implements WatchStream {
     return marked.pending() > 0 || unsyncedSender.hasFollowing();
   }
 
+  /// Any thread.
+  long pendingEvents() {
+    return marked.pending();
+  }
+
+  /// Lets the stream renew the [HistoryHolds] that it needs. Thread watch-sync.
+  void requestRenewal() {
+    if (fellBehind || hasUnsent()) {
+      memory.runIfReading(this::renewHolds);
+    }
+  }
+
+  private void renewHolds() {
+    assert owner.isCurrent() : owner;
+    fellBehind = unsyncedSender.hasWork();
+    long completeFrom = hub.history.completeFrom();
+    byAge.stream()
+        .filter(watcher -> watcher.wasSynced || watcher.entry != null)
+        .mapToLong(StoreWatcher::firstUnsent)
+        .filter(revision -> revision >= completeFrom)
+        .min()
+        .ifPresent(revision -> hub.history.holds.renew(revision, hub.nanoClock.getAsLong()));
+  }
+
   @Override
   public void forEachBehind(Visitor visitor) {
     for (StoreWatcher watcher : watchers.values()) {
@@ -393,6 +421,9 @@ final class ClientStream implements WatchStream {
   /// The watcher needs history.
   void toUnsynced(StoreWatcher watcher) {
     watcher.wasSynced |= watcher.entry != null;
+    if (watcher.wasSynced) {
+      fellBehind = true;
+    }
     watcher.following |= watcher.entry != null;
     watcher.entry = null;
     requestedProgress.fellBehind();
@@ -406,7 +437,7 @@ final class ClientStream implements WatchStream {
       return;
     }
     closed = true;
-    hub.streamClosed(marked);
+    hub.streamClosed(this);
     inbox.close();
     group.leaveAll(watchers.values());
     byAge.clear();

@@ -70,11 +70,22 @@ final class StoreWatcher {
   /// pay for. A value that is out of date only makes the watcher seem to be where it just was.
   void visitIfBehind(UnsentEvents.Visitor visitor) {
     SyncedEntry marks = entry;
-    long from = marks == null ? next : Math.max(next, marks.first());
-    if (!compacted && (marks == null || marks.last() >= from || marks.isEnded())) {
+    long from = firstUnsent(marks);
+    if (from != Long.MAX_VALUE) {
       WatchRange range = filter.range();
       visitor.behind(range.key, range.rangeEnd(), from, marks != null || following);
     }
+  }
+
+  /// The first revision that it may need; [Long#MAX_VALUE] if it is not behind.
+  long firstUnsent() {
+    return firstUnsent(entry);
+  }
+
+  private long firstUnsent(@Nullable SyncedEntry marks) {
+    long from = marks == null ? next : Math.max(next, marks.first());
+    boolean behind = !compacted && (marks == null || marks.last() >= from || marks.isEnded());
+    return behind ? from : Long.MAX_VALUE;
   }
 
   /// Passes over revisions that do not concern this watcher.

@@ -1,6 +1,7 @@
 package dev.etcdj.mvcc.watch;
 
-/// The member's memory, as one watch stream uses it. All calls come from the stream's event loop.
+/// The member's memory, as one watch stream uses it. Calls come from the stream's event loop,
+/// unless they say otherwise.
 @FunctionalInterface
 public interface StreamMemory {
   /// Reserves the bytes of a message before it is made. If that fails, [WatchStream#poll] returns
@@ -19,4 +20,8 @@ public interface StreamMemory {
 
   /// Gives back the heap of a cancelled watcher. Whoever closes the stream gives back the rest.
   default void unhold(long bytes) {}
+
+  /// Runs `task` on the stream's event loop if the client has room, or has taken bytes since the
+  /// last call. The member keeps history only for such a client. Any thread.
+  default void runIfReading(Runnable task) {}
 }

@@ -66,7 +66,7 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
   private final EventExpiry expiry;
   private final IntUnaryOperator randomInt;
   private final AtomicLong streams = new AtomicLong();
-  private final Set<MarkedStream> openStreams = ConcurrentHashMap.newKeySet();
+  private final Set<ClientStream> openStreams = ConcurrentHashMap.newKeySet();
   private final LongAdder sentEvents = new LongAdder();
 
   /// @param randomInt a number from 0 to below its argument
@@ -139,7 +139,7 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
     RevisionEvents made = group.recent.get(revision);
     boolean hold = made != null && made.isIndexed() && group.open() > 0;
     if (hold) {
-      history.holds.add(nanoClock.getAsLong());
+      history.holds.add(revision, nanoClock.getAsLong());
     }
     if (hold || expiry.needsStart()) {
       wakeSync.run();
@@ -154,6 +154,9 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
     long now = nanoClock.getAsLong();
     expiry.run(now);
     history.holds.expire(now, () -> pendingEvents() == 0 && unsyncedCount() == 0);
+    if (history.holds.beginRenewal(now)) {
+      openStreams.forEach(ClientStream::requestRenewal);
+    }
     boolean fired = timers.fire(now);
     return loader.doWork() || fired;
   }
@@ -171,11 +174,11 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
     return group.last();
   }
 
-  void streamOpened(MarkedStream stream) {
+  void streamOpened(ClientStream stream) {
     openStreams.add(stream);
   }
 
-  void streamClosed(MarkedStream stream) {
+  void streamClosed(ClientStream stream) {
     openStreams.remove(stream);
   }
 
@@ -190,7 +193,7 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
 
   /// Events that concern synced watchers and wait until their clients have room, for metrics.
   public long pendingEvents() {
-    return openStreams.stream().mapToLong(MarkedStream::pending).sum();
+    return openStreams.stream().mapToLong(ClientStream::pendingEvents).sum();
   }
 
   /// Events handed to clients, for metrics.

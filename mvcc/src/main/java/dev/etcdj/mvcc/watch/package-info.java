@@ -24,7 +24,7 @@
 /// | event-loop | `ClientStream` and its parts | marks, grants, ticks | asks to `HistoryRequests` |
 /// | watch-sync | `HistoryLoader`, the expiry  | requests for history | grants to `StreamInbox`   |
 ///
-/// The apply loop waits for `SyncedGroup` and `HistoryHolds`. An event loop waits for the locks
+/// The apply loop waits for `SyncedGroup` and `HistoryHolds`. An event loop waits for all locks
 /// below, and for the store when a watcher with prev_kv gets a recent event whose previous value
 /// nobody has looked up yet; this happens once per event for all watchers. It also reads up to 256
 /// events of a large revision (`EventSelector`). All other reads are those of watch-sync.

@@ -53,10 +53,25 @@ class WatchOverStoreTest {
   private final KvStore store =
       KvStore.open(backend, NO_LEASES, hub, new KvStore.Options(1000, 0, () -> nanos, () -> {}));
   private final WatchStream stream;
+  private boolean takesBytes;
+
+  private final class Link implements StreamMemory {
+    @Override
+    public boolean reserve(long bytes) {
+      return true;
+    }
+
+    @Override
+    public void runIfReading(Runnable task) {
+      if (takesBytes) {
+        task.run();
+      }
+    }
+  }
 
   WatchOverStoreTest() {
     hub.attach(store);
-    stream = hub.openStream(() -> {});
+    stream = hub.openStream(() -> {}, new Link());
   }
 
   @AfterEach
@@ -170,8 +185,8 @@ class WatchOverStoreTest {
     assertNull(store.valueAt(key, 3, cache));
   }
 
-  /// Deletes 500 watched keys at revision 502, writes `puts` times, and compacts all of it.
-  private CompletableFuture<Void> deleteAndCompact(int puts) {
+  /// Deletes 500 watched keys at revision 502, and writes `puts` times.
+  private void deleteWatched(int puts) {
     for (int i = 0; i < 500; i++) {
       put("k" + i, "v");
     }
@@ -181,6 +196,10 @@ class WatchOverStoreTest {
     for (int i = 0; i < puts; i++) {
       put("k", "v");
     }
+  }
+
+  private CompletableFuture<Void> deleteAndCompact(int puts) {
+    deleteWatched(puts);
     return compact(store.revision());
   }
 
@@ -213,12 +232,60 @@ class WatchOverStoreTest {
     runCompactorForASecond();
     assertFalse(compaction.isDone());
 
-    nanos = HistoryHolds.MAX_NANOS;
+    nanos = HistoryHolds.IDLE_NANOS;
     put("k", "a later large revision does not extend the delay".repeat(1_000));
     assertEquals(0, hub.nanosUntilDue());
     hub.doWork();
     runCompactorForASecond();
     assertTrue(compaction.isDone());
+    assertEquals(List.of("compacted 0 at 503"), read());
+  }
+
+  private void passSeconds(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      hub.doWork();
+      runCompactorForASecond();
+    }
+  }
+
+  private long readAndCount(char mark) {
+    long count = 0;
+    for (int turn = 0; turn < 10; turn++) {
+      count += String.join("", read()).chars().filter(each -> each == mark).count();
+    }
+    return count;
+  }
+
+  /// WATCH-84. After a poll, the watcher has left the synced group.
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void aClientThatTakesBytesOutlastsACompaction(int polls) {
+    takesBytes = true;
+    deleteWatched(5);
+    for (int i = 0; i < polls; i++) {
+      assertNull(stream.poll());
+    }
+    passSeconds(100);
+    CompletableFuture<Void> compaction = compact(store.revision());
+    passSeconds(50);
+    assertEquals(505, readAndCount('#'));
+    passSeconds(2);
+    assertTrue(compaction.isDone());
+  }
+
+  @Test
+  void aSlowClientDelaysOnlyTheCompactionThatPassesItAndForAMinuteAtMost() {
+    takesBytes = true;
+    deleteWatched(1);
+    CompletableFuture<Void> earlier = compact(400);
+    passSeconds(5);
+    assertTrue(earlier.isDone());
+
+    CompletableFuture<Void> passing = compact(503);
+    passSeconds(55);
+    assertFalse(passing.isDone());
+    passSeconds(6);
+    assertTrue(passing.isDone());
     assertEquals(List.of("compacted 0 at 503"), read());
   }
 

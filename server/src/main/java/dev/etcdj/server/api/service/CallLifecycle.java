@@ -200,6 +200,11 @@ public abstract sealed class CallLifecycle implements Call, Permit.Owner
   }
 
   @Override
+  public final long sendProgress() {
+    return origin.sendProgress();
+  }
+
+  @Override
   public final void disconnect() {
     origin.disconnect();
   }

@@ -60,6 +60,9 @@ final class WatchHandler
   /// transport has room, because the call does not count short messages.
   private long extraBytes;
 
+  /// What [#runIfReading] saw last.
+  private long sendProgress;
+
   private boolean wantsRequest;
 
   /// What the present round of sending has sent, and how many events.
@@ -107,6 +110,19 @@ final class WatchHandler
   @Override
   public long limitBytes() {
     return context.admission().pool().capacityBytes();
+  }
+
+  @Override
+  public void runIfReading(Runnable task) {
+    call.loop()
+        .enqueue(
+            () -> {
+              long before = sendProgress;
+              sendProgress = call.sendProgress();
+              if (call.isReady() || sendProgress != before) {
+                task.run();
+              }
+            });
   }
 
   @Override

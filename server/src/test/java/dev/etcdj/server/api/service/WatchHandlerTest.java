@@ -84,6 +84,7 @@ final class WatchHandlerTest {
     final List<WatchResponse> cancellations = new ArrayList<>();
     int limitBytes;
     long queuedBytes;
+    long takenBytes;
     long readPauses;
     int backgroundTasks;
     boolean hasTimers;
@@ -114,6 +115,11 @@ final class WatchHandlerTest {
     @Override
     public boolean isReady() {
       return queuedBytes < limitBytes;
+    }
+
+    @Override
+    public long sendProgress() {
+      return takenBytes;
     }
 
     @Override
@@ -289,6 +295,20 @@ final class WatchHandlerTest {
       served.read();
     }
     assertEquals(0, admission.streamMessages().usedBytes());
+  }
+
+  @Test
+  void historyIsKeptForAClientThatHasRoomOrTakesBytes() {
+    Client client = new Client();
+    List<String> renewals = new ArrayList<>();
+    var handler = (WatchHandler) pipeline.open(operation, client.call);
+    for (String state : List.of("ready", "full", "slow", "stalled")) {
+      client.queuedBytes = state.equals("ready") ? 0 : BUFFER_BYTES;
+      client.takenBytes += state.equals("slow") ? 1 : 0;
+      handler.runIfReading(() -> renewals.add(state));
+      runTasks();
+    }
+    assertEquals(List.of("ready", "slow"), renewals);
   }
 
   @Test
