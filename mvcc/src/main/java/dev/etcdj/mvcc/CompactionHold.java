@@ -1,9 +1,11 @@
 package dev.etcdj.mvcc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.compaction.Compactor;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Delays the physical work of later compactions, so that a [PagedRange] or the history that
 /// watchers need stays readable. All other readers see those compactions at once. Thread-safe.
@@ -54,6 +56,11 @@ public final class CompactionHold implements AutoCloseable {
   /// Whether a compaction waits for [#close].
   public boolean delaysCompaction() {
     return hold.delaysCompaction();
+  }
+
+  /// As [KvStore#valueAt], and finds the values that this hold keeps.
+  public byte @Nullable [] valueAt(ByteString key, long revision, CachedValues cache) {
+    return read(txn -> txn.valueAt(key, revision, cache)).orElse(null);
   }
 
   synchronized <T> T read(Function<SnapshotReadTxn, T> query) {

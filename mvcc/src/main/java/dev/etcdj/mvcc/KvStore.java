@@ -7,7 +7,6 @@ import dev.etcdj.mvcc.compaction.CompactionMarks;
 import dev.etcdj.mvcc.compaction.Compactor;
 import dev.etcdj.mvcc.hash.BackendHash;
 import dev.etcdj.mvcc.hash.StoreHash;
-import dev.etcdj.mvcc.index.IndexEntry;
 import dev.etcdj.mvcc.index.IndexRange;
 import dev.etcdj.mvcc.index.IndexView;
 import dev.etcdj.mvcc.index.KeyIndex;
@@ -510,24 +509,8 @@ public final class KvStore implements AutoCloseable {
   /// Wire-form value of `key` at `revision`, or null (also when compacted): prev_kv of watch
   /// events. Any thread.
   public byte @Nullable [] valueAt(ByteString key, long revision, CachedValues cache) {
-    byte[] bytes = key.toByteArray();
-    Found found =
-        read(
-            txn -> {
-              IndexEntry entry = new IndexEntry();
-              boolean exists =
-                  revision >= txn.compacted() && txn.index().find(bytes, revision, entry);
-              if (!exists) {
-                return new Found(null);
-              }
-              byte[] cached = cache.find(bytes, entry.modMain(), entry.modSub());
-              return new Found(
-                  cached != null ? cached : txn.value(entry.modMain(), entry.modSub()));
-            });
-    return found.value;
+    return read(txn -> txn.valueAt(key, revision, cache)).orElse(null);
   }
-
-  private record Found(byte @Nullable [] value) {}
 
   /// Runs `query` on the newest state, again if a compaction took rows away under it.
   <T> T read(Function<SnapshotReadTxn, T> query) {

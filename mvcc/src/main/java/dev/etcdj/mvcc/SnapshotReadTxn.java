@@ -1,11 +1,14 @@
 package dev.etcdj.mvcc;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.PinnedValues;
 import dev.etcdj.mvcc.backend.ReadView;
+import dev.etcdj.mvcc.index.IndexEntry;
 import dev.etcdj.mvcc.index.IndexView;
 import dev.etcdj.mvcc.schema.RevisionKey;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// A read transaction of a reader: the published state, and a backend view that is opened when the
@@ -44,6 +47,17 @@ final class SnapshotReadTxn implements ReadTxn, AutoCloseable {
   SnapshotReadTxn asCompactedAt(long compacted) {
     state = new StoreState(state.index(), state.revision(), compacted);
     return this;
+  }
+
+  /// See [KvStore#valueAt].
+  Optional<byte[]> valueAt(ByteString key, long revision, CachedValues cache) {
+    byte[] bytes = key.toByteArray();
+    IndexEntry entry = new IndexEntry();
+    if (revision < compacted() || !index().find(bytes, revision, entry)) {
+      return Optional.empty();
+    }
+    byte[] cached = cache.find(bytes, entry.modMain(), entry.modSub());
+    return Optional.of(cached != null ? cached : value(entry.modMain(), entry.modSub()));
   }
 
   private ReadView view() {

@@ -2,6 +2,7 @@ package dev.etcdj.mvcc.watch;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.CachedValues;
+import dev.etcdj.mvcc.CompactionHold;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreEvent;
 import java.util.ArrayList;
@@ -69,6 +70,19 @@ final class HistorySource implements WatchEvent.Values {
     use.readLock().lock();
     try {
       return attached().valueAt(key, revision, cached);
+    } finally {
+      use.readLock().unlock();
+    }
+  }
+
+  /// As [#valueAt], and finds the values that [HistoryHolds] keeps.
+  byte @Nullable [] heldValueAt(ByteString key, long revision) {
+    use.readLock().lock();
+    try {
+      CompactionHold hold = holds.oldest();
+      return hold == null
+          ? attached().valueAt(key, revision, cached)
+          : hold.valueAt(key, revision, cached);
     } finally {
       use.readLock().unlock();
     }

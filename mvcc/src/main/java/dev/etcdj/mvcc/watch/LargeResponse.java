@@ -101,10 +101,12 @@ final class LargeResponse {
   /// @return whether the stream has its turn again
   boolean read(HistorySource history) {
     stepBytes = 0;
+    // etcd looks up all previous values before it sends the first byte to a synced watcher.
+    WatchEvent.Values values = watcher.wasSynced ? history::heldValueAt : history;
     while (span < spans.size() && hasRoom()) {
       KeyBlocks.Span next = spans.get(span);
       history.scanRevision(
-          revision, Math.max(nextSub, next.from()), next.to(), stored -> visit(stored, history));
+          revision, Math.max(nextSub, next.from()), next.to(), stored -> visit(stored, values));
       span += hasRoom() ? 1 : 0;
     }
     if (state == State.READING) {
@@ -129,11 +131,11 @@ final class LargeResponse {
     return !full && stepBytes < STEP_BYTES;
   }
 
-  private boolean visit(StoreEvent stored, HistorySource history) {
+  private boolean visit(StoreEvent stored, WatchEvent.Values values) {
     WatchEvent event = new WatchEvent(stored);
     stepBytes += EVENT_OVERHEAD_BYTES + stored.keyValue().length;
     if (watcher.filter.wants(event)) {
-      EncodedEvent wire = watcher.prevKv ? event.encodeWithPrevious(history) : event.wire();
+      EncodedEvent wire = watcher.prevKv ? event.encodeWithPrevious(values) : event.wire();
       long eventBytes = Fragments.eventBytes(wire);
       full = count > 0 && bytes + eventBytes > messageBytes;
       if (full) {

@@ -54,6 +54,7 @@ class WatchOverStoreTest {
       KvStore.open(backend, NO_LEASES, hub, new KvStore.Options(1000, 0, () -> nanos, () -> {}));
   private final WatchStream stream;
   private boolean takesBytes;
+  private boolean prevKv;
 
   private final class Link implements StreamMemory {
     @Override
@@ -190,7 +191,7 @@ class WatchOverStoreTest {
     for (int i = 0; i < 500; i++) {
       put("k" + i, "v");
     }
-    stream.create(Rig.range("k", "l").spec());
+    stream.create(Rig.range("k", "l").prevKv(prevKv).spec());
     read();
     delete("k", "l");
     for (int i = 0; i < puts; i++) {
@@ -287,6 +288,13 @@ class WatchOverStoreTest {
     passSeconds(6);
     assertTrue(passing.isDone());
     assertEquals(List.of("compacted 0 at 503"), read());
+  }
+
+  @Test
+  void aLargeRevisionThatIsKeptHasItsPreviousValues() { // WATCH-57
+    prevKv = true;
+    var _ = deleteAndCompact(1);
+    assertEquals(500, readAndCount('<'));
   }
 
   private static List<String> sorted(List<String> texts) {
