@@ -63,6 +63,11 @@ public final class MemoryQueue {
     return pool.availableBytes(use) / 2;
   }
 
+  /// Whether a new reservation of `bytes` would be granted at once.
+  public synchronized boolean hasRoom(long bytes) {
+    return due.isEmpty() && fits(pool.heldBytes(use), bytes);
+  }
+
   /// An empty reservation for one call.
   ///
   /// @param flow is asked only if the call has to wait
@@ -233,8 +238,11 @@ public final class MemoryQueue {
 
   @GuardedBy("this")
   private boolean fits(Reservation reservation) {
-    long others = pool.heldBytes(use) - reservation.bytes;
-    return others == 0 || others + reservation.wantedBytes <= limit();
+    return fits(pool.heldBytes(use) - reservation.bytes, reservation.wantedBytes);
+  }
+
+  private boolean fits(long othersBytes, long bytes) {
+    return othersBytes == 0 || othersBytes + bytes <= limit();
   }
 
   @GuardedBy("this")

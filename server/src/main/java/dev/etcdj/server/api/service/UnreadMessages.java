@@ -6,6 +6,7 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.MemoryQueue;
 import dev.etcdj.server.admission.Waiter;
+import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import org.jspecify.annotations.Nullable;
 
@@ -16,9 +17,12 @@ import org.jspecify.annotations.Nullable;
 /// [Admission#streamMessages].
 @OwnedBy("event-loop")
 final class UnreadMessages implements Waiter {
-  /// A longer message always takes its turn. Slow clients hold such messages for long, and would
+  /// A longer message tries the queue first. Slow clients hold such messages for long, and would
   /// use up the memory with which ordinary events pass the queue.
   private static final int MAX_SHORT_BYTES = 512 << 10;
+
+  /// Enough for a fragment, or for the largest default value with its previous one.
+  private static final int MAX_PASSING_BYTES = 4 << 20;
 
   private final Admission admission;
   private final StreamCall call;
@@ -58,7 +62,7 @@ final class UnreadMessages implements Waiter {
     if (waiting) {
       return false;
     }
-    if (bytes <= MAX_SHORT_BYTES && admission.pool().tryAcquire(Use.STREAM_MESSAGES, bytes)) {
+    if (mayPassQueue(bytes) && admission.pool().tryAcquire(Use.STREAM_MESSAGES, bytes)) {
       countedBytes += bytes;
       creditBytes += bytes;
       return true;
@@ -78,6 +82,19 @@ final class UnreadMessages implements Waiter {
       creditBytes = bytes;
     }
     return !waiting;
+  }
+
+  /// Slow watchers of a large revision can fill the queue for long. A large value then passes it,
+  /// but leaves short messages half of their memory.
+  private boolean mayPassQueue(long bytes) {
+    if (bytes <= MAX_SHORT_BYTES) {
+      return true;
+    }
+    MemoryPool pool = admission.pool();
+    long left = pool.availableBytes(Use.STREAM_MESSAGES) / 8 - pool.heldBytes(Use.STREAM_MESSAGES);
+    return !unread
+        && bytes <= Math.min(left, MAX_PASSING_BYTES)
+        && !admission.streamMessages().hasRoom(bytes);
   }
 
   @Override

@@ -26,6 +26,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -295,6 +296,21 @@ final class WatchHandlerTest {
       served.read();
     }
     assertEquals(0, admission.streamMessages().usedBytes());
+  }
+
+  @Test
+  void aLargeValuePassesTheSlowWatchersOfALargeRevision() {
+    Admission larger =
+        new Admission(
+            new Admission.Limits(new MemoryPool(80 << 20, 80 << 20), 1_000, 1, SizeLimits.NONE),
+            false,
+            new Admission.Load(() -> 0, () -> 0, _ -> {}),
+            new Admission.Clock(() -> 0, (_, _) -> {}));
+    List<Boolean> reserved =
+        Stream.of(30 << 20, 30 << 20, 3 << 20, 3 << 20, 3 << 20, 500 << 10)
+            .map(bytes -> new UnreadMessages(larger, new Client().call, () -> {}).reserve(bytes))
+            .toList();
+    assertEquals(List.of(true, false, true, true, false, true), reserved);
   }
 
   @Test
