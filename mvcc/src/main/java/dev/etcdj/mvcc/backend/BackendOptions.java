@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
 /// @param nanoClock monotonic
 /// @param wake tells the runner of [Backend#doWork] that [Backend#nanosUntilDue] has shrunk; any
 ///   thread, must not block
-/// @param recentValueBytes heap for the values that were compressed last
+/// @param recentValueBytes heap for the values that were compressed last, at the moment
 public record BackendOptions(
     int batchOperations,
     long batchBytes,
@@ -21,8 +21,8 @@ public record BackendOptions(
     LongSupplier nanoClock,
     Runnable wake,
     BackendListener listener,
-    long recentValueBytes) {
-  static final long RECENT_VALUE_BYTES = 1 << 20;
+    LongSupplier recentValueBytes) {
+  static final LongSupplier RECENT_VALUE_BYTES = () -> 1 << 20;
 
   /// etcd's cadence: every 100 ms or 10 000 operations (LIM-22), or 64 MiB.
   public static BackendOptions of(LongSupplier nanoClock, Runnable wake) {
@@ -64,7 +64,7 @@ public record BackendOptions(
   }
 
   /// With another amount of recent values.
-  public BackendOptions withRecentValueBytes(long bytes) {
+  public BackendOptions withRecentValueBytes(LongSupplier bytes) {
     return new BackendOptions(
         batchOperations,
         batchBytes,

@@ -1,5 +1,7 @@
 package dev.etcdj.mvcc.backend;
 
+import java.util.function.LongSupplier;
+
 /// How the LMDB file is opened.
 ///
 /// @param mapBytes most bytes the file can grow to, well above the quota, because deletions copy
@@ -9,13 +11,13 @@ package dev.etcdj.mvcc.backend;
 ///     be read
 /// @param compresses whether values that are written are compressed; compressed ones are read
 ///     either way
-/// @param recentValueBytes heap for the values that were compressed last
+/// @param recentValueBytes heap for the values that were compressed last, at the moment
 public record LmdbOptions(
     long mapBytes,
     int maxReaders,
     boolean unsafeNoFsync,
     boolean compresses,
-    long recentValueBytes) {
+    LongSupplier recentValueBytes) {
   /// 64 GiB, 4096 readers, every commit synced, values compressed.
   public static final LmdbOptions DEFAULT = new LmdbOptions(64L << 30, 4096);
 
@@ -37,7 +39,7 @@ public record LmdbOptions(
     return new LmdbOptions(mapBytes, maxReaders, unsafeNoFsync, on, recentValueBytes);
   }
 
-  LmdbOptions withRecentValueBytes(long bytes) {
+  LmdbOptions withRecentValueBytes(LongSupplier bytes) {
     return new LmdbOptions(mapBytes, maxReaders, unsafeNoFsync, compresses, bytes);
   }
 }

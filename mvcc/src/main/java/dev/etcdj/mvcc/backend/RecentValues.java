@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The values that were compressed last, as they were before, so that the `prev_kv` of a key that
@@ -21,10 +22,10 @@ final class RecentValues {
 
   private final Map<Long, Cached> byId = new ConcurrentHashMap<>();
   private final ArrayDeque<Cached> oldestFirst = new ArrayDeque<>();
-  private final long maxBytes;
+  private final LongSupplier maxBytes;
   private long bytes;
 
-  RecentValues(long maxBytes) {
+  RecentValues(LongSupplier maxBytes) {
     this.maxBytes = maxBytes;
   }
 
@@ -33,7 +34,8 @@ final class RecentValues {
     byId.put(added.id(), added);
     oldestFirst.add(added);
     bytes += value.length + OVERHEAD_BYTES;
-    while (bytes > maxBytes) {
+    long limit = maxBytes.getAsLong();
+    while (bytes > limit) {
       Cached oldest = oldestFirst.remove();
       byId.remove(oldest.id(), oldest);
       bytes -= oldest.value().length + OVERHEAD_BYTES;

@@ -211,13 +211,19 @@ final class PackedStoreTest {
     RowPacker packer = new RowPacker(new Dictionaries(), false);
     byte[] older = noise(1_000);
     byte[] newer = noise(1_000);
-    RecentValues recent = new RecentValues(2_000);
+    long[] maxBytes = {2_000};
+    RecentValues recent = new RecentValues(() -> maxBytes[0]);
     recent.add(key(1), packer.pack(older), older);
     recent.add(key(2), packer.pack(newer), newer);
     assertNull(recent.find(key(1), packer.pack(older)));
     assertSame(newer, recent.find(key(2), packer.pack(newer)));
     assertNull(recent.find(key(2), packer.pack(older)));
     assertNull(recent.find(key(1), packer.pack(newer)));
+
+    maxBytes[0] = 0;
+    recent.add(key(3), packer.pack(older), older);
+    assertNull(recent.find(key(2), packer.pack(newer)));
+    assertNull(recent.find(key(3), packer.pack(older)));
   }
 
   @Test

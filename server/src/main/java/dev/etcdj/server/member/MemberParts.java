@@ -115,7 +115,7 @@ final class MemberParts {
         BackendOptions.of(nanoClock, wakeups.backend())
             .withCadence(config.storage().backendBatchLimit(), config.storage().backendBatchNanos())
             .withBatchBytes(memory.memtableBytes())
-            .withRecentValueBytes(memory.recentValueBytes())
+            .withRecentValueBytes(memory::recentValueBytes)
             .withListener(backendEvents);
     MemberStorage storage;
     try {

@@ -61,8 +61,13 @@ public final class MemoryBudget {
     return Math.min(heapPercent(3), 64L << 20);
   }
 
-  /// The values that the store compressed last, kept uncompressed.
+  /// What the values that the store compressed last may borrow from the pool at the moment.
   public long recentValueBytes() {
+    return Math.min(pool.cacheBytes() / 2, maxRecentValueBytes());
+  }
+
+  /// It is small, because that cache shrinks only when the store writes.
+  private long maxRecentValueBytes() {
     return Math.min(heapPercent(1), 4L << 20);
   }
 
@@ -87,7 +92,7 @@ public final class MemoryBudget {
     bytes.put("proposals", proposalBytes());
     bytes.put("raft_log", raftLogBytes());
     bytes.put("memtable", memtableBytes());
-    bytes.put("recent_values", recentValueBytes());
+    bytes.put("recent_values", maxRecentValueBytes());
     bytes.put("accounting", accountingBytes());
     bytes.put("backup", backupBytes());
     return bytes;
