@@ -118,12 +118,13 @@ take_memory_limit() {
 # take several hundred threads, so they get fixed sizes under a low pids limit or `ulimit -u`.
 take_thread_limit() {
   thread_options=()
-  local limit
+  local limit lowest=1000
   for limit in $(cgroup_limit '' pids; ulimit -u); do
-    if [ "$limit" != unlimited ] && [ "$limit" -lt 1000 ]; then
+    if [ "$limit" != unlimited ] && [ "$limit" -lt "$lowest" ]; then
+      lowest=$limit
       thread_options=(-XX:ParallelGCThreads=2 -XX:ConcGCThreads=1 -XX:G1ConcRefinementThreads=2 -XX:CICompilerCount=2
         -Djdk.virtualThreadScheduler.maxPoolSize=4 -Djava.util.concurrent.ForkJoinPool.common.parallelism=2
-        -Detcdj.maxPasswordThreads=4)
+        -Detcdj.maxPasswordThreads=4 "-Detcdj.maxListThreads=$((limit / 5))")
     fi
   done
 }

@@ -40,6 +40,9 @@ public final class Admission {
 
   private static final int SWEEPS_PER_STALL_CHECK = 5;
 
+  /// The launcher sets the property under a low limit on threads.
+  private static final int MAX_LIST_THREADS = Integer.getInteger("etcdj.maxListThreads", 512);
+
   /// @param pool belongs to one member
   /// @param smallResponseBytes responses up to this size do not wait behind larger ones
   /// @param windowBytes the bound of the [Window]
@@ -64,6 +67,7 @@ public final class Admission {
   private final MemoryQueue responses;
   private final MemoryQueue largeReads;
   private final MemoryQueue streamMessages;
+  private final MemoryQueue listThreads = MemoryQueue.ofSlots(MAX_LIST_THREADS);
   private final AtomicLongArray refusals = new AtomicLongArray(RefusalReason.values().length);
 
   private final LongSupplier nanoClock;
@@ -173,6 +177,11 @@ public final class Admission {
     return largeReads;
   }
 
+  /// One slot for each thread that sends a list in pieces.
+  public MemoryQueue listThreads() {
+    return listThreads;
+  }
+
   /// The memory for the messages of streams that find no room at once.
   public MemoryQueue streamMessages() {
     return streamMessages;
@@ -203,6 +212,7 @@ public final class Admission {
     requests.queue.sweep();
     boolean wanted =
         responses.waiting() + largeReads.waiting() + streamMessages.waiting() > 0
+            || listThreads.waiting() > 0
             || pool().freeBytes(Use.RESPONSES) <= 0
             || pool().freeBytes(Use.CALLS) < 2 * openCalls.headroomBytes();
     openCalls.sweep(nanoClock.getAsLong(), wanted && sweeps++ % SWEEPS_PER_STALL_CHECK == 0);

@@ -59,6 +59,11 @@ public final class MemoryQueue {
     this.nanoClock = nanoClock;
   }
 
+  /// A queue with the same turns for `count` things that are not bytes.
+  public static MemoryQueue ofSlots(int count) {
+    return new MemoryQueue(new MemoryPool(2L * count, 2L * count), Use.LARGE_READS, () -> 0);
+  }
+
   private long limit() {
     return pool.availableBytes(use) / 2;
   }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A response is written whole only while memory is plentiful. Otherwise its own thread reads it
 /// in pages, as fast as the client takes them, so a slow client keeps nobody waiting. If not even a
-/// page has room, the read runs again when there is.
+/// page has room, or all threads are taken, the read runs again when its turn comes.
 public final class BigReads {
   /// What the transport holds of a response that it sends in pieces.
   static final int PIECE_BYTES = 192 << 10;
@@ -62,6 +62,7 @@ public final class BigReads {
 
   private final Limits limits;
   private final MemoryQueue memory;
+  private final MemoryQueue threads;
   private final Executor executor;
   private final ListSpool spool;
   private final ColdChunkReads coldChunks = new ColdChunkReads();
@@ -73,10 +74,12 @@ public final class BigReads {
   @GuardedBy("this")
   private int running;
 
+  /// @param threads has a slot for each response that may be sent in pieces at a time
   /// @param executor its threads may block in the store; at most four reads are given to it at once
-  public BigReads(Limits limits, MemoryQueue memory, Executor executor) {
+  public BigReads(Limits limits, MemoryQueue memory, MemoryQueue threads, Executor executor) {
     this.limits = limits;
     this.memory = memory;
+    this.threads = threads;
     this.spool = new ListSpool(limits.spoolFolder(), WorkerThreads::tryStart);
     this.executor = executor;
   }
@@ -169,6 +172,7 @@ public final class BigReads {
     private final Read read;
     private final Supplier<PagedReplies.Reply> paged;
     private final MemoryQueue.Reservation reservation;
+    private final MemoryQueue.Reservation thread;
 
     /// One for the open call and one for each run; the last one releases the reservation. A reader
     /// that still writes the response of a closed call still uses the memory.
@@ -183,6 +187,9 @@ public final class BigReads {
     /// Whether `read` has turned out to be too large. Used by one run at a time.
     private boolean needsPages;
 
+    /// Whether it has asked for `thread`, which it then holds in each later run.
+    private boolean askedForThread;
+
     Job(UnaryCall<?> call, Read read, Supplier<PagedReplies.Reply> paged) {
       this.paged = paged;
       this.call = call;
@@ -190,6 +197,7 @@ public final class BigReads {
       this.connection = call.connection();
       this.read = read;
       this.reservation = memory.newReservation(connection, () -> flow, this);
+      this.thread = threads.newReservation(connection, () -> flow, this);
     }
 
     @Override
@@ -230,8 +238,12 @@ public final class BigReads {
       needsPages = true;
       PagedReplies.Reply response = paged.get();
       if (isSentInPieces(response.message())) {
-        sendInPieces(response);
+        if (reserveThread()) {
+          sendInPieces(response);
+        }
       } else {
+        askedForThread = false;
+        thread.release();
         send(response.message());
       }
     }
@@ -265,6 +277,20 @@ public final class BigReads {
       boolean reserved = !closed && reservation.reserve(bytes);
       if (!reserved) {
         memory.shed(limits.maxWaiting(), RefusalReason.READ_QUEUE);
+      }
+      return reserved;
+    }
+
+    private boolean reserveThread() {
+      if (askedForThread) {
+        return true;
+      }
+      askedForThread = true;
+      // The holders of the threads may be waiting for this memory.
+      reservation.release();
+      boolean reserved = thread.reserve(1);
+      if (!reserved) {
+        threads.shed(limits.maxWaiting(), RefusalReason.READ_QUEUE);
       }
       return reserved;
     }
@@ -328,6 +354,7 @@ public final class BigReads {
     private void leave() {
       if (users.decrementAndGet() == 0) {
         reservation.release();
+        thread.release();
       }
     }
   }

@@ -482,7 +482,11 @@ public final class Replica implements AutoCloseable {
         machine.timers(),
         new ResponseHeaders(
             membership.clusterId(), membership.self(), machine.applier()::headerTerm),
-        new BigReads(outside.bigReadLimits(), admission.largeReads(), outside.bigReadThreads()),
+        new BigReads(
+            outside.bigReadLimits(),
+            admission.largeReads(),
+            admission.listThreads(),
+            outside.bigReadThreads()),
         admission,
         outside.snapshots(),
         outside.watchTimes());

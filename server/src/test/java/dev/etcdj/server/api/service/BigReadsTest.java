@@ -1,20 +1,24 @@
 package dev.etcdj.server.api.service;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import dev.etcdj.mvcc.txn.RangeQuery;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.MemoryQueue;
 import dev.etcdj.server.admission.memory.MemoryPool;
+import dev.etcdj.server.integration.TestMember;
 import dev.etcdj.server.statemachine.wire.PagedReplies;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
 /// Guarantees the turns and the memory bound of big reads, with an executor that the test drives.
@@ -23,7 +27,8 @@ class BigReadsTest {
   private final List<String> order = new ArrayList<>();
   private final MemoryQueue memory =
       new MemoryQueue(new MemoryPool(200, 200), MemoryPool.Use.LARGE_READS, () -> 0);
-  private final BigReads reads = new BigReads(new BigReads.Limits(10, 1_000), memory, tasks::add);
+  private final BigReads reads =
+      new BigReads(new BigReads.Limits(10, 1_000), memory, MemoryQueue.ofSlots(1), tasks::add);
 
   private final List<WireMessage> sent = new ArrayList<>();
 
@@ -174,6 +179,34 @@ class BigReadsTest {
     runAll();
     assertEquals(List.of("trying to send message larger than max (1001 vs. 1000)"), call.errors);
     assertEquals(1, sent.size());
+  }
+
+  @Test
+  void aListWaitsForAThreadAndHoldsNoMemoryMeanwhile() throws Exception {
+    ServiceFixture member = new ServiceFixture();
+    MemoryQueue pieces = member.admission.largeReads();
+    MemoryQueue threads = MemoryQueue.ofSlots(1);
+    BigReads lists = new BigReads(new BigReads.Limits(10, 1_000), pieces, threads, Runnable::run);
+    RangeQuery query = RangeQuery.of(ByteString.copyFromUtf8("k"), ByteString.EMPTY);
+    WireMessage large = new Sized(10 << 20);
+    List<WireMessage> responses = new CopyOnWriteArrayList<>();
+    List<RecordingCall<RangeRequest>> calls = new ArrayList<>();
+    for (int connection = 0; connection < 2; connection++) {
+      var call = new RecordingCall<>(connection, RangeRequest.getDefaultInstance(), responses);
+      call.canPace = true;
+      calls.add(call);
+      lists.submit(
+          call,
+          send -> send.accept(large),
+          () -> new PagedReplies.Reply(large, List.of(member.machine.kv.pageRange(query, 1_000))));
+    }
+    assertEquals(1, threads.waiting());
+    assertTrue(pieces.usedBytes() < 2 * BigReads.PIECE_BYTES);
+
+    calls.getFirst().end();
+    TestMember.await(() -> responses.size() == 2);
+    calls.getLast().end();
+    TestMember.await(() -> threads.usedBytes() + pieces.usedBytes() == 0);
   }
 
   @Test

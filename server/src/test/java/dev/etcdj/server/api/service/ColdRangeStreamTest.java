@@ -101,7 +101,8 @@ class ColdRangeStreamTest implements StreamTransport, CallOrigin, CallExecutor {
         base.watches(),
         base.timers(),
         base.headers(),
-        new BigReads(limits, fixture.admission.largeReads(), Runnable::run),
+        new BigReads(
+            limits, fixture.admission.largeReads(), fixture.admission.listThreads(), Runnable::run),
         base.admission(),
         base.snapshots(),
         base.watchTimes());

@@ -206,6 +206,7 @@ class RangeInPlaceTest {
         new BigReads(
             new BigReads.Limits(10, 1 << 30),
             new MemoryQueue(new MemoryPool(8, 8), MemoryPool.Use.LARGE_READS, () -> 0),
+            MemoryQueue.ofSlots(1),
             tasks::add);
     for (int i = 0; i < 20 * MAX_READERS; i++) {
       boolean cancelsWhileRead = i % 2 == 0;

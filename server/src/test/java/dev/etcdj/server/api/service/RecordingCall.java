@@ -41,6 +41,7 @@ final class RecordingCall<Q extends MessageLite> implements UnaryCall<Q> {
   Caller caller = Caller.ANONYMOUS;
   Flow flow = Flow.NONE;
   boolean requiresLeader;
+  boolean canPace;
   byte @Nullable [] apiVersion;
   private boolean ended;
   private final List<Runnable> onClose = new ArrayList<>();
@@ -124,6 +125,11 @@ final class RecordingCall<Q extends MessageLite> implements UnaryCall<Q> {
   @Override
   public void reply(WireMessage message) {
     sent.add(message);
+  }
+
+  @Override
+  public boolean canPace() {
+    return canPace;
   }
 
   @Override

@@ -99,7 +99,11 @@ final class ServiceFixture {
             watches,
             machine.timers,
             new ResponseHeaders(0xc1, ScriptedRaft.SELF, machine.applier::headerTerm),
-            new BigReads(new BigReads.Limits(100, 1 << 30), admission.largeReads(), Runnable::run),
+            new BigReads(
+                new BigReads.Limits(100, 1 << 30),
+                admission.largeReads(),
+                admission.listThreads(),
+                Runnable::run),
             admission,
             () -> CompletableFuture.failedFuture(new IllegalStateException("no files here")),
             WatchTimes.NONE);
