@@ -8,6 +8,7 @@ import dev.etcdj.server.api.service.Pipeline;
 import dev.etcdj.server.api.service.StreamLifecycle;
 import dev.etcdj.server.api.service.StreamOperation;
 import dev.etcdj.server.api.service.StreamTransport;
+import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.http.HttpReply;
 import dev.etcdj.server.transport.http.Route;
 import io.netty.handler.codec.http.HttpContent;
@@ -107,6 +108,10 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
 
   @Override
   public boolean buffered(int bytes) {
+    if (!awaitsPiece) {
+      // The member is not reading, so the client is not to blame for the missing rest.
+      return memory.count(bytes) && bytes <= RequestBudget.LIGHT_BYTES;
+    }
     return admit() && memory.mayRead(bytes);
   }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
@@ -17,6 +18,7 @@ import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
+import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -27,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /// Guarantees what clients without gRPC rely on beyond the single answer: that streams flow both
 /// ways, end with their client, and hold nothing for one that does not read. Answers themselves are
@@ -154,6 +157,46 @@ class GatewayTest {
     assertEquals(1, member.metric("grpc_server_started_total{" + leases));
     assertEquals(1, member.metric("grpc_server_msg_received_total{" + leases));
     assertEquals(sentBefore + 2, member.metric(sent));
+  }
+
+  /// A text frame of `json`, padded to `bytes`, with a mask of zeros.
+  private static byte[] frame(String json, int bytes) {
+    return ByteBuffer.allocate(8 + bytes)
+        .putShort((short) 0x81fe)
+        .putShort((short) bytes)
+        .putInt(0)
+        .put((" ".repeat(bytes - json.length()) + json).getBytes(UTF_8))
+        .array();
+  }
+
+  /// Waits for longer than a client may be silent within a request.
+  @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
+  void aFrameThatTheMemberHasStoppedReadingDoesNotTimeOut() throws Exception {
+    String create = "{\"create_request\":{\"key\":\"" + base64("unread") + "\"}}";
+    awaitWatchers(0);
+    try (Connection client = new Connection()) {
+      client.send(
+          "GET /v3/watch HTTP/1.1\r\nHost: m\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+              + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: a2V5\r\n\r\n");
+      assertEquals(101, client.status());
+      // A long frame makes Netty read the later ones with a large buffer.
+      client.socket.getOutputStream().write(frame(create, 60_000));
+      awaitWatchers(1);
+      double events = member.metric(EVENTS);
+      put("unread", ByteString.copyFrom(new byte[1 << 20]));
+      TestMember.await(() -> member.metric(EVENTS) > events);
+
+      byte[] frames = Bytes.concat(frame(create, 200), frame(create, 20_000));
+      client.socket.getOutputStream().write(frames, 0, 10_000);
+      awaitWatchers(2);
+      client.socket.getOutputStream().write(frames, 10_000, frames.length - 10_000);
+      Thread.sleep(11_000);
+      assertEquals(2, member.metric(WATCHERS));
+      client.socket.getInputStream().skipNBytes((4 << 20) / 3);
+      awaitWatchers(3);
+    }
+    awaitWatchers(0);
   }
 
   private static String base64(String text) {
