@@ -125,6 +125,7 @@ public final class MemoryQueue {
     }
 
     /// As [#reserve], for a response that cannot be built again and stays in the heap meanwhile.
+    /// The caller counts that heap in its [Permit].
     public Outcome resizeBuilt(long wanted) {
       return reserve(wanted, 0, true);
     }
@@ -138,7 +139,7 @@ public final class MemoryQueue {
         boolean hasTurn = hadTurn || (due.isEmpty() && mayHaveTurn(connection));
         if (wanted <= bytes || (hasTurn && fits(this))) {
           outcome = Outcome.RESERVED;
-        } else if (isBuilt && builtBytes > 0 && builtBytes + wanted > pool.freeBytes(Use.CALLS)) {
+        } else if (isBuilt && builtBytes > 0 && wanted > pool.freeBytes(Use.CALLS)) {
           outcome = Outcome.OVERFLOW;
         } else if (hadTurn) {
           built = isBuilt;

@@ -357,7 +357,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     waitingResponse = response;
     switch (reservation().resizeBuilt(bytes)) {
       case RESERVED -> send(response);
-      case WAITING -> {}
+      case WAITING -> permit().add(bytes);
       case OVERFLOW -> {
         waitingResponse = null;
         fail(CallErrors.outcomeUnknown());
@@ -462,6 +462,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
         markApplied();
         operation.applied(this, outcome);
       } else if (waitingResponse != null) {
+        permit().add(-waitingResponse.serializedSize());
         send(waitingResponse);
       } else {
         pipeline.resume(this);

@@ -68,14 +68,18 @@ class UnaryLifecycleTest {
 
   /// Puts `written` and reads `read`, on a connection of its own.
   private TestClient.Exchange putAndGet(String written, int bytes, String read) {
+    TestClient.Exchange call = propose(written, bytes, read);
+    member.machine.run();
+    return call;
+  }
+
+  private TestClient.Exchange propose(String written, int bytes, String read) {
     TxnRequest request =
         TxnRequest.newBuilder()
             .addSuccess(RequestOp.newBuilder().setRequestPut(put(written, bytes)))
             .addSuccess(RequestOp.newBuilder().setRequestRange(get(read)))
             .build();
-    TestClient.Exchange call = new TestClient(pipeline).call(txn, request);
-    member.machine.run();
-    return call;
+    return new TestClient(pipeline).call(txn, request);
   }
 
   /// Two responses that nobody reads, so that a third has no room.
@@ -137,16 +141,20 @@ class UnaryLifecycleTest {
     member.admission.pool().add(Use.CALLS, 2_600_000);
     List<TestClient.Exchange> late = new ArrayList<>();
     for (String key : List.of("x", "y", "z")) {
-      late.add(putAndGet(key, VALUE_BYTES, key));
-      assertTrue(exists(key));
-      assertNull(late.getLast().response);
+      late.add(propose(key, VALUE_BYTES, key));
     }
+    member.machine.run();
+    assertTrue(exists("x") && exists("y") && exists("z"));
+    late.forEach(call -> assertNull(call.response));
+    assertTrue(member.admission.pool().heldBytes(Use.CALLS) > 2_600_000 + 2 * VALUE_BYTES);
     assertEquals(
         List.of("", "", RpcError.TIMEOUT.text()), late.stream().map(call -> call.error).toList());
 
+    member.admission.pool().add(Use.CALLS, -2_600_000);
     unread.forEach(TestClient.Exchange::close);
     assertNotNull(late.get(0).response);
     assertNotNull(late.get(1).response);
+    assertTrue(member.admission.pool().heldBytes(Use.CALLS) < VALUE_BYTES);
   }
 
   @Test
