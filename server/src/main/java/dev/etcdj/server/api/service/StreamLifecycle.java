@@ -28,6 +28,9 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
 
   private boolean headersSent;
 
+  /// Whether the call has ended behind messages that the client had not read.
+  private boolean statusWaits;
+
   public StreamLifecycle(
       Pipeline pipeline,
       StreamOperation<Q> operation,
@@ -120,7 +123,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
 
   @Override
   boolean awaitsClient() {
-    return unread.holdsMemory() && (hasEnded() || !transport.isReady());
+    return hasEnded() || (unread.holdsMemory() && !transport.isReady());
   }
 
   @Override
@@ -132,9 +135,11 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
     if (permit().bytes() < held) {
       return held - permit().bytes();
     }
-    if (hasEnded()) {
-      // Its status waits behind messages that the client has not read.
+    if (statusWaits) {
       disconnect();
+    } else if (hasEnded()) {
+      // The next flush closes it. To disconnect would end the connection's other calls too.
+      return 0;
     } else {
       fail(RefusalReason.OPEN_CALLS.exception());
     }
@@ -250,6 +255,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
 
   private void end(@Nullable EtcdException error) {
     if (finish()) {
+      statusWaits = !transport.isReady();
       records.end(error);
       release();
       transport.sendStatus(error == null ? null : pipeline.admission().record(error));

@@ -89,6 +89,7 @@ final class WatchHandlerTest {
     long readPauses;
     int backgroundTasks;
     boolean hasTimers;
+    boolean disconnected;
 
     Client() {
       this(0);
@@ -116,6 +117,11 @@ final class WatchHandlerTest {
     @Override
     public boolean isReady() {
       return queuedBytes < limitBytes;
+    }
+
+    @Override
+    public void disconnect() {
+      disconnected = true;
     }
 
     @Override
@@ -348,6 +354,25 @@ final class WatchHandlerTest {
     greedy.call.close();
     modest.call.close();
     assertEquals(0, admission.pool().heldBytes(MemoryPool.Use.CALLS));
+  }
+
+  @Test
+  void aStreamThatHasPaidCostsItsConnectionOnlyIfItsStatusIsNotRead() {
+    Client reading = new Client();
+    Client full = new Client();
+    full.queuedBytes = BUFFER_BYTES;
+    // The first payment is the watcher, and the second the stream.
+    for (int i = 0; i < 3; i++) {
+      reading.call.shed(1);
+      full.call.shed(1);
+    }
+    assertTrue(full.disconnected);
+    assertTrue(reading.call.hasEnded());
+    assertFalse(reading.disconnected);
+
+    reading.call.endIfStalled(0);
+    reading.call.endIfStalled(Admission.STALL_NANOS);
+    assertTrue(reading.disconnected);
   }
 
   @Test
