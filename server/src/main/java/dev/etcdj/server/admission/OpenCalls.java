@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The memory of open calls and their watchers, which cannot wait for it.
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// largest holder is the connection with the most memory in the [RequestClass] with the most, so a
 /// client's flood of reads costs it neither its watchers nor its keepalives. Thread-safe.
 final class OpenCalls {
+  private static final int FIRST_PAYERS = 256;
+
   private final MemoryPool pool;
   private final AtomicLongArray classBytes = new AtomicLongArray(RequestClass.values().length);
   private final Set<Holder> holders = ConcurrentHashMap.newKeySet();
@@ -86,11 +89,28 @@ final class OpenCalls {
     private void pay() {
       long left = owed.getAndSet(0);
       long mean = held.get() / Math.max(1, permits.size());
-      for (Permit permit : List.copyOf(permits).reversed()) {
-        if (left > 0 && permit.bytes() >= mean) {
+      // Calls leave the set as they pay. A few are nearly always enough, so only those are copied.
+      List<Permit> newest = larger(mean).limit(FIRST_PAYERS).toList();
+      left = shed(newest, left);
+      if (left > 0) {
+        Set<Permit> asked = Set.copyOf(newest);
+        var _ = shed(larger(mean).filter(permit -> !asked.contains(permit)).toList(), left);
+      }
+    }
+
+    private Stream<Permit> larger(long minBytes) {
+      return permits.reversed().stream().filter(permit -> permit.bytes() >= minBytes);
+    }
+
+    /// @return what is still owed
+    private static long shed(List<Permit> payers, long bytes) {
+      long left = bytes;
+      for (Permit permit : payers) {
+        if (left > 0 && permit.bytes() > 0) {
           left -= permit.owner.shed(left);
         }
       }
+      return left;
     }
   }
 

@@ -84,6 +84,17 @@ class AdmissionTest {
   }
 
   @Test
+  void aLargeDebtIsPaidInFullByTheNewestCalls() {
+    Call writer = new Call(RequestClass.WRITE, connection);
+    var _ = new Call(RequestClass.WRITE, connection);
+    List<Call> watches = openUntilRefused(RequestClass.WATCH, connection);
+    var _ = writer.permit.tryAdd(300L * CALL_BYTES);
+    int kept = watches.size() - 300;
+    assertEquals(kept, stillOpen(watches));
+    assertEquals(kept, stillOpen(watches.subList(0, kept)));
+  }
+
+  @Test
   void aFloodOfReadsCostsItsConnectionNoOtherCall() {
     Call watch = new Call(RequestClass.WATCH, connection);
     var _ = openUntilRefused(RequestClass.READ, connection);
