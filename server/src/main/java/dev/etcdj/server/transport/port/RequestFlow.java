@@ -248,8 +248,17 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
 
     /// The first byte of the prefix, which tells of compression, has left `length` by now.
     private void begin(long bytes, ByteBuf start) throws Http2Exception {
-      forget();
       missingBytes = bytes;
+      if (begunBytes > 0 && stream.getProperty(unaryKey) != null) {
+        // The call keeps its first message until this one is whole, and then fails. To wait for
+        // more memory meanwhile could deadlock.
+        if (bytes > RequestBudget.LIGHT_BYTES) {
+          waits = true;
+          refuseLater();
+        }
+        return;
+      }
+      forget();
       if (bytes <= RequestBudget.LIGHT_BYTES || (ended && bytes == start.readableBytes())) {
         return;
       }

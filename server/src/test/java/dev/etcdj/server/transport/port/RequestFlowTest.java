@@ -18,6 +18,7 @@ import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.http.ListenPoint;
 import dev.etcdj.server.transport.http.Router;
+import dev.etcdj.testkit.RawHttp2;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -233,6 +234,30 @@ class RequestFlowTest {
     assertNotNull(put(1, 900_000).get());
     assertEquals(Status.Code.RESOURCE_EXHAUSTED, closed.get().getCode());
     assertEquals(1, kv.served.get());
+    awaitNothingHeld();
+  }
+
+  @Test
+  void aSecondMessageDoesNotFreeTheMemoryOfAUnaryRequest() throws Exception {
+    open(LIMIT);
+    byte[] request =
+        PutRequest.newBuilder()
+            .setValue(ByteString.copyFrom(new byte[10_000]))
+            .build()
+            .toByteArray();
+    try (FrameClient client = new FrameClient(port)) {
+      var headers = FrameClient.grpc("etcdserverpb.KV/Put");
+      int shortSecond = client.open(headers, false);
+      client.frames.message(shortSecond, request, false);
+      client.frames.write(RawHttp2.DATA, 0, shortSecond, new byte[] {0, 0, 0, 0, 1});
+      var _ = client.exchange(headers, new byte[5]);
+      assertEquals(request.length, memory.bytes());
+
+      int longSecond = client.open(headers, false);
+      client.frames.message(longSecond, request, false);
+      client.frames.write(RawHttp2.DATA, 0, longSecond, new byte[] {0, 0, 1, 0, 0});
+      assertEquals(RawHttp2.ENHANCE_YOUR_CALM, client.await(longSecond).resetCode);
+    }
     awaitNothingHeld();
   }
 
