@@ -66,6 +66,7 @@ final class GatewayRoutes {
       inspect/quotas                   etcdjpb.Inspect/Quotas
       inspect/describe                 etcdjpb.Inspect/Describe
       inspect/revisiontimes            etcdjpb.Inspect/RevisionTimes
+      inspect/history                  etcdjpb.Inspect/History
       """;
 
   private GatewayRoutes() {}

@@ -3,6 +3,8 @@ package dev.etcdj.server.api.service;
 import com.google.protobuf.Message;
 import dev.etcdj.proto.etcdjpb.DescribeRequest;
 import dev.etcdj.proto.etcdjpb.DescribeResponse;
+import dev.etcdj.proto.etcdjpb.HistoryRequest;
+import dev.etcdj.proto.etcdjpb.HistoryResponse;
 import dev.etcdj.proto.etcdjpb.LeaseHoldersRequest;
 import dev.etcdj.proto.etcdjpb.LeaseHoldersResponse;
 import dev.etcdj.proto.etcdjpb.QuotasRequest;
@@ -21,7 +23,9 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.statemachine.auth.Permission;
+import dev.etcdj.server.transport.http.Route;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
@@ -38,6 +42,7 @@ public final class InspectOperations {
   public final Report<QuotasRequest, QuotasResponse> quotas;
   public final Report<DescribeRequest, DescribeResponse> describe;
   public final Report<RevisionTimesRequest, RevisionTimesResponse> revisionTimes;
+  public final Report<HistoryRequest, HistoryResponse> history;
 
   InspectOperations(ServiceContext context) {
     usage = new Report<>(context, "Usage", UsageRequest.getDefaultInstance());
@@ -49,11 +54,20 @@ public final class InspectOperations {
     describe = new Report<>(context, "Describe", DescribeRequest.getDefaultInstance());
     revisionTimes =
         new Report<>(context, "RevisionTimes", RevisionTimesRequest.getDefaultInstance());
+    history = new Report<>(context, "History", HistoryRequest.getDefaultInstance());
   }
 
   List<Operation<?>> all() {
     return List.of(
-        usage, top, watchStreams, leaseHolders, slowRequests, quotas, describe, revisionTimes);
+        usage,
+        top,
+        watchStreams,
+        leaseHolders,
+        slowRequests,
+        quotas,
+        describe,
+        revisionTimes,
+        history);
   }
 
   /// One method of the service.
@@ -75,6 +89,11 @@ public final class InspectOperations {
     ///     client. No number in the request is negative.
     public void connect(Executor executor, Function<Q, R> build) {
       source = new Source<>(executor, build);
+    }
+
+    /// Builds a response for the member itself, on the caller's thread and without a header.
+    public R build(Q request) {
+      return Objects.requireNonNull(source, "not connected").build.apply(request);
     }
 
     @Override

@@ -73,6 +73,7 @@ class AccessRulesTest {
               Map.entry("etcdjpb.Inspect/Quotas", "Root"),
               Map.entry("etcdjpb.Inspect/Describe", "Root"),
               Map.entry("etcdjpb.Inspect/RevisionTimes", "Root"),
+              Map.entry("etcdjpb.Inspect/History", "Root"),
               Map.entry("v3lockpb.Lock/Lock", "Nothing"),
               Map.entry("v3lockpb.Lock/Unlock", "Nothing"),
               Map.entry("v3electionpb.Election/Campaign", "Nothing"),
