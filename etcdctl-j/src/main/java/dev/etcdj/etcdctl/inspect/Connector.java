@@ -5,6 +5,9 @@ import dev.etcdj.client.transport.CallSettings;
 import dev.etcdj.client.transport.Calls;
 import dev.etcdj.client.transport.Endpoint;
 import dev.etcdj.client.transport.Transport;
+import io.grpc.ClientInterceptor;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -49,7 +52,15 @@ final class Connector implements AutoCloseable {
             false);
     return transports
         .computeIfAbsent(endpoint, _ -> Transport.open(List.of(endpoint), options))
-        .calls(new CallSettings(timeout, false));
+        .calls(new CallSettings(timeout, false))
+        .through(inspecting());
+  }
+
+  /// Asks the member to leave a call out of its rankings, where it would hide the real clients.
+  private static ClientInterceptor inspecting() {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("etcdj-inspect", Metadata.ASCII_STRING_MARSHALLER), "true");
+    return MetadataUtils.newAttachHeadersInterceptor(headers);
   }
 
   Duration timeout() {

@@ -1,6 +1,7 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.mvcc.watch.WatchHub;
+import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.api.service.CallLifecycle;
 import dev.etcdj.server.api.service.InspectOperations;
@@ -17,8 +18,11 @@ import dev.etcdj.server.observability.traffic.LeaseHolders;
 import dev.etcdj.server.observability.traffic.Traffic;
 import dev.etcdj.server.observability.traffic.WatchStreams;
 import dev.etcdj.server.statemachine.apply.AppliedEntry;
+import dev.etcdj.server.statemachine.auth.AuthState;
+import dev.etcdj.server.statemachine.state.AuthStore;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Connects the top lists, the slow log and the audit log to a member's requests.
@@ -28,6 +32,9 @@ final class RequestObservers implements RequestObserver, AutoCloseable {
   private final Traffic traffic;
   private final SlowLog slowLog;
   private final @Nullable AuditLog audit;
+
+  // Set before any port listens.
+  private Predicate<RequestRecord> unranked = _ -> false;
 
   RequestObservers(
       ServerConfig config, MemoryBudget memory, SlowWork slowWork, LongSupplier nanoClock) {
@@ -71,7 +78,17 @@ final class RequestObservers implements RequestObserver, AutoCloseable {
       metrics.auditDroppedLines.bind(audit::dropped);
       audit.start();
     }
+    AuthStore auth = machine.state().auth();
+    unranked =
+        request -> request.call().claimsToInspect() && mayStayUnranked(request, auth.current());
     operations.observe(this);
+  }
+
+  /// Any client can claim to inspect, so the claim hides no write of a key, and holds only for a
+  /// user who may read the lists.
+  private static boolean mayStayUnranked(RequestRecord request, AuthState auth) {
+    return (!request.isWrite() || request.request() instanceof AlarmRequest)
+        && (!auth.enabled() || auth.holds(request.call().user(), AuthState.ROOT));
   }
 
   @Override
@@ -83,7 +100,7 @@ final class RequestObservers implements RequestObserver, AutoCloseable {
   public void ended(RequestRecord request) {
     // An operator who looks at the lists should not find the tool at their top.
     if (!request.call().isInspection()) {
-      traffic.ended(request);
+      traffic.ended(request, unranked);
       slowLog.ended(request);
     }
     if (audit != null) {

@@ -18,6 +18,7 @@ final class CallMetadata {
   private static final Metadata.Key<byte[]> API_VERSION = RawMetadata.key("client-api-version");
   private static final Metadata.Key<byte[]> TOKEN = RawMetadata.key("token");
   private static final Metadata.Key<byte[]> AUTHORIZATION = RawMetadata.key("authorization");
+  private static final Metadata.Key<byte[]> INSPECT = RawMetadata.key("etcdj-inspect");
   private static final byte[] TRUE = "true".getBytes(StandardCharsets.US_ASCII);
 
   private CallMetadata() {}
@@ -26,6 +27,10 @@ final class CallMetadata {
   static boolean requiresLeader(Metadata metadata) {
     byte[] value = metadata.get(HAS_LEADER);
     return value != null && Arrays.equals(value, TRUE);
+  }
+
+  static boolean claimsToInspect(Metadata metadata) {
+    return metadata.containsKey(INSPECT);
   }
 
   static byte @Nullable [] clientApiVersion(Metadata metadata) {

@@ -37,6 +37,11 @@ abstract class GrpcOrigin<Q extends MessageLite> extends ServerCall.Listener<Inc
   }
 
   @Override
+  public final boolean claimsToInspect() {
+    return CallMetadata.claimsToInspect(metadata);
+  }
+
+  @Override
   public final boolean requiresLeader() {
     return CallMetadata.requiresLeader(metadata);
   }

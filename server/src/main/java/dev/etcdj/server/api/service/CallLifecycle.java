@@ -180,6 +180,11 @@ public abstract sealed class CallLifecycle implements Call, Permit.Owner
   }
 
   @Override
+  public final boolean claimsToInspect() {
+    return origin.claimsToInspect();
+  }
+
+  @Override
   public final boolean requiresLeader() {
     return origin.requiresLeader();
   }

@@ -14,6 +14,11 @@ public interface CallOrigin {
   /// What the caller says about the version of its library, null when it says nothing.
   byte @Nullable [] clientApiVersion();
 
+  /// Whether the client says that it only inspects the member, as `etcdctl-j doctor` does.
+  default boolean claimsToInspect() {
+    return false;
+  }
+
   /// Whose turn it is among calls that share a connection.
   Object connection();
 

@@ -18,6 +18,7 @@ import dev.etcdj.server.observability.requests.RequestText;
 import dev.etcdj.server.observability.requests.RequestedRange;
 import dev.etcdj.server.observability.traffic.WindowCounts.Amounts;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -80,11 +81,13 @@ public final class Traffic {
   }
 
   /// Runs on the request's loop.
-  public void ended(RequestRecord record) {
+  ///
+  /// @param exempt whether a request is left out; it is asked only about those that are sampled
+  public void ended(RequestRecord record, Predicate<RequestRecord> exempt) {
     RequestSampler sampler = samplers.get();
     boolean large = record.requestBytes() + record.responseBytes() >= LARGE_BYTES;
     long weight = large ? 1 : sampler.next(record.endedNanos());
-    if (weight == 0) {
+    if (weight == 0 || exempt.test(record)) {
       return;
     }
     CallLifecycle call = record.call();

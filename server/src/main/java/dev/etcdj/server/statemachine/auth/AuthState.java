@@ -108,7 +108,8 @@ public final class AuthState {
     return his.root() ? null : RpcError.PERMISSION_DENIED;
   }
 
-  private boolean holds(String user, String role) {
+  /// Whether the user exists and has the role.
+  public boolean holds(String user, String role) {
     User found = users.get(user);
     return found != null && found.getRolesList().contains(role);
   }
