@@ -20,6 +20,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 ///
 /// ```
 /// <root>/member/wal/<seq>-<index>.wal   the log
+/// <root>/member/history                 the last hour, for `etcdctl-j doctor`
 /// <root>/member/snap/db                 the store
 /// <root>/member/snap/<index>.snap.db    a leader's snapshot that is to replace the store
 /// <root>/member/snap/watermarks         how far the other members were, see [Watermarks]
@@ -53,6 +54,11 @@ public record DataDir(Path root, Path wal) {
   /// The store.
   public Path db() {
     return snap().resolve("db");
+  }
+
+  /// The member's history. etcd warns of unknown files beside the store or the WAL, but not here.
+  public Path history() {
+    return root.resolve("member").resolve("history");
   }
 
   /// The directory in which a restore builds `member`, before it renames it into place.

@@ -78,6 +78,7 @@ final class MemberParts {
   // Null if tracing is off, so that its classes are not loaded.
   final @Nullable RequestTracing tracing;
   final RequestObservers observers;
+  final HistoryWiring history;
   final HttpPeerTransport transport;
   final Replica replica;
   final VersionMonitor versionMonitor;
@@ -280,6 +281,15 @@ final class MemberParts {
     clients.whenLost(lifecycle::fail);
     peerLoops.whenLost(lifecycle::fail);
     observers.start(pipeline.operations(), machine, context.watches(), metrics.server());
+    this.history =
+        new HistoryWiring(
+            DataDir.of(config.storage()),
+            replica,
+            transport,
+            metrics,
+            inspect,
+            slowWork,
+            nanoClock);
     this.threads = new AgentThreads(lifecycle::fail);
   }
 

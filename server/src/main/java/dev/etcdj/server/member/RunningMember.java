@@ -190,6 +190,7 @@ public final class RunningMember implements AutoCloseable {
     for (Replica.Driven driven : parts.replica.agents()) {
       parts.threads.drive(driven.agent(), driven.wakeup());
     }
+    parts.history.start(machine.timers());
     parts.versionMonitor.start(machine.timers(), config.timing().downgradeCheckNanos());
     new AutoCompactor(
             nanoClock,
@@ -317,6 +318,7 @@ public final class RunningMember implements AutoCloseable {
     if (backup != null) {
       backup.close();
     }
+    parts.history.close(lifecycle.ended().getNow(null));
     parts.replica.stop();
     parts.clients.close();
     LOG.info("stopping serving peer traffic");

@@ -32,6 +32,7 @@ final class SlowWork implements AutoCloseable {
   private final ThreadPoolExecutor reports = pool("reports-", 1, MAX_WAITING_REPORTS);
   private final ThreadPoolExecutor scans = pool("report-scans-", 1, MAX_WAITING_REPORTS);
   private final ThreadPoolExecutor slowLog = pool("slow-log-", 1, MAX_WAITING_LINES);
+  private final ThreadPoolExecutor historyFile = pool("history-file-", 1, 1);
 
   private static ThreadPoolExecutor pool(String name, int threads, int waiting) {
     ThreadPoolExecutor pool =
@@ -66,7 +67,7 @@ final class SlowWork implements AutoCloseable {
     return passwords;
   }
 
-  /// Builds the responses of `Inspect` that take a few milliseconds.
+  /// Builds the responses of `Inspect` that take a few milliseconds, and samples the history.
   Executor reports() {
     return reports;
   }
@@ -82,6 +83,11 @@ final class SlowWork implements AutoCloseable {
     return slowLog;
   }
 
+  /// Reads and writes the history's file.
+  Executor historyFile() {
+    return historyFile;
+  }
+
   /// Lets the reads that were begun come to their end, and gives up on passwords.
   @Override
   public void close() {
@@ -90,5 +96,6 @@ final class SlowWork implements AutoCloseable {
     passwords.shutdownNow();
     reports.shutdownNow();
     scans.shutdownNow();
+    historyFile.shutdown(); // an interrupt would wait for a write that hangs
   }
 }

@@ -1,8 +1,8 @@
 /// Shows operators what a member does.
 ///
-/// Each package is one way to look: `metrics`, `logging`, `tracing`, `debug`, `usage`, `traffic`,
-/// `slowlog` and `audit`; `requests` describes requests for the last three. They read the lower
-/// rooms, which do not import them; the room `member` connects the two.
+/// Each package is one way to look: `metrics`, `logging`, `tracing`, `debug`, `usage`, `history`,
+/// `traffic`, `slowlog` and `audit`; `requests` describes requests for the last four. They read the
+/// lower rooms, which do not import them; the room `member` connects the two.
 @NullMarked
 package dev.etcdj.server.observability;
 

@@ -9,6 +9,8 @@ import io.grpc.Status;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +52,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
   private final Vec<Counter> requests;
   private final Vec<Histogram> handling;
   private final Vec<Counter> streamFailures;
-  private final Map<String, PerMethod> methods = new HashMap<>();
+  private final Map<String, PerMethod> methods = new ConcurrentHashMap<>();
   private final ServerStreamTracer unknownMethod = new Bytes();
 
   GrpcMetrics(
@@ -136,6 +138,20 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
       method.sent.add(messages);
     }
     network.clientSentBytes.add(bytes);
+  }
+
+  /// Returns how many calls of these services have ended, by code.
+  public Map<String, Long> handledByCode(Set<String> services) {
+    Map<String, Long> counts = new HashMap<>();
+    methods.forEach(
+        (name, method) -> {
+          if (services.contains(MethodDescriptor.extractFullServiceName(name))) {
+            for (int code = 0; code < CODES.length; code++) {
+              counts.merge(CODES[code], method.handled[code].value(), Long::sum);
+            }
+          }
+        });
+    return counts;
   }
 
   private static String typeOf(MethodDescriptor<?, ?> method) {

@@ -1,5 +1,6 @@
 package dev.etcdj.server.observability.metrics;
 
+import java.util.Arrays;
 import java.util.concurrent.atomic.LongAdder;
 
 /// Counts observations by upper bound. Values are whole units of `unitsPerOne` to the printed one
@@ -59,6 +60,12 @@ public final class Histogram {
       total += bucket.sum();
     }
     return total;
+  }
+
+  /// Copies the counts.
+  public Distribution distribution() {
+    return new Distribution(
+        limits, Arrays.stream(buckets).mapToLong(LongAdder::sum).toArray(), sum.sum());
   }
 
   /// Appends its lines. `labels` without braces, empty for none.

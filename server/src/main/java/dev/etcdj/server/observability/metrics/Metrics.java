@@ -1,5 +1,6 @@
 package dev.etcdj.server.observability.metrics;
 
+import dev.etcdj.server.admission.quota.PrefixQuotas;
 import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.HealthCounts;
@@ -14,20 +15,24 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
 
 /// Everything a member counts. Made once per member; groups hold the single metrics.
 public final class Metrics implements HealthCounts, AutoCloseable {
   private static final String CONTENT_TYPE =
       "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
+  private static final Pattern WRITE_TYPES = Pattern.compile("\"(Put|DeleteRange|Txn)\"");
 
   private final Registry registry = new Registry();
   private final PrometheusMeterRegistry jvm = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -40,6 +45,9 @@ public final class Metrics implements HealthCounts, AutoCloseable {
   private final List<Runnable> beforeScrape = new CopyOnWriteArrayList<>();
   private final Counter scrapes;
   private final Gauge scrapesInFlight;
+
+  // Set while the member is put together.
+  private Supplier<List<PrefixQuotas.Use>> quotaUses = List::of;
 
   /// Facts about the member that show as labels.
   ///
@@ -159,6 +167,12 @@ public final class Metrics implements HealthCounts, AutoCloseable {
 
   public void add(QuotaMetrics quotas) {
     quotas.addTo(registry);
+    quotaUses = quotas.uses();
+  }
+
+  /// Returns the figures of the quotas by prefix; none without a quota file.
+  public List<PrefixQuotas.Use> quotaUses() {
+    return quotaUses.get();
   }
 
   public ServerMetrics server() {
@@ -177,6 +191,31 @@ public final class Metrics implements HealthCounts, AutoCloseable {
   /// Also the tracer of the client port.
   public GrpcMetrics grpc() {
     return grpc;
+  }
+
+  /// Returns the nanoseconds of the puts, deletions and transactions that this member proposed.
+  public Distribution writeDurations() {
+    List<Distribution> writes = new ArrayList<>();
+    server.requestDuration.each(
+        (labels, histogram) -> {
+          if (WRITE_TYPES.matcher(labels).find()) {
+            writes.add(histogram.distribution());
+          }
+        });
+    return writes.stream().reduce(Distribution.EMPTY, Distribution::plus);
+  }
+
+  /// Returns how long the garbage collector has paused the process since the member started.
+  public long gcPauseMillis() {
+    return (long)
+        jvm.find("jvm.gc.pause").timers().stream()
+            .mapToDouble(timer -> timer.totalTime(TimeUnit.MILLISECONDS))
+            .sum();
+  }
+
+  /// Returns the resident memory of the process, or 0 if it is not known.
+  public long residentBytes() {
+    return (long) ProcessMetrics.residentBytes();
   }
 
   /// What the connections of one port are counted with.

@@ -40,7 +40,7 @@ final class ProcessMetrics {
         .bind(() -> startMillis / 1000.0);
     registry
         .gauge("process_resident_memory_bytes", "Resident memory size in bytes.")
-        .bind(() -> number(STATUS, "VmRSS:", 1) * 1024);
+        .bind(ProcessMetrics::residentBytes);
     registry
         .gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.")
         .bind(() -> number(STATUS, "VmSize:", 1) * 1024);
@@ -49,6 +49,10 @@ final class ProcessMetrics {
             "process_virtual_memory_max_bytes",
             "Maximum amount of virtual memory available in bytes.")
         .bind(() -> number(LIMITS, "Max address space", 3));
+  }
+
+  static double residentBytes() {
+    return number(STATUS, "VmRSS:", 1) * 1024;
   }
 
   /// The word at `position` of the line that begins so.

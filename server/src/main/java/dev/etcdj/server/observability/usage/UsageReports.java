@@ -31,7 +31,7 @@ public final class UsageReports {
         .build();
   }
 
-  private static PrefixUsage message(StoreUsage.Prefix prefix) {
+  public static PrefixUsage message(StoreUsage.Prefix prefix) {
     return PrefixUsage.newBuilder()
         .setPrefix(prefix.prefix())
         .setKeys(prefix.keys())
