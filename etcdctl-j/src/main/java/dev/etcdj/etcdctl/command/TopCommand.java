@@ -4,6 +4,8 @@ import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.console.Screen;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.history.ClusterHistory;
+import dev.etcdj.etcdctl.history.HistoryTimes;
 import dev.etcdj.etcdctl.inspect.ClusterInspector;
 import dev.etcdj.etcdctl.inspect.Report;
 import dev.etcdj.etcdctl.output.ActivityText;
@@ -17,6 +19,9 @@ import dev.etcdj.etcdctl.top.Rankings;
 import dev.etcdj.proto.etcdjpb.TopRequest;
 import dev.etcdj.proto.status.EtcdException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -57,6 +62,7 @@ public final class TopCommand implements CtlCommand {
         --by ranks the clients, users, prefixes or keys of the last minute, the watch streams by their
         backlog, or the leases by their keys. Where it cannot refresh in place, it prints one view.
 
+        --at shows the ranking of a minute in the last hour, by client unless --by says otherwise.
         The members count requests themselves; with authentication, only root may read the counts.
         etcd does not count them, so there the command watches all keys and receives every write.""";
   }
@@ -64,6 +70,7 @@ public final class TopCommand implements CtlCommand {
   @Override
   public List<Flag> flags() {
     return List.of(
+        Flag.text("at", "", "show a past ranking: 10m (ago), 14:05 (local time), or RFC 3339"),
         Flag.text("by", "", "show a ranking by client, user, prefix, key, watcher or lease"),
         Flag.WHOLE_CLUSTER,
         Flag.number("count", "exit after this many views (if 0, run until interrupted)"),
@@ -89,7 +96,9 @@ public final class TopCommand implements CtlCommand {
           Failure.BAD_ARGS, "--count must not be negative, and --interval must be at least 100ms");
     }
     try {
-      if (arguments.has("by")) {
+      if (arguments.has("at")) {
+        showPast(arguments, session);
+      } else if (arguments.has("by")) {
         showRanking(arguments, session, interval);
       } else if (arguments.has("sort") || arguments.has("limit")) {
         throw new Failure(Failure.BAD_ARGS, "--sort and --limit need --by");
@@ -161,6 +170,18 @@ public final class TopCommand implements CtlCommand {
     if (count != 1 && session.console().delivers()) {
       new RefreshLoop<>(session, interval, read).print(Math.max(0, count - 1), printer::report);
     }
+  }
+
+  private static void showPast(Arguments arguments, Session session) {
+    Instant at =
+        HistoryTimes.parse(arguments.text("at"), ZonedDateTime.now(ZoneId.systemDefault()));
+    Rankings.By by = arguments.has("by") ? by(arguments.text("by")) : Rankings.By.CLIENT;
+    TopRequest.Order order = order(arguments.text("sort"));
+    int limit = arguments.atLeast("limit", 1);
+    Printer printer = session.reportPrinter();
+    ClusterHistory history =
+        ClusterHistory.read(session.inspector(arguments.is("cluster")), ClusterHistory.SINCE);
+    printer.report(history.top(at, by, order, limit));
   }
 
   /// The notes come first, because the window may cut off the last lines.

@@ -9,10 +9,12 @@ import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.doctor.Doctor.Examination;
 import dev.etcdj.etcdctl.doctor.MemberCheckup.Detail;
 import dev.etcdj.etcdctl.du.UsageReport;
+import dev.etcdj.etcdctl.history.MemberHistory;
 import dev.etcdj.etcdctl.inspect.ClusterInspector;
 import dev.etcdj.etcdctl.inspect.Report;
 import dev.etcdj.etcdctl.slow.SlowReport;
 import dev.etcdj.etcdctl.text.ErrorText;
+import dev.etcdj.proto.etcdjpb.HistoryResponse;
 import dev.etcdj.proto.status.EtcdException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -59,15 +61,16 @@ final class Bundle {
             path, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), attributes));
   }
 
-  /// Writes the examination, and what `du` and `slow` report.
-  static void write(OutputStream out, Examination examination, ClusterInspector cluster)
+  /// Writes the examination, the histories, and what `du` and `slow` report.
+  static void write(
+      OutputStream out, Examination examination, DoctorReport report, ClusterInspector cluster)
       throws IOException {
     Diagnosis diagnosis = examination.diagnosis();
-    List<String> text = new ArrayList<>(diagnosis.lines());
-    text.addAll(diagnosis.notes());
+    List<String> text = new ArrayList<>(report.lines());
+    text.addAll(report.notes());
     Map<String, String> files = new LinkedHashMap<>();
     files.put("doctor.txt", String.join("\n", text) + "\n");
-    files.put("doctor.json", json(() -> diagnosis));
+    files.put("doctor.json", json(() -> report));
     if (!diagnosis.members().isEmpty()) {
       files.put("slow.json", json(() -> SlowReport.read(cluster, LISTED, Duration.ZERO)));
       files.put(
@@ -95,6 +98,12 @@ final class Bundle {
                               detail.equals(Detail.DESCRIPTION)
                                   ? member.get(Detail.DESCRIPTION).toBuilder().clearMetrics()
                                   : response)));
+    }
+    for (MemberHistory member : report.timeline().history().members()) {
+      files.put(
+          "history-%x.txt".formatted(member.id()),
+          TextFormat.printer()
+              .printToString(HistoryResponse.newBuilder().addAllPeriods(member.periods())));
     }
     try (ZipOutputStream zip = new ZipOutputStream(out)) {
       for (Map.Entry<String, String> file : files.entrySet()) {

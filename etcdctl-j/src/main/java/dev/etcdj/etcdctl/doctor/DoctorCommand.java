@@ -6,6 +6,8 @@ import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.doctor.Doctor.Examination;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.history.ClusterHistory;
+import dev.etcdj.etcdctl.history.Timeline;
 import dev.etcdj.etcdctl.inspect.ClusterInspector;
 import dev.etcdj.etcdctl.output.Printer;
 import dev.etcdj.etcdctl.text.GoDuration;
@@ -44,6 +46,7 @@ public final class DoctorCommand implements CtlCommand {
         It observes the members for --window, and prints each finding with its evidence and the next
         command. It changes no data. With authentication, some checks need root.
 
+        Then it tells what the members have recorded in the last hour. That does not set the exit status.
         The exit status is 0 if nothing was found, 1 for warnings, 2 for a critical finding, and 3 if
         the cluster could not be examined or the bundle could not be written.""";
   }
@@ -56,6 +59,10 @@ public final class DoctorCommand implements CtlCommand {
             "",
             "also write the readings to this new ZIP file; it has key names, but no values"),
         Flag.WHOLE_CLUSTER,
+        Flag.duration(
+            "since",
+            GoDuration.format(ClusterHistory.SINCE),
+            "how far to look back (if 0, not at all)"),
         Flag.duration("window", GoDuration.format(Doctor.WINDOW), "how long to observe"));
   }
 
@@ -68,13 +75,23 @@ public final class DoctorCommand implements CtlCommand {
     if (window.compareTo(MIN_WINDOW) < 0 || window.compareTo(MAX_WINDOW) > 0) {
       throw new Failure(Failure.BAD_ARGS, "--window must be between 100ms and 1h");
     }
+    Duration since = GoDuration.parse(arguments.text("since"));
+    if (since.isNegative()) {
+      throw new Failure(Failure.BAD_ARGS, "--since must not be negative");
+    }
     Printer printer = session.reportPrinter();
     ClusterInspector cluster = connect(arguments, session);
-    Examination examination =
-        Doctor.examineFully(cluster, window, CommandLines.of(arguments, session));
-    printer.report(examination.diagnosis());
+    CommandLines commands = CommandLines.of(arguments, session);
+    Examination examination = Doctor.examineFully(cluster, window, commands);
+    ClusterHistory history =
+        since.isZero() || examination.diagnosis().members().isEmpty()
+            ? ClusterHistory.none(since)
+            : ClusterHistory.read(cluster, since);
+    DoctorReport report =
+        new DoctorReport(examination.diagnosis(), Timeline.of(history, commands::ctl));
+    printer.report(report);
     if (arguments.has("bundle")) {
-      writeBundle(arguments.text("bundle"), examination, cluster);
+      writeBundle(arguments.text("bundle"), examination, report, cluster);
       session.console().errorLine("Wrote " + arguments.text("bundle") + ".");
     }
     return examination.diagnosis().exitStatus();
@@ -98,12 +115,13 @@ public final class DoctorCommand implements CtlCommand {
     }
   }
 
-  private static void writeBundle(String name, Examination examination, ClusterInspector cluster) {
+  private static void writeBundle(
+      String name, Examination examination, DoctorReport report, ClusterInspector cluster) {
     Path path = RawText.path(name);
     try {
       OutputStream out = Bundle.create(path);
       try (out) {
-        Bundle.write(out, examination, cluster);
+        Bundle.write(out, examination, report, cluster);
       } catch (IOException e) {
         Files.deleteIfExists(path);
         throw e;

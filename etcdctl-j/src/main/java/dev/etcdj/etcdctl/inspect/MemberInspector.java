@@ -12,6 +12,8 @@ import dev.etcdj.proto.etcdjpb.BackupRequest;
 import dev.etcdj.proto.etcdjpb.BackupResponse;
 import dev.etcdj.proto.etcdjpb.DescribeRequest;
 import dev.etcdj.proto.etcdjpb.DescribeResponse;
+import dev.etcdj.proto.etcdjpb.HistoryRequest;
+import dev.etcdj.proto.etcdjpb.HistoryResponse;
 import dev.etcdj.proto.etcdjpb.InspectGrpc;
 import dev.etcdj.proto.etcdjpb.LeaseHoldersRequest;
 import dev.etcdj.proto.etcdjpb.LeaseHoldersResponse;
@@ -172,6 +174,14 @@ public final class MemberInspector {
         InspectGrpc.getSlowRequestsMethod(),
         SlowRequestsRequest.newBuilder().setLimit(limit).build(),
         SlowRequestsResponse::getHeader);
+  }
+
+  /// Calls `Inspect.History`.
+  public HistoryResponse history() {
+    return inspect(
+        InspectGrpc.getHistoryMethod(),
+        HistoryRequest.getDefaultInstance(),
+        HistoryResponse::getHeader);
   }
 
   /// Calls `Inspect.Quotas`.

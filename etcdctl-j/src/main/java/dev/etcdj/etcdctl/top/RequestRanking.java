@@ -41,7 +41,7 @@ public record RequestRanking(
   /// Adds up the members' rankings.
   ///
   /// @param responses by member name
-  static RequestRanking merge(
+  public static RequestRanking merge(
       Rankings.By by,
       TopRequest.Order order,
       int limit,
@@ -182,9 +182,13 @@ public record RequestRanking(
 
   @Override
   public List<String> lines() {
+    return lines("last " + Units.seconds(seconds));
+  }
+
+  /// Returns the lines under a heading that names the `time` which the figures cover.
+  public List<String> lines(String time) {
     TopEntry all = total.figures;
-    String head =
-        "last " + Units.seconds(seconds) + ": " + Units.count(all.getWrites()) + " writes";
+    String head = time + ": " + Units.count(all.getWrites()) + " writes";
     if (!writesOnly) {
       head +=
           ", %s reads, %s in, %s out"

@@ -235,7 +235,7 @@ class InspectionCommandsTest {
     assertEquals(
         counted.get("prefixes").toString().replaceAll(",\"history_bytes\":\\d+", ""),
         scanned.get("prefixes").toString());
-    for (String command : List.of("du", "top --by key", "slow")) {
+    for (String command : List.of("du", "top --by key", "top --at 1s", "slow")) {
       Result refused = run(command + asApp);
       assertEquals(1, refused.exit, refused::toString);
       assertEquals("", refused.out);
@@ -257,7 +257,8 @@ class InspectionCommandsTest {
         all.append(entry.getName()).append(new String(zip.readAllBytes(), StandardCharsets.UTF_8));
       }
     }
-    for (String part : List.of("slow.json", "/app/jobs/", "election-timeout", "wal_fsync")) {
+    for (String part :
+        List.of("slow.json", "/app/jobs/", "election-timeout", "wal_fsync", "kind: STARTED")) {
       assertTrue(all.indexOf(part) >= 0, part);
     }
     assertEquals(-1, all.indexOf("top-secret"));

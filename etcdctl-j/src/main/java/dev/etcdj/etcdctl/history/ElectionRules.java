@@ -1,0 +1,114 @@
+package dev.etcdj.etcdctl.history;
+
+import dev.etcdj.etcdctl.history.TimelineEntry.Kind;
+import dev.etcdj.etcdctl.text.SafeText;
+import dev.etcdj.proto.etcdjpb.HistoryEvent;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+
+/// Finds the changes of leader, and looks for each one's cause in what happened to the old leader.
+final class ElectionRules {
+  /// Covers an election, and the second that each member may take to record its part.
+  private static final Duration MARGIN = Duration.ofSeconds(5);
+
+  /// What can cost a leader its role, the most certain cause first.
+  private static final List<Map.Entry<Kind, String>> CAUSES =
+      List.of(
+          Map.entry(Kind.CRASH, "was killed or crashed"),
+          Map.entry(Kind.STOP, "was shut down"),
+          Map.entry(Kind.MEMBERSHIP, "was removed"),
+          Map.entry(Kind.PAUSE, "was paused"),
+          Map.entry(Kind.UNREACHABLE, "became unreachable: it was stopped, killed or cut off"),
+          Map.entry(Kind.GC, "was slowed down by garbage collection"),
+          Map.entry(Kind.SLOW_DISK, "had a slow disk"));
+
+  private static final Map<String, String> PLANNED_TRANSFERS =
+      Map.of(
+          "request",
+          "on request",
+          "shutdown",
+          "to shut down",
+          "priority",
+          "to a member of higher priority");
+  private static final Map<String, String> FORCED_TRANSFERS =
+      Map.of(
+          "disk",
+          "because its disk was slow or full",
+          "corruption",
+          "because its data was corrupt");
+
+  private ElectionRules() {}
+
+  /// @param others all other entries
+  static List<TimelineEntry> check(ClusterHistory history, List<TimelineEntry> others) {
+    Map<Long, HistoryEvent> firstByTerm = new TreeMap<>();
+    history.members().stream()
+        .flatMap(member -> member.events().stream())
+        .filter(
+            event ->
+                event.getKind() == HistoryEvent.Kind.LEADER_ELECTED
+                    && event.getPreviousLeader() != 0)
+        .sorted(Comparator.comparingLong(HistoryEvent::getTimeMillis))
+        .forEach(event -> firstByTerm.putIfAbsent(event.getNumber(), event));
+    return firstByTerm.values().stream()
+        .map(election -> explain(election, history, others))
+        .toList();
+  }
+
+  private static TimelineEntry explain(
+      HistoryEvent election, ClusterHistory history, List<TimelineEntry> others) {
+    String old = history.name(election.getPreviousLeader());
+    Optional<String> transfer = transferReason(election, history);
+    String cause =
+        transfer
+            .map(
+                reason ->
+                    "handed over "
+                        + PLANNED_TRANSFERS.getOrDefault(
+                            reason, FORCED_TRANSFERS.getOrDefault(reason, "(" + reason + ")")))
+            .or(() -> cause(old, Instant.ofEpochMilli(election.getTimeMillis()), others))
+            .orElse("lost its role for a cause that no history shows");
+    return TimelineEntry.event(
+        transfer.filter(PLANNED_TRANSFERS::containsKey).isPresent()
+            ? Kind.LEADER_TRANSFER
+            : Kind.ELECTION,
+        old,
+        election.getTimeMillis(),
+        "%s was elected in term %d, after the leader %s %s."
+            .formatted(history.name(election.getMember()), election.getNumber(), old, cause));
+  }
+
+  private static Optional<String> transferReason(HistoryEvent election, ClusterHistory history) {
+    ToLongFunction<HistoryEvent> distance =
+        event -> Math.abs(event.getTimeMillis() - election.getTimeMillis());
+    return history.members().stream()
+        .filter(member -> member.id() == election.getPreviousLeader())
+        .flatMap(member -> member.events().stream())
+        .filter(
+            event ->
+                event.getKind() == HistoryEvent.Kind.LEADER_TRANSFERRED
+                    && distance.applyAsLong(event) <= MARGIN.toMillis())
+        .min(Comparator.comparingLong(distance))
+        .map(event -> SafeText.of(event.getDetail()));
+  }
+
+  private static Optional<String> cause(String leader, Instant time, List<TimelineEntry> others) {
+    Set<Kind> seen =
+        others.stream()
+            .filter(entry -> entry.member().equals(leader) && entry.isNear(time, MARGIN))
+            .map(TimelineEntry::kind)
+            .collect(Collectors.toSet());
+    return CAUSES.stream()
+        .filter(cause -> seen.contains(cause.getKey()))
+        .map(Map.Entry::getValue)
+        .findFirst();
+  }
+}

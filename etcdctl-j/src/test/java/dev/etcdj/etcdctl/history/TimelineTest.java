@@ -1,0 +1,183 @@
+package dev.etcdj.etcdctl.history;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.proto.etcdjpb.HistoryEvent;
+import dev.etcdj.proto.etcdjpb.HistoryEvent.Kind;
+import dev.etcdj.proto.etcdjpb.HistoryPeriod;
+import dev.etcdj.proto.etcdjpb.HistoryResponse;
+import dev.etcdj.proto.etcdjpb.HistorySample;
+import dev.etcdj.proto.etcdjpb.TopRequest;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/// Guarantee: the timeline tells each incident once, with its cause and its end, and calls nothing
+/// trouble that a healthy cluster does. Method: written histories of members whose clocks are days
+/// apart. `HistoryCommandsTest` has real members.
+class TimelineTest {
+  private static final Instant BEGIN = Instant.parse("2026-01-31T13:00:00Z");
+  private static final Instant NOW = BEGIN.plusSeconds(3_600);
+
+  private final Map<Integer, HistoryPeriod.Builder> periods = new TreeMap<>();
+
+  private static long clock(int member, int second) {
+    return Duration.ofDays(member).plusSeconds(second).toMillis();
+  }
+
+  private HistoryPeriod.Builder period(int member) {
+    return periods.computeIfAbsent(member, _ -> HistoryPeriod.newBuilder());
+  }
+
+  private HistoryEvent.Builder event(int member, int second, Kind kind) {
+    return period(member).addEventsBuilder().setTimeMillis(clock(member, second)).setKind(kind);
+  }
+
+  private HistorySample.Builder sample(int second) {
+    return period(1).addSamplesBuilder().setTimeMillis(clock(1, second)).setDurationMillis(10_000);
+  }
+
+  private Timeline timeline() {
+    List<MemberHistory> members = new ArrayList<>();
+    periods.forEach(
+        (id, period) -> {
+          HistoryResponse.Builder response =
+              HistoryResponse.newBuilder().setNowMillis(clock(id, 3_600)).addPeriods(period);
+          response.getHeaderBuilder().setMemberId(id);
+          members.add(MemberHistory.of("m" + id, response.build(), NOW, BEGIN));
+        });
+    return Timeline.of(
+        new ClusterHistory(BEGIN, NOW, members, ClusterHistory.names(members), List.of()));
+  }
+
+  private void assertTrouble(String... expected) {
+    assertEquals(
+        List.of(expected),
+        timeline().entries().stream()
+            .filter(entry -> entry.kind().isTrouble())
+            .map(
+                entry -> second(entry.start()) + ".." + second(entry.end()) + " " + entry.summary())
+            .toList());
+  }
+
+  private static String second(Instant time) {
+    return time == null ? "" : Long.toString(Duration.between(BEGIN, time).toSeconds());
+  }
+
+  private void theOthersLoseTheLeader() {
+    for (int member : List.of(2, 3)) {
+      event(member, 100, Kind.PEER_LOST).setMember(1).setDetail("m1");
+      event(member, 100, Kind.LEADER_LOST).setMember(1);
+      event(member, 101, Kind.LEADER_ELECTED).setMember(2).setNumber(5).setPreviousLeader(1);
+    }
+  }
+
+  private void itReturns() {
+    event(1, 200, Kind.STARTED);
+    event(2, 201, Kind.PEER_CONNECTED).setMember(1);
+    event(3, 201, Kind.PEER_CONNECTED).setMember(1);
+  }
+
+  @Test
+  void aKilledLeaderIsNamedBeforeAndAfterItsRestart() {
+    theOthersLoseTheLeader();
+    assertTrouble(
+        "100.. m2 lost its connection to m1.",
+        "101..101 m2 was elected in term 5, after the leader m1 became unreachable: it was stopped, killed or cut off.");
+    assertTrue(timeline().lines().getFirst().endsWith("some of which is not over."));
+    event(1, 92, Kind.CRASHED);
+    itReturns();
+    assertTrouble(
+        "92..200 m1 was killed or crashed, up to 10 s after this time.",
+        "101..101 m2 was elected in term 5, after the leader m1 was killed or crashed.");
+    assertTrue(timeline().lines().getFirst().endsWith("that is over."));
+  }
+
+  @Test
+  void aPlannedRestartIsNoTrouble() {
+    theOthersLoseTheLeader();
+    event(1, 100, Kind.LEADER_TRANSFERRED).setDetail("shutdown");
+    event(1, 100, Kind.STOPPED);
+    itReturns();
+    assertTrouble();
+    assertEquals(3, timeline().entries().size());
+  }
+
+  @Test
+  void anAlarmLastsFromBeforeTheHourAndThroughARestart() {
+    event(1, -100, Kind.ALARM_RAISED).setMember(1).setDetail("NOSPACE");
+    event(1, 50, Kind.STARTED);
+    event(1, 51, Kind.ALARM_RAISED).setMember(1).setDetail("NOSPACE");
+    assertTrouble("-100.. m1 had the alarm NOSPACE.");
+    event(1, 70, Kind.ALARM_CLEARED).setMember(1).setDetail("NOSPACE");
+    assertTrouble("-100..70 m1 had the alarm NOSPACE.");
+  }
+
+  @Test
+  void samplesJoinIntoEpisodes() {
+    sample(-10).putRefusals("open_calls", 5);
+    sample(10).putRefusals("open_calls", 50).putErrors("ResourceExhausted", 50);
+    sample(20).putRefusals("open_calls", 5);
+    sample(30).putErrors("OutOfRange", 500).setRequests(500).setSlowRequests(20);
+    sample(40).putQuotaRefusals("/a\033/", 1);
+    sample(50).putErrors("Unavailable", 50);
+    sample(60).setGcPauseMillis(4_000).setSlowRequests(20);
+    sample(100).putRefusals("open_calls", 5);
+    assertTrouble(
+        "0..20 m1 refused requests.",
+        "30..40 The quota of /a\\x1b/ refused writes on m1.",
+        "40..50 Requests failed on m1.",
+        "50..60 Garbage collection slowed m1 down.",
+        "50..60 m1 responded slowly.",
+        "90.. m1 refused requests.");
+  }
+
+  @Test
+  void anApiServerThatStartsIsNoLoop() {
+    listPods(1);
+    assertTrouble();
+    listPods(5);
+    assertTrouble("40..100 The client host:1 read the same keys again and again.");
+  }
+
+  private void listPods(int passes) {
+    long bytes = 1_500_000_000;
+    HistoryPeriod.Builder period = period(1).clear().setRankedMillis(clock(1, 100));
+    period.addUsageBuilder().setPrefix(copyFromUtf8("/registry/pods/")).setLiveBytes(bytes);
+    Map.of(TopRequest.Group.CLIENT, "host:1", TopRequest.Group.PREFIX, "/registry/pods/")
+        .forEach(
+            (group, name) ->
+                period
+                    .addRankingsBuilder()
+                    .setGroup(group)
+                    .setOrder(TopRequest.Order.BYTES)
+                    .getTopBuilder()
+                    .setWindowMillis(60_000)
+                    .addEntriesBuilder()
+                    .setName(copyFromUtf8(name))
+                    .setReads(300)
+                    .setResponseBytes(passes * bytes));
+  }
+
+  @Test
+  void timesHaveThreeForms() {
+    ZonedDateTime now = NOW.atZone(ZoneOffset.ofHours(10));
+    for (String text :
+        List.of("10m", "10m ago", "-10m", "23:50", "23:50:00", "2026-01-31T13:50:00Z")) {
+      assertEquals(NOW.minusSeconds(600), HistoryTimes.parse(text, now), text);
+    }
+    for (String text : List.of("", "10", "25:00", "2026-01-31T13:50:00", "2027-01-01T00:00:00Z")) {
+      assertThrows(Failure.class, () -> HistoryTimes.parse(text, now), text);
+    }
+  }
+}
