@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,18 +21,21 @@ const (
 	askEvery = time.Second
 	// commandLimit ends a command that hangs.
 	commandLimit = 30 * time.Second
+	// culpritLife covers two whole samples of the history.
+	culpritLife = 30 * time.Second
 	// shortCulprits suits CI, where a busy machine may take seconds to start etcdctl-j.
-	shortCulprits = "--members 1 --tls=false --nodes 200 --pods 200 --events 100 --warmup 0 --seconds 2 --within 30s"
+	shortCulprits = "--members 1 --tls=false --nodes 200 --pods 200 --events 100 --warmup 0 --seconds 2 --within 30s --healthy 20s"
 )
 
 // inquiry asks etcdctl-j about a cluster under the replay.
 type inquiry struct {
 	*stage
-	ctl    string
-	within time.Duration
+	ctl                    string
+	within, healthy, later time.Duration
 }
 
 // culpritsCommand plants one culprit after the other under the replay, and checks that etcdctl-j names it in time.
+// Then it kills the leader, and checks that `doctor` still names them all.
 func culpritsCommand(args []string) error {
 	// `top` covers a minute, so the fill would head its lists after a shorter warm-up.
 	defaults := "--members 3 --nodes 1000 --pods 10000 --events 5000 --warmup 60 --seconds 5"
@@ -42,6 +46,8 @@ func culpritsCommand(args []string) error {
 	o, err := parseStaged("culprits", defaults, args, func(flags *flag.FlagSet) {
 		flags.StringVar(&q.ctl, "ctl", os.Getenv("ETCDJ_BENCH_CTL"), "`path` of etcdctl-j")
 		flags.DurationVar(&q.within, "within", 10*time.Second, "`time` from the planting of a culprit to the end of the command that names it")
+		flags.DurationVar(&q.healthy, "healthy", 2*time.Minute, "`time` of the replay before the first culprit, in which the history must show no trouble")
+		flags.DurationVar(&q.later, "later", 30*time.Second, "`time` from the last incident until doctor must tell of all")
 	})
 	if err != nil {
 		return err
@@ -61,26 +67,61 @@ func culpritsCommand(args []string) error {
 		return err
 	}
 	var checks []replay.Check
+	scene := q.scene()
 	stop := make(chan struct{})
 	result, err := q.playRound("the replay", replay.Round{Rates: replay.SizeOf(o.nodes[0]), Warmup: o.seconds, Stop: stop,
-		Duration: time.Duration(len(culprit.All)+1) * (q.within + commandLimit), CompactEvery: 10 * time.Second,
+		Duration: q.healthy + time.Duration(len(culprit.All)+1)*(q.within+commandLimit+culpritLife), CompactEvery: 10 * time.Second,
 		Measure: func() func() {
-			checks = q.inquire()
+			checks = q.inquire(scene)
 			close(stop)
 			return func() {}
 		}})
 	if err != nil {
 		return err
 	}
-	return conclude(append(checks, about("the replay", rounds{result}.delivered())...))
+	remembered, err := q.recall(scene)
+	if err != nil {
+		return err
+	}
+	return conclude(slices.Concat(checks, remembered, about("the replay", rounds{result}.delivered())))
 }
 
-func (q inquiry) inquire() []replay.Check {
-	answer, err := q.ask("doctor")
-	if err == nil {
-		err = answer.NothingFound()
+// recall kills and restarts the leader, and then the culprits' member. Later it asks what has happened.
+func (q inquiry) recall(scene culprit.Scene) (checks []replay.Check, err error) {
+	members := q.bench.Cluster.Members
+	if q.bench.Endpoints, err = q.bench.Cluster.Endpoints(); err != nil {
+		return nil, err
 	}
-	checks := []replay.Check{must("`doctor` finds nothing on the healthy cluster", err == nil, "%v", err)}
+	leader := q.bench.leader()
+	for _, member := range slices.Compact([]*Member{leader, members[len(members)-1]}) {
+		// A member that is killed loses what it has not sampled yet.
+		time.Sleep(11 * time.Second)
+		member.Kill()
+		time.Sleep(3 * time.Second)
+		if err := errors.Join(member.Start(), q.bench.Cluster.AwaitReady(time.Minute)); err != nil {
+			return nil, err
+		}
+	}
+	time.Sleep(q.later)
+	answer, err := q.ask("doctor")
+	if err != nil {
+		return nil, err
+	}
+	check := func(what string, err error) {
+		checks = append(checks, must(fmt.Sprintf("%v after the restarts, `doctor` names %s", q.later, what), err == nil, "%v", err))
+	}
+	for _, c := range culprit.All {
+		check(c.Name, c.Remembered(scene, answer.History))
+	}
+	check("the killed leader", answer.History.Names("crash", leader.Name))
+	if len(members) > 1 {
+		check("the cause of the election", answer.History.Names("election", leader.Name+" was killed"))
+	}
+	check("no current problem", answer.NothingFound())
+	return checks, nil
+}
+
+func (q inquiry) scene() culprit.Scene {
 	// The command asks the first member, so it must find a culprit at the last one by itself.
 	last := len(q.endpoints) - 1
 	member := q.bench.Cluster.Members[last]
@@ -89,6 +130,16 @@ func (q inquiry) inquire() []replay.Check {
 	if pki := q.bench.Cluster.Side.PKI; pki != nil {
 		scene.TLS = pki.Client
 	}
+	return scene
+}
+
+func (q inquiry) inquire(scene culprit.Scene) []replay.Check {
+	time.Sleep(q.healthy)
+	answer, err := q.ask("doctor --since " + q.healthy.String())
+	if err == nil {
+		err = errors.Join(answer.NothingFound(), answer.History.NoTrouble(len(q.endpoints)))
+	}
+	checks := []replay.Check{must(fmt.Sprintf("`doctor` finds nothing in a healthy %v", q.healthy), err == nil, "%v", err)}
 	for _, c := range culprit.All {
 		err := q.find(c, scene)
 		checks = append(checks, must(fmt.Sprintf("`%s` names %s within %v", c.Command, c.Name, q.within), err == nil, "%v", err))
@@ -119,6 +170,7 @@ func (q inquiry) find(c culprit.Culprit, scene culprit.Scene) error {
 			q.say("after %.1f s, %v", took.Seconds(), err)
 			continue
 		}
+		time.Sleep(culpritLife - took)
 		return errors.Join(err, stop())
 	}
 }

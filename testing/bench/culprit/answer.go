@@ -3,6 +3,7 @@ package culprit
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -11,6 +12,41 @@ type Answer struct {
 	Entries  []Entry
 	Healthy  bool
 	Findings []Finding
+	History  History
+}
+
+// History is what `doctor` tells of the past.
+type History struct {
+	Members []string
+	Entries []Incident
+}
+
+// Incident is an entry of the history.
+type Incident struct {
+	Kind, Summary string
+	Trouble, Over bool
+}
+
+// Names returns nil if an entry of this kind is over, and has the text in its summary.
+func (h History) Names(kind, text string) error {
+	for _, e := range h.Entries {
+		if e.Kind == kind && e.Over && strings.Contains(e.Summary, text) {
+			return nil
+		}
+	}
+	return fmt.Errorf("it tells of %+v", h.trouble())
+}
+
+// NoTrouble returns nil if so many members sent their history, and it has no trouble.
+func (h History) NoTrouble(members int) error {
+	if len(h.Members) != members || len(h.trouble()) > 0 {
+		return fmt.Errorf("the history of %v tells of %+v", h.Members, h.trouble())
+	}
+	return nil
+}
+
+func (h History) trouble() []Incident {
+	return slices.DeleteFunc(slices.Clone(h.Entries), func(e Incident) bool { return !e.Trouble })
 }
 
 // Entry is a line of `top`.

@@ -50,3 +50,20 @@ func TestHealthyMeansThatDoctorSaysSoAndFindsNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestTheHistoryMustNameTheCulpritAndItsEnd(t *testing.T) {
+	for entry, want := range map[Incident]bool{
+		{"slow-disk", "The disk of m2 was slow.", true, true}:  true,
+		{"slow-disk", "The disk of m2 was slow.", true, false}: false,
+		{"slow-disk", "The disk of m1 was slow.", true, true}:  false,
+		{"slow-requests", "m2 responded slowly.", true, true}:  false,
+	} {
+		history := History{Members: []string{"m2"}, Entries: []Incident{entry}}
+		if err := All[len(All)-1].Remembered(Scene{Member: "m2"}, history); (err == nil) != want || history.NoTrouble(1) == nil {
+			t.Errorf("%v gives %v", entry, err)
+		}
+	}
+	if (History{}).NoTrouble(1) == nil {
+		t.Error("a missing history counts as a healthy one")
+	}
+}
