@@ -8,6 +8,8 @@ import dev.etcdj.server.observability.metrics.QuotaMetrics;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +22,9 @@ final class QuotaFileWatcher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(QuotaFileWatcher.class);
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
   private static final int POLLS_PER_REPORT = 10;
+  private static final int MAX_LOGGED_LIMITS = 20;
+  private static final String NO_LIST =
+      "the quota file has no list and may be cut short; write quotas: [] for no quotas";
 
   private final Path path;
   private final PrefixQuotas quotas;
@@ -28,7 +33,7 @@ final class QuotaFileWatcher implements AutoCloseable {
   private final AtomicLong failures = new AtomicLong();
 
   // Set before the thread starts; only that thread uses them afterwards.
-  private @Nullable QuotaFile inForce;
+  private List<QuotaFile.Limit> inForce = List.of();
   private @Nullable Object parsedVersion;
   private Map<Object, Long> reported = Map.of();
 
@@ -57,7 +62,12 @@ final class QuotaFileWatcher implements AutoCloseable {
   ///
   /// @throws StartException if the file cannot be used
   void start() throws StartException {
-    apply(read(path));
+    QuotaFile file = read(path);
+    // Released versions start with such a file, so an upgrade must too.
+    if (!file.hasList()) {
+      LOG.atWarn().addKeyValue("path", path).log(NO_LIST);
+    }
+    apply(file);
     thread.start();
   }
 
@@ -83,7 +93,10 @@ final class QuotaFileWatcher implements AutoCloseable {
     parsedVersion = version;
     try {
       QuotaFile file = QuotaFile.read(path);
-      if (error != null || !file.equals(inForce)) {
+      if (!file.hasList() && !inForce.isEmpty()) {
+        throw new ConfigException(ConfigException.Kind.CHECK, NO_LIST);
+      }
+      if (error != null || !file.limits().equals(inForce)) {
         apply(file);
       }
     } catch (ConfigException e) {
@@ -101,12 +114,34 @@ final class QuotaFileWatcher implements AutoCloseable {
 
   private void apply(QuotaFile file) {
     quotas.setLimits(file.limits());
-    inForce = file;
+    reportRemoved(file);
+    inForce = file.limits();
     error = null;
     LOG.atInfo()
         .addKeyValue("path", path)
         .addKeyValue("limits", file.limits().size())
         .log("applied the quota file");
+  }
+
+  /// A file that was cut between two entries is valid, so only the operator can tell.
+  private void reportRemoved(QuotaFile file) {
+    Map<Object, QuotaFile.Limit> removed = new LinkedHashMap<>();
+    inForce.forEach(limit -> removed.put(limit.identity(), limit));
+    file.limits().forEach(limit -> removed.remove(limit.identity()));
+    if (!removed.isEmpty()) {
+      List<String> names =
+          removed.values().stream().limit(MAX_LOGGED_LIMITS).map(QuotaFileWatcher::name).toList();
+      LOG.atWarn()
+          .addKeyValue("path", path)
+          .addKeyValue("count", removed.size())
+          .addKeyValue("removed", String.join(", ", names))
+          .log("the quota file has removed limits");
+    }
+  }
+
+  private static String name(QuotaFile.Limit limit) {
+    return "%s %s of \"%s\""
+        .formatted(limit.mode(), limit.resource().label(), limit.prefix().toStringUtf8());
   }
 
   private void reportExceeded() {

@@ -1,6 +1,7 @@
 package dev.etcdj.server.integration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,11 +13,14 @@ import dev.etcdj.proto.etcdjpb.QuotasRequest;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.AuthGrpc;
 import dev.etcdj.proto.etcdserverpb.AuthenticateRequest;
+import dev.etcdj.proto.etcdserverpb.Compare;
 import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.PutResponse;
+import dev.etcdj.proto.etcdserverpb.RequestOp;
+import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.embed.EtcdServer;
 import io.grpc.Channel;
@@ -49,6 +53,7 @@ class QuotaTest {
         - {prefix: /teams/, mode: enforce, keys: 1}
         - {prefix: /teams/a/full/, mode: enforce, keys: 0}
         - {prefix: /secret/, mode: enforce, write-bytes-per-second: 1}
+        - {prefix: /slow/, mode: enforce, write-bytes-per-second: 1}
       """;
   private static final String EXCEEDED = "RESOURCE_EXHAUSTED etcdserver: prefix quota exceeded: ";
 
@@ -139,15 +144,33 @@ class QuotaTest {
   }
 
   @Test
+  void aFailedComparisonLeavesNoDebt() throws Exception {
+    String debt =
+        "etcdj_quota_debt_bytes{mode=\"enforce\",prefix=\"/slow/\","
+            + "resource=\"write-bytes-per-second\"} ";
+    TxnRequest txn =
+        TxnRequest.newBuilder()
+            .addCompare(Compare.newBuilder().setKey(text("/slow/k")).setVersion(7))
+            .addSuccess(RequestOp.newBuilder().setRequestPut(request("/slow/k", 95_000)))
+            .build();
+    assertFalse(KVGrpc.newBlockingStub(root).txn(txn).getSucceeded());
+    assertTrue(metrics().contains(debt + "0\n"));
+    assertEquals("OK", put(root, "/slow/k", 95_000));
+    assertTrue(metrics().contains(debt + "9"));
+  }
+
+  @Test
   void aBadFileKeepsTheLimitsAndAGoodOneReplacesThem() throws Exception {
     replaceQuotas("quotas: [{prefix: /new/, keys: 0}]");
     TestMember.await(() -> metrics().contains("etcdj_quota_file_valid 0\n"));
-    assertEquals(4, quotas().size());
+    replaceQuotas("quotas:\n");
+    TestMember.await(() -> metrics().contains("etcdj_quota_file_failures_total 2\n"));
+    assertEquals(5, quotas().size());
 
     replaceQuotas(QUOTAS + "  - {prefix: /new/, mode: enforce, keys: 0}");
     TestMember.await(() -> metrics().contains("etcdj_quota_file_valid 1\n"));
     assertTrue(put(root, "/new/k", 1).startsWith(EXCEEDED));
-    assertTrue(metrics().contains("etcdj_quota_file_failures_total 1\n"));
+    assertTrue(metrics().contains("etcdj_quota_file_failures_total 2\n"));
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.etcdj.server.admission.quota;
 import com.google.errorprone.annotations.ThreadSafe;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.mvcc.StoreUsage;
+import dev.etcdj.mvcc.txn.OpResult;
 import dev.etcdj.server.config.flags.QuotaFile.Limit;
 import dev.etcdj.server.config.flags.QuotaFile.Resource;
 import java.util.ArrayList;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// The quotas of one member.
 ///
@@ -21,6 +23,7 @@ import java.util.function.Supplier;
 public final class PrefixQuotas {
   private final Supplier<StoreUsage> store;
   private final LongSupplier nanoClock;
+  private final KeyAllowance.Ledger ledger = new KeyAllowance.Ledger();
 
   /// Replaced under the lock, and read by the event loops without it.
   private volatile QuotaTable table = new QuotaTable(List.of());
@@ -31,26 +34,38 @@ public final class PrefixQuotas {
   /// The write must not be proposed. Nothing was reserved.
   public record Refusal(Limit limit) implements Decision {}
 
+  private record Claim(Quota quota, Demand.Charge charge, Quota.Fit fit) {}
+
   /// What an admitted write holds until [#release].
   public final class Reservation implements Decision {
-    private Map<Quota, Demand.Charge> charges;
+    private final Demand demand;
+    private List<Claim> claims;
 
-    private Reservation(Map<Quota, Demand.Charge> charges) {
-      this.charges = charges;
+    private Reservation(Demand demand, List<Claim> claims) {
+      this.demand = demand;
+      this.claims = claims;
     }
 
     /// Call it when the write was applied or its call has ended. A second call does nothing.
-    public void release() {
+    ///
+    /// @param result shows the branches that did not run, which are refunded; null if unknown
+    public void release(@Nullable OpResult result) {
+      Map<Quota, Demand.Charge> executed = demand.executed(result);
       synchronized (PrefixQuotas.this) {
-        charges.forEach((quota, charge) -> quota.release(charge.amount()));
-        charges = Map.of();
+        long now = nanoClock.getAsLong();
+        for (Claim claim : claims) {
+          Demand.Charge ran = executed.get(claim.quota);
+          claim.quota.release(claim.charge, claim.fit, ran == null ? 0 : ran.amount(), now);
+        }
+        claims = List.of();
       }
     }
   }
 
   /// @param used in the unit of the limit
   /// @param exceededTotal writes that the limit has refused, or would have if it is only observed
-  public record Use(Limit limit, long used, long exceededTotal) {}
+  /// @param debtBytes what large writes have taken ahead of a rate; 0 for other limits
+  public record Use(Limit limit, long used, long exceededTotal, long debtBytes) {}
 
   /// @param store gives the store's usage as it is now
   /// @param nanoClock monotonic
@@ -69,9 +84,9 @@ public final class PrefixQuotas {
       if (quota != null) {
         quota.limit = limit;
       } else if (limit.resource() == Resource.WRITE_BYTES_PER_SECOND) {
-        quota = new RateQuota(limit, nanoClock.getAsLong());
+        quota = new RateQuota(limit, ledger, nanoClock.getAsLong());
       } else {
-        quota = new StoredQuota(limit);
+        quota = new StoredQuota(limit, ledger);
       }
       quotas.add(quota);
     }
@@ -88,21 +103,21 @@ public final class PrefixQuotas {
     // Read under the lock: a write that has released its reservation must be in this state.
     StoreUsage stored = store.get();
     long now = nanoClock.getAsLong();
-    List<Quota> observed = new ArrayList<>();
+    List<Claim> claims = new ArrayList<>();
     for (Map.Entry<Quota, Demand.Charge> each : demand.charges.entrySet()) {
       Quota quota = each.getKey();
-      if (!quota.hasRoom(each.getValue(), stored, now)) {
-        if (quota.limit.enforced()) {
-          quota.exceededTotal++;
-          return new Refusal(quota.limit);
-        }
-        observed.add(quota);
+      Quota.Fit fit = quota.fit(each.getValue(), stored, now);
+      if (fit == Quota.Fit.EXCEEDS && quota.limit.enforced()) {
+        quota.exceededTotal++;
+        return new Refusal(quota.limit);
       }
+      claims.add(new Claim(quota, each.getValue(), fit));
     }
-    observed.forEach(quota -> quota.exceededTotal++);
-    demand.charges.forEach(
-        (quota, charge) -> quota.admit(charge.amount(), !observed.contains(quota), now));
-    return new Reservation(demand.charges);
+    for (Claim claim : claims) {
+      claim.quota.exceededTotal += claim.fit == Quota.Fit.EXCEEDS ? 1 : 0;
+      claim.quota.admit(claim.charge, claim.fit);
+    }
+    return new Reservation(demand, claims);
   }
 
   /// The use of each limit, in the order of the file.
@@ -111,7 +126,8 @@ public final class PrefixQuotas {
   }
 
   private synchronized Use use(Quota quota) {
+    long now = nanoClock.getAsLong();
     return new Use(
-        quota.limit, quota.used(store.get(), nanoClock.getAsLong()), quota.exceededTotal);
+        quota.limit, quota.used(store.get(), now), quota.exceededTotal, quota.debtBytes(now));
   }
 }

@@ -15,15 +15,30 @@ abstract sealed class Quota permits StoredQuota, RateQuota {
     this.limit = limit;
   }
 
-  abstract boolean hasRoom(Demand.Charge charge, StoreUsage store, long nowNanos);
+  /// How a write relates to the limit.
+  enum Fit {
+    WITHIN,
+    /// It passes on its key's [KeyAllowance].
+    ALLOWANCE,
+    EXCEEDS
+  }
+
+  abstract Fit fit(Demand.Charge charge, StoreUsage store, long nowNanos);
 
   /// Counts a write that goes on to its proposal.
   ///
-  /// @param fitted what [#hasRoom] said; false only if the limit is observed
-  abstract void admit(long amount, boolean fitted, long nowNanos);
+  /// @param fit [Fit#EXCEEDS] only if the limit is observed
+  abstract void admit(Demand.Charge charge, Fit fit);
 
   /// An admitted write was applied, or its call has ended.
-  void release(long amount) {}
+  ///
+  /// @param executed the part of the charge that was or may have been written
+  abstract void release(Demand.Charge charge, Fit fit, long executed, long nowNanos);
+
+  /// What large writes have taken ahead of a rate.
+  long debtBytes(long nowNanos) {
+    return 0;
+  }
 
   /// How much of the limit is used, in the limit's unit.
   abstract long used(StoreUsage store, long nowNanos);

@@ -2,7 +2,7 @@
 ///
 /// Read in this order: [dev.etcdj.server.admission.quota.PrefixQuotas], `QuotaTable` (which quotas
 /// a key has), `Demand` (what a request asks of them), then `Quota` with `StoredQuota` and
-/// `RateQuota`.
+/// `RateQuota`. `KeyAllowance` and `DeletionMark` let Kubernetes delete objects of a full prefix.
 ///
 /// | thread        | does                                      | may block on |
 /// |---------------|-------------------------------------------|--------------|

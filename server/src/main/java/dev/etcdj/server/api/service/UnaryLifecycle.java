@@ -106,16 +106,16 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     quota = reserved;
   }
 
-  private void releaseQuota() {
+  private void releaseQuota(@Nullable ApplyResult outcome) {
     if (quota != null) {
-      quota.release();
+      quota.release(outcome instanceof ApplyResult.Executed done ? done.result() : null);
       quota = null;
     }
   }
 
   @Override
   void release() {
-    releaseQuota();
+    releaseQuota(null);
     if (ticket == null && proposal != null) {
       proposal.cancel();
       proposal = null;
@@ -446,7 +446,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     if (outcome != null) {
       leaveWindow(outcome instanceof ApplyResult.Executed done ? revisionOf(done.result()) : 0);
     }
-    releaseQuota();
+    releaseQuota(outcome);
     if (hasEnded()) {
       if (outcome != null) {
         record.closed();

@@ -29,8 +29,9 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// @param limits in the order of the file; no two have the same prefix, resource and mode
-public record QuotaFile(List<Limit> limits) {
-  /// Each limit has three series of metrics.
+/// @param hasList false if the file ends before its list, as one that was cut short may
+public record QuotaFile(List<Limit> limits, boolean hasList) {
+  /// Each limit has four series of metrics.
   private static final int MAX_LIMITS = 3_000;
 
   /// What [ConfigFile#parse] reads.
@@ -88,7 +89,8 @@ public record QuotaFile(List<Limit> limits) {
       Map<String, ?> content = object(document.root(), "the file", List.of("quotas"));
       Object entries = content.get("quotas");
       require(entries == null || entries instanceof List, "quotas must be a list");
-      return new QuotaFile(entries instanceof List<?> list ? limits(list) : List.of());
+      return new QuotaFile(
+          entries instanceof List<?> list ? limits(list) : List.of(), entries != null);
     } catch (ConfigException e) {
       throw fault("--prefix-quota-file %s: %s".formatted(file, e.getMessage()));
     }

@@ -26,7 +26,8 @@ public record QuotaMetrics(
         registry,
         "etcdj_quota_used",
         Registry.GAUGE,
-        "How much of that limit is used. A rate is this member's average over about 5 s.",
+        "How much of that limit is used. A rate is this member's average over about 5 s,"
+            + " and at least the limit while there is debt.",
         Use::used);
     add(
         registry,
@@ -34,6 +35,12 @@ public record QuotaMetrics(
         Registry.COUNTER,
         "Writes that the limit has refused, or would have refused if its mode is observe.",
         Use::exceededTotal);
+    add(
+        registry,
+        "etcdj_quota_debt_bytes",
+        Registry.GAUGE,
+        "What writes larger than one second of a rate have taken ahead of it; 0 for other limits.",
+        Use::debtBytes);
     registry
         .counter("etcdj_quota_file_failures_total", "Reloads of the quota file that have failed.")
         .bind(failedReloads);
