@@ -28,6 +28,15 @@ public final class Errors {
   /// Code and exact text of `status`. A deadline or cancellation that happened on this side has
   /// gRPC's own wording, which names internals: it gets etcd's instead (ERR-4).
   public static EtcdException of(Status status) {
+    // gRPC reports this as a cancellation if it happens while a response is parsed.
+    for (Throwable each = status.getCause(); each != null; each = each.getCause()) {
+      if (each instanceof OutOfMemoryError) {
+        return new EtcdException(
+            RpcError.Code.UNKNOWN,
+            "the client is out of memory; request fewer keys, or raise the JVM's -Xmx: "
+                + each.getMessage());
+      }
+    }
     RpcError.Code code = RpcError.Code.values()[status.getCode().value()];
     String text = status.getDescription();
     boolean fromServer = text != null && text.startsWith("etcdserver:");
