@@ -84,12 +84,19 @@ public final class Etcdctl {
         Help.print(call, console);
         return 0;
       }
-      return run(command, call.rest(), console);
+      int exit = run(command, call.rest(), console);
+      if (exit == 0) {
+        console.requireWritten();
+      }
+      return exit;
     } catch (Failure failure) {
       if (!failure.text().isEmpty()) {
         console.errorLine("Error: " + failure.text());
       }
       return failure.exitCode();
+    } catch (OutOfMemoryError e) {
+      console.errorLine("Error: not enough memory: give the JVM more (JAVA_TOOL_OPTIONS=-Xmx4g)");
+      return Failure.ERROR;
     } finally {
       console.flush();
     }

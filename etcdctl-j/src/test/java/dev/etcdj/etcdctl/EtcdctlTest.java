@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.etcdj.etcdctl.console.Console;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +16,25 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Guarantee: bad input is one line on standard error and the documented exit code, before any
 /// server is asked. Source: etcdctl 3.7.1.
 class EtcdctlTest {
+  @ParameterizedTest
+  @CsvSource({
+    "No space left on device, 1, Error: cannot write the output: No space left on device",
+    "Broken pipe, 0, ''"
+  })
+  void lostOutputIsAnErrorUnlessItsReaderHasLeft(String cause, int exit, String message) {
+    OutputStream out =
+        new OutputStream() {
+          @Override
+          public void write(int b) throws IOException {
+            throw new IOException(cause);
+          }
+        };
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+    Console console = new Console(new ByteArrayInputStream(new byte[0]), out, err, Map.of());
+    assertEquals(exit, Etcdctl.run(List.of("version"), console));
+    assertEquals(message, err.toString(StandardCharsets.UTF_8).strip());
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

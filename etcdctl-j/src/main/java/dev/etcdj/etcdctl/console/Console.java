@@ -1,6 +1,7 @@
 package dev.etcdj.etcdctl.console;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
 import dev.etcdj.etcdctl.text.RawText;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -14,7 +15,10 @@ import java.util.Map;
 /// What surrounds a command: its streams and its environment. Output is buffered until `flush`.
 /// All text is [RawText].
 public final class Console {
+  private static final int BUFFER_BYTES = 64 << 10;
+
   private final InputStream in;
+  private final CheckedOutput checked;
   private final PrintStream out;
   private final PrintStream err;
   private final Map<String, String> environment;
@@ -24,7 +28,10 @@ public final class Console {
   public Console(
       InputStream in, OutputStream out, OutputStream err, Map<String, String> environment) {
     this.in = in;
-    this.out = new PrintStream(new BufferedOutputStream(out), false, StandardCharsets.UTF_8);
+    this.checked = new CheckedOutput(out);
+    this.out =
+        new PrintStream(
+            new BufferedOutputStream(checked, BUFFER_BYTES), false, StandardCharsets.UTF_8);
     this.err = new PrintStream(err, true, StandardCharsets.UTF_8);
     this.environment = Map.copyOf(environment);
   }
@@ -52,13 +59,23 @@ public final class Console {
   /// Prints a line.
   public void line(String text) {
     out.writeBytes(RawText.encode(text));
-    out.print('\n');
+    out.write('\n');
   }
 
   /// Prints bytes as they are.
   public void bytes(ByteString bytes) {
+    bytes(bytes.toByteArray());
+  }
+
+  /// Prints bytes as they are.
+  public void bytes(byte[] bytes) {
+    out.writeBytes(bytes);
+  }
+
+  /// Prints a message in protobuf's wire format, without a copy of all of it.
+  public void message(MessageLite message) {
     try {
-      bytes.writeTo(out);
+      message.writeTo(out);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -74,7 +91,19 @@ public final class Console {
 
   /// Hands on what has been printed, and tells whether there is still somebody to read it.
   public boolean delivers() {
-    return !out.checkError();
+    flush();
+    return checked.failure() == null;
+  }
+
+  /// Hands on what has been printed.
+  ///
+  /// @throws Failure if output was lost, as on a full disk. A reader may close its pipe early.
+  public void requireWritten() {
+    flush();
+    IOException failure = checked.failure();
+    if (failure != null && !"Broken pipe".equals(failure.getMessage())) {
+      throw new Failure(Failure.ERROR, "cannot write the output: " + failure.getMessage());
+    }
   }
 
   /// Hands on what has been printed.

@@ -3,19 +3,28 @@ package dev.etcdj.etcdctl.output;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
+import dev.etcdj.etcdctl.console.Console;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
 import java.util.Base64;
+import org.jspecify.annotations.Nullable;
 
 /// Gson's writer with the two habits of Go's encoder that scripts see: fields without a value are
 /// left out, and `<`, `>` and `&` inside texts are escaped.
 final class GoJson {
   private final StringWriter text = new StringWriter();
   private final JsonWriter writer = new JsonWriter(text);
+  private final @Nullable Console console;
 
   GoJson() {
+    this(null);
+  }
+
+  /// @param console gets the document up to each key or value, so that it is never whole in memory
+  GoJson(@Nullable Console console) {
+    this.console = console;
     writer.setHtmlSafe(false);
     writer.setStrictness(Strictness.LENIENT);
   }
@@ -75,7 +84,16 @@ final class GoJson {
   }
 
   GoJson bytesValue(ByteString value) {
-    return value(Base64.getEncoder().encodeToString(value.toByteArray()));
+    if (console == null) {
+      return value(Base64.getEncoder().encodeToString(value.toByteArray()));
+    }
+    // Base64 needs no escapes, so only its quotes go through the text.
+    write(() -> writer.jsonValue("\""));
+    console.print(text());
+    console.bytes(Base64.getEncoder().encode(value.toByteArray()));
+    text.getBuffer().setLength(0);
+    text.write('"');
+    return this;
   }
 
   GoJson nothing() {
@@ -112,7 +130,7 @@ final class GoJson {
     }
   }
 
-  /// Everything written. The three characters occur nowhere but in texts.
+  /// Everything that is not printed yet. The three characters occur nowhere but in texts.
   String text() {
     return text.toString().replace("&", "\\u0026").replace("<", "\\u003c").replace(">", "\\u003e");
   }

@@ -54,28 +54,28 @@ final class JsonPrinter extends Printer {
 
   @Override
   public void put(PutResponse response) {
-    GoJson json = new GoJson();
+    GoJson json = new GoJson(console);
     put(json, response);
     print(json);
   }
 
   @Override
   public void get(GetResponse response, View view) {
-    GoJson json = new GoJson();
+    GoJson json = new GoJson(console);
     get(json, response);
     print(json);
   }
 
   @Override
   public void delete(DeleteResponse response) {
-    GoJson json = new GoJson();
+    GoJson json = new GoJson(console);
     delete(json, response);
     print(json);
   }
 
   @Override
   public void txn(TxnResponse response) {
-    GoJson json = new GoJson();
+    GoJson json = new GoJson(console);
     txn(json, response);
     print(json);
   }
@@ -94,7 +94,7 @@ final class JsonPrinter extends Printer {
 
   private void watch(
       ResponseHeader header, @Nullable List<Event> events, long compacted, boolean canceled) {
-    GoJson json = new GoJson().begin();
+    GoJson json = new GoJson(console).begin();
     header(json, "Header", header);
     json.name("Events");
     if (events == null) {
@@ -140,7 +140,7 @@ final class JsonPrinter extends Printer {
 
   @Override
   public void timeToLive(LeaseTimeToLiveResponse response, boolean keys) {
-    GoJson json = new GoJson().begin();
+    GoJson json = new GoJson(console).begin();
     headerFields(json, response.header());
     json.name("id").value(response.id());
     json.name("ttl").value(response.ttlSeconds());

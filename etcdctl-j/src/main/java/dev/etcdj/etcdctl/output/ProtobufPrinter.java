@@ -177,7 +177,7 @@ final class ProtobufPrinter extends Printer {
   }
 
   private void print(MessageLite message) {
-    console.bytes(message.toByteString());
+    console.message(message);
   }
 
   private static ResponseHeader wire(dev.etcdj.client.transport.ResponseHeader header) {

@@ -328,11 +328,15 @@ final class SimplePrinter extends Printer {
 
   private void bytes(ByteString bytes) {
     if (hex) {
-      StringBuilder text = new StringBuilder(bytes.size() * 4);
-      for (byte b : bytes) {
-        text.append("\\x").append(DIGITS.charAt(b >> 4 & 0xf)).append(DIGITS.charAt(b & 0xf));
+      byte[] text = new byte[bytes.size() * 4];
+      int at = 0;
+      for (byte b : bytes.toByteArray()) {
+        text[at++] = '\\';
+        text[at++] = 'x';
+        text[at++] = (byte) DIGITS.charAt(b >> 4 & 0xf);
+        text[at++] = (byte) DIGITS.charAt(b & 0xf);
       }
-      console.print(text.toString());
+      console.bytes(text);
     } else {
       console.bytes(bytes);
     }

@@ -1,7 +1,7 @@
 package dev.etcdj.proto.text;
 
 import com.google.protobuf.ByteString;
-import java.util.Locale;
+import java.util.HexFormat;
 
 /// Prints any bytes as a quoted string in Go's notation, which a terminal does not interpret.
 public final class GoQuotes {
@@ -11,6 +11,8 @@ public final class GoQuotes {
   /// Their letters, in the same order.
   public static final String ESCAPES = "abfnrtv\\\"";
 
+  private static final HexFormat HEX = HexFormat.of();
+
   private GoQuotes() {}
 
   /// Quotes as Go's `%q`: printable characters stand for themselves, bytes that are no UTF-8 as
@@ -19,9 +21,15 @@ public final class GoQuotes {
     StringBuilder out = new StringBuilder(bytes.size() + 2).append('"');
     int at = 0;
     while (at < bytes.size()) {
+      byte next = bytes.byteAt(at);
+      if (next >= ' ' && next <= '~' && next != '"' && next != '\\') {
+        out.append((char) next);
+        at++;
+        continue;
+      }
       int length = sequenceLength(bytes, at);
       if (length == 0) {
-        out.append(String.format(Locale.ROOT, "\\x%02x", bytes.byteAt(at) & 0xff));
+        appendByte(out, next);
         at++;
         continue;
       }
@@ -35,6 +43,10 @@ public final class GoQuotes {
     return out.append('"').toString();
   }
 
+  private static void appendByte(StringBuilder out, int value) {
+    out.append('\\').append('x').append(HEX.toHighHexDigit(value)).append(HEX.toLowHexDigit(value));
+  }
+
   private static void appendQuoted(StringBuilder out, int codePoint) {
     int escape = ESCAPED.indexOf(codePoint);
     if (escape >= 0) {
@@ -42,11 +54,11 @@ public final class GoQuotes {
     } else if (printable(codePoint)) {
       out.appendCodePoint(codePoint);
     } else if (codePoint < 0x80) {
-      out.append(String.format(Locale.ROOT, "\\x%02x", codePoint));
+      appendByte(out, codePoint);
     } else if (codePoint < 0x10000) {
-      out.append(String.format(Locale.ROOT, "\\u%04x", codePoint));
+      out.append("\\u").append(HEX.toHexDigits((char) codePoint));
     } else {
-      out.append(String.format(Locale.ROOT, "\\U%08x", codePoint));
+      out.append("\\U").append(HEX.toHexDigits(codePoint));
     }
   }
 
@@ -76,6 +88,10 @@ public final class GoQuotes {
     if (length == 0 || first > 0xf4 || at + length > bytes.size()) {
       return 0;
     }
-    return bytes.substring(at, at + length).isValidUtf8() ? length : 0;
+    if (length == 1) {
+      return 1;
+    }
+    boolean continues = (bytes.byteAt(at + 1) & 0xc0) == 0x80;
+    return continues && bytes.substring(at, at + length).isValidUtf8() ? length : 0;
   }
 }
