@@ -66,6 +66,16 @@ use_native_libraries() {
   done
 }
 
+# compile_ciphers_early: adds to `flags` what makes the JDK's TLS fast. Only code from C2 uses the CPU's AES
+# instructions. One call encrypts 16 KB, so these methods go to C2 after a hundredth of the usual calls.
+compile_ciphers_early() {
+  local method
+  flags+=(-XX:CompileCommand=quiet)
+  for method in GaloisCounterMode::implGCMCrypt CounterMode::crypt GHASH::update GHASH::processBlocksDirect; do
+    flags+=("-XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.$method,0.01")
+  done
+}
+
 # is_release: whether $ROOT was made by bin/dist. There is nothing to build in a release: its jars are in
 # lib, where MODULE.jars lists a module's class path, a name a line.
 is_release() { [ -r "$ROOT/lib/server.jars" ]; }
