@@ -1,0 +1,214 @@
+package dev.etcdj.conformance.incident;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.gson.Gson;
+import dev.etcdj.etcdctl.doctor.Finding.Kind;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Starts members, and plays the operator. A busy machine causes findings of its own, such as slow
+/// fsyncs, so a test looks only at the kinds that it names, and repeats what fails for a while.
+abstract class IncidentFixture {
+  private static final Duration PATIENCE = Duration.ofSeconds(90);
+
+  final OperatorShell shell = new OperatorShell();
+
+  @TempDir Path folder;
+
+  /// The connection flags that the operator types.
+  String connection = "";
+
+  String options = "--window 300ms";
+
+  private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+  private final Set<String> followed = new TreeSet<>();
+
+  interface Action {
+    void run() throws Exception;
+  }
+
+  record Found(String kind, String member, String summary, List<String> evidence, String next) {}
+
+  record Report(List<String> members, List<Found> findings, List<String> notes) {
+    List<Found> of(Kind... kinds) {
+      List<String> words = Stream.of(kinds).map(Kind::word).toList();
+      return findings.stream().filter(found -> words.contains(found.kind)).toList();
+    }
+  }
+
+  @AfterEach
+  void checkThatTheIncidentHasEnded(TestInfo test) throws Exception {
+    try {
+      Kind[] kinds = test.getTestMethod().orElseThrow().getAnnotation(Ends.class).value();
+      for (Kind kind : kinds) {
+        assertTrue(followed.contains(kind.word()), () -> kind + " is not among " + followed);
+      }
+      awaitEnd(kinds);
+    } finally {
+      for (AutoCloseable resource : resources) {
+        resource.close();
+      }
+    }
+  }
+
+  /// Repeats `check` until its assertions hold.
+  static void await(Action check) throws Exception {
+    long end = System.nanoTime() + PATIENCE.toNanos();
+    while (true) {
+      try {
+        check.run();
+        return;
+      } catch (AssertionError e) {
+        if (System.nanoTime() - end > 0) {
+          throw e;
+        }
+        Thread.sleep(100);
+      }
+    }
+  }
+
+  <T extends AutoCloseable> T closedLater(T resource) {
+    resources.addFirst(resource);
+    return resource;
+  }
+
+  /// Returns a member that is not started. The operator connects to the first of a test.
+  IncidentMember member(String name) throws IOException {
+    IncidentMember member = closedLater(new IncidentMember(name, folder));
+    connection = connection.isEmpty() ? "--endpoints=" + member.url : connection;
+    return member;
+  }
+
+  static void startCluster(IncidentMember... members) throws Exception {
+    for (IncidentMember member : members) {
+      member.set("initial-cluster", initialCluster(members)).launch();
+    }
+    for (IncidentMember member : members) {
+      member.awaitReady();
+    }
+  }
+
+  static String initialCluster(IncidentMember... members) {
+    return Stream.of(members)
+        .map(one -> one.name + "=" + one.peerUrl())
+        .collect(Collectors.joining(","));
+  }
+
+  static void makeLeader(IncidentMember leader, IncidentMember... others) throws Exception {
+    await(
+        () -> {
+          for (IncidentMember other : others) {
+            other.call(
+                "maintenance/transfer-leadership",
+                "{'targetID':'%s'}".formatted(Long.toUnsignedString(leader.id())));
+          }
+          assertTrue(leader.leads());
+        });
+  }
+
+  void connectByEnvironment(IncidentMember member) {
+    connection = "";
+    shell.environment.put("ETCDCTL_ENDPOINTS", member.url);
+  }
+
+  /// Repeats an action on several threads, until the result is closed.
+  AutoCloseable repeat(int threads, int pauseMillis, Action action) {
+    AtomicBoolean stopped = new AtomicBoolean();
+    Callable<Boolean> loop =
+        () -> {
+          while (!stopped.get()) {
+            action.run();
+            Thread.sleep(pauseMillis);
+          }
+          return true;
+        };
+    List<FutureTask<Boolean>> tasks =
+        Stream.generate(() -> new FutureTask<>(loop)).limit(threads).toList();
+    tasks.forEach(Thread::startVirtualThread);
+    return closedLater(
+        () -> {
+          stopped.set(true);
+          for (FutureTask<Boolean> task : tasks) {
+            task.get();
+          }
+        });
+  }
+
+  String run(String line) throws Exception {
+    OperatorShell.Result result = shell.run(line);
+    assertTrue(result.succeeded(), () -> line + "\n" + result);
+    return result.out();
+  }
+
+  /// Runs a command of the test's own, which must be safe to repeat.
+  void ctl(String words) throws Exception {
+    await(() -> run("etcdctl-j " + connection + " " + words));
+  }
+
+  Report doctor() throws Exception {
+    return new Gson()
+        .fromJson(run("etcdctl-j " + connection + " doctor -w json " + options), Report.class);
+  }
+
+  /// Waits for a finding that contains `text`, and runs its command while the incident lasts.
+  Found follow(Kind kind, String text) throws Exception {
+    List<Found> seen = new ArrayList<>();
+    await(
+        () -> {
+          Report report = doctor();
+          List<Found> matching =
+              report.of(kind).stream().filter(one -> one.toString().contains(text)).toList();
+          assertFalse(matching.isEmpty(), () -> "no " + kind + " with " + text + " in " + report);
+          seen.add(matching.getFirst());
+          follow(seen.getLast());
+        });
+    return seen.getLast();
+  }
+
+  void follow(Found found) throws Exception {
+    System.out.println(found);
+    run(found.next);
+    followed.add(found.kind);
+  }
+
+  /// Runs the command of the first such finding, until there is none.
+  void followToTheEnd(Kind... kinds) throws Exception {
+    await(
+        () -> {
+          List<Found> left = examined().of(kinds);
+          if (!left.isEmpty()) {
+            follow(left.getFirst());
+          }
+          assertEquals(List.of(), left);
+        });
+  }
+
+  void awaitEnd(Kind... kinds) throws Exception {
+    await(() -> assertEquals(List.of(), examined().of(kinds)));
+  }
+
+  /// A member that has died has no other findings, but that does not end an incident.
+  private Report examined() throws Exception {
+    Report report = doctor();
+    assertEquals(List.of(), report.of(Kind.MEMBER_DOWN, Kind.NO_LEADER));
+    return report;
+  }
+}

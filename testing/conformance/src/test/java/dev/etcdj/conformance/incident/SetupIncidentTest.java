@@ -1,0 +1,210 @@
+package dev.etcdj.conformance.incident;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.etcdj.etcdctl.doctor.Finding.Kind;
+import dev.etcdj.mvcc.backend.BackendOptions;
+import dev.etcdj.mvcc.backend.Bucket;
+import dev.etcdj.mvcc.backend.LmdbBackend;
+import dev.etcdj.mvcc.backend.LmdbOptions;
+import dev.etcdj.mvcc.backend.ReadView;
+import dev.etcdj.mvcc.backend.WriteBatch;
+import dev.etcdj.mvcc.schema.RevisionKey;
+import dev.etcdj.proto.mvccpb.KeyValue;
+import dev.etcdj.server.durable.RefetchRequest;
+import dev.etcdj.testkit.FreePorts;
+import dev.etcdj.testkit.TestAuthority;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+
+/// Guarantee: the doctor's commands work with TLS, with users and without a leader, and lead out
+/// of mistakes in the membership, the settings and the backup.
+@EnabledIfSystemProperty(named = "slow", matches = ".*", disabledReason = "ask for it with -Dslow")
+class SetupIncidentTest extends IncidentFixture {
+  @Test
+  @Ends({Kind.NO_LEADER, Kind.NEVER_STARTED})
+  void aSecondVoterNeverStarts() throws Exception {
+    IncidentMember m1 = member("m1").start();
+    IncidentMember m2 = member("m2");
+    ctl("member add m2 --learner --peer-urls " + m2.peerUrl());
+    follow(Kind.NEVER_STARTED, "member remove");
+    awaitEnd(Kind.NEVER_STARTED);
+
+    ctl("member add m2 --peer-urls " + m2.peerUrl());
+    follow(Kind.NO_LEADER, "Recover the quorum");
+    options += " --cluster=false";
+    follow(Kind.NEVER_STARTED, "after you have started it");
+    m2.set("initial-cluster", initialCluster(m1, m2))
+        .set("initial-cluster-state", "existing")
+        .start();
+  }
+
+  @Test
+  @Ends({Kind.NO_LEADER, Kind.NOSPACE})
+  void theOperatorIsAUser() throws Exception {
+    IncidentMember m1 = member("m1").set("bcrypt-cost", 4);
+    IncidentMember m2 = member("m2").set("bcrypt-cost", 4);
+    startCluster(m1, m2);
+    for (String line :
+        List.of("user add root:secret", "user add app:secret", "user grant-role root root")) {
+      ctl(line);
+    }
+    m1.call("maintenance/alarm", "{'action':'ACTIVATE','alarm':'NOSPACE','memberID':'1'}");
+    ctl("auth enable");
+    connection += " --user app:secret --command-timeout 2s";
+    shell.input = "secret\n";
+    assertFalse(follow(Kind.NOSPACE, "--user=root alarm disarm").next().contains("secret"));
+    m2.close();
+    follow(Kind.NO_LEADER, "--user=app");
+    m2.launch();
+  }
+
+  @Test
+  @Ends({Kind.MEMBER_DOWN, Kind.PEER_DOWN})
+  void aMemberIsDown() throws Exception {
+    IncidentMember m1 = member("m1");
+    IncidentMember m2 = member("m2").asEtcd();
+    IncidentMember m3 = member("m3");
+    startCluster(m1, m2, m3);
+    connectByEnvironment(m1);
+    m3.close();
+    follow(Kind.MEMBER_DOWN, "m3 does not respond");
+    options += " --cluster=false";
+    follow(Kind.PEER_DOWN, "m3 is down");
+    connectByEnvironment(m2);
+    follow(Kind.PEER_DOWN, "m3 is down");
+    m3.start();
+    awaitEnd(Kind.PEER_DOWN);
+    options = "--window 300ms";
+  }
+
+  @Test
+  @Ends({Kind.SETTINGS, Kind.CLIENT_URL})
+  void aMemberHasWrongFlags() throws Exception {
+    IncidentMember m1 = member("m1");
+    IncidentMember m2 = member("m2").set("max-txn-ops", 7);
+    startCluster(m1, m2.set("advertise-client-urls", IncidentMember.url(FreePorts.next())));
+    follow(Kind.CLIENT_URL, "m2 runs");
+    m2.set("advertise-client-urls", m2.url).start();
+    follow(Kind.SETTINGS, "7 on m2");
+    m2.set("max-txn-ops", 128).start();
+  }
+
+  @Test
+  @Ends(Kind.DIFFERENT_CLUSTERS)
+  void theEndpointsAreOfTwoClusters() throws Exception {
+    IncidentMember m1 = member("m1").start();
+    connection += "," + member("m2").start().url;
+    assertFalse(run(follow(Kind.DIFFERENT_CLUSTERS, "").next()).contains("different clusters"));
+    connectByEnvironment(m1);
+  }
+
+  @Test
+  @Ends(Kind.CERTIFICATE)
+  void aCertificateExpires() throws Exception {
+    TestAuthority authority = new TestAuthority("ca");
+    Path ca = folder.resolve("the ca.pem");
+    Path cert = folder.resolve("cert.pem");
+    Path key = folder.resolve("key.pem");
+    authority.write(ca);
+    Instant now = Instant.now();
+    authority
+        .issue("m1", now.minusSeconds(60), now.plusSeconds(3_600), "127.0.0.1")
+        .write(cert, key);
+    IncidentMember member = member("m1").set("cert-file", cert).set("key-file", key);
+    String url = member.url.replace("http:", "https:");
+    member.set("listen-client-urls", url).set("advertise-client-urls", url).launch();
+    connection = "--endpoints %s --cacert '%s'".formatted(url, ca);
+    assertTrue(run(follow(Kind.CERTIFICATE, "--cert-file").next()).contains("expires"));
+    authority.issue("m1", "127.0.0.1").write(cert, key);
+  }
+
+  @Test
+  @Ends(Kind.CLOCKS)
+  void aClockIsWrong() throws Exception {
+    IncidentMember m1 = member("m1");
+    IncidentMember m2 = member("m2");
+    m2.asProcess(
+        "env",
+        "FAKETIME_DONT_FAKE_MONOTONIC=1",
+        "FAKETIME_FORCE_MONOTONIC_FIX=0",
+        "faketime",
+        "-m",
+        "-f",
+        "+1h");
+    startCluster(m1, m2);
+    follow(Kind.CLOCKS, "The clock of m2");
+    m2.asProcess().start();
+  }
+
+  @Test
+  @Ends(Kind.CORRUPT)
+  void aMemberDiffers() throws Exception {
+    IncidentMember m1 = member("m1");
+    IncidentMember m3 = member("m3");
+    startCluster(m1, member("m2"), m3);
+    m3.put("k", 1);
+    m3.close();
+    changeFirstVersion(m3.data.resolve("member/snap"));
+    m3.start();
+    repeat(1, 200, () -> m1.tryPut("k", 1));
+    String next = follow(Kind.CORRUPT, "raised for m3").next();
+    m3.close();
+    RefetchRequest.write(m3.data, null);
+    m3.start();
+    await(() -> run(next.split("then run: ", 2)[1]));
+    m3.put("k", 1);
+  }
+
+  private static void changeFirstVersion(Path store) throws Exception {
+    BackendOptions backendOptions = BackendOptions.of(System::nanoTime, () -> {});
+    byte[] key = RevisionKey.encode(2, 0, false);
+    try (LmdbBackend backend = LmdbBackend.open(store, LmdbOptions.DEFAULT, backendOptions);
+        ReadView view = backend.read()) {
+      KeyValue row = KeyValue.parseFrom(view.get(Bucket.KEY, key));
+      WriteBatch change = backend.begin();
+      change.put(Bucket.KEY, key, row.toBuilder().setVersion(7).build().toByteArray());
+      change.publish();
+    }
+  }
+
+  @Test
+  @Ends({Kind.BACKUP_STALE, Kind.BACKUP_DAMAGED})
+  void theBackupFails() throws Exception {
+    Path backup = Files.createDirectory(folder.resolve("backup"));
+    IncidentMember member = member("m1").set("backup-url", backup).start();
+    repeat(1, 200, () -> member.tryPut("k", 1));
+    ctl("backup status");
+    options = "--window 10s";
+    try (AutoCloseable _ =
+        repeat(
+            1,
+            1_000,
+            () -> shell.run("find '" + backup + "' -type f -path '*snap*' -mmin +0.05 -delete"))) {
+      follow(Kind.BACKUP_DAMAGED, "backup snapshot");
+    }
+    options = "--window 300ms";
+    run("mv '%1$s' '%1$s.away' && touch '%1$s'".formatted(backup));
+    follow(Kind.BACKUP_STALE, "failing");
+    run("rm -r '%1$s' && mv -T '%1$s.away' '%1$s'".formatted(backup));
+    ctl("backup status");
+  }
+
+  @Test
+  @Ends(Kind.BACKUP_REFUSED)
+  void theBackupIsAnotherClusters() throws Exception {
+    Path backup = Files.createDirectory(folder.resolve("backup"));
+    try (IncidentMember earlier = member("m1").set("backup-url", backup).start()) {
+      earlier.put("k", 1);
+      ctl("backup status");
+    }
+    connectByEnvironment(member("m2").set("backup-url", backup).start());
+    follow(Kind.BACKUP_REFUSED, "backup claim");
+    ctl("backup status");
+  }
+}
