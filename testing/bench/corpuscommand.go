@@ -34,7 +34,7 @@ func corpusCommand(args []string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	pki, err := NewPKI(dir)
+	pki, err := newCertificate(dir)
 	if err != nil {
 		return err
 	}

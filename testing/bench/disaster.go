@@ -18,16 +18,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
+	"dev.etcdj/bench/corpus"
+	"dev.etcdj/bench/replay"
+	"dev.etcdj/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
-
-	"dev.etcdj/bench/corpus"
-	"dev.etcdj/bench/replay"
 )
 
 // mostMissing is how much of the acknowledged writes a restored cluster may lack.
@@ -136,25 +135,18 @@ func (d *disaster) run(rounds int, plan [][]disasterKind) (passed int, err error
 
 // startStore starts SeaweedFS and the proxy in front of it.
 func (d *disaster) startStore() (stop func(), err error) {
-	log, err := os.Create(filepath.Join(d.dir, "s3.log"))
-	if err != nil {
-		return nil, err
-	}
-	defer log.Close()
 	port := strconv.Itoa(d.basePort + 10)
-	server := exec.Command(filepath.Join(d.root, "testing/bench/s3-server"), filepath.Join(d.dir, "s3"), port)
-	server.Stdout, server.Stderr = log, log
-	server.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if d.proxy, err = startStoreProxy(fmt.Sprint("127.0.0.1:", d.basePort+9), "127.0.0.1:"+port); err != nil {
 		return nil, err
 	}
-	if err := server.Start(); err != nil {
+	server, err := launch.Start(exec.Command(filepath.Join(d.root, "testing/bench/s3-server"), filepath.Join(d.dir, "s3"), port),
+		filepath.Join(d.dir, "s3.log"))
+	if err != nil {
 		return nil, err
 	}
 	stop = func() {
 		d.proxy.close()
-		server.Process.Kill()
-		server.Wait()
+		launch.Kill(server)
 	}
 	if err := await("the S3 server starts", func() bool {
 		_, err := os.Stat(filepath.Join(d.dir, "s3/ready"))
@@ -285,25 +277,12 @@ func (d *disaster) loseCluster(faults []disasterKind) (acks []replay.Ack, killed
 	return d.load.Acknowledged(), killed, nil
 }
 
-func killAll(members []*Member) {
-	for _, m := range members {
-		m.process.Process.Kill()
-	}
-	for _, m := range members {
-		<-m.ended
-	}
-}
-
 // restore makes a new data directory for each member, from the backup alone.
 func (d *disaster) restore() (point restoredPoint, err error) {
-	var initial []string
-	for _, m := range d.cluster.Members {
-		initial = append(initial, m.Name+"="+m.PeerURL)
-	}
 	for i, m := range d.cluster.Members {
 		// The comparison of hashes needs the history, which a bump would compact.
-		command := exec.Command(d.utl[0], slices.Concat(d.utl[1:], []string{"backup", "restore", "-w", "json", "--bump-revision=0", "--data-dir", m.DataDir,
-			"--name", m.Name, "--initial-advertise-peer-urls", m.PeerURL, "--initial-cluster", strings.Join(initial, ",")}, d.location)...)
+		command := exec.Command(d.utl[0], slices.Concat(d.utl[1:], []string{"backup", "restore", "-w", "json", "--bump-revision=0"},
+			m.IdentityFlags(d.cluster.identities()), d.location)...)
 		var stderr strings.Builder
 		command.Env, command.Stderr = append(os.Environ(), s3Environment...), &stderr
 		out, err := command.Output()
@@ -357,7 +336,7 @@ func (d *disaster) compare(revision int64) (uint32, error) {
 func (d *disaster) lostHash(ctx context.Context, revision int64) (*pb.HashKVResponse, error) {
 	lost := &Cluster{Side: Side{Name: us, Command: d.server}}
 	for _, m := range d.cluster.Members {
-		lost.Members = append(lost.Members, &Member{Name: m.Name, ClientURL: m.ClientURL, PeerURL: m.PeerURL, DataDir: m.DataDir + "-lost", cluster: lost})
+		lost.add(m.Member).DataDir += "-lost"
 		defer os.RemoveAll(m.DataDir + "-lost")
 	}
 	quorum := &Cluster{Side: lost.Side, Members: lost.Members[:2]}

@@ -34,9 +34,9 @@ type fault func(leader *Member) (heal func() error, err error)
 func ended(by syscall.Signal) fault {
 	return func(m *Member) (func() error, error) {
 		return func() error {
-			<-m.ended
+			m.process.Wait()
 			return m.Start()
-		}, m.process.Process.Signal(by)
+		}, m.process.Signal(by)
 	}
 }
 
@@ -44,7 +44,7 @@ func ended(by syscall.Signal) fault {
 func nothing(*Member) (func() error, error) { return func() error { return nil }, nil }
 
 func paused(m *Member) (func() error, error) {
-	return func() error { return m.process.Process.Signal(syscall.SIGCONT) }, m.process.Process.Signal(syscall.SIGSTOP)
+	return func() error { return m.process.Signal(syscall.SIGCONT) }, m.process.Signal(syscall.SIGSTOP)
 }
 
 // stalledDisk has strace hold up each fdatasync. It returns when the stall is over.

@@ -3,6 +3,7 @@ module dev.etcdj/bench
 go 1.26.0
 
 require (
+	dev.etcdj/launch v0.0.0
 	github.com/gorilla/websocket v1.5.4-0.20240701034025-d67f41855da4
 	go.etcd.io/etcd/api/v3 v3.7.5
 	go.etcd.io/etcd/client/pkg/v3 v3.7.5
@@ -26,3 +27,5 @@ require (
 	golang.org/x/text v0.44.0 // indirect
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260803160001-6ac0973c030d // indirect
 )
+
+replace dev.etcdj/launch => ../launch

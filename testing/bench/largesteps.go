@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"dev.etcdj/bench/replay"
+	"dev.etcdj/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -167,14 +168,11 @@ func (r *largeRun) join(ctx context.Context) error {
 	}
 	side := r.cluster.Side
 	side.Flags = append(slices.Clone(side.Flags), "--initial-cluster-state", "existing")
-	both := &Cluster{Side: side, Dir: r.cluster.Dir}
-	learner := &Member{Name: "m1", cluster: both, DataDir: filepath.Join(both.Dir, "m1"),
-		ClientURL: fmt.Sprintf("http://127.0.0.1:%d", r.basePort+2), PeerURL: fmt.Sprintf("http://127.0.0.1:%d", r.basePort+3)}
-	both.Members = []*Member{r.member, learner}
+	both := &Cluster{Side: side, Dir: r.cluster.Dir, Members: []*Member{r.member}}
+	learner := both.add(launch.Member{Name: "m1", DataDir: filepath.Join(both.Dir, "m1"),
+		ClientURL: fmt.Sprintf("http://127.0.0.1:%d", r.basePort+2), PeerURL: fmt.Sprintf("http://127.0.0.1:%d", r.basePort+3)})
 	defer func() {
-		if learner.ended != nil {
-			learner.Kill()
-		}
+		learner.Kill()
 		os.RemoveAll(learner.DataDir)
 	}()
 	var id uint64

@@ -156,8 +156,8 @@ func (c *ordinaryCluster) takeAway(endpoint string, kill bool) (bringBack func()
 	if kill {
 		m.Kill()
 	} else {
-		err := m.process.Process.Signal(syscall.SIGSTOP)
-		resume = func() error { return errors.Join(err, m.process.Process.Signal(syscall.SIGCONT)) }
+		err := m.process.Signal(syscall.SIGSTOP)
+		resume = func() error { return errors.Join(err, m.process.Signal(syscall.SIGCONT)) }
 	}
 	return func() error {
 		c.starting.Lock()

@@ -218,7 +218,7 @@ func (o *replayOptions) startCluster(side Side, members, nodes int) (b *Bench, c
 	side.Command = slices.Concat([]string{"nice", "-n", strconv.Itoa(o.nice)}, side.Command)
 	pki := o.dataDir() + "-pki"
 	if o.tls {
-		if side.PKI, err = NewPKI(pki); err != nil {
+		if side.PKI, err = newCertificate(pki); err != nil {
 			return nil, config, nil, err
 		}
 		config.TLS = side.PKI.Client

@@ -8,13 +8,13 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
+	"dev.etcdj/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
@@ -26,10 +26,10 @@ type Side struct {
 	Name    string
 	Command []string // what to run; the flags follow
 	Env     []string
-	Secure  bool     // reached by TLS too
-	PKI     *PKI     // with Secure: clients and peers use mutual TLS; nil for self-signed certificates
-	Flags   []string // further flags of each member
-	Quota   int64    // --quota-backend-bytes; 0 for 8 GiB
+	Secure  bool                // reached by TLS too
+	PKI     *launch.Certificate // with Secure: clients and peers use mutual TLS; nil for self-signed certificates
+	Flags   []string            // further flags of each member
+	Quota   int64               // --quota-backend-bytes; 0 for 8 GiB
 }
 
 // Cluster is a running cluster of one side, with fresh data of its own.
@@ -43,18 +43,19 @@ type Cluster struct {
 
 // Member is one server process.
 type Member struct {
-	Name      string
-	ClientURL string
-	SecureURL string // the same by TLS, when the side is secure
-	PeerURL   string
-	DataDir   string
+	launch.Member
+	SecureURL string // the client URL with TLS, when the side is secure
 	cluster   *Cluster
-	process   *exec.Cmd
-	ended     chan struct{}
+	process   *launch.Process // nil until the first start
+}
+
+// newCertificate makes the one that members and clients share. An API server gives its group every right.
+func newCertificate(dir string) (*launch.Certificate, error) {
+	return launch.LoopbackCertificate(dir, "bench", "system:masters")
 }
 
 // PID of the member's process. The launchers replace themselves by the server, so it is the server's.
-func (m *Member) PID() int { return m.process.Process.Pid }
+func (m *Member) PID() int { return m.process.PID }
 
 // StartCluster starts a cluster with empty data folders below dir and waits until it has a leader.
 func StartCluster(side Side, members, basePort int, dir string) (*Cluster, error) {
@@ -71,12 +72,10 @@ func StartCluster(side Side, members, basePort int, dir string) (*Cluster, error
 	}
 	for i := range members {
 		name := fmt.Sprintf("m%d", i)
-		c.Members = append(c.Members, &Member{
-			Name: name, cluster: c, DataDir: filepath.Join(dir, name),
+		m := c.add(launch.Member{Name: name, DataDir: filepath.Join(dir, name),
 			ClientURL: fmt.Sprintf("http://127.0.0.1:%d", basePort+2*i),
-			PeerURL:   fmt.Sprintf("%s://127.0.0.1:%d", peerScheme, basePort+2*i+1),
-			SecureURL: fmt.Sprintf("https://127.0.0.1:%d", basePort+2*members+i),
-		})
+			PeerURL:   fmt.Sprintf("%s://127.0.0.1:%d", peerScheme, basePort+2*i+1)})
+		m.SecureURL = fmt.Sprintf("https://127.0.0.1:%d", basePort+2*members+i)
 	}
 	began := time.Now()
 	for _, m := range c.Members {
@@ -93,47 +92,47 @@ func StartCluster(side Side, members, basePort int, dir string) (*Cluster, error
 	return c, nil
 }
 
-// Start runs the member's process; its output goes to a file beside its data.
-func (m *Member) Start() error {
-	var initial []string
-	for _, other := range m.cluster.Members {
-		initial = append(initial, other.Name+"="+other.PeerURL)
+// add adds a member without starting it.
+func (c *Cluster) add(identity launch.Member) *Member {
+	m := &Member{Member: identity, cluster: c}
+	c.Members = append(c.Members, m)
+	return m
+}
+
+func (c *Cluster) identities() (all []launch.Member) {
+	for _, m := range c.Members {
+		all = append(all, m.Member)
 	}
-	listen := m.ClientURL
-	var secure []string
-	if m.cluster.Side.Secure {
-		listen += "," + m.SecureURL
-		secure = []string{"--auto-tls"}
-		if pki := m.cluster.Side.PKI; pki != nil {
-			secure = pki.memberFlags()
+	return all
+}
+
+// processesOf leaves out the members that were never started.
+func processesOf(members ...*Member) (all []*launch.Process) {
+	for _, m := range members {
+		if m.process != nil {
+			all = append(all, m.process)
 		}
 	}
-	args := append(m.cluster.Side.Command[1:len(m.cluster.Side.Command):len(m.cluster.Side.Command)],
-		"--name", m.Name, "--data-dir", m.DataDir,
-		"--listen-client-urls", listen, "--advertise-client-urls", m.ClientURL,
-		"--listen-peer-urls", m.PeerURL, "--initial-advertise-peer-urls", m.PeerURL,
-		"--initial-cluster", strings.Join(initial, ","), "--initial-cluster-state", "new",
-		"--quota-backend-bytes", fmt.Sprint(cmp.Or(m.cluster.Side.Quota, 8<<30)), "--log-level", "warn")
-	args = slices.Concat(args, secure, m.cluster.Side.Flags)
-	log, err := os.OpenFile(m.DataDir+".log", os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
-	if err != nil {
-		return err
+	return all
+}
+
+// Start runs the member's process; its output goes to a file beside its data.
+func (m *Member) Start() error {
+	side := m.cluster.Side
+	o := launch.Options{Command: side.Command, Env: side.Env, Cluster: m.cluster.identities(),
+		Flags: []string{"--quota-backend-bytes", fmt.Sprint(cmp.Or(side.Quota, 8<<30)), "--log-level", "warn"}}
+	if side.Secure {
+		o.ListenAlso, o.Certificate = []string{m.SecureURL}, side.PKI
+		if side.PKI == nil {
+			o.Flags = append(o.Flags, "--auto-tls")
+		}
 	}
-	defer log.Close()
-	m.process = exec.Command(m.cluster.Side.Command[0], args...)
-	m.process.Stdout, m.process.Stderr = log, log
-	m.process.Env = append(os.Environ(), m.cluster.Side.Env...)
-	m.process.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := m.process.Start(); err != nil {
-		return err
+	o.Flags = append(o.Flags, side.Flags...)
+	process, err := m.Member.Start(o)
+	if err == nil {
+		m.process = process
 	}
-	ended := make(chan struct{})
-	m.ended = ended
-	go func(process *exec.Cmd) {
-		process.Wait()
-		close(ended)
-	}(m.process)
-	return nil
+	return err
 }
 
 // Healthy asks the member itself.
@@ -152,45 +151,37 @@ func (m *Member) Healthy() bool {
 func (c *Cluster) AwaitReady(limit time.Duration) error {
 	deadline := time.Now().Add(limit)
 	for _, m := range c.Members {
-		for !m.Healthy() {
-			select {
-			case <-m.ended:
-				return fmt.Errorf("%s %s ended while starting: %s", c.Side.Name, m.Name, m.lastWords())
-			case <-time.After(5 * time.Millisecond):
+		retry := launch.Retry{Limit: time.Until(deadline), Pause: 5 * time.Millisecond}
+		err := retry.Do(func(context.Context) error {
+			if !m.Healthy() {
+				return errUnhealthy
 			}
-			if time.Now().After(deadline) {
-				return fmt.Errorf("%s %s is not healthy after %v: %s", c.Side.Name, m.Name, limit, m.lastWords())
-			}
+			return nil
+		}, m.process)
+		if errors.Is(err, errUnhealthy) {
+			err = fmt.Errorf("%s is %w after %v: %s", m.Name, err, limit, m.process.LogTail())
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", c.Side.Name, err)
 		}
 	}
 	return nil
 }
+
+var errUnhealthy = errors.New("not healthy")
 
 // exited returns an error when a member's process is no longer running.
-func (c *Cluster) exited() error {
-	for _, m := range c.Members {
-		select {
-		case <-m.ended:
-			return fmt.Errorf("%s has exited: %s", m.Name, m.lastWords())
-		default:
-		}
-	}
-	return nil
-}
-
-func (m *Member) lastWords() string {
-	log, err := os.ReadFile(m.DataDir + ".log")
-	if err != nil {
-		return err.Error()
-	}
-	return string(log[max(0, len(log)-2000):])
-}
+func (c *Cluster) exited() error { return launch.CheckRunning(processesOf(c.Members...)...) }
 
 // Stop ends all members and removes their data. Only members whose data is kept get a SIGTERM first:
 // a leader that stops together with its followers waits seconds for a successor.
 func (c *Cluster) Stop() {
 	if c.Keep {
-		c.signal(syscall.SIGTERM, 10*time.Second)
+		var stopping sync.WaitGroup
+		for _, p := range processesOf(c.Members...) {
+			stopping.Go(func() { _ = p.Stop(syscall.SIGTERM, 10*time.Second) })
+		}
+		stopping.Wait()
 	}
 	c.kill()
 	if !c.Keep {
@@ -199,28 +190,12 @@ func (c *Cluster) Stop() {
 }
 
 // kill sends SIGKILL to all members at once, and returns when they have exited.
-func (c *Cluster) kill() { c.signal(syscall.SIGKILL, time.Hour) }
+func (c *Cluster) kill() { killAll(c.Members) }
 
-// signal signals all members, and waits at most the limit for them to exit.
-func (c *Cluster) signal(signal syscall.Signal, limit time.Duration) {
-	started := slices.DeleteFunc(slices.Clone(c.Members), func(m *Member) bool { return m.ended == nil })
-	for _, m := range started {
-		m.process.Process.Signal(signal)
-	}
-	deadline := time.Now().Add(limit)
-	for _, m := range started {
-		select {
-		case <-m.ended:
-		case <-time.After(time.Until(deadline)):
-		}
-	}
-}
+func killAll(members []*Member) { launch.Kill(processesOf(members...)...) }
 
 // Kill is SIGKILL; it returns when the process has gone.
-func (m *Member) Kill() {
-	m.process.Process.Kill()
-	<-m.ended
-}
+func (m *Member) Kill() { launch.Kill(processesOf(m)...) }
 
 // Endpoints lists host:port of all members, the leader's first: a lone client then always pays the
 // same way, wherever the election went.

@@ -108,7 +108,7 @@ func restart(m *Member, keys int64) (time.Duration, error) {
 	}
 	for !m.Healthy() {
 		if time.Since(began) > 2*time.Minute {
-			return 0, fmt.Errorf("not healthy two minutes after the kill: %s", m.lastWords())
+			return 0, fmt.Errorf("not healthy two minutes after the kill: %s", m.process.LogTail())
 		}
 		time.Sleep(5 * time.Millisecond)
 	}

@@ -64,15 +64,14 @@ func swapCommand(args []string) error {
 		if err := os.RemoveAll(dir); err != nil {
 			return err
 		}
-		pki, err := NewPKI(dir)
+		pki, err := newCertificate(dir)
 		if err != nil {
 			return err
 		}
 		failedBefore := failed
 		swap.Run(swap.Config{Version: version, EtcdDir: strings.TrimSpace(string(etcdDir)),
 			Server: strings.Fields(*server), Tool: strings.Fields(*tool), APIServer: program, Dir: dir, BasePort: *basePort,
-			CAFile: pki.CAFile, CertFile: pki.CertFile, KeyFile: pki.KeyFile, CertificateUser: "bench", TLS: pki.Client, TLSFlags: pki.memberFlags(),
-			Short: *short, Writes: *writes, Notes: os.Stdout,
+			Certificate: pki, Short: *short, Writes: *writes, Notes: os.Stdout,
 			Report: func(c replay.Check) {
 				if c.Problem == "" {
 					passed++

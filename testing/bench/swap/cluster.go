@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"dev.etcdj/bench/replay"
+	"dev.etcdj/launch"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
@@ -30,97 +31,30 @@ const (
 	attemptLimit = 3 * time.Second
 )
 
-// process is a running program whose output goes to a file.
-type process struct {
-	command *exec.Cmd
-	log     string
-	exited  chan struct{}
-}
-
-func startProcess(command []string, log string) (*process, error) {
-	out, err := os.OpenFile(log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
-	if err != nil {
-		return nil, err
-	}
-	defer out.Close()
-	p := &process{exec.Command(command[0], command[1:]...), log, make(chan struct{})}
-	p.command.Stdout, p.command.Stderr = out, out
-	p.command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := p.command.Start(); err != nil {
-		return nil, err
-	}
-	go func() {
-		_ = p.command.Wait() // ProcessState has the status
-		close(p.exited)
-	}()
-	return p, nil
-}
-
-func (p *process) running() bool {
-	select {
-	case <-p.exited:
-		return false
-	default:
-		return true
-	}
-}
-
-// stop sends the signal and waits for the exit.
-func (p *process) stop(signal syscall.Signal) error {
-	_ = p.command.Process.Signal(signal) // it fails only when the process has exited
-	return p.awaitExit()
-}
-
-func (p *process) awaitExit() error {
-	select {
-	case <-p.exited:
-		return nil
-	case <-time.After(patience):
-		return fmt.Errorf("the process does not exit: %s", p.logTail())
-	}
-}
-
-func (p *process) logTail() string {
-	text, err := os.ReadFile(p.log)
-	if err != nil {
-		return err.Error()
-	}
-	return string(text[max(0, len(text)-3000):])
-}
-
 // eventually repeats the attempt until it succeeds. It gives up at once when one of the processes has exited.
-func eventually(attempt func(context.Context) error, needed ...*process) error {
+func eventually(attempt func(context.Context) error, needed ...*launch.Process) error {
 	began, logged := time.Now(), false
-	for ; ; time.Sleep(100 * time.Millisecond) {
-		ctx, cancel := context.WithTimeout(context.Background(), attemptLimit)
+	return launch.Retry{Limit: patience, Timeout: attemptLimit, Pause: 100 * time.Millisecond}.Do(func(ctx context.Context) error {
 		err := attempt(ctx)
-		cancel()
-		for _, p := range needed {
-			if !p.running() {
-				return fmt.Errorf("%s has exited (%v): %s", filepath.Base(p.log), p.command.ProcessState, p.logTail())
-			}
-		}
-		if err == nil || time.Since(began) > patience {
-			return err
-		}
-		if !logged && time.Since(began) > 10*time.Second {
+		if err != nil && !logged && time.Since(began) > 10*time.Second {
 			logged = true
 			fmt.Fprintf(os.Stderr, "still waiting: %.500v\n", err)
 		}
-	}
+		return err
+	}, needed...)
 }
 
 // member keeps its flags and its data directory, whichever program runs it.
 type member struct {
-	name, dataDir, clientURL, peerURL string
-	flags                             []string
-	id                                uint64
-	learner, ours                     bool
-	process                           *process
-	admin                             *clientv3.Client // reaches only this member, as the certificate's user
+	launch.Member
+	options       launch.Options
+	id            uint64
+	learner, ours bool
+	process       *launch.Process
+	admin         *clientv3.Client // reaches only this member, as the certificate's user
 }
 
-func (m *member) String() string { return m.name + " (" + programName(m.ours) + ")" }
+func (m *member) String() string { return m.Name + " (" + programName(m.ours) + ")" }
 
 func programName(ours bool) string {
 	if ours {
@@ -142,30 +76,26 @@ type cluster struct {
 const snapshotEntries, catchUpEntries = 200, 600
 
 func newCluster(config Config) (c *cluster, err error) {
-	c = &cluster{Config: config, http: &http.Client{Transport: &http.Transport{TLSClientConfig: config.TLS.Clone(), DisableKeepAlives: true}}}
-	var listed []string
+	c = &cluster{Config: config, http: &http.Client{Transport: &http.Transport{TLSClientConfig: config.Certificate.Client.Clone(), DisableKeepAlives: true}}}
+	var listed []launch.Member
 	for i := range 4 {
 		name := fmt.Sprint("m", i+1)
-		m := &member{name: name, dataDir: filepath.Join(c.Dir, name), learner: i == 3,
-			clientURL: fmt.Sprint("https://127.0.0.1:", c.BasePort+2*i), peerURL: fmt.Sprint("https://127.0.0.1:", c.BasePort+2*i+1)}
-		if m.admin, err = c.connect("", m.clientURL); err != nil {
+		m := &member{learner: i == 3, Member: launch.Member{Name: name, DataDir: filepath.Join(c.Dir, name),
+			ClientURL: fmt.Sprint("https://127.0.0.1:", c.BasePort+2*i), PeerURL: fmt.Sprint("https://127.0.0.1:", c.BasePort+2*i+1)}}
+		if m.admin, err = c.connect("", m.ClientURL); err != nil {
 			return c, err
 		}
 		c.members = append(c.members, m)
-		listed = append(listed, m.name+"="+m.peerURL)
+		listed = append(listed, m.Member)
 	}
 	for _, m := range c.members {
-		initial, state := listed[:3], "new"
+		m.options = launch.Options{Cluster: listed[:3], Certificate: c.Certificate,
+			Flags: []string{"--bcrypt-cost", "4", "--snapshot-count", strconv.Itoa(snapshotEntries)}}
 		if m.learner {
-			initial, state = listed, "existing"
+			m.options.Cluster, m.options.Existing = listed, true
 		}
-		m.flags = append([]string{"--name", m.name, "--data-dir", m.dataDir,
-			"--listen-client-urls", m.clientURL, "--advertise-client-urls", m.clientURL,
-			"--listen-peer-urls", m.peerURL, "--initial-advertise-peer-urls", m.peerURL,
-			"--initial-cluster", strings.Join(initial, ","), "--initial-cluster-state", state,
-			"--bcrypt-cost", "4", "--snapshot-count", strconv.Itoa(snapshotEntries)}, c.TLSFlags...)
 		if c.Version != "3.5" {
-			m.flags = append(m.flags, "--snapshot-catchup-entries", strconv.Itoa(catchUpEntries), "--watch-progress-notify-interval", "5s")
+			m.options.Flags = append(m.options.Flags, "--snapshot-catchup-entries", strconv.Itoa(catchUpEntries), "--watch-progress-notify-interval", "5s")
 		}
 	}
 	c.admin, err = c.connect("", c.voterURLs()...)
@@ -174,7 +104,7 @@ func newCluster(config Config) (c *cluster, err error) {
 
 // connect logs in as the user, or uses the certificate's name if the user is empty.
 func (c *cluster) connect(user string, urls ...string) (*clientv3.Client, error) {
-	config := clientv3.Config{Endpoints: urls, TLS: c.TLS, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{replay.QuickReconnect}}
+	config := clientv3.Config{Endpoints: urls, TLS: c.Certificate.Client, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{replay.QuickReconnect}}
 	if user != "" {
 		config.Username, config.Password, config.DialTimeout = user, password, attemptLimit
 	}
@@ -184,7 +114,7 @@ func (c *cluster) connect(user string, urls ...string) (*clientv3.Client, error)
 func (c *cluster) voterURLs() (urls []string) {
 	for _, m := range c.members {
 		if !m.learner {
-			urls = append(urls, m.clientURL)
+			urls = append(urls, m.ClientURL)
 		}
 	}
 	return urls
@@ -193,7 +123,7 @@ func (c *cluster) voterURLs() (urls []string) {
 func (c *cluster) close() {
 	for _, m := range c.members {
 		if m.process != nil {
-			_ = m.process.stop(syscall.SIGKILL)
+			launch.Kill(m.process)
 		}
 		m.admin.Close()
 	}
@@ -203,17 +133,17 @@ func (c *cluster) close() {
 }
 
 func (c *cluster) start(m *member, ours bool) (err error) {
-	command := []string{filepath.Join(c.EtcdDir, "etcd")}
+	m.options.Command = []string{filepath.Join(c.EtcdDir, "etcd")}
 	if m.ours = ours; ours {
-		command = c.Server
+		m.options.Command = c.Server
 	}
-	m.process, err = startProcess(slices.Concat(command, m.flags), m.dataDir+".log")
+	m.process, err = m.Start(m.options)
 	return err
 }
 
 // stop ends the member's process, which is then no longer expected to run.
 func (m *member) stop(signal syscall.Signal) error {
-	err := m.process.stop(signal)
+	err := m.process.Stop(signal, patience)
 	if err == nil {
 		m.process = nil
 	}
@@ -222,7 +152,7 @@ func (m *member) stop(signal syscall.Signal) error {
 
 // eventually also fails when a member has exited by itself.
 func (c *cluster) eventually(attempt func(context.Context) error) error {
-	var needed []*process
+	var needed []*launch.Process
 	for _, m := range c.members {
 		if m.process != nil {
 			needed = append(needed, m.process)
@@ -235,12 +165,12 @@ func (c *cluster) eventually(attempt func(context.Context) error) error {
 func (c *cluster) awaitServing(m *member) error {
 	var revision int64
 	return c.eventually(func(ctx context.Context) error {
-		status, err := m.admin.Status(ctx, m.clientURL)
+		status, err := m.admin.Status(ctx, m.ClientURL)
 		if err != nil {
 			return fmt.Errorf("status of %v: %w", m, err)
 		}
 		if revision == 0 {
-			put, err := c.admin.Put(ctx, "/swap/probe", m.name)
+			put, err := c.admin.Put(ctx, "/swap/probe", m.Name)
 			if err != nil {
 				return err
 			}
@@ -266,7 +196,7 @@ func (c *cluster) awaitServing(m *member) error {
 
 func (c *cluster) lead(next *member) error {
 	return c.eventually(func(ctx context.Context) error {
-		status, err := next.admin.Status(ctx, next.clientURL)
+		status, err := next.admin.Status(ctx, next.ClientURL)
 		if err != nil || status.Leader == next.id {
 			return err
 		}
@@ -310,13 +240,13 @@ type hash struct {
 // hashKV asks a learner on its peer port, because it refuses the call of clients.
 func (c *cluster) hashKV(ctx context.Context, m *member, revision int64) (h hash, err error) {
 	if !m.learner {
-		response, err := m.admin.HashKV(ctx, m.clientURL, revision)
+		response, err := m.admin.HashKV(ctx, m.ClientURL, revision)
 		if err != nil {
 			return h, err
 		}
 		return hash{response.Hash, response.CompactRevision}, nil
 	}
-	body, err := c.get(ctx, m.peerURL+"/members/hashkv", fmt.Sprintf(`{"revision":%d}`, revision))
+	body, err := c.get(ctx, m.PeerURL+"/members/hashkv", fmt.Sprintf(`{"revision":%d}`, revision))
 	if err != nil {
 		return h, err
 	}
@@ -346,11 +276,11 @@ func (c *cluster) compareHashes(revision int64) error {
 func (c *cluster) awaitVersion(version string, downgrading bool) error {
 	return c.eventually(func(ctx context.Context) error {
 		for _, m := range c.members {
-			body, err := c.get(ctx, m.clientURL+"/version", "")
+			body, err := c.get(ctx, m.ClientURL+"/version", "")
 			if err != nil {
 				return err
 			}
-			status, err := m.admin.Status(ctx, m.clientURL)
+			status, err := m.admin.Status(ctx, m.ClientURL)
 			if err != nil {
 				return err
 			}
@@ -365,7 +295,7 @@ func (c *cluster) awaitVersion(version string, downgrading bool) error {
 
 // snapshotsReceived counts since the member's start.
 func (c *cluster) snapshotsReceived(ctx context.Context, m *member) (count float64, err error) {
-	body, err := c.get(ctx, m.clientURL+"/metrics", "")
+	body, err := c.get(ctx, m.ClientURL+"/metrics", "")
 	for lines := bufio.NewScanner(strings.NewReader(string(body))); err == nil && lines.Scan(); {
 		if line := lines.Text(); strings.HasPrefix(line, "etcd_network_snapshot_receive_success{") {
 			var n float64

@@ -5,16 +5,18 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
+
+	"dev.etcdj/launch"
 )
 
 // apiServer is a real kube-apiserver that stores in the cluster. It is never restarted.
 type apiServer struct {
-	process *process
+	process *launch.Process
 	url     string
 	http    *http.Client
 	created []string
@@ -29,12 +31,12 @@ type named struct{ Metadata struct{ Name string } }
 func (c *cluster) startAPIServer(ctx context.Context) (*apiServer, error) {
 	port := fmt.Sprint(c.BasePort + 8)
 	// The replay has the default prefix, and the run itself compacts.
-	p, err := startProcess([]string{c.APIServer, "--etcd-servers", strings.Join(c.voterURLs(), ","),
+	p, err := launch.Start(exec.Command(c.APIServer, "--etcd-servers", strings.Join(c.voterURLs(), ","),
 		"--etcd-prefix", "/kubernetes", "--etcd-compaction-interval", "0",
 		"--etcd-cafile", c.CAFile, "--etcd-certfile", c.CertFile, "--etcd-keyfile", c.KeyFile,
 		"--bind-address", "127.0.0.1", "--secure-port", port, "--advertise-address", "127.0.0.1", "--endpoint-reconciler-type", "none",
 		"--tls-cert-file", c.CertFile, "--tls-private-key-file", c.KeyFile, "--client-ca-file", c.CAFile,
-		"--service-account-issuer", "swap", "--service-account-key-file", c.CertFile, "--service-account-signing-key-file", c.KeyFile},
+		"--service-account-issuer", "swap", "--service-account-key-file", c.CertFile, "--service-account-signing-key-file", c.KeyFile),
 		filepath.Join(c.Dir, "kube-apiserver.log"))
 	if err != nil {
 		return nil, err
@@ -48,7 +50,7 @@ func (c *cluster) startAPIServer(ctx context.Context) (*apiServer, error) {
 	return s, nil
 }
 
-func (s *apiServer) close() { _ = s.process.stop(syscall.SIGKILL) }
+func (s *apiServer) close() { launch.Kill(s.process) }
 
 // watch follows the ConfigMaps from the API server's cache, until the API server ends the watch.
 func (s *apiServer) watch(ctx context.Context) {

@@ -30,7 +30,7 @@ func (c *cluster) enableAuth() error {
 	return c.eventually(func(ctx context.Context) error {
 		err := errors.Join(ignore(a.RoleAdd(ctx, "root")), ignore(a.RoleAdd(ctx, loadUser)),
 			ignore(a.RoleGrantPermission(ctx, loadUser, "/registry/", "/registry0", clientv3.PermissionType(clientv3.PermReadWrite))))
-		for user, role := range map[string]string{"root": "root", c.CertificateUser: "root", loadUser: loadUser} {
+		for user, role := range map[string]string{"root": "root", c.Certificate.CommonName: "root", loadUser: loadUser} {
 			err = errors.Join(err, ignore(a.UserAdd(ctx, user, password)), ignore(a.UserGrantRole(ctx, user, role)))
 		}
 		if err != nil {
@@ -43,7 +43,7 @@ func (c *cluster) enableAuth() error {
 // checkUser logs in at the member with a password, and finds that user's permissions.
 func (c *cluster) checkUser(m *member) error {
 	return c.eventually(func(ctx context.Context) error {
-		client, err := c.connect(loadUser, m.clientURL)
+		client, err := c.connect(loadUser, m.ClientURL)
 		if err != nil {
 			return err
 		}
@@ -62,7 +62,7 @@ func (c *cluster) checkUser(m *member) error {
 func (c *cluster) checkMembers(at *member) error {
 	var expected []string
 	for _, m := range c.members {
-		expected = append(expected, fmt.Sprint(m.id, m.name, []string{m.peerURL}, []string{m.clientURL}, m.learner))
+		expected = append(expected, fmt.Sprint(m.id, m.Name, []string{m.PeerURL}, []string{m.ClientURL}, m.learner))
 	}
 	slices.Sort(expected)
 	return c.eventually(func(ctx context.Context) error {

@@ -9,7 +9,6 @@ package swap
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -22,6 +21,7 @@ import (
 
 	"dev.etcdj/bench/corpus"
 	"dev.etcdj/bench/replay"
+	"dev.etcdj/launch"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"golang.org/x/sync/errgroup"
 )
@@ -36,9 +36,7 @@ type Config struct {
 	BasePort     int      // the first of nine
 
 	// Members and clients share one certificate.
-	CAFile, CertFile, KeyFile, CertificateUser string
-	TLS                                        *tls.Config
-	TLSFlags                                   []string
+	*launch.Certificate
 
 	// Short runs each mixed state under one leader instead of both kinds, and leaves out repeated stages.
 	Short bool
@@ -142,7 +140,7 @@ func (r *run) setUp(ctx context.Context) error {
 	}
 	// etcd refuses until its members have been connected for five seconds.
 	err = r.eventually(func(ctx context.Context) error {
-		_, err := r.admin.MemberAddAsLearner(ctx, []string{learner.peerURL})
+		_, err := r.admin.MemberAddAsLearner(ctx, []string{learner.PeerURL})
 		if errors.Is(err, rpctypes.ErrPeerURLExist) {
 			return nil
 		}
@@ -157,7 +155,7 @@ func (r *run) setUp(ctx context.Context) error {
 	size := replay.SmallSize()
 	size.LeaseRate, size.NodeRate, size.PodRate, size.EventRate = 10, 1, 6, 3 // so that snapshots stay small
 	r.load, err = replay.StartSteady(replay.Config{Size: size, Corpus: values, Endpoints: r.voterURLs(),
-		TLS: r.TLS, User: loadUser, Password: password})
+		TLS: r.Certificate.Client, User: loadUser, Password: password})
 	if err != nil {
 		return err
 	}
@@ -216,7 +214,7 @@ func (r *run) etcdctl(args ...string) error {
 
 // swap stops the member and starts the other program on its directory.
 func (r *run) swap(m *member, ours, migrate bool) {
-	name := fmt.Sprintf("%s is swapped to %s", m.name, programName(ours))
+	name := fmt.Sprintf("%s is swapped to %s", m.Name, programName(ours))
 	signal := syscall.SIGTERM
 	// A killed member's WAL is ahead of its store. After SIGTERM, etcd waits seven seconds for its watches.
 	if ours && (m == r.members[1] || r.Short && m == r.members[2]) {
@@ -237,7 +235,7 @@ func (r *run) swap(m *member, ours, migrate bool) {
 			if !migrate {
 				return nil
 			}
-			return runCommand(slices.Concat(r.Tool, []string{"migrate", "--data-dir", m.dataDir, "--target-version", r.Version})...)
+			return runCommand(slices.Concat(r.Tool, []string{"migrate", "--data-dir", m.DataDir, "--target-version", r.Version})...)
 		},
 		func() error { return r.startAll([]*member{m}, ours) },
 		func() error { return r.checkState(m) })
@@ -329,7 +327,7 @@ func (r *run) snapshots() {
 			// etcd 3.6 applies this change also to the v2 store that came with the snapshot.
 			func() error {
 				return r.eventually(func(ctx context.Context) error {
-					_, err := leader.admin.MemberUpdate(ctx, follower.id, []string{follower.peerURL})
+					_, err := leader.admin.MemberUpdate(ctx, follower.id, []string{follower.PeerURL})
 					return err
 				})
 			},
@@ -396,16 +394,19 @@ func (r *run) swapAtOnce() {
 }
 
 func (r *run) expectRefusal(m *member) error {
-	p, err := startProcess(slices.Concat(r.Server, m.flags), m.dataDir+"-refused.log")
+	options := m.options
+	options.Command, options.Log = r.Server, m.DataDir+"-refused.log"
+	p, err := m.Start(options)
 	if err != nil {
 		return err
 	}
-	if err := p.awaitExit(); err != nil {
-		return errors.Join(err, p.stop(syscall.SIGKILL))
+	if err := p.AwaitExit(patience); err != nil {
+		launch.Kill(p)
+		return err
 	}
-	output, err := os.ReadFile(p.log)
-	if err == nil && (p.command.ProcessState.Success() || !strings.Contains(string(output), " 3.6")) {
-		err = fmt.Errorf("expected a failure that names 3.6, found %v: %s", p.command.ProcessState, p.logTail())
+	output, err := os.ReadFile(p.Log)
+	if err == nil && (p.Wait().Success() || !strings.Contains(string(output), " 3.6")) {
+		err = fmt.Errorf("expected a failure that names 3.6, found %v: %s", p.Wait(), p.LogTail())
 	}
 	return err
 }

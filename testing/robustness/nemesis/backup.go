@@ -62,8 +62,7 @@ func (c *cluster) restore() (*member, error) {
 	if c.isOurs() {
 		arguments = []string{"backup", "restore", "--backup-url=" + c.backupURL(), "--bump-revision=0"}
 	}
-	output, err := runTool("", c.programs.Utility, append(arguments, "--name="+m.name, "--data-dir="+m.dataDir(),
-		"--initial-cluster="+m.name+"="+m.peerURL(), "--initial-advertise-peer-urls="+m.peerURL())...)
+	output, err := runTool("", c.programs.Utility, append(arguments, m.identity().IdentityFlags(c.initialCluster(m))...)...)
 	if err != nil {
 		return nil, err
 	}

@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"dev.etcdj/launch"
 	"dev.etcdj/nemesis/check"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
@@ -36,13 +37,13 @@ const (
 
 // cluster is the three members, and what the harness needs to start and to ask them.
 type cluster struct {
-	options   *options
-	programs  *programs
-	logf      func(string, ...any)
-	authority *authority
-	tls       *tls.Config
-	http      *http.Client
-	members   []*member
+	options           *options
+	programs          *programs
+	logf              func(string, ...any)
+	ca                *launch.CA
+	clientCertificate *launch.Certificate
+	http              *http.Client
+	members           []*member
 
 	mu sync.Mutex
 	// exits counts the allowed exits by cause. It and unexpectedExits are guarded by mu.
@@ -53,13 +54,13 @@ type cluster struct {
 func newCluster(o *options, p *programs, logf func(string, ...any)) (*cluster, error) {
 	c := &cluster{options: o, programs: p, logf: logf, exits: map[string]int{}}
 	var err error
-	if c.authority, err = newAuthority(filepath.Join(o.folder, "pki")); err != nil {
+	if c.ca, err = launch.NewCA(filepath.Join(o.folder, "pki")); err != nil {
 		return nil, err
 	}
-	if c.tls, err = c.authority.clientTLS(); err != nil {
+	if c.clientCertificate, err = c.ca.Issue("client", "127.0.0.1"); err != nil {
 		return nil, err
 	}
-	c.http = &http.Client{Transport: &http.Transport{TLSClientConfig: c.tls.Clone(), DisableKeepAlives: true}}
+	c.http = &http.Client{Transport: &http.Transport{TLSClientConfig: c.clientTLS(), DisableKeepAlives: true}}
 	for number := 1; number <= 3; number++ {
 		m, err := c.newMember(fmt.Sprint("m", number), number)
 		if err != nil {
@@ -76,22 +77,25 @@ func newCluster(o *options, p *programs, logf func(string, ...any)) (*cluster, e
 func (c *cluster) newMember(name string, number int) (*member, error) {
 	folder := filepath.Join(c.options.folder, name)
 	m := &member{cluster: c, name: name, folder: folder, disk: filepath.Join(folder, "disk"),
-		program: c.programs.Server, initialState: "new"}
+		program: c.programs.Server}
 	var err error
 	if m.address, err = addNamespace(name, number); err != nil {
 		return nil, err
 	}
-	if err := errors.Join(os.MkdirAll(m.disk, 0o700), c.authority.issue(name, m.address), m.setClock(0),
+	m.certificate, err = c.ca.Issue(name, m.address)
+	if err := errors.Join(err, os.MkdirAll(m.disk, 0o700), m.setClock(0),
 		syscall.Mount("tmpfs", m.disk, "tmpfs", 0, fmt.Sprint("size=", diskBytes))); err != nil {
 		return nil, err
 	}
 	// gRPC's own pause between two connections grows to two minutes.
 	reconnect := grpc.ConnectParams{MinConnectTimeout: attemptTimeout,
 		Backoff: backoff.Config{BaseDelay: 500 * time.Millisecond, Multiplier: 1, MaxDelay: 500 * time.Millisecond}}
-	m.client, err = clientv3.New(clientv3.Config{Endpoints: []string{m.clientURL()}, TLS: c.tls.Clone(), Logger: zap.NewNop(),
+	m.client, err = clientv3.New(clientv3.Config{Endpoints: []string{m.clientURL()}, TLS: c.clientTLS(), Logger: zap.NewNop(),
 		DialOptions: []grpc.DialOption{grpc.WithConnectParams(reconnect)}})
 	return m, err
 }
+
+func (c *cluster) clientTLS() *tls.Config { return c.clientCertificate.Client.Clone() }
 
 func (c *cluster) isOurs() bool { return c.options.server != realEtcd }
 
@@ -105,26 +109,23 @@ func (c *cluster) endpoints() []string {
 	return urls
 }
 
-// flags returns the command line of a member. The caller holds m.mu.
-func (c *cluster) flags(m *member) []string {
-	var peers []string
-	for _, peer := range c.members {
-		peers = append(peers, peer.name+"="+peer.peerURL())
-	}
+// initialCluster returns the members that m starts with.
+func (c *cluster) initialCluster(m *member) (all []launch.Member) {
 	if m.name == restoredName {
-		peers = []string{m.name + "=" + m.peerURL()}
+		return []launch.Member{m.identity()}
 	}
-	flags := []string{"--name=" + m.name, "--data-dir=" + m.dataDir(),
-		"--listen-client-urls=" + m.clientURL(), "--advertise-client-urls=" + m.clientURL(),
-		"--listen-peer-urls=" + m.peerURL(), "--initial-advertise-peer-urls=" + m.peerURL(),
-		"--initial-cluster=" + strings.Join(peers, ","), "--initial-cluster-state=" + m.initialState,
+	for _, peer := range c.members {
+		all = append(all, peer.identity())
+	}
+	return all
+}
+
+// flags returns the flags of a member, without those of its identity and its certificate.
+func (c *cluster) flags(m *member) []string {
+	flags := []string{
 		// A member that misses some seconds of writes needs a snapshot.
 		"--snapshot-count=100", "--snapshot-catchup-entries=40", fmt.Sprint("--max-wals=", maxWALs),
 		"--feature-gates=InitialCorruptCheck=true,CompactHashCheck=true"}
-	for _, prefix := range []string{"--", "--peer-"} {
-		flags = append(flags, prefix+"cert-file="+c.authority.certFile(m.name), prefix+"key-file="+c.authority.keyFile(m.name),
-			prefix+"trusted-ca-file="+c.authority.certFile("ca"), prefix+"client-cert-auth")
-	}
 	if !c.isOurs() {
 		return append(flags, "--enable-pprof")
 	}
@@ -135,14 +136,13 @@ func (c *cluster) flags(m *member) []string {
 	return flags
 }
 
-// environment returns the environment of a member. The caller holds m.mu.
+// environment returns what is added to the environment of a member. The caller holds m.mu.
 func (c *cluster) environment(m *member, temporary string) []string {
-	environment := os.Environ()
 	if !c.isOurs() {
-		return environment
+		return nil
 	}
-	environment = append(environment, "ETCDJ_JAVA_OPTIONS=-XX:+PrintClassHistogram -Djava.io.tmpdir="+temporary+" "+
-		os.Getenv("ETCDJ_JAVA_OPTIONS"))
+	environment := []string{"ETCDJ_JAVA_OPTIONS=-XX:+PrintClassHistogram -Djava.io.tmpdir=" + temporary + " " +
+		os.Getenv("ETCDJ_JAVA_OPTIONS")}
 	// A run trains no start cache. The release's launcher knows no other way to say so.
 	if m.program == c.programs.Release {
 		environment = append(environment, "ETCDJ_START_CACHE=off")
@@ -157,7 +157,7 @@ func (c *cluster) recordExit(m *member, p *process, state *os.ProcessState, caus
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if cause == "" {
-		c.unexpectedExits = append(c.unexpectedExits, fmt.Errorf("%s exited (%v); see %s", m.name, state, p.log))
+		c.unexpectedExits = append(c.unexpectedExits, fmt.Errorf("%s exited (%v); see %s", m.name, state, p.Log))
 	} else {
 		c.exits[cause]++
 	}
@@ -192,17 +192,11 @@ func each(members []*member, f func(*member) error) error {
 
 // eventually repeats the attempt until it succeeds, for at most patience.
 func eventually(what string, attempt func(context.Context) error) error {
-	for deadline := time.Now().Add(patience); ; time.Sleep(500 * time.Millisecond) {
-		ctx, cancel := context.WithTimeout(context.Background(), attemptTimeout)
-		err := attempt(ctx)
-		cancel()
-		if err == nil {
-			return nil
-		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("could not %s within %v: %w", what, patience, err)
-		}
+	retry := launch.Retry{Limit: patience, Timeout: attemptTimeout, Pause: 500 * time.Millisecond}
+	if err := retry.Do(attempt); err != nil {
+		return fmt.Errorf("could not %s within %v: %w", what, patience, err)
 	}
+	return nil
 }
 
 // leader returns the position of the member that leads in the highest term, or -1 if none says so at once.

@@ -22,7 +22,7 @@ func (n *nemesis) slowDisk(f fault, members []*member) (bool, error) {
 		if !p.running() {
 			return nil
 		}
-		strace := exec.Command("strace", "-f", "-q", "-p", strconv.Itoa(p.Pid), "-e", "trace=fsync,fdatasync", "-e", "signal=none",
+		strace := exec.Command("strace", "-f", "-q", "-p", strconv.Itoa(p.PID), "-e", "trace=fsync,fdatasync", "-e", "signal=none",
 			"-e", fmt.Sprintf("inject=fsync,fdatasync:delay_enter=%d", delay.Microseconds()))
 		var output strings.Builder
 		strace.Stderr = &output

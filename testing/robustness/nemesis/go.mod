@@ -3,6 +3,7 @@ module dev.etcdj/nemesis
 go 1.26.0
 
 require (
+	dev.etcdj/launch v0.0.0
 	github.com/anishathalye/porcupine v1.3.1
 	go.etcd.io/etcd/api/v3 v3.7.5
 	go.etcd.io/etcd/client/pkg/v3 v3.7.5
@@ -25,3 +26,5 @@ require (
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260803160001-6ac0973c030d // indirect
 	google.golang.org/protobuf v1.36.11 // indirect
 )
+
+replace dev.etcdj/launch => ../../launch

@@ -67,7 +67,7 @@ func (s *logSpan) contains(p logPosition) bool {
 
 // logEndLocked returns the position of the member's next line.
 func (m *member) logEndLocked() *logPosition {
-	end := &logPosition{log: m.process.log}
+	end := &logPosition{log: m.process.Log}
 	if info, err := os.Stat(end.log); err == nil {
 		end.offset = info.Size()
 	}

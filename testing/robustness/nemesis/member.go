@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"sync"
 	"syscall"
 	"time"
 
+	"dev.etcdj/launch"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -20,6 +20,7 @@ type member struct {
 	name, address string
 	// folder has the logs; disk is the mount point of the member's file system.
 	folder, disk string
+	certificate  *launch.Certificate
 	client       *clientv3.Client
 
 	// A fault holds processFault while it stops, pauses or replaces the process, and one of the others
@@ -29,9 +30,9 @@ type member struct {
 	mu sync.Mutex
 	// The fields below are guarded by mu.
 	program string
-	// initialState is the value of --initial-cluster-state.
-	initialState string
-	process      *process
+	// replaced is true once the member has been replaced, so that it joins the existing cluster.
+	replaced bool
+	process  *process
 	// wanted is true while the member should run, so that it is started again if it exits.
 	wanted   bool
 	diskFull bool
@@ -45,10 +46,9 @@ type member struct {
 
 // process is one start of a member.
 type process struct {
-	*os.Process
+	*launch.Process
 	// number counts the starts of the member, from 1.
 	number int
-	log    string
 	// exited is closed when the process has exited and its exit has been judged.
 	exited chan struct{}
 	// sent is the signal that was sent to end the process, or 0. It is guarded by member.mu.
@@ -69,8 +69,14 @@ func (m *member) peerURL() string   { return "https://" + m.address + ":2380" }
 func (m *member) dataDir() string   { return filepath.Join(m.disk, "data") }
 func (m *member) clockFile() string { return filepath.Join(m.folder, "clock") }
 
+func (m *member) identity() launch.Member {
+	return launch.Member{Name: m.name, DataDir: m.dataDir(), ClientURL: m.clientURL(), PeerURL: m.peerURL()}
+}
+
+const dumpSuffix = ".stdout"
+
 // dumpFile is the standard output of a process, where a JVM prints its threads and its heap on SIGQUIT.
-func (p *process) dumpFile() string { return p.log + ".stdout" }
+func (p *process) dumpFile() string { return p.Log + dumpSuffix }
 
 // update changes fields that mu guards.
 func (m *member) update(change func()) {
@@ -106,13 +112,8 @@ func (m *member) startLocked() error {
 	if m.program == m.cluster.programs.Release {
 		suffix = releaseLogSuffix
 	}
-	p.log = filepath.Join(m.folder, fmt.Sprintf("%03d%s", p.number, suffix))
-	stderr, err := os.Create(p.log)
-	if err != nil {
-		return err
-	}
-	defer stderr.Close()
-	stdout, err := os.Create(p.dumpFile())
+	log := filepath.Join(m.folder, fmt.Sprintf("%03d%s", p.number, suffix))
+	stdout, err := os.Create(log + dumpSuffix)
 	if err != nil {
 		return err
 	}
@@ -122,26 +123,27 @@ func (m *member) startLocked() error {
 	if err := errors.Join(os.RemoveAll(temporary), os.Mkdir(temporary, 0o700)); err != nil {
 		return err
 	}
-	command := exec.Command("nsenter", append([]string{"--net=/run/netns/" + m.name, m.program}, m.cluster.flags(m)...)...)
-	command.Dir, command.Env, command.Stdout, command.Stderr = m.folder, m.cluster.environment(m, temporary), stdout, stderr
-	if err := command.Start(); err != nil {
+	p.Process, err = m.identity().Start(launch.Options{Command: []string{"nsenter", "--net=/run/netns/" + m.name, m.program},
+		Cluster: m.cluster.initialCluster(m), Existing: m.replaced, Certificate: m.certificate, Flags: m.cluster.flags(m),
+		Env: m.cluster.environment(m, temporary), Dir: m.folder, Log: log, Stdout: stdout})
+	if err != nil {
 		return err
 	}
-	p.Process, m.process = command.Process, p
-	m.cluster.logf("%s starts %s, log %s", m.name, m.program, filepath.Base(p.log))
-	go m.supervise(command, p)
+	m.process = p
+	m.cluster.logf("%s starts %s, log %s", m.name, m.program, filepath.Base(p.Log))
+	go m.supervise(p)
 	return nil
 }
 
 // supervise judges the exit of the process. If the member should run, it starts it again as systemd would.
-func (m *member) supervise(command *exec.Cmd, p *process) {
-	command.Wait()
-	memberCPU.add(command.ProcessState)
-	log, _ := os.ReadFile(p.log)
+func (m *member) supervise(p *process) {
+	state := p.Wait()
+	memberCPU.add(state)
+	log, _ := os.ReadFile(p.Log)
 	m.update(func() {
-		cause := exitCause(exit{status: command.ProcessState.Sys().(syscall.WaitStatus), sent: p.sent, log: log,
+		cause := exitCause(exit{status: state.Sys().(syscall.WaitStatus), sent: p.sent, log: log,
 			diskFull: m.diskFull || time.Since(m.diskFreed) < fullDiskAftermath, leaving: m.leaving, joining: m.joining})
-		m.cluster.recordExit(m, p, command.ProcessState, cause)
+		m.cluster.recordExit(m, p, state, cause)
 		close(p.exited)
 	})
 	for again := true; again; {
@@ -216,7 +218,7 @@ func (m *member) stop(signal syscall.Signal) error {
 	p.Signal(syscall.SIGQUIT)
 	time.Sleep(5 * time.Second)
 	m.update(func() { p.sent = syscall.SIGKILL })
-	p.Kill()
+	p.Signal(syscall.SIGKILL)
 	<-p.exited
-	return fmt.Errorf("%s did not exit within %v of the signal %q; see %s", m.name, patience, signal, p.log)
+	return fmt.Errorf("%s did not exit within %v of the signal %q; see %s", m.name, patience, signal, p.Log)
 }

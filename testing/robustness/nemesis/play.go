@@ -93,12 +93,12 @@ func (r *run) start() error {
 	err := errors.Join(os.Mkdir(historyFolder, 0o700), os.Mkdir(planeFolder, 0o700))
 	if err == nil && !o.noControlPlane {
 		r.plane, err = controlplane.Start(context.Background(), controlplane.Config{Binaries: c.programs.Kubernetes,
-			Kwok: c.programs.Kwok, Endpoints: c.endpoints(), CAFile: c.authority.certFile("ca"),
-			CertFile: c.authority.certFile(clientName), KeyFile: c.authority.keyFile(clientName),
+			Kwok: c.programs.Kwok, Endpoints: c.endpoints(), CAFile: c.clientCertificate.CAFile,
+			CertFile: c.clientCertificate.CertFile, KeyFile: c.clientCertificate.KeyFile,
 			Seed: o.seed, Folder: planeFolder, Logf: r.logf})
 	}
 	if err == nil {
-		r.recorder, err = history.Start(context.Background(), history.Config{Endpoints: c.endpoints(), TLS: c.tls.Clone(),
+		r.recorder, err = history.Start(context.Background(), history.Config{Endpoints: c.endpoints(), TLS: c.clientTLS(),
 			Seed: o.seed, Folder: historyFolder, Rate: o.rate, Etcd: !c.isOurs(), Logf: r.logf})
 	}
 	return err

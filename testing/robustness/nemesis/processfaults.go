@@ -90,7 +90,7 @@ func (n *nemesis) jumpClock(f fault, members []*member) (bool, error) {
 	n.logf("the clock of %s is off by %v", m.name, offset)
 	// libfaketime reads its file once a second.
 	time.Sleep(2*time.Second + f.lasts)
-	libraries, _ := os.ReadFile(fmt.Sprintf("/proc/%d/maps", m.current().Pid))
+	libraries, _ := os.ReadFile(fmt.Sprintf("/proc/%d/maps", m.current().PID))
 	return bytes.Contains(libraries, []byte("libfaketime")), m.setClock(0)
 }
 

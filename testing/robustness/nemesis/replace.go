@@ -58,7 +58,7 @@ func (n *nemesis) replace(f fault, members []*member) (bool, error) {
 	if err := errors.Join(m.stop(syscall.SIGKILL), os.RemoveAll(m.dataDir())); err != nil {
 		return false, err
 	}
-	m.update(func() { m.leaving, m.joining, m.initialState = false, true, "existing" })
+	m.update(func() { m.leaving, m.joining, m.replaced = false, true, true })
 	defer m.update(func() { m.joining = false })
 
 	if err := change("add", func(entry *etcdserverpb.Member) bool { return entry != nil },

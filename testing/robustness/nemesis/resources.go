@@ -89,7 +89,7 @@ func numberIn(text []byte, pattern *regexp.Regexp) int {
 
 // usage returns all but the live heap. A process that has exited uses nothing.
 func (m *member) usage() usage {
-	folder := fmt.Sprint("/proc/", m.current().Pid)
+	folder := fmt.Sprint("/proc/", m.current().PID)
 	status, _ := os.ReadFile(folder + "/status")
 	open, _ := os.ReadDir(folder + "/fd")
 	used := usage{anonymousMiB: numberIn(status, anonymousLine) >> 10, threads: numberIn(status, threadsLine), descriptors: len(open)}

@@ -1,18 +1,15 @@
 package controlplane
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
+
+	"dev.etcdj/launch"
 )
 
 const (
@@ -82,32 +79,23 @@ type credentials struct {
 }
 
 func writeCredentials(folder string) (credentials, error) {
-	c := credentials{
-		certFile: filepath.Join(folder, "apiserver.crt"), keyFile: filepath.Join(folder, "apiserver.key"),
-		tokenFile: filepath.Join(folder, "tokens.csv"), kubeconfig: filepath.Join(folder, "kubeconfig"),
-		token: rand.Text(), roots: x509.NewCertPool(),
-	}
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	certificate, err := launch.LoopbackCertificate(filepath.Join(folder, "apiserver-pki"), "apiserver")
 	if err != nil {
-		return c, err
+		return credentials{}, err
 	}
-	template := &x509.Certificate{
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(1, 0, 0),
-		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+	ca, caErr := os.ReadFile(certificate.CAFile)
+	c := credentials{
+		certFile: certificate.CertFile, keyFile: certificate.KeyFile,
+		tokenFile: filepath.Join(folder, "tokens.csv"), kubeconfig: filepath.Join(folder, "kubeconfig"),
+		token: rand.Text(), roots: certificate.Client.RootCAs,
 	}
-	certDER, certErr := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	keyDER, keyErr := x509.MarshalECPrivateKey(key)
-	cert := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certDER})
-	c.roots.AppendCertsFromPEM(cert)
 	kubeconfig, configErr := json.Marshal(fields{
 		"apiVersion": "v1", "kind": "Config", "current-context": "run",
-		"clusters": []fields{{"name": "run", "cluster": fields{"server": apiURL, "certificate-authority-data": cert}}},
+		"clusters": []fields{{"name": "run", "cluster": fields{"server": apiURL, "certificate-authority-data": ca}}},
 		"users":    []fields{{"name": "run", "user": fields{"token": c.token}}},
 		"contexts": []fields{{"name": "run", "context": fields{"cluster": "run", "user": "run"}}},
 	})
-	return c, errors.Join(certErr, keyErr, configErr,
-		os.WriteFile(c.certFile, cert, 0o600),
-		os.WriteFile(c.keyFile, pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: keyDER}), 0o600),
+	return c, errors.Join(caErr, configErr,
 		os.WriteFile(c.tokenFile, []byte(c.token+",admin,1,system:masters\n"), 0o600),
 		os.WriteFile(c.kubeconfig, kubeconfig, 0o600))
 }

@@ -1,0 +1,3 @@
+module dev.etcdj/launch
+
+go 1.26.0

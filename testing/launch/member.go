@@ -1,0 +1,71 @@
+// Package launch starts the members of a test cluster, of etcd or of etcd-j, and issues their
+// certificates. The bench, its swap test and the nemesis share it.
+//
+// Read in this order: member, process, pki.
+package launch
+
+import (
+	"cmp"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+)
+
+// Member is the identity of a member, which outlasts its processes.
+type Member struct{ Name, DataDir, ClientURL, PeerURL string }
+
+// Options describe one start of a member.
+type Options struct {
+	// Command is the program with its first arguments. A script must exec the server, so that signals reach it.
+	Command []string
+	// Cluster is the initial cluster, which includes the member.
+	Cluster []Member
+	// Existing makes a member without data join a running cluster.
+	Existing bool
+	// ListenAlso has client URLs that the member does not advertise.
+	ListenAlso []string
+	// Certificate, if it is not nil, is for mutual TLS on all https URLs.
+	Certificate *Certificate
+	// Flags come last, so they override the others. Env adds to this process's environment.
+	Flags, Env []string
+	// Dir is the working directory; empty for that of this process.
+	Dir string
+	// Log is the file for the output; empty for the data directory's name with ".log".
+	Log string
+	// Stdout, if it is not nil, gets the standard output instead of the log.
+	Stdout *os.File
+}
+
+// Start starts a process of the member. It does not wait until the member serves.
+func (m Member) Start(o Options) (*Process, error) {
+	state := "new"
+	if o.Existing {
+		state = "existing"
+	}
+	flags := append(m.IdentityFlags(o.Cluster), "--initial-cluster-state="+state,
+		"--listen-peer-urls="+m.PeerURL, "--advertise-client-urls="+m.ClientURL,
+		"--listen-client-urls="+strings.Join(append([]string{m.ClientURL}, o.ListenAlso...), ","))
+	if c := o.Certificate; c != nil {
+		for _, prefix := range []string{"--", "--peer-"} {
+			flags = append(flags, prefix+"cert-file="+c.CertFile, prefix+"key-file="+c.KeyFile,
+				prefix+"trusted-ca-file="+c.CAFile, prefix+"client-cert-auth")
+		}
+	}
+	command := exec.Command(o.Command[0], slices.Concat(o.Command[1:], flags, o.Flags)...)
+	command.Dir, command.Env = o.Dir, append(os.Environ(), o.Env...)
+	if o.Stdout != nil {
+		command.Stdout = o.Stdout
+	}
+	return Start(command, cmp.Or(o.Log, m.DataDir+".log"))
+}
+
+// IdentityFlags are the flags that a restore of the member and its start have in common.
+func (m Member) IdentityFlags(cluster []Member) []string {
+	var peers []string
+	for _, peer := range cluster {
+		peers = append(peers, peer.Name+"="+peer.PeerURL)
+	}
+	return []string{"--name=" + m.Name, "--data-dir=" + m.DataDir,
+		"--initial-advertise-peer-urls=" + m.PeerURL, "--initial-cluster=" + strings.Join(peers, ",")}
+}
