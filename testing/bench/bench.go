@@ -30,7 +30,18 @@ type Sample struct {
 	Extras  []Extra
 }
 
-// Extra is a figure that only some cases have. Of several rounds the median is shown.
+func (s Sample) rate() float64 { return per(float64(s.Ops), s.Elapsed.Seconds()) }
+func (s Sample) microsPerOp() float64 {
+	return per(float64(s.Usage.CPU.Nanoseconds())/1000, float64(s.Ops))
+}
+func (s Sample) p50() float64    { return inMillis(s.Latency.Quantile(0.5)) }
+func (s Sample) p99() float64    { return inMillis(s.Latency.Quantile(0.99)) }
+func (s Sample) rssMiB() float64 { return float64(s.Usage.RSS) / mib }
+
+const worstSuffix = ", worst"
+
+// Extra is a figure that only some cases have. Of several rounds the median is shown, or the highest
+// if its name ends with worstSuffix.
 type Extra struct {
 	Name  string
 	Unit  string

@@ -32,15 +32,15 @@ func (s *stage) findCapacity(first int, step time.Duration) (c capacity, err err
 }
 
 // medianCapacity is that of the middle round, or the lower of two.
-func medianCapacity(runs []played) capacity {
-	sorted := slices.SortedFunc(slices.Values(runs), func(a, b played) int { return a.capacity.carried - b.capacity.carried })
-	return sorted[(len(sorted)-1)/2].capacity
+func medianCapacity(runs []capacity) capacity {
+	sorted := slices.SortedFunc(slices.Values(runs), func(a, b capacity) int { return a.carried - b.carried })
+	return sorted[(len(sorted)-1)/2]
 }
 
-func capacityCell(_ string, runs []played) string {
+func capacityCell(runs []capacity) string {
 	var each []string
-	for _, p := range runs {
-		each = append(each, p.capacity.String())
+	for _, c := range runs {
+		each = append(each, c.String())
 	}
 	return medianCapacity(runs).String() + " (" + strings.Join(each, "; ") + ")"
 }

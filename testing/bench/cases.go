@@ -17,8 +17,12 @@ type Case struct {
 	Load func(*Bench) (Load, error)
 	// Run measures a case that is no plain closed loop.
 	Run func(*Bench) (Sample, error)
-	// Fresh asks for servers of its own, just started.
+	// Fresh asks for servers of its own, just started, in each turn.
 	Fresh bool
+	// Restarts says that the case restarts members, so it has no warm-up and shares its clusters with no other.
+	Restarts bool
+	// Rounds, if it is not 0, is how many rounds the case needs.
+	Rounds int
 	// Secure asks for servers that are also reached by TLS.
 	Secure bool
 	// Factor is how many times their operations per CPU-second we want at least; 0 asks for nothing.
@@ -48,19 +52,6 @@ func (b Bound) String() string {
 		return fmt.Sprintf("≤ %gx", b.Max)
 	default:
 		return fmt.Sprintf("≤ %g", b.Max)
-	}
-}
-
-// Met tells whether our value is within the bound; so is every value when theirs is unknown but
-// needed.
-func (b Bound) Met(ours, theirs float64) bool {
-	switch {
-	case b.Max == 0 || b.ByTheir && theirs == 0:
-		return true
-	case b.ByTheir:
-		return ours <= b.Max*theirs
-	default:
-		return ours <= b.Max
 	}
 }
 
@@ -124,7 +115,7 @@ var cases = []Case{
 	{Name: "squeeze", About: "puts of 1 MB, lists of 100 MB, 10,000 watchers", Run: squeeze, Fresh: true},
 	{Name: "stalled", About: "1,000 watchers that never read", Run: stalledWatchers, Fresh: true, Wanted: map[string]Bound{
 		"RSS growth at peak": {Max: 50}, "CPU after the puts by without watchers": {Max: 1.2}}},
-	{Name: "failover", About: "the leader of three fails, in four ways", Run: failover, Table: failoverTable, Fresh: true, Wanted: failoverBounds(),
+	{Name: "failover", About: "the leader of three fails, in four ways", Run: failover, Table: failoverTable, Restarts: true, Rounds: failoverRounds, Wanted: failoverBounds(),
 		Headline: anyPut + ".*, median|puts failed .*"},
 	{Name: "idle", About: "a member without clients", Run: idle, Fresh: true, Wanted: map[string]Bound{
 		"ready after": {1.2, true}, "CPU until ready, per member": {Max: 1}, "idle CPU, per member": {Max: 0.6}}},

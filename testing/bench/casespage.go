@@ -71,12 +71,15 @@ func (row *Row) extras(sides []Side) (all []Extra) {
 	return all
 }
 
+func (c Case) isHeadline(e Extra) bool {
+	return regexp.MustCompile("^(" + c.Headline + ")$").MatchString(e.Name)
+}
+
 // headlines are the figures that the case names, or else the CPU time per operation.
 func (row *Row) headlines(sides []Side) (all []comparison) {
 	about := fmt.Sprintf("%s (%s)", row.Case.About, countMembers(row.Members))
-	named := regexp.MustCompile("^(" + row.Case.Headline + ")$")
 	for _, e := range row.extras(sides) {
-		if named.MatchString(e.Name) {
+		if row.Case.isHeadline(e) {
 			all = append(all, compareSides(about+": "+e.Name, e.Unit, sides, func(side string) (float64, bool) { return row.Sides[side].Extra(e.Name) }))
 		}
 	}

@@ -18,6 +18,8 @@ import (
 )
 
 const (
+	// failoverRounds is high, because an election timeout is random.
+	failoverRounds = 20
 	failoverPutGap = 10 * time.Millisecond
 	failoverPutFor = 2 * time.Second
 	// writerPatience is short, so that a put that a server has lost counts for little.
@@ -95,7 +97,7 @@ func failoverBounds() map[string]Bound {
 	for _, way := range failures {
 		for _, who := range []string{anyPut, loneWriter, successor} {
 			bounds[who+way.name+", median"] = Bound{1, true}
-			bounds[who+way.name+", worst"] = Bound{1, true}
+			bounds[who+way.name+worstSuffix] = Bound{1, true}
 		}
 	}
 	return bounds
@@ -109,10 +111,6 @@ func failoverBounds() map[string]Bound {
 func failover(b *Bench) (Sample, error) {
 	if len(b.Cluster.Members) < 3 {
 		return Sample{}, errors.New("failover needs three members: --members 3")
-	}
-	meter, err := b.StartMeter()
-	if err != nil {
-		return Sample{}, err
 	}
 	acks := &acknowledged{last: time.Now(), terms: &terms{}}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -143,20 +141,18 @@ func failover(b *Bench) (Sample, error) {
 		extras = append(extras,
 			Extra{failedPuts + way.name, "a round", float64(acks.failed.Load()-failedBefore) / float64(len(gaps))})
 	}
-	s, err := meter.Stop()
-	s.Extras = extras
-	return s, err
+	return Sample{Extras: extras}, nil
 }
 
 func medianAndWorst(name string, times []time.Duration) []Extra {
 	slices.Sort(times)
 	return []Extra{
 		{name + ", median", "ms", medianOf(times, inMillis)},
-		{name + ", worst", "ms", inMillis(times[len(times)-1])},
+		{name + worstSuffix, "ms", inMillis(times[len(times)-1])},
 	}
 }
 
-// failoverTable has a row for each failure. A time is the median of the rounds, with the worst of all in parentheses.
+// failoverTable has a row for each failure. A figure is the median of the rounds, with the worst of all in parentheses.
 func failoverTable(row *Row, sides []Side) *table {
 	t := &table{labels: 1}
 	heading := []string{"the leader fails by"}
@@ -172,11 +168,12 @@ func failoverTable(row *Row, sides []Side) *table {
 			for _, side := range sides {
 				r := row.Sides[side.Name]
 				cells = append(cells, fmt.Sprintf("%s (%s)", figure(median(r.extraValues(who+way.name+", median"))),
-					figure(slices.Max(r.extraValues(who+way.name+", worst")))))
+					figure(slices.Max(r.extraValues(who+way.name+worstSuffix)))))
 			}
 		}
 		for _, side := range sides {
-			cells = append(cells, grouped(int(math.Ceil(median(row.Sides[side.Name].extraValues(failedPuts+way.name))))))
+			failed := row.Sides[side.Name].extraValues(failedPuts + way.name)
+			cells = append(cells, fmt.Sprintf("%s (%s)", grouped(int(math.Ceil(median(failed)))), grouped(int(math.Ceil(slices.Max(failed))))))
 		}
 		t.add(cells...)
 	}

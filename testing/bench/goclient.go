@@ -74,10 +74,6 @@ func (b *Bench) measureGoClients(call func(context.Context, clientv3.KV, *rand.R
 	if err := b.settle(completed.Load, b.Warmup); err != nil {
 		return Sample{}, err
 	}
-	profile, err := b.startProfile()
-	if err != nil {
-		return Sample{}, err
-	}
 	meter, err := b.StartMeter()
 	if err != nil {
 		return Sample{}, err
@@ -96,5 +92,5 @@ func (b *Bench) measureGoClients(call func(context.Context, clientv3.KV, *rand.R
 		sum.Errors, sum.Failure = sum.Errors+samples[i].Errors, cmp.Or(sum.Failure, samples[i].Failure)
 	}
 	sum.Ops = sum.Latency.total
-	return sum, profile.stop()
+	return sum, nil
 }

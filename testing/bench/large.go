@@ -155,7 +155,7 @@ func (r *largeRun) run(side Side, save func() error) (err error) {
 	side.Quota = 256 << 30
 	// etcd keeps --snapshot-count entries in memory, and each entry of the load is a megabyte.
 	side.Flags = []string{"--snapshot-count", "500", "--snapshot-catchup-entries", "100"}
-	if r.cluster, err = StartCluster(side, 1, r.basePort, r.dataDir()); err != nil {
+	if r.cluster, err = StartCluster(side, 1, r.basePort, r.dataDir(side)); err != nil {
 		return err
 	}
 	r.cluster.Keep, r.member = r.keep, r.cluster.Members[0]

@@ -1,17 +1,19 @@
-// Bench compares real etcd and etcd-j: it starts one after the other with the same flags in the same
-// folder, drives both with the same load, and prints what clients saw and what the servers used up.
+// Bench compares real etcd and etcd-j: it starts both with the same flags on the same disk, drives them
+// in turns with the same load, and prints what clients saw and what the servers used up.
 //
-// For the Kubernetes replay read replaycommand and the package replay. For the other cases read in
-// this order: main, sides, cases, bench, load, h2, servers, usage, report, page.
+// Read main, sides and paired first. For the Kubernetes replay go on with replaycommand, replayturns,
+// starts and the package replay. For the other cases: cases, caseturns, bench, load, h2, servers, usage,
+// report, page.
 package main
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -22,16 +24,29 @@ import (
 const (
 	theirs   = "etcd"
 	us       = "etcd-j"
-	baseline = "baseline" // another build of etcd-j
+	baseline = "baseline" // another build of etcd-j, or the same with other flags
+	control  = "control"  // a second cluster of etcd
 )
 
 // options are the command line of the cases.
 type options struct {
 	setup
-	cases     []Case
-	failovers int
-	storeMB   int
-	markdown  string
+	cases       []Case
+	failovers   int
+	storeMB     int
+	markdown    string
+	roundsGiven bool
+}
+
+func (o *options) roundsOf(c Case) int {
+	switch {
+	case o.roundsGiven:
+		return o.rounds
+	case c.Fresh:
+		return startRounds
+	default:
+		return cmp.Or(c.Rounds, pairedRounds)
+	}
 }
 
 // errReported makes the program exit with status 1 without a further message.
@@ -51,6 +66,8 @@ func run(args []string) error {
 		switch args[0] {
 		case "replay":
 			return replayCommand(args[1:])
+		case "cold":
+			return coldCommand(args[1:])
 		case "delivery":
 			return deliveryCommand(args[1:])
 		case "neighbours":
@@ -83,10 +100,11 @@ func run(args []string) error {
 }
 
 const usage = `usage: testing/bench/run replay [flags]       the load of a Kubernetes control plane
+       testing/bench/run cold [flags]         compares the replay's first 30 s on new clusters
        testing/bench/run delivery [flags]     a short replay that checks delivery, not speed
        testing/bench/run neighbours [flags]   the replay beside clients that overload the member
        testing/bench/run overload [flags]     the replay alone, at twice the capacity
-       testing/bench/run fresh [flags]        the replay on a cluster that has just started
+       testing/bench/run fresh [flags]        checks that a cluster that has just started fails no write
        testing/bench/run culprits [short] [flags]
                                               plants five culprits under the replay, which etcdctl-j must name
        testing/bench/run ordinary [flags]     generated work that etcd serves, under a memory limit
@@ -109,9 +127,10 @@ func parse() (o options, err error) {
 		flag.PrintDefaults()
 	}
 	names := flag.String("cases", "put1,put100,get,sget,txn,keepalive", "which cases, or `all`")
-	o.setup = setup{rounds: 3, warmup: 10 * time.Second, seconds: 10 * time.Second}
+	o.setup = setup{paired: true, rounds: pairedRounds, warmup: 10 * time.Second, seconds: turnLength}
 	finish := o.register(flag.CommandLine)
-	flag.IntVar(&o.failovers, "failovers", 30, "how often the leader fails in each way, in the case failover")
+	flag.Lookup("rounds").Usage += fmt.Sprintf("; without this flag, failover has %d rounds and cases on new clusters have %d", failoverRounds, startRounds)
+	flag.IntVar(&o.failovers, "failovers", 1, "how often the leader fails in each way, in each round of the case failover")
 	flag.IntVar(&o.storeMB, "store-mb", 2000, "megabytes of values in the cases defrag and snapshot")
 	flag.StringVar(&o.markdown, "markdown", "", "`file` to write all figures to as Markdown")
 	flag.Parse()
@@ -130,6 +149,12 @@ func parse() (o options, err error) {
 	if o.failovers < 1 || o.storeMB < 1 {
 		return o, errors.New("--failovers and --store-mb must be positive")
 	}
+	flag.Visit(func(f *flag.Flag) { o.roundsGiven = o.roundsGiven || f.Name == "rounds" })
+	var counts []int
+	for _, c := range o.cases {
+		counts = append(counts, o.roundsOf(c))
+	}
+	o.rounds, o.moreRounds = slices.Min(counts), slices.Min(counts) < slices.Max(counts)
 	err = finish()
 	return o, err
 }
@@ -153,6 +178,7 @@ func checkDisk(folder string) error {
 func compare(o options) error {
 	var reports, tables strings.Builder
 	var headlines []comparison
+	var outcome error
 	for _, members := range o.members {
 		before := loadAverage()
 		rows, err := measure(o, members)
@@ -161,6 +187,11 @@ func compare(o options) error {
 		}
 		fmt.Fprintf(&tables, "%s:\n\n", countMembers(members))
 		pageTables(&tables, rows, o.sides)
+		ratioTable(&tables, rows, o.sides, true)
+		notes, controlFailed := o.notes(rows)
+		if tables.WriteString(notes); controlFailed {
+			outcome = errReported
+		}
 		for _, row := range rows {
 			headlines = append(headlines, row.headlines(o.sides)...)
 		}
@@ -169,88 +200,36 @@ func compare(o options) error {
 			if markdown {
 				w = &reports
 			}
-			fmt.Fprintf(w, "%d member(s), %d round(s) of %v after %v of warm-up; %s; load average %s before, %s after\n\n",
-				members, o.rounds, o.seconds, o.warmup, machine(), before, loadAverage())
+			fmt.Fprintf(w, "%d member(s), turns of %v after %v of warm-up; %s; load average %s before, %s after\n\n",
+				members, o.seconds, o.warmup, machine(), before, loadAverage())
 			Report(w, rows, o.sides, markdown)
+			ratioTable(w, rows, o.sides, markdown)
+			fmt.Fprint(w, notes)
 		}
 	}
 	if err := o.publish(tables.String(), []string{"etcd-j and etcd", "Shorter bars are better."}, headlines); err != nil || o.markdown == "" {
-		return err
+		return cmp.Or(err, outcome)
 	}
 	head := fmt.Sprintf("`testing/bench/run %s`, %s\n\n", strings.Join(os.Args[1:], " "), time.Now().Format(time.DateOnly))
-	return os.WriteFile(o.markdown, []byte(head+reports.String()), 0o644)
+	return cmp.Or(os.WriteFile(o.markdown, []byte(head+reports.String()), 0o644), outcome)
 }
 
-// measure runs all rounds of one cluster size. The sides take turns.
-func measure(o options, members int) ([]*Row, error) {
-	var rows []*Row
-	for _, c := range o.cases {
-		rows = append(rows, &Row{Case: c, Members: members, Sides: map[string]*Result{}})
-	}
-	for round := range o.rounds {
-		for _, side := range o.sidesOf(round) {
-			if err := runSide(o, side, members, round, rows); err != nil {
-				return nil, fmt.Errorf("%s: %w", side.Name, err)
-			}
-		}
-	}
-	return rows, nil
-}
-
-// runSide runs all cases on one side: those that need fresh servers on their own, the others one
-// after the other on the same.
-func runSide(o options, side Side, members, round int, rows []*Row) (err error) {
-	var shared *Bench
-	defer func() {
-		if shared != nil {
-			shared.Cluster.Stop()
-		}
-	}()
+// notes says how far the figures can be trusted.
+func (o *options) notes(rows []*Row) (notes string, controlFailed bool) {
 	for _, row := range rows {
-		b := shared
-		if b == nil || row.Case.Fresh {
-			if shared != nil {
-				shared.Cluster.Stop()
-				shared = nil
-			}
-			side.Secure = row.Case.Secure
-			if b, err = o.newBench(side, members); err != nil {
-				return err
-			}
-			b.Failovers, b.StoreMB = o.failovers, o.storeMB
-			shared = b
+		if repeats := o.roundsOf(row.Case) * o.failovers; repeats < row.Case.Rounds {
+			notes += fmt.Sprintf("The case %s needs %d repetitions for a comparison, and had %d.\n\n", row.Case.Name, row.Case.Rounds, repeats)
 		}
-		if o.profile != "" {
-			b.Profile = filepath.Join(o.profile, fmt.Sprintf("%s-%d", row.Case.Name, members))
+		if row.hasOps() {
+			verdict, failed := controlVerdict(row.samples(), "CPU per operation of "+row.Case.Name, Sample.microsPerOp)
+			notes, controlFailed = notes+verdict, controlFailed || failed
 		}
-		sample, err := b.Run(row.Case)
-		if row.Case.Fresh {
-			shared.Cluster.Stop()
-			shared = nil
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", row.Case.Name, err)
-		}
-		if row.Sides[side.Name] == nil {
-			row.Sides[side.Name] = &Result{}
-		}
-		row.Sides[side.Name].Add(sample)
-		progress(side, round, row, sample)
 	}
-	return nil
-}
-
-// progress is a line on stderr per case, side and round.
-func progress(side Side, round int, row *Row, s Sample) {
-	cost := per(float64(s.Usage.CPU.Nanoseconds())/1000, float64(s.Ops))
-	compiling := 100 * per(float64(s.Usage.Compiling), float64(s.Usage.CPU))
-	fmt.Fprintf(os.Stderr, "%s %s, round %d, %d member(s): %s %.0f ops/s, p99 %s ms, %s µs CPU/op (compilers %.0f %%), load %s\n",
-		time.Now().Format(time.TimeOnly), side.Name, round+1, row.Members, row.Case.Name,
-		per(float64(s.Ops), s.Elapsed.Seconds()), millis(s.Latency.Quantile(0.99)), short(cost), compiling, loadAverage())
+	return notes, controlFailed
 }
 
 func (o *setup) newBench(side Side, members int) (*Bench, error) {
-	cluster, err := StartCluster(side, members, o.basePort, o.dataDir())
+	cluster, err := StartCluster(side, members, o.basePort+side.portOffset, o.dataDir(side))
 	if err != nil {
 		return nil, err
 	}

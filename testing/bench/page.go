@@ -45,7 +45,9 @@ func writeSection(file, section, content string) error {
 // that has made them. The first line of the chart's heading is its title.
 func (s *setup) publish(tables string, heading []string, headlines []comparison) error {
 	conditions := "One round on " + machine()
-	if s.rounds > 1 {
+	if s.moreRounds {
+		conditions = fmt.Sprintf("Medians of %d or more rounds on %s", s.rounds, machine())
+	} else if s.rounds > 1 {
 		conditions = fmt.Sprintf("Medians of %d rounds on %s", s.rounds, machine())
 	}
 	if s.svg != "" {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -19,11 +20,33 @@ type profiling struct {
 
 // startProfile attaches the profiler to our server, if profiles are wanted. Attaching at run time
 // leaves start and warm-up out of the profile, and the server's start as it is without.
-func (b *Bench) startProfile() (*profiling, error) {
-	if b.Profile == "" || b.Cluster.Side.Name != us {
+func (b *Bench) startProfile() (*profiling, error) { return b.profileTo(b.Profile) }
+
+// profileFile is the name of a profile without its suffix, or empty without --profile.
+func (s *setup) profileFile(name string, members int) string {
+	if s.profile == "" {
+		return ""
+	}
+	return filepath.Join(s.profile, fmt.Sprintf("%s-%d", name, members))
+}
+
+// profiled takes one profile of all turns that play runs. The bench is nil in a run without etcd-j.
+func profiled(b *Bench, file string, play func() error) error {
+	if b == nil {
+		return play()
+	}
+	p, err := b.profileTo(file)
+	if err != nil {
+		return err
+	}
+	return errors.Join(play(), p.stop())
+}
+
+func (b *Bench) profileTo(file string) (*profiling, error) {
+	if file == "" || b.Cluster.Side.Name != us {
 		return nil, nil
 	}
-	p := &profiling{pid: b.leader().PID(), file: b.Profile}
+	p := &profiling{pid: b.leader().PID(), file: file}
 	return p, p.tell("start,event=ctimer,interval=500us,threads")
 }
 

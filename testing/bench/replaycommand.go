@@ -1,12 +1,11 @@
 package main
 
 import (
-	"context"
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
-	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"strconv"
@@ -33,16 +32,25 @@ type replayOptions struct {
 
 // replayExtras are the flags that only the command replay has.
 type replayExtras struct {
-	counts, kill, oneCluster bool
-	step, etcdWarmup         float64 // seconds
+	counts, kill, restartMember bool
+	repeats                     int
+	step, etcdWarmup, window    float64 // seconds
 }
 
 func (e *replayExtras) addFlags(flags *flag.FlagSet) {
 	flags.BoolVar(&e.counts, "counts", false, "count system calls, syncs and packets between members; needs perf and ss, and costs the servers a little CPU")
-	flags.BoolVar(&e.kill, "kill", false, "kill all members at the end, and measure the time until each acknowledges a put")
-	flags.BoolVar(&e.oneCluster, "one-cluster", false, "play all rounds of a side on one cluster, which is warmed once")
+	flags.BoolVar(&e.kill, "kill", false, "kill all members at the end, and measure the time until each acknowledges a put, and the load after that")
+	flags.BoolVar(&e.restartMember, "restart-member", false, "restart one follower under the load, beside the warm members")
+	flags.IntVar(&e.repeats, "repeats", 0, "`rounds` of --restart, --behind, --capacity, --restart-member and --kill (default: --rounds, and at most 3)")
+	flags.Float64Var(&e.window, "window", 0, "`seconds` measured in a turn of --restart, --behind, --restart-member or --kill (default: --seconds, and at least 30)")
+	flags.Bool("one-cluster", true, "deprecated, and has no effect: a side plays all its rounds on one cluster")
 	flags.Float64Var(&e.step, "step", 5, "`seconds` measured in each step of --capacity")
 	flags.Float64Var(&e.etcdWarmup, "etcd-warmup", 0, "`seconds` of warm-up for etcd, which has no compiler to wait for (default: as --warmup)")
+}
+
+// startWindow is the length of a turn in which a member or an API server starts.
+func (o *replayOptions) startWindow() time.Duration {
+	return cmp.Or(inDuration(o.window), max(o.seconds, 30*time.Second))
 }
 
 func inDuration(seconds float64) time.Duration { return time.Duration(seconds * float64(time.Second)) }
@@ -53,6 +61,7 @@ type ownFlags func(*flag.FlagSet)
 // parseReplay parses the defaults of a command and then its arguments. ownFlags may be nil.
 func parseReplay(command, defaults string, args []string, ownFlags ownFlags) (*replayOptions, error) {
 	o := &replayOptions{setup: setup{rounds: 1, warmup: 10 * time.Second, seconds: time.Minute, section: "replay"}}
+	o.paired = command == "replay" || command == "cold"
 	flags := flag.NewFlagSet("testing/bench/run "+command, flag.ExitOnError)
 	finish := o.register(flags)
 	nodes := flags.String("nodes", "5000", "cluster sizes, which set the rates and the amount of data, e.g. 5000,30000")
@@ -67,7 +76,7 @@ func parseReplay(command, defaults string, args []string, ownFlags ownFlags) (*r
 	flags.IntVar(&o.nice, "nice", 0, "how far the members' CPU priority is below the generator's, from 0 to 19")
 	flags.BoolVar(&o.config.Restart, "restart", true, "one API server starts again during the run, and lists everything")
 	flags.Int64Var(&o.config.PageSize, "page-size", 10_000, "keys per page of a list")
-	flags.IntVar(&o.compactions, "compactions", 3, "compactions during the measured seconds, at equal intervals, which the warm-up has too")
+	flags.IntVar(&o.compactions, "compactions", 3, "compactions during the measured seconds of a round, at equal intervals, which the warm-up has too")
 	behind := flags.Float64("behind", 0, "one more watch of pods, with prev_kv, begins this many `seconds` in the past")
 	drain := flags.Float64("drain", 30, "`seconds` after the load that a list may take, and then the watches")
 	memberFlags := flags.String("member-flags", "", "further flags for the members of each side; {cluster} becomes a new name for each cluster")
@@ -86,12 +95,8 @@ func parseReplay(command, defaults string, args []string, ownFlags ownFlags) (*r
 		return nil, err
 	}
 	c := &o.config
-	c.Warmup, c.Duration = o.warmup, o.seconds
 	c.Behind, c.Drain = inDuration(*behind), inDuration(*drain)
-	if o.compactions > 0 {
-		// Rounded up, so that no further compaction is due just before the end.
-		c.CompactEvery = o.seconds/time.Duration(o.compactions) + 1
-	}
+	c.CompactEvery = o.roundOf(0, o.seconds).CompactEvery
 	switch {
 	case o.pods < 0 || o.events < -1 || o.capacitySteps < 0 || o.compactions < 0 || c.Behind < 0 || c.Drain <= 0 || c.PageSize < 1:
 		return nil, errors.New("--pods, --events, --capacity, --compactions and --behind must not be negative; --drain and --page-size must be positive")
@@ -103,10 +108,6 @@ func parseReplay(command, defaults string, args []string, ownFlags ownFlags) (*r
 		return nil, errors.New("--nice must be from 0 to 19")
 	case o.apiServers < 0 || o.apiServers == 1:
 		return nil, errors.New("--api-servers must be at least 2: one keeps watching while another starts")
-	case c.Behind >= c.Warmup+c.Duration:
-		return nil, errors.New("--behind must be shorter than --warmup and --seconds together")
-	case o.compactions > 0 && c.Behind > min(c.CompactEvery, c.Duration/2):
-		return nil, errors.New("--behind is too long for the interval of the compactions: add --compactions 0, or raise --seconds")
 	}
 	// kubeadm sets the same interval.
 	o.memberFlags = append(strings.Fields(*memberFlags), "--watch-progress-notify-interval", "5s")
@@ -151,57 +152,64 @@ func (o *replayOptions) size(nodes int) replay.Size {
 	return size
 }
 
-// played is one run of the replay on one side, with what the processes used after the warm-up.
-type played struct {
-	*replay.Result
-	servers      Usage
-	generatorCPU time.Duration
-	diskBytes    int64         // of all members, at the end
-	counts       kernelCounts  // with --counts
-	capacity     capacity      // with --capacity
-	servesAgain  time.Duration // with --kill
-	measuring    error
+// checkBehind refuses a late watch that does not fit into the round, whose length the named flag sets.
+func checkBehind(round replay.Round, lengthFlag string) error {
+	switch {
+	case round.Behind >= round.Warmup+round.Duration:
+		return fmt.Errorf("--behind is longer than the load: raise %s", lengthFlag)
+	case round.CompactEvery > 0 && round.Behind > min(round.CompactEvery, round.Duration/2):
+		return fmt.Errorf("--behind is too long for the interval of the compactions: add --compactions 0, or raise %s", lengthFlag)
+	}
+	return nil
 }
 
 func replayCommand(args []string) error {
 	var extras replayExtras
-	o, err := parseReplay("replay", "", args, extras.addFlags)
+	o, err := parseReplay("replay", fmt.Sprintf("--rounds %d --seconds %g --compactions 1", pairedRounds, turnLength.Seconds()), args, extras.addFlags)
 	if err != nil {
 		return err
 	}
-	if extras.step <= 0 || extras.etcdWarmup < 0 {
-		return errors.New("--step must be positive, and --etcd-warmup must not be negative")
-	}
 	o.replayExtras = extras
-	clusters := o.rounds
-	if o.oneCluster {
-		if clusters = 1; o.config.Restart || o.config.Behind > 0 {
-			return errors.New("--one-cluster needs --restart=false, and does not support --behind")
-		}
+	switch {
+	case o.step <= 0 || o.etcdWarmup < 0 || o.window < 0 || o.repeats < 0:
+		return errors.New("--step must be positive; --etcd-warmup, --window and --repeats must not be negative")
+	case o.restartMember && slices.Min(o.members) < 3:
+		return errors.New("--restart-member needs at least three members: add --members 3")
 	}
+	if err := checkBehind(o.catchUpRound(lead, o.startWindow()), "--window"); err != nil {
+		return err
+	}
+	return o.compareSizes((*replayOptions).playTurns)
+}
+
+// compareSizes plays and reports each size. play gets options with one number of members and of nodes.
+func (o *replayOptions) compareSizes(play func(*replayOptions) (replayResults, error)) error {
 	var tables strings.Builder
 	var heading []string
 	var headlines []comparison
+	var outcome error
 	for _, members := range o.members {
 		for _, nodes := range o.nodes {
-			runs := map[string][]played{}
-			for cluster := range clusters {
-				for _, side := range o.sidesOf(cluster) {
-					p, err := o.play(side, members, nodes, o.rounds/clusters)
-					if err != nil {
-						return err
-					}
-					runs[side.Name] = append(runs[side.Name], p...)
-				}
+			one := *o
+			one.members, one.nodes = []int{members}, []int{nodes}
+			results, err := play(&one)
+			// The parts before a failure may have taken an hour.
+			if results.first() != nil {
+				one.report(os.Stdout, results, false)
 			}
-			o.report(os.Stdout, members, nodes, runs, false)
-			o.report(&tables, members, nodes, runs, true)
+			if err != nil {
+				return err
+			}
+			one.report(&tables, results, true)
+			if _, failed := results.control(); failed {
+				outcome = errReported
+			}
 			if headlines == nil {
-				heading, headlines = o.headlines(members, nodes, runs)
+				heading, headlines = one.headlines(results)
 			}
 		}
 	}
-	return o.publish(tables.String(), heading, headlines)
+	return cmp.Or(o.publish(tables.String(), heading, headlines), outcome)
 }
 
 // startCluster starts the members, and returns the replay's configuration for them. Call stop at the end.
@@ -216,7 +224,7 @@ func (o *replayOptions) startCluster(side Side, members, nodes int) (b *Bench, c
 	// The generator stands for API servers that have CPUs of their own. The kernel shares CPU time by
 	// thread, so at equal priority busy members would keep it from reading its watches.
 	side.Command = slices.Concat([]string{"nice", "-n", strconv.Itoa(o.nice)}, side.Command)
-	pki := o.dataDir() + "-pki"
+	pki := o.dataDir(side) + "-pki"
 	if o.tls {
 		if side.PKI, err = newCertificate(pki); err != nil {
 			return nil, config, nil, err
@@ -240,78 +248,6 @@ func (o *replayOptions) startCluster(side Side, members, nodes int) (b *Bench, c
 	}, nil
 }
 
-// play runs so many rounds of the replay on a new cluster. The searches for the capacity and the kills
-// follow the last round, so that they disturb none.
-func (o *replayOptions) play(side Side, members, nodes, rounds int) ([]played, error) {
-	b, config, stop, err := o.startCluster(side, members, nodes)
-	if err != nil {
-		return nil, err
-	}
-	defer stop()
-	if o.profile != "" {
-		b.Profile = filepath.Join(o.profile, fmt.Sprintf("replay-%d-%d", nodes, members))
-	}
-	if side.Name == theirs && o.etcdWarmup > 0 {
-		config.Warmup = inDuration(o.etcdWarmup)
-	}
-	runs := make([]played, rounds)
-	config.Measure = o.measure(b, &runs[0])
-	config.Then = func(result *replay.Result, plane *replay.ControlPlane) (err error) {
-		for i := range runs {
-			p := &runs[i]
-			if i > 0 {
-				round := replay.Round{Rates: config.Size, Warmup: lead, Duration: o.seconds, CompactEvery: config.CompactEvery, Measure: o.measure(b, p)}
-				result, err = plane.Play(context.Background(), round)
-			}
-			if err = errors.Join(err, p.measuring); err != nil {
-				return err
-			}
-			p.Result = result
-			p.log(side, members, nodes)
-		}
-		s := &stage{replayOptions: o, bench: b, plane: plane}
-		for i := 0; i < rounds && o.capacitySteps > 0 && err == nil; i++ {
-			runs[i].capacity, err = s.findCapacity(nodes, inDuration(o.step))
-		}
-		return err
-	}
-	fmt.Fprintf(os.Stderr, "%s %s: filling the store for %s\n", time.Now().Format(time.TimeOnly), side.Name, o.title(members, nodes))
-	_, err = replay.Run(context.Background(), config)
-	err = errors.Join(b.Cluster.exited(), err)
-	for i := 0; i < rounds && o.kill && err == nil; i++ {
-		runs[i].servesAgain, err = b.Cluster.killAll(config)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s, %d nodes: %w", side.Name, nodes, err)
-	}
-	return runs, nil
-}
-
-// measure returns the Measure function of a round, which records in p what the processes use.
-func (o *replayOptions) measure(b *Bench, p *played) func() func() {
-	return func() func() {
-		stopCounts := func() (kernelCounts, error) { return kernelCounts{}, nil }
-		if o.counts {
-			if stopCounts, p.measuring = b.Cluster.startCounts(); p.measuring != nil {
-				return func() {}
-			}
-		}
-		servers, err1 := b.Cluster.Usage()
-		generator, err2 := processUsage(os.Getpid())
-		// Last, because the writes count from now on, and attaching the profiler takes a while.
-		profile, err3 := b.startProfile()
-		return func() {
-			serversAfter, err4 := b.Cluster.Usage()
-			generatorAfter, err5 := processUsage(os.Getpid())
-			p.servers, p.generatorCPU = serversAfter.Minus(servers), generatorAfter.CPU-generator.CPU
-			var err6, err7 error
-			p.counts, err6 = stopCounts()
-			p.diskBytes, err7 = allocated(b.Cluster.Dir)
-			p.measuring = errors.Join(err1, err2, err3, err4, err5, err6, err7, profile.stop())
-		}
-	}
-}
-
 // deliveryFlags make a run of under a minute that a slow machine passes too. Later flags override them.
 const deliveryFlags = "--only us --members 3 --tls --nodes 500 --pods 3000 --events 2000 --page-size 1000 " +
 	"--warmup 5 --seconds 30 --compactions 2 --behind 5 --drain 60"
@@ -322,17 +258,41 @@ func deliveryCommand(args []string) error {
 	if err != nil {
 		return err
 	}
+	round := o.catchUpRound(o.warmup, o.seconds)
+	if err := checkBehind(round, "--seconds"); err != nil {
+		return err
+	}
 	// With a connection per idle kind, new members would spend much of the run on 900 TLS handshakes.
 	o.config.IdleClients = 4
 	var checks []replay.Check
 	for _, side := range o.sides {
-		runs, err := o.play(side, o.members[0], o.nodes[0], 1)
+		p, err := o.playOnce(side, round)
 		if err != nil {
 			checks = append(checks, replay.Check{Name: "the replay runs", Problem: err.Error()})
 			continue
 		}
-		o.report(os.Stderr, o.members[0], o.nodes[0], map[string][]played{side.Name: runs}, false)
-		checks = append(checks, runs[0].DeliveryChecks()...)
+		checks = append(checks, p.DeliveryChecks()...)
 	}
 	return conclude(checks)
+}
+
+// playOnce plays one round on a new cluster, and prints its figures to stderr.
+func (o *replayOptions) playOnce(side Side, round replay.Round) (p played, err error) {
+	s, err := o.openStage(side, o.nodes[0])
+	if err != nil {
+		return p, err
+	}
+	defer s.close()
+	if err := profiled(s.bench, o.profileFile(fmt.Sprint("replay-", o.nodes[0]), o.members[0]), func() (err error) {
+		p, err = s.turn("the replay", round, nil)
+		return err
+	}); err != nil {
+		return p, err
+	}
+	t := o.newReplayTable([]Side{side}, false)
+	t.part("the replay", round.Duration, bySide[played]{side.Name: {p}}, nil)
+	t.loadRows()
+	t.catchUpRows()
+	t.write(os.Stderr)
+	return p, nil
 }

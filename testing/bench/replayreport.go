@@ -15,11 +15,13 @@ import (
 func (p played) cpuPerWrite() float64 {
 	return per(float64(p.servers.CPU.Microseconds()), float64(p.Writes.Succeeded))
 }
-func (p played) writeP99() float64    { return millisOrNever(p.WriteLatency, p.WriteLatency.P99) }
-func (p played) lagP99() float64      { return millisOrNever(p.Lag, p.Lag.P99) }
-func (p played) getP99() float64      { return millisOrNever(p.GetLatency, p.GetLatency.P99) }
-func (p played) listSeconds() float64 { return secondsOrNever(p.ListTime) }
-func (p played) lateSeconds() float64 { return secondsOrNever(p.LateCatchUp) }
+func (p played) writeP50() float64      { return millisOrNever(p.WriteLatency, p.WriteLatency.P50) }
+func (p played) servesSeconds() float64 { return p.serves.Seconds() }
+func (p played) writeP99() float64      { return millisOrNever(p.WriteLatency, p.WriteLatency.P99) }
+func (p played) lagP99() float64        { return millisOrNever(p.Lag, p.Lag.P99) }
+func (p played) getP99() float64        { return millisOrNever(p.GetLatency, p.GetLatency.P99) }
+func (p played) listSeconds() float64   { return secondsOrNever(p.ListTime) }
+func (p played) lateSeconds() float64   { return secondsOrNever(p.LateCatchUp) }
 
 // millisOrNever keeps a run in which nothing arrived from showing a latency of zero.
 func millisOrNever(of replay.Percentiles, d time.Duration) float64 {
@@ -43,16 +45,18 @@ func describe(c replay.Check) string {
 	return fmt.Sprintf("%s (%s)", c.Problem, c.Example)
 }
 
-// log writes the verdict of a run to stderr, with an example of each problem.
-func (p played) log(side Side, members, nodes int) {
+// log writes the verdict of a turn to stderr, with an example of each problem.
+func (s *stage) log(turn string, p played) {
 	verdict := "carried"
 	problems := p.Verdict()
 	if len(problems) > 0 {
 		verdict = "not carried"
 	}
-	fmt.Fprintf(os.Stderr, "%s %s, %d member(s), %d nodes: %s; write p99 %s ms, lag p99 %s ms, %s µs CPU/write (compilers %.0f %%), load %s\n",
-		time.Now().Format(time.TimeOnly), side.Name, members, nodes, verdict, figure(p.writeP99()), figure(p.lagP99()),
-		short(p.cpuPerWrite()), 100*per(float64(p.servers.Compiling), float64(p.servers.CPU)), loadAverage())
+	cost := ""
+	if !p.partlyMetered {
+		cost = fmt.Sprintf(", %s µs CPU/write (compilers %.0f %%)", short(p.cpuPerWrite()), 100*per(float64(p.servers.Compiling), float64(p.servers.CPU)))
+	}
+	s.say("%s: %s; write p99 %s ms, lag p99 %s ms%s, load %s", turn, verdict, figure(p.writeP99()), figure(p.lagP99()), cost, loadAverage())
 	for _, c := range problems {
 		fmt.Fprintln(os.Stderr, "  "+describe(c))
 	}
@@ -111,142 +115,76 @@ func (o *replayOptions) title(members, nodes int) string {
 		o.cluster(members), o.seconds.Seconds())
 }
 
-// report prints one size, with a column per side. Failures are sums over the rounds, and all other
-// figures medians. A page gets only the first rows.
-func (o *replayOptions) report(w io.Writer, members, nodes int, runs map[string][]played, markdown bool) {
-	t := &table{labels: 1}
-	cells := func(name string, cell func(side string, runs []played) string) {
-		row := []string{name}
-		for _, side := range o.sides {
-			if len(runs[side.Name]) > 0 {
-				row = append(row, cell(side.Name, runs[side.Name]))
-			}
-		}
-		t.add(row...)
+// first is the part that the command is about.
+func (r replayResults) first() bySide[played] {
+	if r.newCluster != nil {
+		return r.newCluster
 	}
-	measured := func(name string, value func(played) float64) {
-		cells(name, func(_ string, runs []played) string { return figure(medianOf(runs, value)) })
-	}
-	counted := func(name string, count func(played) int) {
-		cells(name, func(_ string, runs []played) string {
-			return grouped(int(medianOf(runs, func(p played) float64 { return float64(count(p)) }) + 0.5))
-		})
-	}
-	summed := func(name string, count func(played) int) {
-		cells(name+", all rounds", func(_ string, runs []played) string {
-			sum := 0
-			for _, p := range runs {
-				sum += count(p)
-			}
-			return grouped(sum)
-		})
-	}
-	latency := func(name string, of func(played) replay.Percentiles) {
-		cells(name+" p50 / p99, ms", func(_ string, runs []played) string {
-			return figure(medianOf(runs, func(p played) float64 { return millisOrNever(of(p), of(p).P50) })) + " / " +
-				figure(medianOf(runs, func(p played) float64 { return millisOrNever(of(p), of(p).P99) }))
-		})
-	}
-	perWrite := func(name string, total func(played) float64) {
-		measured(name, func(p played) float64 { return per(total(p), float64(p.Writes.Succeeded)) })
-	}
-	perMember := func(name string, bytes func(played) float64) {
-		measured(name+" per member, MiB", func(p played) float64 { return bytes(p) / mib / float64(members) })
-	}
-	cells("", func(side string, _ []played) string { return side })
-	cells("rounds carried", func(_ string, runs []played) string { return fmt.Sprintf("%d of %d", carriedRounds(runs), len(runs)) })
-	summed("failed writes, reads and renewals", func(p played) int {
-		return p.FailedWrites() + p.Gets.Failed + p.Reads.Failed + p.ConsistentReads.Failed + p.Renewals.Failed
-	})
-	summed("ended watches and missing events", func(p played) int { return p.EndedWatches() + p.ExpectedEvents - p.DeliveredEvents })
-	measured("CPU per write, all members, µs", played.cpuPerWrite)
-	perWrite("of that, the JVM's compilers, µs", func(p played) float64 { return float64(p.servers.Compiling.Microseconds()) })
-	perMember("anonymous memory", func(p played) float64 { return float64(p.servers.Anonymous) })
-	perMember("data directory", func(p played) float64 { return float64(p.diskBytes) })
-	latency("write", func(p played) replay.Percentiles { return p.WriteLatency })
-	latency("watch lag", func(p played) replay.Percentiles { return p.Lag })
-	if o.config.Form != replay.PrevKV {
-		latency("GET", func(p played) replay.Percentiles { return p.GetLatency })
-	}
-	if o.config.Restart {
-		measured("an API server's list, s", played.listSeconds)
-	}
-	if o.config.Behind > 0 {
-		measured(fmt.Sprintf("a watch from %g s in the past catches up, s", o.config.Behind.Seconds()), played.lateSeconds)
-	}
-	if o.capacitySteps > 0 {
-		cells("capacity, nodes (each round)", capacityCell)
-	}
-	if o.kill {
-		measured("serves again after all members are killed, s", func(p played) float64 { return p.servesAgain.Seconds() })
-	}
-	if o.counts {
-		perWrite("system calls per write", func(p played) float64 { return p.counts.systemCalls })
-		perWrite("syncs per write", func(p played) float64 { return p.counts.syncs })
-		perWrite("packets between members per write", func(p played) float64 { return p.counts.peerPackets })
-		perWrite("bytes between members per write", func(p played) float64 { return p.counts.peerBytes })
-	}
-	if o.counts || !markdown {
-		perWrite("wake-ups of threads per write", func(p played) float64 { return float64(p.servers.Switches) })
-	}
-	if !markdown {
-		perWrite("CPU per write, load generator, µs", func(p played) float64 { return float64(p.generatorCPU.Microseconds()) })
-		perMember("RSS with mapped files", func(p played) float64 { return float64(p.servers.RSS) })
-		measured("writes/s acknowledged", func(p played) float64 { return float64(p.Writes.Succeeded) / max(p.Measured, o.seconds).Seconds() })
-		measured("watch lag after the write was sent p99, ms", func(p played) float64 { return millisOrNever(p.Lag, p.LagAfterSending.P99) })
-		measured("watch lag after the write's response p99, ms", func(p played) float64 { return millisOrNever(p.Lag, p.LagAfterResponse.P99) })
-		counted("watch events delivered", func(p played) int { return p.DeliveredEvents })
-		counted("consistent reads served", func(p played) int { return p.ConsistentReads.Succeeded })
-		counted("keys deleted by lease expiry", func(p played) int { return p.ExpiredEvents })
-		if o.config.Restart {
-			measured("an API server's list, MB", func(p played) float64 { return float64(p.ListBytes) / 1e6 })
-			measured("its watch of pods catches up, s", func(p played) float64 { return secondsOrNever(p.StartCatchUp) })
-		}
-	}
+	return r.warm
+}
 
-	fmt.Fprintf(w, "%s:\n\n", o.title(members, nodes))
-	t.print(w, markdown)
-	for _, side := range o.sides {
-		if reasons := reasonsOf(runs[side.Name]); reasons != "" {
-			fmt.Fprintf(w, "In the first round that %s did not carry: %s.\n\n", side.Name, reasons)
-		}
-		if len(runs[side.Name]) > 0 {
-			if c := medianCapacity(runs[side.Name]); c.notCarried > 0 {
-				fmt.Fprintf(w, "%s at the rates of %s nodes: %s.\n\n", side.Name, grouped(c.notCarried), c.reason)
-			}
-		}
-		if slices.ContainsFunc(runs[side.Name], func(p played) bool { return p.ListOutlastedLoad }) {
-			fmt.Fprintf(w, "The list on %s outlasted the load, so its end and the catch-up ran without writes.\n\n", side.Name)
-		}
-		if slices.ContainsFunc(runs[side.Name], func(p played) bool { return p.StartBacklogInLag }) {
-			fmt.Fprintf(w, "The restarted API server had not caught up with %s when the load ended, so its backlog counts as lag.\n\n", side.Name)
-		}
+func (r replayResults) control() (verdict string, failed bool) {
+	return controlVerdict(r.first(), "CPU per write", played.cpuPerWrite)
+}
+
+// report prints one size. A page gets only the main rows.
+func (o *replayOptions) report(w io.Writer, r replayResults, markdown bool) {
+	t := o.newReplayTable(o.sides, markdown)
+	if t.part("new members", o.seconds, r.newCluster, nil) {
+		t.measured("healthy after, s", played.servesSeconds)
+		t.coldRows()
 	}
+	if t.part("after the warm-up", o.seconds, r.warm, r.warmup) {
+		t.loadRows()
+	}
+	if r.capacity != nil {
+		t.capacityRow(r.capacity)
+	}
+	if t.part("clients catch up", o.startWindow(), r.apiServerStart, nil) {
+		t.writeRows()
+		t.measured("watch lag p99, ms", played.lagP99)
+		t.catchUpRows()
+	}
+	if t.part("one member restarts", o.startWindow(), r.oneStart, nil) {
+		t.measured("serves again after, s", played.servesSeconds)
+		t.writeRows()
+		t.measured("watch lag p99, ms", played.lagP99)
+	}
+	if t.part("all members are killed", o.startWindow(), r.allStart, nil) {
+		t.measured("serve again after, s", played.servesSeconds)
+		t.coldRows()
+	}
+	t.write(w)
+	verdict, _ := r.control()
+	fmt.Fprint(w, verdict)
 }
 
 // headlines are the chart of one size.
-func (o *replayOptions) headlines(members, nodes int, runs map[string][]played) (heading []string, all []comparison) {
-	add := func(title, unit string, value func(played) float64) {
-		all = append(all, compareSides(title, unit, o.sides, func(side string) (float64, bool) { return medianOf(runs[side], value), true }))
+func (o *replayOptions) headlines(r replayResults) (heading []string, all []comparison) {
+	members, nodes := o.members[0], o.nodes[0]
+	add := func(runs bySide[played], title, unit string, value func(played) float64) {
+		if runs != nil {
+			all = append(all, compareSides(title, unit, o.sides, func(side string) (float64, bool) { return medianOf(runs[side], value), true }))
+		}
 	}
-	add("Writes refused, timed out or not sent", "writes", func(p played) float64 { return float64(p.FailedWrites()) })
-	add("Write latency, p50", "ms", func(p played) float64 { return millisOrNever(p.WriteLatency, p.WriteLatency.P50) })
-	add("Write latency, p99", "ms", played.writeP99)
+	all = append(all, compareSides("Writes refused, timed out or not sent, all rounds", "writes", o.sides, func(side string) (float64, bool) {
+		return float64(sumOf(slices.Concat(r.warmup[side], r.warm[side], r.apiServerStart[side]), played.FailedWrites)), true
+	}))
+	add(r.warm, "Write latency, p50", "ms", played.writeP50)
+	add(r.warm, "Write latency, p99", "ms", played.writeP99)
 	if o.config.Form != replay.PrevKV {
-		add("GET latency, p99", "ms", played.getP99)
+		add(r.warm, "GET latency, p99", "ms", played.getP99)
 	}
-	add("Lag of watch events, p99", "ms", played.lagP99)
-	add("CPU per write, all members", "µs", played.cpuPerWrite)
-	add("Anonymous memory per member", "MiB", func(p played) float64 { return float64(p.servers.Anonymous) / mib / float64(members) })
+	add(r.warm, "Lag of watch events, p99", "ms", played.lagP99)
+	add(r.warm, "CPU per write, all members", "µs", played.cpuPerWrite)
+	add(r.warm, "Anonymous memory per member", "MiB", func(p played) float64 { return float64(p.servers.Anonymous) / mib / float64(members) })
 	if o.config.Restart {
-		add("An API server lists everything", "s", played.listSeconds)
+		add(r.apiServerStart, "An API server lists everything", "s", played.listSeconds)
 	}
 	if o.config.Behind > 0 {
-		add(fmt.Sprintf("A watch from %g s in the past catches up", o.config.Behind.Seconds()), "s", played.lateSeconds)
+		add(r.apiServerStart, fmt.Sprintf("A watch from %g s in the past catches up", o.config.Behind.Seconds()), "s", played.lateSeconds)
 	}
-	if o.kill {
-		add("Serves again after all members are killed", "s", func(p played) float64 { return p.servesAgain.Seconds() })
-	}
+	add(r.allStart, "Serves again after all members are killed", "s", played.servesSeconds)
 	size := o.size(nodes)
 	return []string{fmt.Sprintf("Kubernetes replay at %s nodes", grouped(nodes)),
 		fmt.Sprintf("%s writes/s, %s pods, %s. Shorter bars are better.", figure(size.WriteRate()), grouped(size.Pods), o.cluster(members))}, all

@@ -4,11 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 )
 
-// Row is a case on both sides, over all rounds.
+// Row is a case on all sides, over all rounds.
 type Row struct {
 	Case    Case
 	Members int
@@ -35,12 +36,12 @@ func (r *Result) Add(s Sample) {
 
 // Rate is operations per second.
 func (r *Result) Rate() float64 {
-	return medianOf(r.Samples, func(s Sample) float64 { return per(float64(s.Ops), s.Elapsed.Seconds()) })
+	return medianOf(r.Samples, Sample.rate)
 }
 
 // MicrosPerOp is the servers' CPU time per operation.
 func (r *Result) MicrosPerOp() float64 {
-	return medianOf(r.Samples, func(s Sample) float64 { return per(float64(s.Usage.CPU.Nanoseconds())/1000, float64(s.Ops)) })
+	return medianOf(r.Samples, Sample.microsPerOp)
 }
 
 // Quantile is the latency below which the share q of a round's operations lies.
@@ -50,14 +51,17 @@ func (r *Result) Quantile(q float64) time.Duration {
 
 // RSSMiB is the resident memory of all members at the end of a round.
 func (r *Result) RSSMiB() float64 {
-	return medianOf(r.Samples, func(s Sample) float64 { return float64(s.Usage.RSS) / mib })
+	return medianOf(r.Samples, Sample.rssMiB)
 }
 
-// Extra is the median of a figure over the rounds.
+// Extra summarizes a figure over the rounds.
 func (r *Result) Extra(name string) (float64, bool) {
 	values := r.extraValues(name)
 	if len(values) == 0 {
 		return 0, false
+	}
+	if strings.HasSuffix(name, worstSuffix) {
+		return slices.Max(values), true
 	}
 	return median(values), true
 }
@@ -122,16 +126,16 @@ func (t *table) print(w io.Writer, markdown bool) {
 func Report(w io.Writer, rows []*Row, sides []Side, markdown bool) {
 	common, special := &table{}, &table{}
 	common.add("case", "server", "ops/s", "p50 ms", "p99 ms", "p99.9 ms", "CPU µs/op", "RSS MiB", "syncs/op",
-		"sleeps/op", "errors", "ops per CPU-s", "p99", "verdict")
+		"sleeps/op", "errors", "verdict")
 	heading := []string{"case", "figure"}
 	for _, side := range sides {
 		heading = append(heading, side.Name)
 	}
-	special.add(append(heading, "factor", "wanted", "verdict")...)
+	special.add(append(heading, "wanted", "verdict")...)
 	for _, row := range rows {
 		for _, side := range sides {
 			if r := row.Sides[side.Name]; r != nil && r.Sum.Ops > 0 {
-				common.add(append(commonCells(row, side.Name, r), ratios(row, side.Name)...)...)
+				common.add(append(commonCells(row, side.Name, r), row.verdict(side.Name))...)
 			}
 		}
 		specialRows(special, row, sides)
@@ -162,15 +166,77 @@ func commonCells(row *Row, side string, r *Result) []string {
 	}
 }
 
-// ratios compares ours with theirs, on our line: above 1 is better for operations per CPU-second,
-// below 1 for latency. The verdict names what misses its target; p99 has the target of the others.
-func ratios(row *Row, side string) []string {
-	ours, other := row.Sides[us], row.Sides[theirs]
-	if side != us || ours == nil || other == nil || other.Sum.Ops == 0 {
-		return []string{"", "", ""}
+func (row *Row) samples() bySide[Sample] {
+	all := bySide[Sample]{}
+	for side, r := range row.Sides {
+		all[side] = r.Samples
 	}
-	factor := per(other.MicrosPerOp(), ours.MicrosPerOp())
-	p99 := per(float64(ours.Quantile(0.99)), float64(other.Quantile(0.99)))
+	return all
+}
+
+func (row *Row) hasOps() bool {
+	for _, r := range row.Sides {
+		if r.Sum.Ops > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func (row *Row) extraRatios(p pair, name string) ratios {
+	all := bySide[float64]{}
+	for side, r := range row.Sides {
+		all[side] = r.extraValues(name)
+		if worst, ok := r.Extra(name); ok && strings.HasSuffix(name, worstSuffix) {
+			all[side] = []float64{worst}
+		}
+	}
+	return all.ratios(p, func(value float64) float64 { return value })
+}
+
+// ratioTable has a column for each pair of sides. In Markdown, a case with a table of its own has only its headlines.
+func ratioTable(w io.Writer, rows []*Row, sides []Side, markdown bool) {
+	t, pairs := &table{}, pairsOf(sides)
+	add := func(about, figure string, cell func(pair) string) {
+		var cells []string
+		for _, p := range pairs {
+			cells = append(cells, cell(p))
+		}
+		if strings.Join(cells, "") != "" {
+			t.add(append([]string{about, figure}, cells...)...)
+		}
+	}
+	add("case", "figure", pair.String)
+	for _, row := range rows {
+		common := func(name string, figure func(Sample) float64) {
+			add(row.Case.About, name, func(p pair) string { return row.samples().ratios(p, figure).String() })
+		}
+		if row.hasOps() {
+			common("ops/s", Sample.rate)
+			common("p50", Sample.p50)
+			common("p99", Sample.p99)
+			common("CPU per operation", Sample.microsPerOp)
+			common("RSS", Sample.rssMiB)
+		}
+		for _, e := range row.extras(sides) {
+			if !markdown || row.Case.Table == nil || row.Case.isHeadline(e) {
+				add(row.Case.About, e.Name, func(p pair) string { return row.extraRatios(p, e.Name).String() })
+			}
+		}
+	}
+	if len(t.rows) > 1 {
+		t.print(w, markdown)
+		fmt.Fprint(w, ratioLegend)
+	}
+}
+
+// verdict names, on our line, what misses its target. The target of the p99 is etcd's.
+func (row *Row) verdict(side string) string {
+	costs, p99s := row.samples().ratios(usToEtcd, Sample.microsPerOp), row.samples().ratios(usToEtcd, Sample.p99)
+	if side != us || len(costs) == 0 {
+		return ""
+	}
+	factor := per(1, median(costs))
 	var missed []string
 	if factor < row.Case.Factor {
 		missed = append(missed, fmt.Sprintf("CPU misses %gx", row.Case.Factor))
@@ -178,14 +244,10 @@ func ratios(row *Row, side string) []string {
 	if row.Case.MaxCost > 0 && factor*row.Case.MaxCost < 1 {
 		missed = append(missed, fmt.Sprintf("CPU above %gx", row.Case.MaxCost))
 	}
-	if p99 > 1 {
+	if len(p99s) > 0 && median(p99s) > 1 {
 		missed = append(missed, "p99 worse")
 	}
-	verdict := "met"
-	if len(missed) > 0 {
-		verdict = strings.Join(missed, ", ")
-	}
-	return []string{fmt.Sprintf("%.2fx", factor), fmt.Sprintf("%.2fx", p99), verdict}
+	return cmp.Or(strings.Join(missed, ", "), "met")
 }
 
 func specialRows(t *table, row *Row, sides []Side) {
@@ -201,20 +263,23 @@ func specialRows(t *table, row *Row, sides []Side) {
 			}
 			cells = append(cells, cell)
 		}
-		factor := ""
-		if values[us] > 0 && values[theirs] > 0 {
-			factor = fmt.Sprintf("%.2fx", values[us]/values[theirs])
-		}
 		wanted := row.Case.Wanted[e.Name]
+		value, known := values[us]
+		if wanted.ByTheir {
+			r := row.extraRatios(usToEtcd, e.Name)
+			if known = len(r) > 0; known {
+				value = median(r)
+			}
+		}
 		verdict := ""
 		switch {
-		case wanted.Max == 0 || row.Sides[us] == nil || wanted.ByTheir && row.Sides[theirs] == nil:
-		case wanted.Met(values[us], values[theirs]):
+		case wanted.Max == 0 || !known:
+		case value <= wanted.Max:
 			verdict = "met"
 		default:
 			verdict = "missed"
 		}
-		t.add(append(cells, factor, wanted.String(), verdict)...)
+		t.add(append(cells, wanted.String(), verdict)...)
 	}
 }
 

@@ -21,7 +21,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 )
 
-// Side is one of the two servers compared.
+// Side is one of the servers compared.
 type Side struct {
 	Name    string
 	Command []string // what to run; the flags follow
@@ -30,7 +30,11 @@ type Side struct {
 	PKI     *launch.Certificate // with Secure: clients and peers use mutual TLS; nil for self-signed certificates
 	Flags   []string            // further flags of each member
 	Quota   int64               // --quota-backend-bytes; 0 for 8 GiB
+	// portOffset is added to --base-port, for sides that run at the same time.
+	portOffset int
 }
+
+func (s Side) isEtcd() bool { return s.Name == theirs || s.Name == control }
 
 // Cluster is a running cluster of one side, with fresh data of its own.
 type Cluster struct {

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -14,34 +16,32 @@ import (
 
 // setup is the part of the command line that all comparisons share.
 type setup struct {
-	sides    []Side
-	members  []int
-	rounds   int
-	warmup   time.Duration
-	seconds  time.Duration
-	folder   string
-	basePort int
-	profile  string
-	keep     bool
-	page     string
-	section  string
-	svg      string
+	paired     bool // the sides take turns, and their figures are divided
+	sides      []Side
+	members    []int
+	rounds     int
+	moreRounds bool // some figures have more than that many rounds
+	warmup     time.Duration
+	seconds    time.Duration
+	folder     string
+	basePort   int
+	profile    string
+	keep       bool
+	page       string
+	section    string
+	svg        string
 }
 
 // register adds the shared flags, with the present values of rounds, warmup, seconds and section as
 // their defaults. Call the returned function after parsing.
 func (s *setup) register(flags *flag.FlagSet) (finish func() error) {
 	members := flags.String("members", "1", "cluster sizes, e.g. 1,3")
-	only := flags.String("only", "", "which servers are measured: us, etcd or both (default both)")
-	ourCommand := flags.String("us", os.Getenv("ETCDJ_BENCH_US"), "command that starts etcd-j; a script must exec the JVM")
-	theirCommand := flags.String("etcd", os.Getenv("ETCDJ_BENCH_ETCD"), "command that starts real etcd")
-	baselineCommand := flags.String("baseline", "", "`command` that starts another build of etcd-j, which is measured as one more side")
-	javaOptions := flags.String("java-options", "", "extra JVM options for etcd-j")
+	chooseSides := s.registerSides(flags)
 	warmup := flags.Float64("warmup", s.warmup.Seconds(), "seconds of load before the measurement")
-	seconds := flags.Float64("seconds", s.seconds.Seconds(), "seconds measured per case and round")
-	flags.IntVar(&s.rounds, "rounds", s.rounds, "how often each side is started and measured")
-	flags.StringVar(&s.folder, "folder", filepath.Join(os.TempDir(), "etcd-j-bench"), "where both sides keep their data; must be on a real disk")
-	flags.IntVar(&s.basePort, "base-port", 26000, "first of the ports used, two per member, three with TLS")
+	seconds := flags.Float64("seconds", s.seconds.Seconds(), "seconds measured in each round on each side")
+	flags.IntVar(&s.rounds, "rounds", s.rounds, "how often each side is measured")
+	flags.StringVar(&s.folder, "folder", filepath.Join(os.TempDir(), "etcd-j-bench"), "where the sides keep their data; must be on a real disk")
+	flags.IntVar(&s.basePort, "base-port", 26000, "first of the ports used, two per member, three with TLS; 30 for each side that takes turns")
 	flags.StringVar(&s.profile, "profile", "", "`folder` for CPU profiles of etcd-j, one per case")
 	flags.BoolVar(&s.keep, "keep", false, "leave the last servers' data and output in the folder")
 	flags.StringVar(&s.page, "page", "", "Markdown `file` whose section gets the tables, e.g. docs/performance.md")
@@ -56,27 +56,75 @@ func (s *setup) register(flags *flag.FlagSet) (finish func() error) {
 			return fmt.Errorf("unexpected argument %q", flags.Arg(0))
 		case s.rounds < 1 || s.seconds <= 0 || s.warmup < 0:
 			return errors.New("--rounds and --seconds must be positive, and --warmup must not be negative")
-		case !slices.Contains([]string{"", "us", "etcd", "both"}, *only):
-			return fmt.Errorf("--only: %q is not us, etcd or both", *only)
 		}
 		if s.members, err = numbers("members", *members, 1, 9); err != nil {
 			return err
 		}
-		if *only != "us" {
-			s.sides = append(s.sides, Side{Name: theirs, Command: strings.Fields(*theirCommand)})
-		}
-		var env []string
-		if *javaOptions != "" {
-			env = []string{"ETCDJ_JAVA_OPTIONS=" + *javaOptions}
-		}
-		if *baselineCommand != "" {
-			s.sides = append(s.sides, Side{Name: baseline, Command: strings.Fields(*baselineCommand), Env: env})
-		}
-		if *only != "etcd" {
-			s.sides = append(s.sides, Side{Name: us, Command: strings.Fields(*ourCommand), Env: env})
+		if err := chooseSides(); err != nil {
+			return err
 		}
 		return s.prepare()
 	}
+}
+
+// registerSides adds the flags that say what is compared. Call the returned function after parsing.
+func (s *setup) registerSides(flags *flag.FlagSet) (choose func() error) {
+	only := flags.String("only", "", "which servers are measured: us, etcd or both (default both)")
+	ourCommand := flags.String("us", os.Getenv("ETCDJ_BENCH_US"), "command that starts etcd-j; a script must exec the JVM")
+	theirCommand := flags.String("etcd", os.Getenv("ETCDJ_BENCH_ETCD"), "command that starts real etcd")
+	baselineCommand := flags.String("baseline", "", "`command` that starts another build of etcd-j, which is measured as one more side")
+	javaOptions := flags.String("java-options", "", "extra JVM options for etcd-j and the baseline")
+	var withControl bool
+	var tryFlags, tryJavaOptions string
+	if s.paired {
+		const tried = " for etcd-j and not for the baseline, which is the same build unless --baseline names another"
+		flags.BoolVar(&withControl, "control", false, "add a second cluster of etcd, and fail unless its CPU time is within 5 % of the first one's")
+		flags.StringVar(&tryFlags, "try-flags", "", "`flags`"+tried)
+		flags.StringVar(&tryJavaOptions, "try-java-options", "", "JVM `options`"+tried)
+	}
+	add := func(name, command string, env ...string) {
+		side := Side{Name: name, Command: strings.Fields(command), Env: env}
+		if s.paired {
+			side.portOffset = portsPerSide * len(s.sides)
+		}
+		s.sides = append(s.sides, side)
+	}
+	return func() error {
+		tries := tryFlags != "" || tryJavaOptions != ""
+		switch {
+		case !slices.Contains([]string{"", "us", "etcd", "both"}, *only):
+			return fmt.Errorf("--only: %q is not us, etcd or both", *only)
+		case withControl && *only == "us":
+			return errors.New("--control needs etcd, which --only us leaves out")
+		case tries && *only == "etcd":
+			return errors.New("--try-flags and --try-java-options need etcd-j, which --only etcd leaves out")
+		}
+		if *only != "us" {
+			add(theirs, *theirCommand)
+		}
+		if withControl {
+			add(control, *theirCommand)
+		}
+		env := "ETCDJ_JAVA_OPTIONS=" + cmp.Or(*javaOptions, os.Getenv("ETCDJ_JAVA_OPTIONS"))
+		if *baselineCommand != "" || tries {
+			add(baseline, cmp.Or(*baselineCommand, *ourCommand), env)
+		}
+		if *only != "etcd" {
+			add(us, *ourCommand+" "+tryFlags, strings.TrimSpace(env+" "+tryJavaOptions))
+		}
+		return nil
+	}
+}
+
+// makeStartupCache does for the baseline what testing/bench/run does for this checkout. Otherwise the
+// baseline would start without its cache, and make it during the first turns.
+func makeStartupCache(side Side) error {
+	help := exec.Command(side.Command[0], slices.Concat(side.Command[1:], []string{"--help"})...)
+	help.Env = append(os.Environ(), "ETCDJ_START_CACHE="+cmp.Or(os.Getenv("ETCDJ_START_CACHE"), "wait"))
+	if output, err := help.CombinedOutput(); err != nil {
+		return fmt.Errorf("cannot run the %s: %w: %s", side.Name, err, output)
+	}
+	return nil
 }
 
 // prepare finds what would make the run fail only at its end, and creates the folders.
@@ -84,6 +132,11 @@ func (s *setup) prepare() (err error) {
 	for _, side := range s.sides {
 		if len(side.Command) == 0 {
 			return fmt.Errorf("no command for %s: start the bench by testing/bench/run", side.Name)
+		}
+		if side.Name == baseline {
+			if err := makeStartupCache(side); err != nil {
+				return err
+			}
 		}
 	}
 	if s.page != "" {
@@ -110,18 +163,10 @@ func (s *setup) prepare() (err error) {
 	return checkDisk(s.folder)
 }
 
-// sidesOf returns the sides in the order of a round. The side that begins changes with each round,
-// so that a machine that grows slower or faster favours neither.
-func (s *setup) sidesOf(round int) []Side {
-	sides := slices.Clone(s.sides)
-	if round%2 == 1 {
-		slices.Reverse(sides)
-	}
-	return sides
-}
-
 // dataDir depends on the ports, so that runs at the same time do not delete each other's data.
-func (s *setup) dataDir() string { return filepath.Join(s.folder, fmt.Sprint("data-", s.basePort)) }
+func (s *setup) dataDir(side Side) string {
+	return filepath.Join(s.folder, fmt.Sprint("data-", s.basePort+side.portOffset))
+}
 
 func numbers(flagName, list string, lowest, highest int) (all []int, err error) {
 	for text := range strings.SplitSeq(list, ",") {

@@ -52,9 +52,9 @@ type failedWrite struct {
 
 // ledger has all writes of one kind.
 type ledger struct {
-	initial      digest
-	acknowledged []write
-	failed       map[change]failedWrite // by the change without its revision and its previous version
+	initial, final digest // the state before and after the writes
+	acknowledged   []write
+	failed         map[change]failedWrite // by the change without its revision and its previous version
 }
 
 func (l *ledger) record(c change, t timing, err error) {
@@ -220,15 +220,20 @@ func (c committed) check(h *history, last int64, faults *Faults) (expected, deli
 	return expected, delivered
 }
 
-// checkList compares a list with the state that the writes had produced at its revision.
-func (c committed) checkList(initial digest, l listing, faults *Faults) {
-	state := initial
+// stateAt applies the writes up to the revision.
+func (c committed) stateAt(state digest, revision int64) digest {
 	for _, w := range c {
-		if w.revision <= l.revision {
+		if w.revision <= revision {
 			state.remove(w.key, w.prev)
 			state.add(w.key, w.after())
 		}
 	}
+	return state
+}
+
+// checkList compares a list with the state that the writes had produced at its revision.
+func (c committed) checkList(initial digest, l listing, faults *Faults) {
+	state := c.stateAt(initial, l.revision)
 	if state != l.found {
 		faults.add(wrongList, fmt.Sprintf("%s at revision %d: %d keys listed, %d written",
 			prefixes[l.kind], l.revision, l.found.keys, state.keys))

@@ -15,11 +15,13 @@ type ControlPlane struct {
 	other    *clientv3.Client
 }
 
-// Round is one play of a ControlPlane. Its fields are those of Config. No API server restarts in it.
+// Round is one play of a ControlPlane. Its fields are those of Config.
 type Round struct {
 	// Rates has the rates of the writes. The store and the API servers keep the size that they were opened with.
 	Rates                          Size
 	Warmup, Duration, CompactEvery time.Duration
+	Restart                        bool
+	Behind                         time.Duration
 	Measure                        func() (stop func())
 	// Stop, if it is not nil, ends the load before its Duration when it is closed.
 	Stop <-chan struct{}
@@ -39,6 +41,16 @@ func Open(ctx context.Context, config Config) (*ControlPlane, error) {
 // Close closes all connections.
 func (p *ControlPlane) Close() { p.filled.closeClients() }
 
+// Reconnect opens new connections after Close.
+func (p *ControlPlane) Reconnect() (err error) {
+	p.filled.servers = nil
+	if err := p.filled.connectAPIServers(); err != nil {
+		return err
+	}
+	p.other, err = p.filled.connect()
+	return err
+}
+
 // Client returns a client that belongs to no API server.
 func (p *ControlPlane) Client() *clientv3.Client { return p.other }
 
@@ -53,23 +65,45 @@ func (p *ControlPlane) BusyClients() (all []*clientv3.Client) {
 // FillRetries is how often a transaction of the fill failed and was sent again.
 func (p *ControlPlane) FillRetries() int { return int(p.filled.fillRetries.Load()) }
 
-// Play opens the watches, plays the load and checks what arrived.
+// Play opens the watches, plays the load and checks what arrived. It returns an error only when the
+// load could not begin; what fails later is part of the result.
 func (p *ControlPlane) Play(ctx context.Context, round Round) (*Result, error) {
 	r := &run{Config: p.filled.Config, began: time.Now(), servers: p.filled.servers, objects: p.filled.objects, stop: round.Stop}
-	r.Restart, r.Behind = false, 0
+	r.Restart, r.Behind, r.eventsStored = round.Restart, round.Behind, p.filled.eventsStored
+	for k := range r.ledgers {
+		r.ledgers[k].initial = p.filled.ledgers[k].initial
+	}
 	r.Warmup, r.Duration, r.CompactEvery, r.Measure = round.Warmup, round.Duration, round.CompactEvery, round.Measure
-	ctx, cancel := context.WithTimeout(ctx, r.Warmup+r.Duration+r.Drain+5*requestTimeout)
-	defer cancel()
-	// The round's first compaction goes to this revision, which must be beyond the caller's last one.
-	marker, err := p.other.Put(ctx, "compact_rev_key", "")
+	first, err := p.newRevision(ctx)
 	if err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithTimeout(ctx, r.Warmup+r.Duration+2*r.Drain+5*requestTimeout)
+	defer cancel()
 	p.schedule.restart(r, round.Rates)
-	last := r.play(ctx, p.schedule, p.other, marker.Header.Revision)
+	last := r.play(ctx, p.schedule, p.other, first)
 	cancel()
 	r.watching.Wait()
 	r.evaluate(last)
-	r.result.ExpiredEvents = 0 // a round does not know how many events it began with
-	return &r.result, nil
+	p.filled.eventsStored = r.eventsStored
+	for k := range r.ledgers {
+		p.filled.ledgers[k].initial = r.ledgers[k].final
+	}
+	result := r.result // a copy, so that the caller does not keep the round's histories alive
+	return &result, nil
+}
+
+// newRevision makes the revision of a round's first compaction, which must be beyond the caller's last one.
+func (p *ControlPlane) newRevision(ctx context.Context) (int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, 5*requestTimeout)
+	defer cancel()
+	for {
+		marker, err := p.other.Put(ctx, "compact_rev_key", "")
+		if err == nil {
+			return marker.Header.Revision, nil
+		}
+		if !isTemporary(err) || !sleep(ctx, progressEvery) {
+			return 0, err
+		}
+	}
 }

@@ -5,9 +5,8 @@
 // of its event count from that time. Writes and events are recorded while the load runs and compared
 // after it, so the comparison takes no CPU from the servers.
 //
-// Read in this order: model, run, objects, fill, writes, apiserver, cache, leaders, check, result.
-// controlplane plays the load several times on one cluster, and steady while the caller stops and
-// starts members.
+// Read in this order: model, controlplane, run, objects, fill, writes, apiserver, cache, leaders, check, result.
+// steady plays the load while the caller stops and starts members.
 package replay
 
 import "math"

@@ -2,6 +2,7 @@ package replay
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 )
@@ -94,7 +95,7 @@ type Result struct {
 	RenewalGap     time.Duration // the longest time for which a leader did not renew
 
 	Reads, ConsistentReads, Compactions, Starts Calls
-	ExpiredEvents                               int
+	ExpiredEvents                               int // since the end of the round before
 
 	ExpectedEvents, DeliveredEvents int
 	// The lags leave out the late watcher, and the backlog of a started API server that has caught up.
@@ -128,6 +129,7 @@ func (r *run) evaluate(last int64) {
 			}
 		}
 		writes := r.ledgers[k].settle(histories, &result.Faults)
+		r.ledgers[k].final = writes.stateAt(r.ledgers[k].initial, math.MaxInt64)
 		steady := &r.servers[1].current[k].Load().history
 		for _, h := range histories {
 			expected, delivered := writes.check(h, last, &result.Faults)

@@ -38,22 +38,21 @@ type Config struct {
 
 	// Measure is called at the end of the warm-up, and the function that it returns when the last write has ended.
 	Measure func() (stop func())
-	// Then, if it is not nil, is called at the end of Run, and may play further rounds on the same connections.
-	Then func(*Result, *ControlPlane) error
 }
 
 const fillLimit = 15 * time.Minute
 
 type run struct {
 	Config
-	began       time.Time
-	loadBegan   atomic.Int64 // nanoseconds after began; watches that are already open read it
-	servers     []*apiServer
-	objects     [watchedKinds][]*object
-	watching    sync.WaitGroup
-	fillRetries atomic.Int64
-	stop        <-chan struct{} // ends the load early; may be nil
-	steady      bool            // members stop and start: watches resume, and acknowledged writes are recorded
+	began        time.Time
+	loadBegan    atomic.Int64 // nanoseconds after began; watches that are already open read it
+	servers      []*apiServer
+	objects      [watchedKinds][]*object
+	watching     sync.WaitGroup
+	fillRetries  atomic.Int64
+	stop         <-chan struct{} // ends the load early; may be nil
+	eventsStored int             // before the load, and after the drain
+	steady       bool            // members stop and start: watches resume, and acknowledged writes are recorded
 
 	mu            sync.Mutex // guards the fields below
 	clients       []*clientv3.Client
@@ -70,29 +69,6 @@ type run struct {
 	result        Result
 }
 
-// Run fills an empty cluster, plays the load and checks what arrived. It returns an error only when
-// the load could not begin or Then has failed; what fails later is part of the result.
-func Run(ctx context.Context, config Config) (*Result, error) {
-	r := &run{Config: config, began: time.Now()}
-	ctx, cancel := context.WithTimeout(ctx, fillLimit+config.Warmup+config.Duration+2*config.Drain+3*requestTimeout)
-	defer r.closeClients()
-	defer cancel()
-	other, first, err := r.prepare(ctx)
-	if err != nil {
-		return nil, err
-	}
-
-	requests := newSchedule(r)
-	last := r.play(ctx, requests, other, first)
-	cancel()
-	r.watching.Wait()
-	r.evaluate(last)
-	if r.Then != nil {
-		err = r.Then(&r.result, &ControlPlane{filled: r, schedule: requests, other: other})
-	}
-	return &r.result, err
-}
-
 // prepare connects and fills the store. It returns a client that belongs to no API server, and the store's revision.
 func (r *run) prepare(ctx context.Context) (*clientv3.Client, int64, error) {
 	if err := r.connectAPIServers(); err != nil {
@@ -107,6 +83,7 @@ func (r *run) prepare(ctx context.Context) (*clientv3.Client, int64, error) {
 	if err := r.fill(filling); err != nil {
 		return nil, 0, err
 	}
+	r.eventsStored = r.Size.Events
 	first, err := currentRevision(ctx, other)
 	return other, first, err
 }
@@ -115,6 +92,7 @@ func (r *run) closeClients() {
 	for _, client := range r.clients {
 		client.Close()
 	}
+	r.clients = nil
 }
 
 // play runs the load, and returns the revision that every watch should have reached.
@@ -232,7 +210,8 @@ func (r *run) drain(ctx context.Context, client *clientv3.Client) int64 {
 	stored, err := client.Get(counting, prefixes[events], clientv3.WithPrefix(), clientv3.WithCountOnly())
 	r.note(&r.result.Reads, err)
 	if err == nil {
-		r.result.ExpiredEvents = max(0, r.Size.Events+r.eventsCreated-int(stored.Count))
+		r.result.ExpiredEvents = max(0, r.eventsStored+r.eventsCreated-int(stored.Count))
+		r.eventsStored = int(stored.Count)
 	}
 	return last
 }
