@@ -1,5 +1,6 @@
 package dev.etcdj.server.observability.traffic;
 
+import com.google.common.collect.Ordering;
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdjpb.TopRequest;
 import java.util.Comparator;
@@ -29,11 +30,9 @@ record TopList(TopRequest.Order order, long windowMillis, long recentMillis) {
   List<Map.Entry<ByteString, TopRow>> highest(Map<ByteString, TopRow> rows, int limit) {
     Comparator<Map.Entry<ByteString, TopRow>> byRate =
         Comparator.comparingDouble(row -> -rate(row.getValue()));
-    return rows.entrySet().stream()
-        .sorted(
+    return Ordering.from(
             byRate.thenComparing(Map.Entry::getKey, ByteString.unsignedLexicographicalComparator()))
-        .limit(limit)
-        .toList();
+        .leastOf(rows.entrySet(), limit);
   }
 
   /// Adds a row for each parent whose load is mostly spread over small children, such as a resource
@@ -47,6 +46,9 @@ record TopList(TopRequest.Order order, long windowMillis, long recentMillis) {
       Map<ByteString, TopRow> own,
       Map<ByteString, TopRow> below,
       UnaryOperator<ByteString> parentOf) {
+    if (below.isEmpty()) {
+      return own;
+    }
     Map<ByteString, TopRow> sums = new HashMap<>(own);
     below.forEach((name, row) -> sums.merge(name, row, TopRow::plus));
     Map<ByteString, Double> visible = new HashMap<>();
