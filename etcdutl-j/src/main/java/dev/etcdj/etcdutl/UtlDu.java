@@ -7,12 +7,15 @@ import dev.etcdj.mvcc.StoreUsage;
 import dev.etcdj.mvcc.StoreUsage.Listing;
 import dev.etcdj.mvcc.StoreUsage.Prefix;
 import dev.etcdj.proto.text.GoQuotes;
+import dev.etcdj.proto.text.KeySeparators;
 import dev.etcdj.server.config.ByteSizes;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -44,6 +47,46 @@ final class UtlDu implements UtlCommand {
       description = "Maximum number of prefixes; the largest are listed")
   long limit;
 
+  @Option(
+      names = "--separators",
+      paramLabel = "string",
+      defaultValue = "/",
+      description = "Characters that end a path segment, such as /:.")
+  String separators = "/";
+
+  /// A prefix with those listed directly under it, the largest first.
+  private record ListedPrefix(Prefix usage, List<ListedPrefix> children) {
+    /// @param below all prefixes under `parent`, in key order
+    static ListedPrefix of(Prefix parent, List<Prefix> below) {
+      List<ListedPrefix> children = new ArrayList<>();
+      int start = 0;
+      for (int end = 1; end <= below.size(); end++) {
+        if (end == below.size() || below.get(end).depth() == parent.depth() + 1) {
+          children.add(of(below.get(start), below.subList(start + 1, end)));
+          start = end;
+        }
+      }
+      children.sort(Comparator.comparingLong(child -> -child.usage.totalBytes()));
+      return new ListedPrefix(parent, children);
+    }
+
+    long sumOfChildren(ToLongFunction<Prefix> figure) {
+      return children.stream().map(ListedPrefix::usage).mapToLong(figure).sum();
+    }
+
+    /// Returns what is in none of the children, if there are children and they do not hold it all.
+    Optional<Prefix> other() {
+      Prefix other =
+          new Prefix(
+              usage.prefix(),
+              usage.depth() + 1,
+              usage.keys() - sumOfChildren(Prefix::keys),
+              usage.liveBytes() - sumOfChildren(Prefix::liveBytes),
+              usage.historyBytes() - sumOfChildren(Prefix::historyBytes));
+      return children.isEmpty() || other.totalBytes() == 0 ? Optional.empty() : Optional.of(other);
+    }
+  }
+
   @Override
   public void run(UtlRoot root) throws UtlFailure, OfflineException {
     boolean json = UtlBackup.isJson(root);
@@ -55,54 +98,62 @@ final class UtlDu implements UtlCommand {
     if (limit == 0) {
       throw new UtlFailure(UtlFailure.BAD_ARGUMENTS, "--limit must be at least 1");
     }
+    KeySeparators splitAt;
+    try {
+      splitAt = new KeySeparators(separators);
+    } catch (IllegalArgumentException e) {
+      throw new UtlFailure(UtlFailure.BAD_ARGUMENTS, "--" + e.getMessage());
+    }
     StoreUsage store = OfflineUsage.of(Path.of(arguments.getFirst()), root.timeoutNanos);
     Listing listing =
         store.list(
             ByteString.copyFromUtf8(arguments.size() == 2 ? arguments.getLast() : ""),
+            splitAt::contains,
             Math.clamp(depth, 0, StoreUsage.MAX_DEPTH),
             Math.clamp(limit, 1, StoreUsage.MAX_PREFIXES));
-    root.out.print(json ? json(store.revision(), listing) : table(listing));
+    ListedPrefix tree = ListedPrefix.of(listing.total(), listing.prefixes());
+    if (json) {
+      root.out.print(json(store.revision(), listing.more(), tree));
+      return;
+    }
+    root.out.print(table(tree));
+    if (listing.more()) {
+      root.out.println("Smaller prefixes are not listed. Raise --limit, or give a longer prefix.");
+    }
+    if (2 * tree.sumOfChildren(Prefix::totalBytes) < tree.usage.totalBytes()
+        && depth > 0
+        && splitAt.equals(KeySeparators.SLASH)) {
+      root.out.println(
+          "Most of this is in no listed prefix. Try --separators=/:. for keys like a:b or a.b.");
+    }
   }
 
-  /// Puts each prefix before those under it, and the largest of siblings first.
-  ///
-  /// @param prefixes in key order
-  private static List<Prefix> tree(List<Prefix> prefixes) {
-    List<List<Prefix>> subtrees = new ArrayList<>();
-    for (Prefix prefix : prefixes) {
-      if (prefix.depth() == prefixes.getFirst().depth()) {
-        subtrees.add(new ArrayList<>());
-      }
-      subtrees.getLast().add(prefix);
-    }
-    subtrees.sort(Comparator.comparingLong(subtree -> -subtree.getFirst().totalBytes()));
-    List<Prefix> ordered = new ArrayList<>();
-    for (List<Prefix> subtree : subtrees) {
-      ordered.add(subtree.removeFirst());
-      ordered.addAll(tree(subtree));
-    }
-    return ordered;
-  }
-
-  private static String json(long revision, Listing listing) {
+  private static String json(long revision, boolean more, ListedPrefix tree) {
+    List<String> prefixes = new ArrayList<>();
+    addJson(tree, prefixes);
+    String total = prefixes.removeFirst();
     return "{\"revision\":%s,\"more\":%s,\"total\":%s,\"prefixes\":[%s]}\n"
-        .formatted(
-            revision,
-            listing.more(),
-            json(listing.total()),
-            tree(listing.prefixes()).stream().map(UtlDu::json).collect(Collectors.joining(",")));
+        .formatted(revision, more, total, String.join(",", prefixes));
   }
 
-  private static String json(Prefix prefix) {
+  private static void addJson(ListedPrefix tree, List<String> prefixes) {
     // The escaped key has no control characters.
-    String text = escaped(prefix.prefix()).replace("\\", "\\\\").replace("\"", "\\\"");
-    return "{\"prefix\":\"%s\",\"depth\":%s,\"keys\":%s,\"live_bytes\":%s,\"history_bytes\":%s}"
-        .formatted(text, prefix.depth(), prefix.keys(), prefix.liveBytes(), prefix.historyBytes());
+    String text = escaped(tree.usage.prefix()).replace("\\", "\\\\").replace("\"", "\\\"");
+    String other = tree.other().map(rest -> ",\"other\":{" + figures(rest) + "}").orElse("");
+    prefixes.add(
+        "{\"prefix\":\"%s\",\"depth\":%s,%s%s}"
+            .formatted(text, tree.usage.depth(), figures(tree.usage), other));
+    tree.children.forEach(child -> addJson(child, prefixes));
   }
 
-  private static String table(Listing listing) {
-    List<List<String>> rows = new ArrayList<>(List.of(TITLES, row(listing.total())));
-    tree(listing.prefixes()).forEach(prefix -> rows.add(row(prefix)));
+  private static String figures(Prefix prefix) {
+    return "\"keys\":%s,\"live_bytes\":%s,\"history_bytes\":%s"
+        .formatted(prefix.keys(), prefix.liveBytes(), prefix.historyBytes());
+  }
+
+  private static String table(ListedPrefix tree) {
+    List<List<String>> rows = new ArrayList<>(List.of(TITLES));
+    addRows(tree, rows);
     StringBuilder layout = new StringBuilder();
     for (int column = 0; column < TITLES.size() - 1; column++) {
       int width = 0;
@@ -112,19 +163,24 @@ final class UtlDu implements UtlCommand {
       layout.append('%').append(width).append("s  ");
     }
     String line = layout + "%s\n";
-    return rows.stream().map(row -> line.formatted(row.toArray())).collect(Collectors.joining())
-        + (listing.more()
-            ? "Smaller prefixes are not listed. Raise --limit, or give a longer prefix.\n"
-            : "");
+    return rows.stream().map(row -> line.formatted(row.toArray())).collect(Collectors.joining());
   }
 
-  private static List<String> row(Prefix prefix) {
+  private static void addRows(ListedPrefix tree, List<List<String>> rows) {
+    String name = escaped(tree.usage.prefix());
+    rows.add(row(tree.usage, name.isEmpty() ? "(all)" : name));
+    tree.children.forEach(child -> addRows(child, rows));
+    tree.other()
+        .ifPresent(other -> rows.add(row(other, name.isEmpty() ? "(other)" : name + " (other)")));
+  }
+
+  private static List<String> row(Prefix prefix, String name) {
     return List.of(
         ByteSizes.format(prefix.totalBytes()),
         ByteSizes.format(prefix.liveBytes()),
         ByteSizes.format(prefix.historyBytes()),
         String.format(Locale.ROOT, "%,d", prefix.keys()),
-        prefix.prefix().isEmpty() ? "(all)" : escaped(prefix.prefix()));
+        name);
   }
 
   private static String escaped(ByteString key) {

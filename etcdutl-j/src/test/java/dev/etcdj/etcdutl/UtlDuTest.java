@@ -35,6 +35,7 @@ class UtlDuTest {
       6.0 kB  5.0 kB   1.0 kB     1  /r/pods/
         14 B    14 B      0 B     1  /r/\\x1b"\\xff/
         13 B     0 B     13 B     0  /gone/
+         5 B     5 B      0 B     1  (other)
       """;
 
   @TempDir static Path folder;
@@ -51,7 +52,7 @@ class UtlDuTest {
         put(channel, "/r/pods/a", 991);
         put(channel, "/r/pods/a", 4_991);
         put(channel, "/r/\u001b\"ÿ/k", 6);
-        put(channel, "plain", 0);
+        put(channel, "a:b.c", 0);
         put(channel, "/gone/", 1);
         var _ =
             KVGrpc.newBlockingStub(channel)
@@ -90,7 +91,23 @@ class UtlDuTest {
 
   @Test
   void theLimitKeepsTheLargest() {
-    assertHas("  /r/pods/\nSmaller prefixes are not listed", run(0, "du DIR/backup.db --limit 2"));
+    assertHas(
+        """
+        6.0 kB  5.0 kB   1.0 kB     1  /r/pods/
+          14 B    14 B      0 B     1  /r/ (other)
+          18 B     5 B     13 B     1  (other)
+        Smaller prefixes are not listed""",
+        run(0, "du DIR/backup.db --limit 2"));
+    assertHas(
+        "\"other\":{\"keys\":1,\"live_bytes\":5,\"history_bytes\":13}},\"prefixes\"",
+        run(0, "du DIR/backup.db --limit 2 -w json"));
+  }
+
+  @Test
+  void otherSeparatorsAreSuggestedAndUsed() {
+    assertHas("Try --separators=/:. ", run(0, "du DIR/backup.db a"));
+    assertHas("1  a:b.\n", run(0, "du DIR/backup.db --separators=/:."));
+    assertHas("--separators must be", run(128, "du DIR/backup.db --separators=é"));
   }
 
   @Test

@@ -9,6 +9,7 @@ import dev.etcdj.mvcc.index.IndexSums.Sums;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.PriorityQueue;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// One run of [StoreUsage#list].
@@ -39,6 +40,7 @@ final class PrefixSearch {
   private final IndexSums sums;
   private final Prefix total;
   private final byte[] base;
+  private final IntPredicate isSeparator;
   private final int depth;
   private final int limit;
   private final Effort effort;
@@ -64,10 +66,12 @@ final class PrefixSearch {
     static final Effort DEFAULT = new Effort(2_000_000, 10_000);
   }
 
-  PrefixSearch(IndexSums sums, Prefix total, int depth, int limit, Effort effort) {
+  PrefixSearch(
+      IndexSums sums, Prefix total, IntPredicate isSeparator, int depth, int limit, Effort effort) {
     this.sums = sums;
     this.total = total;
     this.base = total.prefix().toByteArray();
+    this.isSeparator = isSeparator;
     this.depth = depth;
     this.limit = limit;
     this.effort = effort;
@@ -118,7 +122,7 @@ final class PrefixSearch {
     previous = key;
     int level = 0;
     for (int at = Math.max(1, base.length); at < key.length; at++) {
-      if (key[at] != '/') {
+      if (!isSeparator.test(key[at])) {
         continue;
       }
       level++;

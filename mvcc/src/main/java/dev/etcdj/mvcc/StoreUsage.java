@@ -5,6 +5,7 @@ import dev.etcdj.mvcc.index.IndexSums;
 import dev.etcdj.mvcc.index.IndexSums.Sums;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// The keys and bytes under any prefix, at one moment. The figures come from sums in the key index,
@@ -62,20 +63,31 @@ public final class StoreUsage {
   }
 
   /// Lists the largest prefixes below `prefix`, by live and history bytes together. A segment ends
-  /// with a slash that is not the first byte of the key.
+  /// with a separator that is not the first byte of the key.
   ///
   /// The work is bounded, but it is too much for an event loop. If there are too many prefixes to
   /// visit them all, each one that holds a ten-thousandth of the total is still found.
   ///
+  /// @param isSeparator tests a byte of a key; true only for ASCII
   /// @param depth how many segments below `prefix` are listed
   /// @param limit the most prefixes to return
-  public Listing list(ByteString prefix, int depth, int limit) {
-    return list(prefix, depth, limit, PrefixSearch.Effort.DEFAULT);
+  public Listing list(ByteString prefix, IntPredicate isSeparator, int depth, int limit) {
+    return list(prefix, isSeparator, depth, limit, PrefixSearch.Effort.DEFAULT);
   }
 
-  Listing list(ByteString prefix, int depth, int limit, PrefixSearch.Effort effort) {
+  Listing list(
+      ByteString prefix,
+      IntPredicate isSeparator,
+      int depth,
+      int limit,
+      PrefixSearch.Effort effort) {
     return new PrefixSearch(
-            sums, of(prefix), Math.min(depth, MAX_DEPTH), Math.min(limit, MAX_PREFIXES), effort)
+            sums,
+            of(prefix),
+            isSeparator,
+            Math.min(depth, MAX_DEPTH),
+            Math.min(limit, MAX_PREFIXES),
+            effort)
         .run();
   }
 

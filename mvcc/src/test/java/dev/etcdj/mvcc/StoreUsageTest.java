@@ -23,6 +23,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// parameter. `-Dprefixes=10000000` sets the size of the test of many prefixes.
 class StoreUsageTest {
   private static final List<String> SEGMENTS = List.of("a", "b", "ab", "", "\u0000", "ÿ", "0");
+  private static final IntPredicate SLASH = keyByte -> keyByte == '/';
 
   private final StoreFixture fixture = new StoreFixture(200);
   private Random random = new Random(0);
@@ -75,7 +78,7 @@ class StoreUsageTest {
     fixture.write(_ -> "a write that changes nothing prunes too");
     assertEquals(0, fixture.store.usage().of(bytes("/a/")).totalBytes());
     fixture.restart();
-    assertEquals(List.of(), fixture.store.usage().list(bytes(""), 1, 10).prefixes());
+    assertEquals(List.of(), fixture.store.usage().list(bytes(""), SLASH, 1, 10).prefixes());
   }
 
   /// The head of a row tells only the length of the value's field, which includes a varint.
@@ -111,7 +114,7 @@ class StoreUsageTest {
     assertEquals(prefixes * KeyIndex.bytesOfKey(14, false), index.bytes());
 
     StoreUsage usage = new StoreUsage(new StoreState(index.freeze(), prefixes + 1, -1));
-    Listing found = usage.list(bytes(""), 2, 2, new PrefixSearch.Effort(1_000, 100));
+    Listing found = usage.list(bytes(""), SLASH, 2, 2, new PrefixSearch.Effort(1_000, 100));
 
     assertEquals(
         List.of(
@@ -119,20 +122,21 @@ class StoreUsageTest {
             new Prefix(bytes("/t/" + (100_000_000 + large) + "/"), 2, 1, 14 + prefixes / 2, 0)),
         found.prefixes());
     assertTrue(found.more());
-    assertEquals(found, usage.list(bytes(""), 2, 2));
+    assertEquals(found, usage.list(bytes(""), SLASH, 2, 2));
   }
 
   @Test
   void aListingIsBoundedWhateverTheKeysAre() {
     fixture.put("/".repeat(100_000), "");
-    Listing deep = fixture.store.usage().list(bytes(""), Integer.MAX_VALUE, Integer.MAX_VALUE);
+    Listing deep =
+        fixture.store.usage().list(bytes(""), SLASH, Integer.MAX_VALUE, Integer.MAX_VALUE);
     assertEquals(StoreUsage.MAX_DEPTH, deep.prefixes().size());
     assertFalse(deep.more());
 
     for (int i = 1_000; i < 2_200; i++) {
       fixture.put("long" + i + "x".repeat(i == 1_000 ? 2_000 : 991) + "/", "");
     }
-    Listing wide = fixture.store.usage().list(bytes("long"), 1, Integer.MAX_VALUE);
+    Listing wide = fixture.store.usage().list(bytes("long"), SLASH, 1, Integer.MAX_VALUE);
     assertEquals((1 << 20) / 1_000, wide.prefixes().size());
     assertTrue(wide.more());
     assertEquals(1_200, wide.total().keys());
@@ -181,10 +185,13 @@ class StoreUsageTest {
     List<Change> changes = scan();
     for (String base : List.of("", "/", "ÿ", key(1), key(1) + "/", key(2))) {
       int depth = random.nextInt(4);
-      List<Prefix> all = expected(changes, base, depth);
+      String characters = List.of("/", "/", "b", "/0a").get(random.nextInt(4));
+      IntPredicate separators = keyByte -> characters.indexOf(keyByte) >= 0;
+      List<Prefix> all = expected(changes, base, separators, depth);
       Prefix total = all.removeFirst();
       StoreUsage usage = fixture.store.usage();
-      assertEquals(new Listing(total, all, false), usage.list(latin(base), depth, 10_000));
+      assertEquals(
+          new Listing(total, all, false), usage.list(latin(base), separators, depth, 10_000));
 
       int limit = 1 + random.nextInt(12);
       List<Prefix> largest =
@@ -194,10 +201,11 @@ class StoreUsageTest {
               .sorted(Comparator.comparing(each -> each.prefix().toString(ISO_8859_1)))
               .toList();
       assertEquals(
-          new Listing(total, largest, all.size() > limit), usage.list(latin(base), depth, limit));
+          new Listing(total, largest, all.size() > limit),
+          usage.list(latin(base), separators, depth, limit));
 
       PrefixSearch.Effort little = new PrefixSearch.Effort(random.nextInt(100), 50);
-      List<Prefix> probed = usage.list(latin(base), depth, 10_000, little).prefixes();
+      List<Prefix> probed = usage.list(latin(base), separators, depth, 10_000, little).prefixes();
       assertEquals(
           all.stream()
               .filter(each -> each.totalBytes() * 50 >= total.totalBytes() || probed.contains(each))
@@ -228,7 +236,8 @@ class StoreUsageTest {
   }
 
   /// `base` and the prefixes below it, in key order.
-  private static List<Prefix> expected(List<Change> changes, String base, int depth) {
+  private static List<Prefix> expected(
+      List<Change> changes, String base, IntPredicate separators, int depth) {
     Map<String, Change> newest = new HashMap<>();
     changes.forEach(change -> newest.put(change.key, change));
     Map<String, Prefix> found = new TreeMap<>(Map.of(base, new Prefix(latin(base), 0, 0, 0, 0)));
@@ -247,8 +256,11 @@ class StoreUsageTest {
                 sum.keys() + (live ? 1 : 0),
                 sum.liveBytes() + (live ? change.bytes : 0),
                 sum.historyBytes() + (live ? 0 : change.bytes)));
-        int slash = change.key.indexOf('/', Math.max(1, end));
-        end = slash < 0 ? -1 : slash + 1;
+        end =
+            IntStream.rangeClosed(Math.max(1, end) + 1, change.key.length())
+                .filter(length -> separators.test(change.key.charAt(length - 1)))
+                .findFirst()
+                .orElse(-1);
       }
     }
     return new ArrayList<>(found.values());

@@ -12,6 +12,7 @@ import dev.etcdj.etcdctl.inspect.Reply;
 import dev.etcdj.etcdctl.output.Printer;
 import dev.etcdj.etcdctl.text.RawText;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.text.KeySeparators;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
@@ -35,6 +36,7 @@ public final class DuCommand implements CtlCommand {
 
         LIVE is the size of the current keys and values, before compression. HISTORY is the size of
         the older revisions that no compaction has removed yet. A prefix includes all keys under it.
+        A row "(other)" has the keys of a prefix that are in none of the rows listed under it.
 
         etcd keeps no such account, and with authentication only root may read it. In these cases the
         command reads the keys and values in pages, up to --scan-limit-mb, and cannot show HISTORY.""";
@@ -49,7 +51,8 @@ public final class DuCommand implements CtlCommand {
         Flag.number(
             "scan-limit-mb",
             256,
-            "megabytes to read at most from a member that keeps no account (if 0, none are read)"));
+            "megabytes to read at most from a member that keeps no account (if 0, none are read)"),
+        Flag.text("separators", "/", "characters that end a path segment, such as /:."));
   }
 
   @Override
@@ -58,13 +61,14 @@ public final class DuCommand implements CtlCommand {
       throw new Failure(Failure.BAD_ARGS, "du command accepts at most one prefix");
     }
     ByteString prefix = RawText.bytes(arguments.size() == 0 ? "" : arguments.at(0));
+    KeySeparators separators = separators(arguments);
     int depth = arguments.atLeast("depth", 0);
     int limit = arguments.atLeast("limit", 1);
     long scanBytes = arguments.atLeast("scan-limit-mb", 0) * 1_000_000L;
     Printer printer = session.reportPrinter();
     ClusterInspector cluster = session.inspector(arguments.is("cluster"));
     Function<MemberInspector, UsageReport> read =
-        member -> UsageReport.read(member, prefix, depth, limit, scanBytes);
+        member -> UsageReport.read(member, prefix, separators, depth, limit, scanBytes);
     List<Reply<UsageReport>> replies;
     try {
       replies =
@@ -91,5 +95,13 @@ public final class DuCommand implements CtlCommand {
       throw new Failure(Failure.ERROR, String.join("\nError: ", problems));
     }
     return 0;
+  }
+
+  private static KeySeparators separators(Arguments arguments) {
+    try {
+      return new KeySeparators(arguments.text("separators"));
+    } catch (IllegalArgumentException e) {
+      throw new Failure(Failure.BAD_ARGS, "--" + e.getMessage());
+    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.etcdj.etcdctl.du;
 
+import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import dev.etcdj.etcdctl.inspect.MemberInspector;
@@ -9,37 +10,96 @@ import dev.etcdj.etcdctl.text.Columns;
 import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.proto.etcdjpb.PrefixUsage;
+import dev.etcdj.proto.etcdjpb.UsageRequest;
 import dev.etcdj.proto.etcdjpb.UsageResponse;
+import dev.etcdj.proto.text.KeySeparators;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /// The keys and bytes in one member's store, by prefix.
 ///
 /// @param scanned whether the figures come from reading the keys, which does not show history
 /// @param complete false if the scan stopped at its limit, so that the figures are too low
 public record UsageReport(
-    String member, UsageResponse usage, boolean scanned, boolean complete, List<String> notes)
+    String member,
+    UsageRequest request,
+    UsageResponse usage,
+    boolean scanned,
+    boolean complete,
+    List<String> notes)
     implements Report {
 
-  /// A listed prefix.
-  ///
-  /// @param depth 1 for those directly under the requested prefix
-  public record Line(PrefixUsage usage, int depth) {}
+  /// A prefix with those listed directly under it, the largest first.
+  private record PrefixTree(PrefixUsage usage, List<PrefixTree> children) {
+    /// @param below all prefixes under `parent`, in key order
+    static PrefixTree of(PrefixUsage parent, List<PrefixUsage> below) {
+      List<PrefixTree> children = new ArrayList<>();
+      int start = 0;
+      for (int end = 1; end <= below.size(); end++) {
+        if (end == below.size()
+            || !below.get(end).getPrefix().startsWith(below.get(start).getPrefix())) {
+          children.add(of(below.get(start), below.subList(start + 1, end)));
+          start = end;
+        }
+      }
+      children.sort(Comparator.comparingLong(child -> -size(child.usage)));
+      return new PrefixTree(parent, children);
+    }
 
-  /// Asks `member` for its account. If it keeps none, or does not show it to this user, reads the
-  /// keys instead.
+    /// Returns what is in none of the children, if there are children and they do not hold it all.
+    Optional<PrefixUsage> other() {
+      PrefixUsage.Builder rest = usage.toBuilder();
+      for (PrefixTree child : children) {
+        rest.setKeys(rest.getKeys() - child.usage.getKeys())
+            .setLiveBytes(rest.getLiveBytes() - child.usage.getLiveBytes())
+            .setHistoryBytes(rest.getHistoryBytes() - child.usage.getHistoryBytes());
+      }
+      return Optional.of(rest.build()).filter(other -> !children.isEmpty() && size(other) > 0);
+    }
+  }
+
+  /// Reads the usage with the slash as the separator.
+  public static UsageReport read(
+      MemberInspector member, ByteString prefix, int depth, int limit, long scanBytes) {
+    return read(member, prefix, KeySeparators.SLASH, depth, limit, scanBytes);
+  }
+
+  /// Asks `member` for its account. If it keeps none, does not show it to this user, or ignores the
+  /// separators, reads the keys instead.
   ///
   /// @param limit the most prefixes to list
   /// @param scanBytes how much may be read in that case; 0 forbids it
   /// @throws dev.etcdj.proto.status.EtcdException if a call fails
   public static UsageReport read(
-      MemberInspector member, ByteString prefix, int depth, int limit, long scanBytes) {
-    Reply<UsageResponse> reply = Reply.of(member, _ -> member.usage(prefix, depth, limit));
-    if (scanBytes == 0 || !(reply.isUnsupported() || reply.isDenied())) {
-      return new UsageReport(member.name(), reply.get(), false, true, List.of());
+      MemberInspector member,
+      ByteString prefix,
+      KeySeparators separators,
+      int depth,
+      int limit,
+      long scanBytes) {
+    UsageRequest request =
+        UsageRequest.newBuilder()
+            .setPrefix(prefix)
+            .setSeparators(ByteString.copyFromUtf8(separators.characters()))
+            .setDepth(depth)
+            .setLimit(limit)
+            .build();
+    Reply<UsageResponse> reply = Reply.of(member, _ -> member.usage(request));
+    String reason;
+    if (reply.isUnsupported() || reply.isDenied()) {
+      reason = reply.isDenied() ? "reports its usage only to root" : "does not report its usage";
+    } else if (KeySeparators.orSlash(reply.get().getSeparators()).equals(separators)) {
+      return new UsageReport(member.name(), request, reply.get(), false, true, List.of());
+    } else {
+      reason = "runs a release that splits keys only at slashes";
     }
-    UsageScan scan = new UsageScan(prefix, depth);
+    if (scanBytes == 0) {
+      List<String> notes = List.of(member.name() + " " + reason + ".");
+      return new UsageReport(member.name(), request, reply.get(), false, true, notes);
+    }
+    UsageScan scan = new UsageScan(prefix, separators, depth);
     boolean complete = scan.run(member, scanBytes);
     UsageResponse usage = scan.result(limit);
     List<String> notes = new ArrayList<>();
@@ -47,7 +107,7 @@ public record UsageReport(
         "%s %s, so %s keys with %s were read from it. The size of their history is missing."
             .formatted(
                 member.name(),
-                reply.isDenied() ? "reports its usage only to root" : "does not report its usage",
+                reason,
                 Units.count(usage.getTotal().getKeys()),
                 Units.bytes(usage.getTotal().getLiveBytes())));
     if (!complete) {
@@ -56,7 +116,7 @@ public record UsageReport(
                   + " --scan-limit-mb.")
               .formatted(Units.count(scan.remainingKeys()), SafeText.of(scan.lastKey())));
     }
-    return new UsageReport(member.name(), usage, true, complete, notes);
+    return new UsageReport(member.name(), request, usage, true, complete, notes);
   }
 
   /// Returns the live and history bytes of a prefix.
@@ -64,29 +124,8 @@ public record UsageReport(
     return prefix.getLiveBytes() + prefix.getHistoryBytes();
   }
 
-  /// Returns each prefix followed by those under it; among siblings, the largest comes first.
-  public List<Line> tree() {
-    List<Line> lines = new ArrayList<>();
-    addTree(usage.getPrefixesList(), 1, lines);
-    return lines;
-  }
-
-  /// @param prefixes in key order
-  private static void addTree(List<PrefixUsage> prefixes, int depth, List<Line> lines) {
-    List<List<PrefixUsage>> subtrees = new ArrayList<>();
-    int start = 0;
-    for (int end = 1; end <= prefixes.size(); end++) {
-      if (end == prefixes.size()
-          || !prefixes.get(end).getPrefix().startsWith(prefixes.get(start).getPrefix())) {
-        subtrees.add(prefixes.subList(start, end));
-        start = end;
-      }
-    }
-    subtrees.sort(Comparator.comparingLong(subtree -> -size(subtree.getFirst())));
-    for (List<PrefixUsage> subtree : subtrees) {
-      lines.add(new Line(subtree.getFirst(), depth));
-      addTree(subtree.subList(1, subtree.size()), depth + 1, lines);
-    }
+  private PrefixTree tree() {
+    return PrefixTree.of(usage.getTotal(), usage.getPrefixesList());
   }
 
   @Override
@@ -97,38 +136,54 @@ public record UsageReport(
     json.addProperty("source", scanned ? "scan" : "accounting");
     json.addProperty("complete", complete);
     json.addProperty("more", usage.getMore());
-    json.add("total", json(new Line(usage.getTotal(), 0)));
-    json.add("prefixes", Report.array(tree(), this::json));
+    JsonArray prefixes = new JsonArray();
+    addJson(tree(), 0, prefixes);
+    json.add("total", prefixes.remove(0));
+    json.add("prefixes", prefixes);
     json.add("notes", Report.array(notes));
     return json;
   }
 
-  private JsonObject json(Line line) {
+  private void addJson(PrefixTree tree, int depth, JsonArray prefixes) {
     JsonObject json = new JsonObject();
-    json.addProperty("prefix", SafeText.of(line.usage.getPrefix()));
-    json.addProperty("depth", line.depth);
-    json.addProperty("keys", line.usage.getKeys());
-    json.addProperty("live_bytes", line.usage.getLiveBytes());
+    json.addProperty("prefix", SafeText.of(tree.usage.getPrefix()));
+    json.addProperty("depth", depth);
+    prefixes.add(withFigures(json, tree.usage));
+    tree.other().ifPresent(other -> json.add("other", withFigures(new JsonObject(), other)));
+    tree.children.forEach(child -> addJson(child, depth + 1, prefixes));
+  }
+
+  private JsonObject withFigures(JsonObject json, PrefixUsage prefix) {
+    json.addProperty("keys", prefix.getKeys());
+    json.addProperty("live_bytes", prefix.getLiveBytes());
     if (!scanned) {
-      json.addProperty("history_bytes", line.usage.getHistoryBytes());
+      json.addProperty("history_bytes", prefix.getHistoryBytes());
     }
     return json;
   }
 
   @Override
   public Columns table() {
-    List<List<String>> rows = new ArrayList<>(List.of(row(usage.getTotal())));
-    tree().forEach(line -> rows.add(row(line.usage)));
+    List<List<String>> rows = new ArrayList<>();
+    addRows(tree(), rows);
     return new Columns("rrrrl", List.of("SIZE", "LIVE", "HISTORY", "KEYS", "PREFIX"), rows);
   }
 
-  private List<String> row(PrefixUsage prefix) {
+  private void addRows(PrefixTree tree, List<List<String>> rows) {
+    String name = SafeText.of(tree.usage.getPrefix());
+    rows.add(row(tree.usage, name.isEmpty() ? "(all)" : name));
+    tree.children.forEach(child -> addRows(child, rows));
+    tree.other()
+        .ifPresent(other -> rows.add(row(other, name.isEmpty() ? "(other)" : name + " (other)")));
+  }
+
+  private List<String> row(PrefixUsage prefix, String name) {
     return List.of(
         Units.bytes(size(prefix)),
         Units.bytes(prefix.getLiveBytes()),
         scanned ? "-" : Units.bytes(prefix.getHistoryBytes()),
         Units.count(prefix.getKeys()),
-        prefix.getPrefix().isEmpty() ? "(all)" : SafeText.of(prefix.getPrefix()));
+        name);
   }
 
   @Override
@@ -136,6 +191,13 @@ public record UsageReport(
     List<String> lines = new ArrayList<>(table().lines());
     if (usage.getMore()) {
       lines.add("Smaller prefixes are not listed. Raise --limit, or give a longer prefix.");
+    }
+    long listed = tree().children.stream().mapToLong(child -> size(child.usage)).sum();
+    if (2 * listed < size(usage.getTotal())
+        && request.getDepth() > 0
+        && KeySeparators.orSlash(request.getSeparators()).equals(KeySeparators.SLASH)) {
+      lines.add(
+          "Most of this is in no listed prefix. Try --separators=/:. for keys like a:b or a.b.");
     }
     return lines;
   }

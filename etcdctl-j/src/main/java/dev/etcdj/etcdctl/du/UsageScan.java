@@ -10,6 +10,7 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
 import dev.etcdj.proto.etcdserverpb.ResponseHeader;
 import dev.etcdj.proto.mvccpb.KeyValue;
+import dev.etcdj.proto.text.KeySeparators;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
@@ -30,6 +31,7 @@ final class UsageScan {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   private final ByteString prefix;
+  private final KeySeparators separators;
   private final int depth;
   private final PrefixUsage.Builder total;
   private final Map<ByteString, PrefixUsage.Builder> prefixes = new HashMap<>();
@@ -37,8 +39,9 @@ final class UsageScan {
   private ByteString lastKey = ByteString.EMPTY;
   private long remainingKeys;
 
-  UsageScan(ByteString prefix, int depth) {
+  UsageScan(ByteString prefix, KeySeparators separators, int depth) {
     this.prefix = prefix;
+    this.separators = separators;
     this.depth = depth;
     this.total = PrefixUsage.newBuilder().setPrefix(prefix);
   }
@@ -81,9 +84,9 @@ final class UsageScan {
     lastKey = key;
     count(total, bytes);
     int segments = 0;
-    // A slash at the start of a key does not end a segment.
+    // A separator at the start of a key does not end a segment.
     for (int at = Math.max(1, prefix.size()); at < key.size() && segments < depth; at++) {
-      if (key.byteAt(at) == '/') {
+      if (separators.contains(key.byteAt(at))) {
         segments++;
         ByteString name = ByteString.copyFrom(key.substring(0, at + 1).toByteArray());
         count(prefixes.computeIfAbsent(name, _ -> PrefixUsage.newBuilder().setPrefix(name)), bytes);

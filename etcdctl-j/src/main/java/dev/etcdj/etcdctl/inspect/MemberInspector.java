@@ -138,10 +138,13 @@ public final class MemberInspector {
 
   /// Calls `Inspect.Usage`.
   public UsageResponse usage(ByteString prefix, int depth, int limit) {
-    return inspect(
-        InspectGrpc.getUsageMethod(),
-        UsageRequest.newBuilder().setPrefix(prefix).setDepth(depth).setLimit(limit).build(),
-        UsageResponse::getHeader);
+    return usage(
+        UsageRequest.newBuilder().setPrefix(prefix).setDepth(depth).setLimit(limit).build());
+  }
+
+  /// Calls `Inspect.Usage`.
+  public UsageResponse usage(UsageRequest request) {
+    return inspect(InspectGrpc.getUsageMethod(), request, UsageResponse::getHeader);
   }
 
   /// Calls `Inspect.Top`.

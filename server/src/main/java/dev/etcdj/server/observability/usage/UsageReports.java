@@ -1,11 +1,15 @@
 package dev.etcdj.server.observability.usage;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.StoreUsage;
 import dev.etcdj.proto.etcdjpb.PrefixUsage;
 import dev.etcdj.proto.etcdjpb.QuotaUsage;
 import dev.etcdj.proto.etcdjpb.QuotasResponse;
 import dev.etcdj.proto.etcdjpb.UsageRequest;
 import dev.etcdj.proto.etcdjpb.UsageResponse;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.proto.text.KeySeparators;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
 
 /// Builds the responses of `Inspect.Usage` and `Inspect.Quotas`, without their headers. Not for an
@@ -15,12 +19,21 @@ public final class UsageReports {
 
   private UsageReports() {}
 
+  /// @throws EtcdException if the separators are not valid
   public static UsageResponse usage(StoreUsage store, UsageRequest request) {
     int limit = request.getLimit() == 0 ? DEFAULT_LIMIT : request.getLimit();
-    StoreUsage.Listing listing = store.list(request.getPrefix(), request.getDepth(), limit);
+    KeySeparators separators;
+    try {
+      separators = KeySeparators.orSlash(request.getSeparators());
+    } catch (IllegalArgumentException e) {
+      throw new EtcdException(RpcError.Code.INVALID_ARGUMENT, "etcdserver: " + e.getMessage());
+    }
+    StoreUsage.Listing listing =
+        store.list(request.getPrefix(), separators::contains, request.getDepth(), limit);
     return UsageResponse.newBuilder()
         .setTotal(message(listing.total()))
         .addAllPrefixes(listing.prefixes().stream().map(UsageReports::message).toList())
+        .setSeparators(ByteString.copyFromUtf8(separators.characters()))
         .setMore(listing.more())
         .build();
   }
