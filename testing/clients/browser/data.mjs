@@ -95,6 +95,7 @@ export async function fillWithOddities(member) {
   await member.put('/odd/large', 'é'.repeat(100_000));
   await member.put(`/odd/long${'g'.repeat(5000)}`, '');
   await member.put('/odd/z', '');
+  await member.putAll(numbered('session:user:', 7), 100);
   await member.putAll(numbered('/wide/', 9).flatMap(folder => numbered(`${folder}/`, 201)), 0);
 }
 

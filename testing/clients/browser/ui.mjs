@@ -292,6 +292,18 @@ await check('binary and large keys and values get a safe view', async () => {
 
 await page.locator('#to-overview').click();
 
+await check('keys without a slash are counted, and can be split at colons', async () => {
+  await page.locator('#store').getByRole('button', { name: 'All keys' }).press('Enter');
+  await sees('#store tbody tr', /^other keys7/);
+  await page.getByLabel('Separators of the treemap').selectOption(':');
+  await sees('#store tbody tr', /^session:7/);
+  await browse('session:');
+  await sees('#listing ul', /^user:$/);
+  await page.getByLabel('Separators of the list').selectOption('/');
+  await sees('#listing ul', /^session:user:0000/);
+  await page.locator('#to-overview').click();
+});
+
 await check('a hidden tab sends no requests', async () => {
   assert.deepEqual(await fetchedWhileHidden(2500), []);
   await page.waitForRequest(/api\/cluster/);

@@ -15,6 +15,7 @@ import dev.etcdj.proto.etcdjpb.LeaseHoldersResponse;
 import dev.etcdj.proto.etcdjpb.QuotaUsage;
 import dev.etcdj.proto.etcdjpb.TopRequest;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.text.KeySeparators;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -46,17 +47,18 @@ final class InspectPanels {
   }
 
   /// Returns the sizes under `prefix`, or the size of a scan if no member reports them.
-  Object usage(ByteString prefix) {
+  Object usage(ByteString prefix, KeySeparators separators) {
     Reply<?> reporter = reporter();
     if (reporter.isUnsupported() || reporter.isDenied()) {
       return Map.of("scan_bytes", SCAN_BYTES, "denied", reporter.isDenied());
     }
-    return UsageReport.read(reporter.member(), prefix, PREFIX_DEPTH, PREFIXES, 0).json();
+    return UsageReport.read(reporter.member(), prefix, separators, PREFIX_DEPTH, PREFIXES, 0)
+        .json();
   }
 
   /// Returns the sizes under `prefix` by reading its keys from `member`.
-  JsonObject scan(MemberInspector member, ByteString prefix) {
-    return UsageReport.read(member, prefix, PREFIX_DEPTH, PREFIXES, SCAN_BYTES).json();
+  JsonObject scan(MemberInspector member, ByteString prefix, KeySeparators separators) {
+    return UsageReport.read(member, prefix, separators, PREFIX_DEPTH, PREFIXES, SCAN_BYTES).json();
   }
 
   JsonObject top(Rankings.By by, TopRequest.Order order) {

@@ -10,6 +10,7 @@ import dev.etcdj.proto.etcdserverpb.RangeResponse;
 import dev.etcdj.proto.mvccpb.KeyValue;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.proto.text.KeySeparators;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +35,7 @@ final class KeyBrowser {
 
   enum KeyKind {
     KEY,
-    /// The keys that share the name, which ends with a slash.
+    /// The keys that share the name, which ends with a separator.
     FOLDER,
     /// The keys that share the name, and are too long to be shown.
     CUT
@@ -68,7 +69,7 @@ final class KeyBrowser {
   ///
   /// @param start the first key to consider; empty for the prefix itself
   /// @param revision 0 for the newest
-  KeyListing list(ByteString prefix, ByteString start, long revision) {
+  KeyListing list(ByteString prefix, KeySeparators separators, ByteString start, long revision) {
     if (!start.isEmpty() && !start.startsWith(prefix)) {
       throw new IllegalArgumentException("the start of a listing must have its prefix");
     }
@@ -87,10 +88,12 @@ final class KeyBrowser {
         if (entries.size() == PAGE_KEYS) {
           return new KeyListing(keys, entries, SafeText.of(from));
         }
-        int slash = indexOfSlash(key, prefix.size());
-        int length = Math.min(slash < 0 ? key.size() : slash + 1, MAX_NAME_BYTES);
+        int separator = indexOf(separators, key, prefix.size());
+        int length = Math.min(separator < 0 ? key.size() : separator + 1, MAX_NAME_BYTES);
         KeyKind kind =
-            length == slash + 1 ? KeyKind.FOLDER : length < key.size() ? KeyKind.CUT : KeyKind.KEY;
+            length == separator + 1
+                ? KeyKind.FOLDER
+                : length < key.size() ? KeyKind.CUT : KeyKind.KEY;
         ByteString name = key.substring(0, length);
         entries.add(new ListedKey(SafeText.of(name), kind));
         from = kind == KeyKind.KEY ? name.concat(ZERO) : KeyRange.prefix(name).end();
@@ -105,9 +108,9 @@ final class KeyBrowser {
     return new KeyListing(keys, entries, SafeText.of(from));
   }
 
-  private static int indexOfSlash(ByteString key, int from) {
+  private static int indexOf(KeySeparators separators, ByteString key, int from) {
     for (int i = from; i < key.size(); i++) {
-      if (key.byteAt(i) == '/') {
+      if (separators.contains(key.byteAt(i))) {
         return i;
       }
     }

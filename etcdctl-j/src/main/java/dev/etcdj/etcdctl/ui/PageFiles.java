@@ -24,6 +24,7 @@ final class PageFiles {
           "dom.js",
           "format.js",
           "keys.js",
+          "separators.js",
           "store.js",
           "traffic.js",
           "value.js",

@@ -2,6 +2,7 @@ package dev.etcdj.etcdctl.ui;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.etcdctl.text.GoText;
+import dev.etcdj.proto.text.KeySeparators;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -20,6 +21,10 @@ record UiQuery(String path, Map<String, List<String>> parameters) {
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException("write a backslash as \\\\, and any byte as \\xNN", e);
     }
+  }
+
+  KeySeparators separators() {
+    return KeySeparators.orSlash(key("separators"));
   }
 
   /// Returns the revision to read at; 0 for the newest.

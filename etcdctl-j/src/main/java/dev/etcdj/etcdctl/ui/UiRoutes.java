@@ -44,9 +44,13 @@ final class UiRoutes {
       case "/api/findings" -> shared(query, FINDINGS_AGE, reports::findings);
       case "/api/slow" -> shared(query, REPORT_AGE, reports::slowRequests);
       case "/api/quotas" -> shared(query, REPORT_AGE, reports::quotas);
-      case "/api/usage" -> shared(query, REPORT_AGE, () -> reports.usage(query.key("prefix")));
+      case "/api/usage" ->
+          shared(query, REPORT_AGE, () -> reports.usage(query.key("prefix"), query.separators()));
       case "/api/scan" ->
-          shared(query, REPORT_AGE, () -> reports.scan(members.keySource(), query.key("prefix")));
+          shared(
+              query,
+              REPORT_AGE,
+              () -> reports.scan(members.keySource(), query.key("prefix"), query.separators()));
       case "/api/top" ->
           shared(
               query,
@@ -56,7 +60,14 @@ final class UiRoutes {
                       query.choice("by", List.of(Rankings.By.values())),
                       query.choice("order", ORDERS)));
       case "/api/keys" ->
-          respond(() -> keys().list(query.key("prefix"), query.key("start"), query.revision()));
+          respond(
+              () ->
+                  keys()
+                      .list(
+                          query.key("prefix"),
+                          query.separators(),
+                          query.key("start"),
+                          query.revision()));
       case "/api/versions" -> respond(() -> keys().versions(query.key("key"), query.revision()));
       case "/api/value" -> respond(() -> keys().value(query.key("key"), query.revision()));
       default -> UiResponse.error(HttpResponseStatus.NOT_FOUND, "there is no such route");

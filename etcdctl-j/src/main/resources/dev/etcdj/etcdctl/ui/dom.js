@@ -128,16 +128,6 @@ export function meter(share, isLimit) {
 }
 
 /**
- * Returns the whole store, each folder of `prefix`, and `prefix` itself.
- * @param {string} prefix
- */
-export function ancestors(prefix) {
-  let path = '';
-  const segments = prefix.match(/[^/]*\/|[^/]+/g) ?? [];
-  return [{ label: 'All keys', prefix: '' }, ...segments.map(label => ({ label, prefix: path += label }))];
-}
-
-/**
  * Returns the address of a place in the key browser.
  * @param {{prefix: string, key?: string, revision?: string, start?: string}} place
  */

@@ -1,7 +1,8 @@
 // The key browser: the list of a prefix, and the versions of one key. It reads only on request.
 import { Panel, Status, get } from './api.js';
-import { ancestors, button, element, empty, field, find, keysUrl, note, replace, table } from './dom.js';
+import { button, element, empty, field, find, keysUrl, note, replace, table } from './dom.js';
 import { UNKNOWN, count, plural } from './format.js';
+import { ancestors, folderOf, onSeparatorsChange, separators } from './separators.js';
 import { ValuePanel } from './value.js';
 
 /**
@@ -41,6 +42,10 @@ export class KeysView {
       if (location.hash === url) this.open(url);
       else location.hash = url;
     });
+    onSeparatorsChange(() => {
+      this.#listed = undefined;
+      if (!find('#keys-view').hidden) this.open(location.hash);
+    });
   }
 
   /** Makes the next visit read the list again. */
@@ -72,7 +77,8 @@ export class KeysView {
     }
     this.#listed = undefined;
     this.#listing.invalidate();
-    const error = await this.#listing.load(get('keys', { prefix, start, revision }), (/** @type {KeyListing} */ listing) => {
+    const reading = get('keys', { prefix, separators: separators(), start, revision });
+    const error = await this.#listing.load(reading, (/** @type {KeyListing} */ listing) => {
       this.#listed = { url: listUrl, listing };
       const isKey = !key && listing.entries.some(entry => entry.name === prefix && entry.kind === 'KEY');
       if (isKey) this.#openKey(prefix, revision);
@@ -80,7 +86,7 @@ export class KeysView {
       this.#listing.content.querySelector('.scroll')?.scrollTo(0, 0);
     });
     // A role can grant a single key, without the range that begins with it.
-    if (error?.status === Status.DENIED && !key && prefix && !prefix.endsWith('/')) this.#openKey(prefix, revision);
+    if (error?.status === Status.DENIED && !key && prefix !== folderOf(prefix)) this.#openKey(prefix, revision);
   }
 
   /**
@@ -93,7 +99,7 @@ export class KeysView {
       replace(this.#listing.content, empty(prefix || place.start ? 'No keys are here.' : 'The store has no keys.'));
       return;
     }
-    const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
+    const folder = folderOf(prefix);
     const entries = listing.entries.map(({ name, kind }) => {
       const label = name.slice(name.startsWith(folder) ? folder.length : 0) || name;
       if (kind === 'CUT') return element('span', { class: 'name muted' }, `${label.slice(0, 80)}… (too long to open)`);

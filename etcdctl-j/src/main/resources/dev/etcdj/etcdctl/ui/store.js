@@ -2,13 +2,15 @@
 // readers, and the quotas.
 import { Panel, Poller, get } from './api.js';
 import { color, createChart } from './charts.js';
-import { ancestors, badge, button, element, empty, field, find, keyLink, keysUrl, meter, name, note, replace, table } from './dom.js';
+import { badge, button, element, empty, field, find, keyLink, keysUrl, meter, name, note, replace, table } from './dom.js';
 import { bytes, count, plural } from './format.js';
+import { ancestors, onSeparatorsChange, separators } from './separators.js';
 
 /**
  * These types are the output of `du -w json`.
- * @typedef {{prefix: string, keys: number, live_bytes: number, history_bytes?: number}} Figures
- * @typedef {{member: string, source: string, complete: boolean, more: boolean, total: Figures, prefixes: Figures[]}} Usage
+ * @typedef {{keys: number, live_bytes: number, history_bytes?: number}} Sizes
+ * @typedef {Sizes & {prefix: string, other?: Sizes}} Figures
+ * @typedef {{member: string, source: string, complete: boolean, more: boolean, total: Figures, prefixes: Figures[], notes: string[]}} Usage
  */
 
 /**
@@ -31,15 +33,8 @@ function tree(usage) {
   folders.forEach((folder, index) => {
     folders.findLast((other, before) => before < index && folder.prefix.startsWith(other.prefix))?.children.push(folder);
   });
-  for (const folder of folders.filter(({ children }) => children.length > 0)) {
-    /** @param {'keys' | 'live_bytes' | 'history_bytes'} figure */
-    const left = figure => folder.children.reduce((rest, child) => rest - (child[figure] ?? 0), folder[figure] ?? 0);
-    const history = folder.history_bytes === undefined ? undefined : left('history_bytes');
-    if (left('keys') > 0 || (history ?? 0) > 0) {
-      folder.children.push({
-        prefix: folder.prefix, keys: left('keys'), live_bytes: left('live_bytes'), history_bytes: history, children: [], isRest: true,
-      });
-    }
+  for (const { prefix, other, children } of folders) {
+    if (other) children.push({ prefix, ...other, children: [], isRest: true });
   }
   let root = /** @type {Folder} */ (folders[0]);
   // A Kubernetes store begins with /registry/, which would be one tile.
@@ -80,6 +75,11 @@ class StorePanel {
     this.#chart.on('mouseover', event => this.#point(tile(event)));
     this.#chart.on('globalout', () => this.#point(undefined));
     this.#measure.addEventListener('change', () => this.#draw());
+    onSeparatorsChange(() => {
+      // A scan with the new separators is offered, not started.
+      this.#panel.invalidate();
+      this.#read(false);
+    });
   }
 
   /** @param {string} prefix */
@@ -95,7 +95,7 @@ class StorePanel {
   /** @param {boolean} scan */
   async #read(scan) {
     /** @type {Promise<Usage | ScanOffer>} */
-    const reading = get(scan ? 'scan' : 'usage', { prefix: this.#prefix });
+    const reading = get(scan ? 'scan' : 'usage', { prefix: this.#prefix, separators: separators() });
     const error = await this.#panel.load(reading, usage => {
       if ('scan_bytes' in usage) this.#offerScan(usage);
       else this.#usage = usage;
@@ -151,7 +151,7 @@ class StorePanel {
     this.#panel.show(
       this.#table(root, rows),
       this.#usage.more && note('Small prefixes are counted under “other keys”.'),
-      this.#scans && note('These figures are from a scan, which does not see the history.'),
+      ...(this.#scans ? ['These figures are from a scan, which does not see the history.'] : this.#usage.notes).map(note),
       !this.#usage.complete && element('p', { class: 'notice' }, element('strong', {}, 'Incomplete.'),
         ' The scan stopped at its limit, so later keys are missing. etcdctl-j du can read more.'),
       this.#scans && button('Scan again', () => this.#read(true)));
