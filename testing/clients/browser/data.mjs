@@ -106,6 +106,26 @@ export async function fillWithOddities(member) {
 const message = (...fields) => Buffer.concat(fields.flatMap((field, i) => [Buffer.from([8 * i + 10, field.length]), Buffer.from(field)]));
 
 /**
+ * Encodes an object as the API server stores it.
+ * @param {string} kind
+ * @param {string} name
+ * @param {Buffer} body a Pod's spec, or one entry of a Secret's data
+ */
+const stored = (kind, name, body) => Buffer.concat([Buffer.from('k8s\0'), message(message('v1', kind), message(message(name, '', 'demo'), body))]);
+
+/**
+ * Writes two versions of a Pod and of a Secret, and an encrypted Secret.
+ * @param {Gateway} member
+ */
+export async function fillWithObjects(member) {
+  for (const version of [1, 2]) {
+    await member.put('/registry/pods/demo/web', stored('Pod', 'web', message(message('cache'), message('web', `web:1.${version}`), 'Always')));
+    await member.put('/registry/secrets/demo/db', stored('Secret', 'db', message('password', `hunter${version}`)));
+  }
+  await member.put('/registry/secrets/demo/sealed', Buffer.concat([Buffer.from('k8s:enc:aescbc:v1:key1:'), Buffer.alloc(64, 0x9c)]));
+}
+
+/**
  * Starts a gRPC call.
  * @param {import('node:http2').ClientHttp2Session} session
  * @param {string} method

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Gateway, MARKUP, base64, fill, fillWithOddities, load, stalledWatch } from './data.mjs';
+import { Gateway, MARKUP, base64, fill, fillWithObjects, fillWithOddities, load, stalledWatch } from './data.mjs';
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -230,6 +230,7 @@ loading.abort();
 await loaded;
 watching.destroy();
 await fillWithOddities(first);
+await fillWithObjects(first);
 await appliedByAll();
 
 await check('the key browser lists folders, and a large folder by pages', async () => {
@@ -263,6 +264,43 @@ await check('the history goes back to the compaction, with differences', async (
   await sees('#value del', /"replicas": 2\s*$/);
   await picture('keys');
   await choose('Text');
+});
+
+await check('a Kubernetes object and its differences are shown as YAML and as JSON', async () => {
+  await browse('/registry/pods/demo/web');
+  await sees('#value pre', /kind: Pod.*image: "?web:1\.2/s);
+  await sees('#value-summary', 'protobuf');
+  await picture('object');
+  await choose('Differences');
+  await sees('#value del', /image: "?web:1\.1/);
+  await picture('object-differences');
+  await page.getByLabel('Notation').selectOption('JSON');
+  await sees('#value ins', '"image": "web:1.2"');
+  await page.getByLabel('Notation').selectOption('YAML');
+  await choose('Text');
+});
+
+await check("a Secret's data reach the browser only on request, and an encrypted value says so", async () => {
+  const before = requests.length;
+  await browse('/registry/secrets/demo/db');
+  await sees('#value pre', /password: "?\(hidden\)/);
+  await picture('secret');
+  await choose('Hex');
+  await sees('#value .content', /Show data$/);
+  await choose('Differences');
+  await sees('#value .content', 'except perhaps in their hidden data');
+  const values = requests.slice(before).filter(request => /api\/value.*secrets/.test(request.url()));
+  assert.notEqual(values.length, 0);
+  for (const request of values) assert.doesNotMatch(await (await request.response()).text(), /hunter|aHVudGVy|"hex"/);
+
+  await page.getByRole('button', { name: 'Show data' }).press('Enter');
+  await sees('#value del', base64('hunter1'));
+  await sees('#value ins', base64('hunter2'));
+  await choose('Text');
+  await browse('/registry/secrets/demo/sealed');
+  await sees('#value .notice', /encrypted.*aescbc/);
+  await browse('/registry/secrets/demo/db');
+  await sees('#value pre', '(hidden)');
 });
 
 await check('a deleted key is found at an older revision', async () => {

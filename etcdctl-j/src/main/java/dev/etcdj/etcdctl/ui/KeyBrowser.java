@@ -152,12 +152,12 @@ final class KeyBrowser {
   }
 
   /// Returns the value that `key` had at `revision`.
-  ValueText value(ByteString key, long revision) {
+  ByteString value(ByteString key, long revision) {
     List<KeyValue> found = get(RangeRequest.newBuilder().setKey(key), revision).getKvsList();
     if (found.isEmpty()) {
       throw new IllegalArgumentException("the key does not exist at this revision");
     }
-    return ValueText.of(found.getFirst().getValue());
+    return found.getFirst().getValue();
   }
 
   private static RangeRequest.Builder keysOnly(ByteString key) {

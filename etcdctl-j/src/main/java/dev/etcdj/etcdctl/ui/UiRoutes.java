@@ -1,5 +1,6 @@
 package dev.etcdj.etcdctl.ui;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.inspect.ClusterInspector;
 import dev.etcdj.etcdctl.text.ErrorText;
@@ -69,9 +70,16 @@ final class UiRoutes {
                           query.key("start"),
                           query.revision()));
       case "/api/versions" -> respond(() -> keys().versions(query.key("key"), query.revision()));
-      case "/api/value" -> respond(() -> keys().value(query.key("key"), query.revision()));
+      case "/api/value" -> respond(() -> value(query));
       default -> UiResponse.error(HttpResponseStatus.NOT_FOUND, "there is no such route");
     };
+  }
+
+  private ValueView value(UiQuery query) {
+    ByteString key = query.key("key");
+    ValueView.Notation notation = query.choice("notation", List.of(ValueView.Notation.values()));
+    boolean reveal = query.text("reveal").equals("true");
+    return ValueView.of(key, keys().value(key, query.revision()), notation, reveal);
   }
 
   private KeyBrowser keys() {

@@ -11,7 +11,8 @@
 /// | ui-request | runs one route (virtual, at most 16)   | the members  |
 ///
 /// Invariants: no route changes the cluster; every route has a limit on what it reads; bytes from
-/// the store reach the page only as `SafeText` or `ValueText`.
+/// the store reach the page only as `SafeText` or `ValueView`; a Secret's data reach it only when
+/// the request asks for them.
 @NullMarked
 package dev.etcdj.etcdctl.ui;
 

@@ -48,8 +48,9 @@ export class KeysView {
     });
   }
 
-  /** Makes the next visit read the list again. */
+  /** Makes the next visit read the list again, and removes the value, which may be a Secret's. */
   leave() {
+    this.#value.hide();
     this.#listed = undefined;
   }
 

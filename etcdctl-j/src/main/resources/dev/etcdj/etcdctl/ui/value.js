@@ -1,11 +1,13 @@
 // One version of a value: as text, as a hex dump, or as its differences from another version.
+// The text of a Kubernetes object is its decoded form.
 import { Panel, get } from './api.js';
-import { element, empty, field, find, note, replace, setText } from './dom.js';
+import { button, element, empty, field, find, note, replace, setText } from './dom.js';
 import { bytes, count, plural } from './format.js';
 
 /**
  * @typedef {import('./keys.js').KeyVersion} KeyVersion
  * @typedef {{bytes: number, shownBytes: number, binary: boolean, text: string, hex: string}} ValueText
+ * @typedef {{bytes: number, stored?: ValueText, object?: {text: string, cut: boolean}, encoding: string, note: string, secret: boolean}} ValueView
  */
 
 /** The comparison gives up beyond this many changed lines, because its time grows with their square. */
@@ -20,11 +22,18 @@ export class ValuePanel {
   /** @type {{key: string, version: KeyVersion, base: KeyVersion | undefined} | undefined} */
   #shown;
 
+  #notation = field('#value-notation');
+
+  /** Whether the user has asked for this Secret's data. It ends with the visit to the key. */
+  #reveal = false;
+
   constructor() {
+    this.#notation.addEventListener('change', () => this.#read());
     find('#value-view').addEventListener('change', () => this.#read());
   }
 
   hide() {
+    this.#reveal = false;
     this.#panel.invalidate();
     this.#panel.section.hidden = true;
     this.#panel.content.replaceChildren();
@@ -50,8 +59,9 @@ export class ValuePanel {
     const { key, version, base } = this.#shown;
     const view = field('#value-view :checked').value;
     const compared = view === 'changes' && base ? [version, base].sort((a, b) => a.version - b.version) : [version];
-    /** @type {Promise<ValueText[]>} */
-    const reading = Promise.all(compared.map(({ readAt }) => get('value', { key, revision: readAt })));
+    const options = { key, notation: this.#notation.value, reveal: String(this.#reveal) };
+    /** @type {Promise<ValueView[]>} */
+    const reading = Promise.all(compared.map(({ readAt }) => get('value', { ...options, revision: readAt })));
     const summary = find('#value-summary');
     setText(summary, '');
     this.#panel.invalidate();
@@ -59,15 +69,46 @@ export class ValuePanel {
       const [first, second] = values;
       if (!first) return;
       setText(summary, values
-        .map((value, i) => `version ${count(compared[i]?.version)}, ${bytes(value.bytes)}${value.binary ? ', binary' : ''}`)
+        .map((value, i) => [`version ${count(compared[i]?.version)}`, bytes(value.bytes), value.encoding || (value.stored?.binary && 'binary')])
+        .map(parts => parts.filter(part => part).join(', '))
         .join(' → '));
-      const cut = values.find(value => value.shownBytes < value.bytes);
+      this.#notation.hidden = !values.some(value => value.object);
+      this.#notation.disabled = view === 'hex';
+      const notices = new Set(values.flatMap(value => [value.note, cutNotice(value, view, second ? 'compared' : 'shown')]));
       replace(this.#panel.content,
-        cut && element('p', { class: 'notice' }, `Only the first ${count(cut.shownBytes)} of ${count(cut.bytes)} bytes are ${second ? 'compared' : 'shown'}.`),
+        values.some(value => value.secret) && this.#secretNotice(),
+        ...[...notices].map(text => text !== '' && element('p', { class: 'notice' }, text)),
         ...(second ? differences(first, second) : view === 'changes' ? [empty('No older version is listed.')] : single(first, view)));
     });
   }
+
+  #secretNotice() {
+    return element('p', { class: 'notice' },
+      this.#reveal ? 'The data of this Secret are shown. ' : 'The data of this Secret have not been sent to the browser. ',
+      button(this.#reveal ? 'Hide data' : 'Show data', () => {
+        this.#reveal = !this.#reveal;
+        // The data must leave the screen at once, even if the member is slow.
+        this.#panel.content.querySelector('pre')?.remove();
+        this.#read();
+      }, { 'data-id': 'reveal' }));
+  }
 }
+
+/**
+ * Returns an empty text if the view has the whole value.
+ * @param {ValueView} value
+ * @param {string} view
+ * @param {string} verb
+ */
+function cutNotice({ object, stored }, view, verb) {
+  if (object && view !== 'hex') {
+    return object.cut ? `Only the first ${count(object.text.length)} characters are ${verb}. etcdctl-j get --decode prints all.` : '';
+  }
+  return stored && stored.shownBytes < stored.bytes ? `Only the first ${count(stored.shownBytes)} of ${count(stored.bytes)} bytes are ${verb}.` : '';
+}
+
+/** @param {ValueView} value */
+const textOf = ({ object, stored }) => object?.text.replace(/\n$/, '') ?? indented(stored?.text ?? '');
 
 /**
  * @param {string} kind
@@ -76,17 +117,20 @@ export class ValuePanel {
 const block = (kind, ...children) => element('pre', { class: kind, tabindex: '0', role: 'group', 'aria-label': 'Value' }, ...children);
 
 /**
- * @param {ValueText} value
+ * @param {ValueView} value
  * @param {string} view
  */
 function single(value, view) {
   if (value.bytes === 0) return [empty('The value is empty.')];
-  if (view === 'hex') return [block('hex', value.hex)];
-  const text = indented(value.text);
+  if (value.object && view !== 'hex') return [block('', textOf(value))];
+  const { stored } = value;
+  if (!stored) return [];
+  if (view === 'hex') return [block('hex', stored.hex)];
+  const text = textOf(value);
   return [
     block('', text),
-    text !== value.text && note('This JSON is indented for reading. The hex view has the stored bytes.'),
-    value.binary && note('Unreadable bytes are escaped, as in \\x00, and line breaks are added.'),
+    text !== stored.text && note('This JSON is indented for reading. The hex view has the stored bytes.'),
+    stored.binary && note('Unreadable bytes are escaped, as in \\x00, and line breaks are added.'),
   ];
 }
 
@@ -117,14 +161,17 @@ function indented(text) {
 }
 
 /**
- * @param {ValueText} older
- * @param {ValueText} newer
+ * @param {ValueView} older
+ * @param {ValueView} newer
  */
 function differences(older, newer) {
-  if (older.hex === newer.hex) return [empty('The compared bytes are equal.')];
-  let [from, to] = [indented(older.text), indented(newer.text)];
-  // Indentation or an escape can hide the difference.
-  if (from === to) [from, to] = [older.hex, newer.hex];
+  let [from, to] = [textOf(older), textOf(newer)];
+  if (from === to) {
+    if (!older.stored || !newer.stored) return [empty('The versions are equal, except perhaps in their hidden data.')];
+    // Decoding, indentation or an escape can hide the difference.
+    [from, to] = [older.stored.hex, newer.stored.hex];
+    if (from === to) return [empty('The compared bytes are equal.')];
+  }
   const parts = Diff.diffLines(`${from}\n`, `${to}\n`, { maxEditLength: MAX_CHANGED_LINES });
   if (!parts) return [empty(`More than ${count(MAX_CHANGED_LINES)} lines differ. Open each version as text.`)];
   return [block('', ...parts.flatMap((part, index) => {
