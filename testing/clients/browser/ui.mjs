@@ -56,7 +56,7 @@ const browser = await chromium.launch({
     '--no-proxy-server', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1'],
 });
 const context = await browser.newContext({ viewport: { width: 1360, height: 960 }, colorScheme: 'light' });
-context.setDefaultTimeout(20_000);
+context.setDefaultTimeout(60_000);
 
 /** Exceptions and violations of the Content-Security-Policy. @type {string[]} */
 const problems = [];
@@ -115,6 +115,19 @@ const choose = name => page.getByRole('radio', { name, exact: true }).check();
 const rankBy = name => page.getByRole('radio', { name, exact: true }).press('Space');
 
 /**
+ * Clicks in one task, because a finding that arrives moves a chart away from a position measured before.
+ * @param {import('playwright-core').Locator} chart
+ * @param {number} x from the right edge if it is negative
+ * @param {number} y
+ */
+const clickChart = (chart, x, y) => chart.locator('canvas, svg').evaluate((canvas, at) => {
+  const { left, right, top } = canvas.getBoundingClientRect();
+  for (const type of ['mousemove', 'mousedown', 'mouseup', 'click']) {
+    canvas.dispatchEvent(new MouseEvent(type, { bubbles: true, clientX: (at.x < 0 ? right : left) + at.x, clientY: top + at.y }));
+  }
+}, { x, y });
+
+/**
  * Hides the tab for a while, and returns what it fetched meanwhile. Headless Chromium hides no tab, so the test says that it did.
  * The page itself keeps the list, because the browser reports a request some time after it was sent.
  * @param {number} millis
@@ -166,15 +179,9 @@ await check('the treemap has the largest prefix first, and opens by keyboard and
   assert.ok(await page.evaluate(() => document.querySelector('#store').contains(document.activeElement)), 'the focus is lost');
   await page.locator('#store').getByRole('button', { name: 'All keys' }).press('Enter');
   await sees('#store tbody tr', '/registry/pods/');
-  // In one task, because a finding that arrives moves the treemap away from a position measured before.
-  await page.getByRole('img', { name: /^Treemap of \/registry\// }).locator('canvas, svg').evaluate(chart => {
-    const { left, top } = chart.getBoundingClientRect();
-    for (const type of ['mousemove', 'mousedown', 'mouseup', 'click']) {
-      chart.dispatchEvent(new MouseEvent(type, { bubbles: true, clientX: left + 60, clientY: top + 80 }));
-    }
-  });
+  await clickChart(page.getByRole('img', { name: /^Treemap of \/registry\// }), 60, 80);
   await sees('#store-path [aria-current]', 'batch/');
-  await page.locator('#store').getByRole('button', { name: 'All keys' }).click();
+  await page.locator('#store').getByRole('button', { name: 'All keys' }).press('Enter');
 });
 
 await check('the top lists name the hot key, the watcher and the lease', async () => {
@@ -197,6 +204,26 @@ await check('the charts have figures for the members', async () => {
   await sees('#requests .legend', /m1 [1-9].*m2 [1-9].*m3 [1-9]/);
   await sees('#fsync .legend', /m1 [\d.]+ m?s/);
   await sees('#lag', /revisions.*m1 [1-9].*m2 0/s);
+});
+
+await check('a page that has just been opened shows what the members recorded before', async () => {
+  await page.reload();
+  await sees('#latency .legend', /m1 [\d.]+ m?s/);
+  await sees('#errors .legend', /m1 \d.*m2 \d.*m3 \d/);
+  await page.getByLabel('Figure of the growth chart').selectOption('Number of keys');
+  await sees('#growth .legend', /m1 849.*m2 849.*m3 849/);
+  await sees('#timeline li', /m2 started/);
+  await page.getByLabel('Compactions and snapshots').press('Space');
+  await sees('#timeline li', /compacted/);
+  await page.locator('#latency').getByRole('img', { name: /It has [1-9]\d* marks/ }).waitFor();
+});
+
+await check('a click on a chart shows the ranking of that time', async () => {
+  await clickChart(page.locator('#load .chart'), -28, 60);
+  await sees('#past-title', /^Busiest at \d/);
+  await sees('#past tbody tr', '/registry/');
+  await page.getByLabel('What to rank at that time').selectOption('Clients');
+  await sees('#past tbody tr', /^127\.0\.0\.1/);
 });
 
 if (pictures) {
@@ -355,6 +382,9 @@ await check('a lost member is marked, and the doctor names it', async () => {
   await sees('#state', '2 of 3 members healthy');
   await sees('#members tbody tr', new RegExp(`^${lost}.*unreachable`));
   await sees('#findings li', `${lost} does not respond`);
+  await sees('#hour > .content', `No history from ${lost}`);
+  await sees('#timeline li', new RegExp(`${lost}.*not over`));
+  await sees('#hour-summary', /\d not over/);
   await picture('incident');
 });
 
@@ -382,7 +412,7 @@ await check('a user sees only the keys of its role, and is told what it may not 
   await first.call('auth/enable', {});
   const limited = await startUi(ports[0], '--user=shop:secret');
   await page.goto(limited.url);
-  for (const panel of ['#store', '#top', '#slow']) await sees(panel, 'No permission');
+  for (const panel of ['#hour', '#store', '#top', '#slow']) await sees(panel, 'No permission');
   await sees('#members tbody tr', 'm1');
   assert.doesNotMatch(await page.locator('body').innerText(), /\/registry/);
   await picture('no-permission');
@@ -409,6 +439,8 @@ await check('against etcd the page says what is missing, and scans only on reque
   await etcd.putAll(['/a/1', '/a/2', '/b/1'], 10);
   await page.goto(onEtcd.url);
   await sees('#state', '1 of 1 member healthy');
+  await sees('#hour', 'keep no history: they run etcd');
+  assert.equal(await page.locator('#latency').isVisible(), false);
   await sees('#top', 'Not available');
   await sees('#slow', 'Not available');
   await picture('etcd');

@@ -2,6 +2,7 @@ package dev.etcdj.etcdctl.ui;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
+import dev.etcdj.etcdctl.doctor.CommandLines;
 import dev.etcdj.etcdctl.doctor.Doctor;
 import dev.etcdj.etcdctl.du.UsageReport;
 import dev.etcdj.etcdctl.inspect.ClusterInspector;
@@ -41,9 +42,11 @@ final class InspectPanels {
   record QuotaRow(String prefix, String resource, long limit, long used, boolean enforced) {}
 
   private final ClusterInspector cluster;
+  private final CommandLines commands;
 
-  InspectPanels(ClusterInspector cluster) {
+  InspectPanels(ClusterInspector cluster, CommandLines commands) {
     this.cluster = cluster;
+    this.commands = commands;
   }
 
   /// Returns the sizes under `prefix`, or the size of a scan if no member reports them.
@@ -105,7 +108,7 @@ final class InspectPanels {
   }
 
   JsonObject findings() {
-    return Doctor.examine(cluster, Doctor.WINDOW).json();
+    return Doctor.examine(cluster, Doctor.WINDOW, commands).json();
   }
 
   /// @throws EtcdException if no member serves `Inspect` to this user
@@ -115,10 +118,14 @@ final class InspectPanels {
     return reporter.member();
   }
 
-  /// Makes the cheapest call of `Inspect`. Returns a member's success, or else the error that says
-  /// most about the cluster.
+  /// Makes the cheapest call of `Inspect`.
   private Reply<?> reporter() {
-    return cluster.askAll(member -> member.slowRequests(1)).stream()
+    return best(cluster.askAll(member -> member.slowRequests(1)));
+  }
+
+  /// Returns a member's success, or else the error that says most about the cluster.
+  static <T> Reply<T> best(List<Reply<T>> replies) {
+    return replies.stream()
         .min(
             Comparator.comparingInt(
                 reply -> reply.isOk() ? 0 : reply.isDenied() ? 1 : reply.isUnsupported() ? 2 : 3))

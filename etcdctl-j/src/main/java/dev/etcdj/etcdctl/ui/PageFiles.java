@@ -23,6 +23,7 @@ final class PageFiles {
           "cluster.js",
           "dom.js",
           "format.js",
+          "hour.js",
           "keys.js",
           "separators.js",
           "store.js",

@@ -4,6 +4,7 @@ import dev.etcdj.etcdctl.command.CtlCommand;
 import dev.etcdj.etcdctl.command.Session;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.doctor.CommandLines;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.inspect.ClusterInspector;
@@ -30,8 +31,8 @@ public final class UiCommand implements CtlCommand {
     return """
         Serves a read-only web page about the cluster
 
-        The page shows the members, live charts, what fills the store, the top lists, slow requests,
-        the doctor's findings, and the keys with their history. It reads the cluster with the
+        The page shows the last hour, the members, live charts, what fills the store, the top lists, slow
+        requests, the doctor's findings, and the keys with their history. It reads the cluster with the
         endpoints, certificates and user of this command.
 
         The command listens on 127.0.0.1 only, and prints an address with a random token. Whoever has
@@ -61,7 +62,8 @@ public final class UiCommand implements CtlCommand {
     }
     Console console = session.console();
     CompletableFuture<Void> interrupted = console.interruption().expect();
-    try (UiServer server = new UiServer((int) port, new UiRoutes(cluster)::serve)) {
+    UiRoutes routes = new UiRoutes(cluster, CommandLines.of(arguments, session));
+    try (UiServer server = new UiServer((int) port, routes::serve)) {
       console.line(server.url());
       console.errorLine(
           "Open this address in a browser, and keep it private. Ctrl-C ends the page.");

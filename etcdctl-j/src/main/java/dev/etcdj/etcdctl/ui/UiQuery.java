@@ -3,6 +3,7 @@ package dev.etcdj.etcdctl.ui;
 import com.google.protobuf.ByteString;
 import dev.etcdj.etcdctl.text.GoText;
 import dev.etcdj.proto.text.KeySeparators;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -29,9 +30,18 @@ record UiQuery(String path, Map<String, List<String>> parameters) {
 
   /// Returns the revision to read at; 0 for the newest.
   long revision() {
-    String text = text("revision");
+    return number("revision");
+  }
+
+  /// Returns the time, which the page gives in milliseconds since 1970.
+  Instant time() {
+    return Instant.ofEpochMilli(number("time"));
+  }
+
+  private long number(String name) {
+    String text = text(name);
     if (!text.matches("\\d{0,18}")) {
-      throw new IllegalArgumentException("the revision must be a whole number, not " + text);
+      throw new IllegalArgumentException("the " + name + " must be a whole number, not " + text);
     }
     return text.isEmpty() ? 0 : Long.parseLong(text);
   }

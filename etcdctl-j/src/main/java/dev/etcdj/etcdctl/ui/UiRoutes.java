@@ -2,6 +2,7 @@ package dev.etcdj.etcdctl.ui;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.doctor.CommandLines;
 import dev.etcdj.etcdctl.inspect.ClusterInspector;
 import dev.etcdj.etcdctl.text.ErrorText;
 import dev.etcdj.etcdctl.text.SafeText;
@@ -21,6 +22,7 @@ final class UiRoutes {
   private static final Duration CLUSTER_AGE = Duration.ofMillis(1_800);
 
   private static final Duration REPORT_AGE = Duration.ofMillis(4_500);
+  private static final Duration HOUR_AGE = Duration.ofMillis(9_500);
 
   /// Examinations only take turns. The page repeats one when a member's health changes, and must
   /// not get the findings from before that.
@@ -32,10 +34,12 @@ final class UiRoutes {
   private final ResponseCache cache = new ResponseCache(System::nanoTime);
   private final ClusterPanel members;
   private final InspectPanels reports;
+  private final HourPanel hour;
 
-  UiRoutes(ClusterInspector cluster) {
+  UiRoutes(ClusterInspector cluster, CommandLines commands) {
     members = new ClusterPanel(cluster);
-    reports = new InspectPanels(cluster);
+    reports = new InspectPanels(cluster, commands);
+    hour = new HourPanel(cluster, commands);
   }
 
   /// Reads from the members, and blocks until they respond or the calls time out.
@@ -43,6 +47,14 @@ final class UiRoutes {
     return switch (query.path()) {
       case "/api/cluster" -> shared(query, CLUSTER_AGE, members::read);
       case "/api/findings" -> shared(query, FINDINGS_AGE, reports::findings);
+      case "/api/hour" -> shared(query, HOUR_AGE, hour::read);
+      case "/api/past" ->
+          respond(
+              () ->
+                  hour.top(
+                      query.time(),
+                      query.choice("by", List.of(Rankings.By.values())),
+                      query.choice("order", ORDERS)));
       case "/api/slow" -> shared(query, REPORT_AGE, reports::slowRequests);
       case "/api/quotas" -> shared(query, REPORT_AGE, reports::quotas);
       case "/api/usage" ->

@@ -1,9 +1,9 @@
 /// `etcdctl-j ui`: serves a read-only page on loopback, and reads the cluster for it.
 ///
 /// Read in this order: `UiCommand`, `UiServer` (connections), `RequestGuard` (who is served),
-/// `UiRoutes` (what can be read), then `ClusterPanel`, `InspectPanels` and `KeyBrowser`. The page
-/// is in this package's resources, beginning with `app.js`. The build unpacks its libraries there
-/// from their WebJars.
+/// `UiRoutes` (what can be read), then `ClusterPanel`, `HourPanel`, `InspectPanels` and
+/// `KeyBrowser`. The page is in this package's resources, beginning with `app.js`. The build
+/// unpacks its libraries there from their WebJars.
 ///
 /// | thread     | does                                   | may block on |
 /// |------------|----------------------------------------|--------------|

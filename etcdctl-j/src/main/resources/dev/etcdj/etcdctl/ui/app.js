@@ -3,6 +3,7 @@ import { takeToken } from './api.js';
 import { redrawCharts } from './charts.js';
 import { pollCluster, pollFindings } from './cluster.js';
 import { field, find } from './dom.js';
+import { pollHour } from './hour.js';
 import { KeysView } from './keys.js';
 import { pollQuotas, pollStore } from './store.js';
 import { pollSlowRequests, pollTop } from './traffic.js';
@@ -15,7 +16,7 @@ takeToken();
 const keys = new KeysView();
 const findings = pollFindings();
 const cluster = pollCluster(() => findings.expire());
-const overview = [findings, pollStore(), pollQuotas(), pollTop(), pollSlowRequests()];
+const overview = [findings, pollHour(), pollStore(), pollQuotas(), pollTop(), pollSlowRequests()];
 const pause = find('#pause');
 const theme = field('#theme');
 

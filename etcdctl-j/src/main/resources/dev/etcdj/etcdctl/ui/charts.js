@@ -1,13 +1,23 @@
 // The line charts, and what all charts share. They draw on a canvas. ECharts' tooltips are made of
 // markup, so they are not used: the figures under the pointer appear in the page's own elements.
 import { element, find, replace } from './dom.js';
-import { clock } from './format.js';
+import { bytes, clock, compact, count, plural, rate, seconds } from './format.js';
 
 const MIN_SPAN_MILLIS = 30_000;
 const MAX_SPAN_MILLIS = 600_000;
 
 /** Samples that are further apart are not joined. */
 const MAX_GAP_MILLIS = 15_000;
+
+/** The label of a mark that is closer to the last one than this allows is left out. */
+const MAX_MARK_LABELS = 24;
+
+export const Units = {
+  BYTES: { format: bytes, axisFormat: bytes, step: 1 },
+  COUNT: { format: count, axisFormat: compact, step: 1 },
+  RATE: { format: rate, axisFormat: compact, step: 1 },
+  SECONDS: { format: seconds, axisFormat: seconds, step: 0.001 },
+};
 
 const SERIES_COLORS = 5;
 const LINE_TYPES = /** @type {const} */ (['solid', 'dashed', 'dotted']);
@@ -43,41 +53,193 @@ export function createChart(target, redraw) {
   return chart;
 }
 
-/** @typedef {{time: number, values: Map<string, number | undefined>}} Sample */
+/**
+ * @typedef {import('./format.js').Format} Format
+ * @typedef {{time: number, value?: number}} Point a point without a value interrupts its line
+ * @typedef {{name: string, points: Point[]}} Line
+ * @typedef {{start: number, end: number, label: string}} Mark trouble has a label, and a plain event has none
+ */
 
-/** One line for each member, over the last ten minutes. */
+/**
+ * @typedef {object} Unit
+ * @property {Format} format
+ * @property {Format} axisFormat
+ * @property {number} step the least distance of two ticks on the value axis
+ */
+
+/**
+ * @typedef {object} Plot
+ * @property {number} from
+ * @property {number} to
+ * @property {Line[]} lines
+ * @property {Unit} unit
+ * @property {boolean} [peaks] whether the legend has the highest values instead of the latest
+ * @property {Mark[]} [marks]
+ * @property {number} [chosen] a time that gets a vertical line
+ */
+
+/** @param {Line} line */
+function peak({ points }) {
+  const known = points.flatMap(point => point.value ?? []);
+  return known.length > 0 ? Math.max(...known) : undefined;
+}
+
+/**
+ * A point covers the time before it.
+ * @param {Line} line
+ * @param {number} time
+ */
+function valueAt({ points }, time) {
+  const point = points.find(one => one.time >= time) ?? points.at(-1);
+  return point && Math.abs(point.time - time) <= MAX_GAP_MILLIS ? point.value : undefined;
+}
+
+/**
+ * Returns a series that draws events as triangles on the time axis, and trouble as labelled bands.
+ * @param {Plot} plot
+ */
+function markSeries({ from, to, marks = [], chosen }) {
+  const trouble = marks.filter(mark => mark.label).map(mark => ({ ...mark, start: Math.max(from, mark.start) }));
+  const red = color('critical');
+  let labelled = -Infinity;
+  const starts = trouble.map(({ start, label }) => {
+    const show = start - labelled > (to - from) / MAX_MARK_LABELS;
+    if (show) labelled = start;
+    return { xAxis: start, lineStyle: { color: red, type: 'solid', opacity: 0.35 }, label: { show, color: red, opacity: 1, formatter: () => label } };
+  });
+  const cursor = chosen === undefined ? [] : [{ xAxis: chosen, lineStyle: { color: color('text'), type: 'dashed' }, label: { show: false } }];
+  return {
+    type: 'scatter',
+    silent: true,
+    symbol: 'triangle',
+    symbolSize: 6,
+    symbolOffset: [0, 4],
+    color: color('muted'),
+    data: marks.filter(mark => !mark.label).map(mark => [mark.start, 0]),
+    markLine: { silent: true, symbol: 'none', z: 1, label: { fontSize: 10, distance: 2 }, data: [...starts, ...cursor] },
+    markArea: { silent: true, z: -1, itemStyle: { color: color('critical-fill') }, data: trouble.map(({ start, end }) => [{ xAxis: start }, { xAxis: end }]) },
+  };
+}
+
+/** One line for each member. */
 export class LineChart {
   #canvas;
   #legend;
   #chart;
-  #format;
-  #axisFormat;
-  #step;
+
+  /** @type {Plot | undefined} */
+  #plot;
+
+  /** The time under the pointer. @type {number | undefined} */
+  #pointed;
+
+  /** @param {string} id of the element with the chart and its legend */
+  constructor(id) {
+    this.#canvas = find(`#${id} > .chart`);
+    this.#legend = find(`#${id} > .legend`);
+    this.#chart = createChart(this.#canvas, () => this.#plot && this.draw(this.#plot));
+    this.#chart.on('updateAxisPointer', event => {
+      this.#pointed = /** @type {{axesInfo: {value: number}[]}} */ (event).axesInfo[0]?.value;
+      this.#showLegend();
+    });
+  }
+
+  /** @param {(time: number) => void} chosen called for a click on the chart */
+  onClick(chosen) {
+    this.#chart.getZr().on('click', ({ offsetX, offsetY }) => {
+      if (this.#plot && this.#chart.containPixel('grid', [offsetX, offsetY])) chosen(this.#chart.convertFromPixel({ xAxisIndex: 0 }, offsetX));
+    });
+  }
+
+  /** @param {Plot} plot */
+  draw(plot) {
+    this.#plot = plot;
+    const { from, to, lines, unit } = plot;
+    const label = { color: color('muted'), fontSize: 11, hideOverlap: true };
+    const axisLine = { lineStyle: { color: color('line') } };
+    const isLong = to - from > MAX_SPAN_MILLIS;
+    const series = lines.map(({ points }, index) => ({
+      type: 'line',
+      silent: true,
+      showAllSymbol: true,
+      symbolSize: 3,
+      color: color(`series-${index % SERIES_COLORS}`),
+      lineStyle: { width: isLong ? 1.2 : 1.6, type: LINE_TYPES[index % LINE_TYPES.length] },
+      data: points.map(({ time, value }, i) => ({
+        value: [time, value ?? null],
+        // A point between two gaps has no line.
+        symbol: (points[i - 1]?.value ?? points[i + 1]?.value) === undefined ? 'circle' : 'none',
+      })),
+    }));
+    this.#chart.setOption({
+      animation: false,
+      title: {
+        show: lines.every(line => peak(line) === undefined),
+        text: 'Nothing measured yet',
+        left: 'center',
+        top: '35%',
+        textStyle: { color: label.color, fontSize: 12, fontWeight: 'normal' },
+      },
+      grid: { left: 50, right: 26, top: plot.marks ? 16 : 8, bottom: 22 },
+      xAxis: {
+        type: 'time',
+        min: from,
+        max: to,
+        splitNumber: isLong ? 5 : 2,
+        axisLine,
+        axisTick: axisLine,
+        axisLabel: { ...label, formatter: isLong ? '{HH}:{mm}' : clock },
+        axisPointer: { show: true, snap: false, triggerTooltip: false, label: { show: false } },
+      },
+      yAxis: {
+        type: 'value',
+        min: 0,
+        splitNumber: 3,
+        minInterval: unit.step,
+        splitLine: axisLine,
+        axisLabel: { ...label, formatter: unit.axisFormat },
+      },
+      series: [...series, markSeries(plot)],
+    }, { replaceMerge: 'series' });
+    const peaks = lines.map(line => `${line.name} ${peak(line) === undefined ? 'unknown' : unit.format(peak(line))}`);
+    const marks = plot.marks ? ` It has ${plural(plot.marks.length, 'mark')}, listed under “What happened”.` : '';
+    this.#canvas.setAttribute('aria-label', `Line chart. Highest values since ${clock(from)}: ${peaks.join(', ')}.${marks}`);
+    this.#showLegend();
+  }
+
+  #showLegend() {
+    if (!this.#plot) return;
+    const { lines, unit, peaks, to } = this.#plot;
+    const pointed = this.#pointed;
+    const entries = lines.map((line, index) => {
+      const swatch = element('span', { class: 'swatch' });
+      swatch.style.color = `var(--series-${index % SERIES_COLORS})`;
+      swatch.style.borderTopStyle = LINE_TYPES[index % LINE_TYPES.length] ?? 'solid';
+      const value = pointed === undefined && peaks ? peak(line) : valueAt(line, pointed ?? to);
+      return element('li', {}, swatch, element('span', { class: 'muted' }, `${line.name} `), unit.format(value));
+    });
+    const when = pointed === undefined ? peaks && 'at most' : `at ${clock(pointed)}`;
+    replace(this.#legend, ...entries, when && element('li', { class: 'muted' }, when));
+  }
+}
+
+/** @typedef {{time: number, values: Map<string, number | undefined>}} Sample */
+
+/** A chart of the samples that the page has taken in the last ten minutes. */
+export class LiveChart {
+  #chart;
+  #unit;
 
   /** @type {Sample[]} */
   #samples = [];
 
-  /** The sample under the pointer. @type {Sample | undefined} */
-  #pointed;
-
   /**
    * @param {string} id of the section
-   * @param {import('./format.js').Format} format
-   * @param {import('./format.js').Format} axisFormat
-   * @param {number} step the least distance of two marks on the value axis
+   * @param {Unit} unit
    */
-  constructor(id, format, axisFormat, step) {
-    this.#canvas = find(`#${id} > .chart`);
-    this.#legend = find(`#${id} > .legend`);
-    this.#format = format;
-    this.#axisFormat = axisFormat;
-    this.#step = step;
-    this.#chart = createChart(this.#canvas, () => this.#draw());
-    this.#chart.on('updateAxisPointer', event => {
-      const time = /** @type {{axesInfo: {value: number}[]}} */ (event).axesInfo[0]?.value;
-      this.#pointed = time === undefined ? undefined : this.#samples.find(sample => sample.time >= time);
-      this.#showLegend();
-    });
+  constructor(id, unit) {
+    this.#chart = new LineChart(id);
+    this.#unit = unit;
   }
 
   /** Forgets all samples. */
@@ -92,75 +254,11 @@ export class LineChart {
     if (last && sample.time - last.time > MAX_GAP_MILLIS) this.#samples.push({ time: last.time + 1, values: new Map() });
     this.#samples = this.#samples.filter(({ time }) => time < sample.time && time >= sample.time - MAX_SPAN_MILLIS);
     this.#samples.push(sample);
-    this.#draw();
-  }
-
-  #names() {
-    return [...this.#samples.at(-1)?.values.keys() ?? []];
-  }
-
-  #draw() {
-    const first = this.#samples[0];
-    const last = this.#samples.at(-1);
-    if (!first || !last) return;
-    const label = { color: color('muted'), fontSize: 11, hideOverlap: true };
-    const line = { lineStyle: { color: color('line') } };
-    this.#chart.setOption({
-      animation: false,
-      title: {
-        show: !this.#samples.some(sample => [...sample.values.values()].some(value => value !== undefined)),
-        text: 'Nothing measured yet',
-        left: 'center',
-        top: '35%',
-        textStyle: { color: label.color, fontSize: 12, fontWeight: 'normal' },
-      },
-      grid: { left: 50, right: 26, top: 8, bottom: 22 },
-      xAxis: {
-        type: 'time',
-        min: Math.min(first.time, last.time - MIN_SPAN_MILLIS),
-        max: last.time,
-        splitNumber: 2,
-        axisLine: line,
-        axisTick: line,
-        axisLabel: { ...label, formatter: clock },
-        axisPointer: { show: true, snap: true, triggerTooltip: false, label: { show: false } },
-      },
-      yAxis: {
-        type: 'value',
-        min: 0,
-        splitNumber: 3,
-        minInterval: this.#step,
-        splitLine: line,
-        axisLabel: { ...label, formatter: this.#axisFormat },
-      },
-      series: this.#names().map((name, index) => ({
-        type: 'line',
-        silent: true,
-        // A sample between two gaps has no line.
-        symbol: 'circle',
-        symbolSize: 2.5,
-        showAllSymbol: true,
-        color: color(`series-${index % SERIES_COLORS}`),
-        lineStyle: { width: 1.6, type: LINE_TYPES[index % LINE_TYPES.length] },
-        data: this.#samples.map(sample => [sample.time, sample.values.get(name) ?? null]),
-      })),
-    }, { replaceMerge: 'series' });
-    const peaks = this.#names().map(name => {
-      const known = this.#samples.flatMap(sample => sample.values.get(name) ?? []);
-      return `${name} ${known.length > 0 ? this.#format(Math.max(...known)) : 'unknown'}`;
+    this.#chart.draw({
+      from: Math.min(this.#samples[0]?.time ?? Infinity, sample.time - MIN_SPAN_MILLIS),
+      to: sample.time,
+      unit: this.#unit,
+      lines: [...sample.values.keys()].map(name => ({ name, points: this.#samples.map(({ time, values }) => ({ time, value: values.get(name) })) })),
     });
-    this.#canvas.setAttribute('aria-label', `Line chart. Highest values since ${clock(first.time)}: ${peaks.join(', ')}.`);
-    this.#showLegend();
-  }
-
-  #showLegend() {
-    const sample = this.#pointed ?? this.#samples.at(-1);
-    const entries = this.#names().map((name, index) => {
-      const swatch = element('span', { class: 'swatch' });
-      swatch.style.color = `var(--series-${index % SERIES_COLORS})`;
-      swatch.style.borderTopStyle = LINE_TYPES[index % LINE_TYPES.length] ?? 'solid';
-      return element('li', {}, swatch, element('span', { class: 'muted' }, `${name} `), this.#format(sample?.values.get(name)));
-    });
-    replace(this.#legend, ...entries, this.#pointed && element('li', { class: 'muted' }, `at ${clock(this.#pointed.time)}`));
   }
 }

@@ -1,8 +1,8 @@
 // The members, their charts, and the doctor's findings.
 import { Panel, Poller, get } from './api.js';
-import { LineChart } from './charts.js';
+import { LiveChart, Units } from './charts.js';
 import { badge, detail, element, empty, find, meter, name, note, setText, table } from './dom.js';
-import { UNKNOWN, bytes, clock, compact, count, plural, rate, seconds } from './format.js';
+import { UNKNOWN, bytes, clock, count, plural } from './format.js';
 
 /**
  * MemberRow of ClusterPanel.java.
@@ -55,9 +55,9 @@ const MEMBER_COLUMNS = [
 /** @param {() => void} changed called when the leader or the health of a member has changed */
 export function pollCluster(changed) {
   const panel = new Panel('members');
-  const requests = new LineChart('requests', rate, compact, 1);
-  const fsync = new LineChart('fsync', seconds, seconds, 0.001);
-  const lag = new LineChart('lag', count, compact, 1);
+  const requests = new LiveChart('requests', Units.RATE);
+  const fsync = new LiveChart('fsync', Units.SECONDS);
+  const lag = new LiveChart('lag', Units.COUNT);
   let lagInRevisions = false;
 
   /** @type {string | undefined} */
@@ -115,7 +115,7 @@ export function pollFindings() {
     setText(find('#findings-time'), `checked at ${clock(Date.now())}`);
     panel.show(
       findings.length === 0
-        ? (healthy ? empty(badge('ok', 'ok'), ' The doctor found no problem.') : empty('No member could be examined.'))
+        ? (healthy ? empty(badge('ok', 'ok'), ' The doctor found no current problem.') : empty('No member could be examined.'))
         : element('ul', {}, ...findings.map(finding => element('li', { class: 'finding' },
           badge(finding.severity, finding.severity),
           element('div', {},

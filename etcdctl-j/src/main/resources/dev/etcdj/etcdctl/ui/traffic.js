@@ -7,7 +7,7 @@ import { UNKNOWN, bytes, clock, count, plural, rate, seconds } from './format.js
  * These types are the output of `top --by` and `slow` with `-w json`.
  * @typedef {{reads: number, writes: number, request_bytes: number, response_bytes: number}} Traffic
  * @typedef {Traffic & {name: string, rate: number, estimated: boolean, sum: boolean, example: string}} Sender
- * @typedef {{by: 'client' | 'user' | 'prefix' | 'key', seconds: number, total: Traffic, entries: Sender[]}} Senders
+ * @typedef {{by: 'client' | 'user' | 'prefix' | 'key', seconds: number, total: Traffic, entries: Sender[], at?: string}} Senders
  * @typedef {{key: string, range_end: string}} KeyRange
  * @typedef {{address: string, user: string, member: string}} Caller
  * @typedef {Caller & {watchers: number, backlog_revisions: number, stalled_seconds: number, sent_bytes: number, ranges: KeyRange[]}} Stream
@@ -37,14 +37,14 @@ function keyRange({ key, range_end: end }) {
  * @param {Senders} ranking
  * @param {string} order
  */
-function senders({ by, seconds: window, total, entries }, order) {
-  if (entries.length === 0) return [empty('No requests came in the last minute.')];
+export function senders({ by, at, seconds: window, total, entries }, order) {
+  if (entries.length === 0) return [empty(`No requests came in ${at ? 'that' : 'the last'} minute.`)];
   /** @param {Traffic} traffic */
   const weight = traffic => (order === 'bytes' ? traffic.request_bytes + traffic.response_bytes : traffic.reads + traffic.writes);
   /** @param {Sender} sender */
   const share = sender => weight(sender) / Math.max(1, weight(total));
   return [
-    table('Top list', entries, [
+    table(at ? 'Top list of that minute' : 'Top list', entries, [
       {
         title: TITLES[by],
         kind: 'long',
@@ -60,7 +60,7 @@ function senders({ by, seconds: window, total, entries }, order) {
       { title: 'Bytes', kind: 'number', cell: row => bytes(row.request_bytes + row.response_bytes) },
       { title: 'Share', kind: 'number', cell: row => [`${row.estimated ? '~' : ''}${count(100 * share(row))} %`, meter(share(row), false)] },
     ]),
-    note(`Last ${count(window)} s, all members. The rate is that of the last seconds if it is higher.` +
+    note(`${at ? 'Over' : 'Last'} ${count(window)} s, all members. The rate is that of the last seconds if it is higher.` +
       (entries.some(row => row.estimated) ? ' ~ marks estimates.' : '')),
   ];
 }
