@@ -14,9 +14,6 @@ import java.util.stream.Collectors;
 /// Writes `etcdctl-j` commands that run as they stand in the caller's shell. They repeat its
 /// connection flags, but no password or token. Immutable.
 public final class CommandLines {
-  /// For a caller without flags and variables.
-  static final CommandLines PLAIN = of(Map.of(), Map.of());
-
   private static final String TOKEN = "auth-jwt-token";
 
   private final Map<String, String> flags;

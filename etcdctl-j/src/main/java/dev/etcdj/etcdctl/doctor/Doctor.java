@@ -35,11 +35,6 @@ public final class Doctor {
     return examineFully(cluster, window, commands).diagnosis();
   }
 
-  /// The same with next commands that have no connection flags.
-  public static Diagnosis examine(ClusterInspector cluster, Duration window) {
-    return examine(cluster, window, CommandLines.PLAIN);
-  }
-
   static Examination examineFully(
       ClusterInspector cluster, Duration window, CommandLines commands) {
     List<String> notes = new ArrayList<>();

@@ -98,7 +98,7 @@ final class Readings {
 
   static Diagnosis diagnose(List<Readings> members) {
     List<MemberCheckup> checkups = members.stream().map(Readings::checkup).toList();
-    NextSteps next = new NextSteps(CommandLines.PLAIN, checkups, false);
+    NextSteps next = new NextSteps(CommandLines.of(Map.of(), Map.of()), checkups, false);
     return new Diagnosis(
         List.of("m1"), Doctor.findings(checkups, NOW, next), Notes.of(checkups, NOW));
   }
