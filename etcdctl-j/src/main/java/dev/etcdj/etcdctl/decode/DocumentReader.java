@@ -66,10 +66,7 @@ final class DocumentReader {
         yield array;
       }
       case VALUE_STRING -> new JsonPrimitive(wellFormed(parser.getText()));
-      case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT ->
-          parser.isNaN()
-              ? new JsonPrimitive(parser.getText())
-              : new JsonPrimitive(parser.getDecimalValue());
+      case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> number(parser);
       case VALUE_TRUE, VALUE_FALSE -> new JsonPrimitive(parser.getBooleanValue());
       case VALUE_NULL -> JsonNull.INSTANCE;
       case VALUE_EMBEDDED_OBJECT -> {
@@ -79,6 +76,16 @@ final class DocumentReader {
       }
       case null, default -> throw new IOException("it is cut short");
     };
+  }
+
+  private static JsonPrimitive number(JsonParser parser) throws IOException {
+    if (parser.isNaN()) {
+      return new JsonPrimitive(parser.getText());
+    }
+    // Kubernetes writes a double as a float if that loses nothing. It needs the double's digits.
+    return parser instanceof CBORParser && parser.getNumberType() == JsonParser.NumberType.FLOAT
+        ? new JsonPrimitive((double) parser.getFloatValue())
+        : new JsonPrimitive(parser.getDecimalValue());
   }
 
   private static boolean hasNext(JsonParser parser) throws IOException {

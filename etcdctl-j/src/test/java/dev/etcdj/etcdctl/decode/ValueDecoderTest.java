@@ -96,6 +96,11 @@ class ValueDecoderTest {
   }
 
   @Test
+  void aShortFloatOfCborIsADouble() {
+    assertDecodes("CBOR", "{a: 0.10000000149011612}", ByteString.fromHex("d9d9f7a14161fa3dcccccd"));
+  }
+
+  @Test
   void compressedValuesAreCheckedAndInflated() {
     assertDecodes("compressed protobuf", decode(POD).json(), deflated(POD, POD.size()));
     assertDecodes("compressed CBOR", decode(CBOR).json(), frame(0, CBOR));
