@@ -105,7 +105,9 @@ class GoldenTest {
               });
     }
     int exit = Etcdctl.run(arguments(step), console);
-    return new Outcome(exit, text(step, out.toByteArray()), text(step, err.toByteArray()));
+    // etcdctl's help has no row for our own flag.
+    String printed = text(step, out.toByteArray()).replaceFirst("(?m)^ +--decode  .*\n", "");
+    return new Outcome(exit, printed, text(step, err.toByteArray()));
   }
 
   private Outcome runOracle(GoldenScript.Step step, TestServer server)
