@@ -223,6 +223,18 @@ class DoctorTest {
             "critical alarm m2",
             "the disk of /data is full",
             c -> c.m2.describe(c.m2.description().setShortage("the disk of /data is full"))),
+        finds(
+            "critical alarm, critical quota m1",
+            "compaction --physical 900 && ",
+            c -> {
+              c.each(Readings::runsEtcd);
+              c.m1.size(QUOTA, QUOTA);
+              c.m1.last.errors.add("alarm:NOSPACE");
+            }),
+        finds(
+            "critical audit m2",
+            "dropped 3 lines",
+            c -> c.m2.last.add("etcdj_audit_dropped_lines_total", 3)),
         nothing("a prefix below its quota", c -> c.each(m -> quota(m, 89, true))),
         finds("warning prefix-quota", "only observed", c -> c.each(m -> quota(m, 150, false))),
         finds("critical prefix-quota", "du $'/a b\\x1b/'", c -> c.each(m -> quota(m, 100, true))),

@@ -44,9 +44,15 @@ class SpaceIncidentTest extends IncidentFixture {
     followToTheEnd(Kind.NOSPACE, Kind.STORE_QUOTA);
     member.put("/app/x", VALUE_BYTES);
 
-    // Smaller values leave few free pages, so the store stays full when it is defragmented.
-    member.fill(i -> "-a b/" + i, VALUE_BYTES / 4);
-    await(() -> assertTrue(follow(Kind.STORE_QUOTA, "").next().contains("# delete keys")));
+    await(
+        () -> {
+          // How much a defragmentation frees varies, and it may end the finding too early.
+          if (doctor().of(Kind.STORE_QUOTA).isEmpty()) {
+            ctl("alarm disarm");
+            member.fill(_ -> "-a b/" + System.nanoTime(), VALUE_BYTES);
+          }
+          assertTrue(follow(Kind.STORE_QUOTA, "").next().contains("# delete keys"));
+        });
     ctl("del --prefix -- '-a b/'");
     followToTheEnd(Kind.NOSPACE, Kind.STORE_QUOTA);
     member.put("/app/x", VALUE_BYTES);
