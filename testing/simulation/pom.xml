@@ -22,6 +22,11 @@
       <artifactId>jspecify</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>dev.etcdj</groupId>
+      <artifactId>etcd-j-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

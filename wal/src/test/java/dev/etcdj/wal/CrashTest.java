@@ -9,8 +9,7 @@ import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.HardState;
-import dev.etcdj.wal.io.MemoryFileStore;
-import dev.etcdj.wal.io.MemoryFileStore.Survival;
+import dev.etcdj.testkit.disk.FaultyDisk.Survival;
 import dev.etcdj.wal.record.WalMetadata;
 import dev.etcdj.wal.record.WalSnapshot;
 import java.nio.file.Path;
@@ -128,7 +127,7 @@ class CrashTest {
 
   /// One log, its disk and its model.
   private static final class Scenario {
-    final MemoryFileStore files = new MemoryFileStore();
+    final FaultyFileStore files = new FaultyFileStore();
     final RandomGenerator random;
     final String hint;
     final LogModel model = new LogModel();

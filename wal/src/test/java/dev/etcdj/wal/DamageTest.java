@@ -12,7 +12,6 @@ import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.HardState;
 import dev.etcdj.wal.io.FileStore.Access;
-import dev.etcdj.wal.io.MemoryFileStore;
 import dev.etcdj.wal.record.WalMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -34,7 +33,7 @@ class DamageTest {
   private static final WalConfig CONFIG = new WalConfig(4_096, false, 0);
   private static final WalMetadata METADATA = new WalMetadata(1, 2);
 
-  private final MemoryFileStore files = new MemoryFileStore();
+  private final FaultyFileStore files = new FaultyFileStore();
   private final List<Entry> written = new ArrayList<>();
   private final Map<Path, byte[]> original = new TreeMap<>();
   private List<Path> segments = List.of();
@@ -89,7 +88,7 @@ class DamageTest {
   /// end with zeros just behind a sector's beginning.
   @Test
   void noFlippedBitChangesTheLastSegmentSilently() throws IOException {
-    MemoryFileStore disk = new MemoryFileStore();
+    FaultyFileStore disk = new FaultyFileStore();
     byte[] endsWithZeros = new byte[480];
     Arrays.fill(endsWithZeros, 0, 200, (byte) 7);
     List<Entry> entries =
@@ -110,7 +109,7 @@ class DamageTest {
     for (int bit = 0; bit < 8 * endOfRecords(good); bit++) {
       byte[] bad = good.clone();
       bad[bit / 8] ^= (byte) (1 << bit % 8);
-      MemoryFileStore copy = disk.durableCopy();
+      FaultyFileStore copy = disk.copyDurableTo(new FaultyFileStore());
       copy.damage(segment, bad);
       try {
         WalRecovery found = Wal.open(copy, DIR, CONFIG, Long.MAX_VALUE);
@@ -198,7 +197,7 @@ class DamageTest {
 
   @Test
   void aCommitBehindTheLastEntryIsRefused() throws IOException {
-    MemoryFileStore other = new MemoryFileStore();
+    FaultyFileStore other = new FaultyFileStore();
     Wal wal = Wal.create(other, DIR, METADATA, CONFIG);
     wal.append(null, written.subList(0, 3), new HardState(1, 1, 3));
     wal.append(null, List.of(new Entry(2, 2, EntryType.NORMAL, Bytes.EMPTY)), null);
@@ -211,7 +210,7 @@ class DamageTest {
 
   @Test
   void segmentsOfAnotherMemberAreRefused() throws IOException {
-    MemoryFileStore other = new MemoryFileStore();
+    FaultyFileStore other = new FaultyFileStore();
     Wal wal = Wal.create(other, DIR, new WalMetadata(9, 2), CONFIG);
     for (Entry entry : written) {
       wal.append(null, List.of(entry), new HardState(1, 1, entry.index() - 1));

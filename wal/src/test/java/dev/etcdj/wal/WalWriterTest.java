@@ -14,9 +14,8 @@ import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.HardState;
+import dev.etcdj.testkit.disk.FaultyDisk.Survival;
 import dev.etcdj.wal.io.FullDisk;
-import dev.etcdj.wal.io.MemoryFileStore;
-import dev.etcdj.wal.io.MemoryFileStore.Survival;
 import dev.etcdj.wal.io.RealFileStore;
 import dev.etcdj.wal.record.WalMetadata;
 import dev.etcdj.wal.record.WalSnapshot;
@@ -40,7 +39,7 @@ class WalWriterTest {
   private static final int SEGMENT_BYTES = 32_768;
   private static final WalConfig CONFIG = new WalConfig(SEGMENT_BYTES, false, 2);
 
-  private final MemoryFileStore files = new MemoryFileStore();
+  private final FaultyFileStore files = new FaultyFileStore();
   private final List<Long> done = new ArrayList<>();
   private final List<Throwable> failures = new ArrayList<>();
   private final AtomicLong wroteBytes = new AtomicLong();

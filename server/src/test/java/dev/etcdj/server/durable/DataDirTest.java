@@ -2,7 +2,6 @@ package dev.etcdj.server.durable;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.etcdj.wal.io.MemoryFileStore;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +16,7 @@ class DataDirTest {
     Path folder = temporary.toRealPath();
     DataDir dir = new DataDir(folder.resolve("etcd/data"));
     dir.prepare();
-    MemoryFileStore files = new MemoryFileStore();
+    FaultyFileStore files = new FaultyFileStore();
     files.createDirectories(dir.snap());
     List<Path> synced = new ArrayList<>();
     files.beforeSync(synced::add);

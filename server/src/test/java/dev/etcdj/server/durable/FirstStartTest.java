@@ -26,10 +26,9 @@ import dev.etcdj.server.durable.snapshot.SnapshotInstall;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.statemachine.state.ClusterMembership;
 import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
+import dev.etcdj.testkit.disk.FaultyDisk.Survival;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
-import dev.etcdj.wal.io.MemoryFileStore;
-import dev.etcdj.wal.io.MemoryFileStore.Survival;
 import dev.etcdj.wal.record.WalMetadata;
 import java.net.URI;
 import java.nio.file.Path;
@@ -47,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 class FirstStartTest {
   private static final WalConfig CONFIG = new WalConfig(16_384, false);
 
-  private final MemoryFileStore files = new MemoryFileStore();
+  private final FaultyFileStore files = new FaultyFileStore();
   private final MemoryBackend backend = new MemoryBackend(BackendOptions.of(() -> 0, () -> {}));
 
   @TempDir Path folder;
@@ -67,7 +66,7 @@ class FirstStartTest {
         .build();
   }
 
-  private MemberStorage open(MemoryFileStore disk) throws Exception {
+  private MemberStorage open(FaultyFileStore disk) throws Exception {
     ServerConfig config = config();
     boolean known = Wal.exists(disk, new DataDir(folder).wal());
     return MemberStorage.open(
@@ -119,7 +118,7 @@ class FirstStartTest {
     }
   }
 
-  private static void loseAtSync(MemoryFileStore disk, int sync) {
+  private static void loseAtSync(FaultyFileStore disk, int sync) {
     int[] left = {sync};
     disk.beforeSync(
         _ -> {
@@ -135,7 +134,7 @@ class FirstStartTest {
     int sync = 0;
     for (; !whole; sync++) {
       for (long kept = 0; kept < 600; kept++) {
-        MemoryFileStore disk = new MemoryFileStore();
+        FaultyFileStore disk = new FaultyFileStore();
         loseAtSync(disk, sync);
         try {
           assertEquals(Role.LEADER, campaign(open(disk)));

@@ -30,7 +30,6 @@ import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
 import dev.etcdj.wal.WalRecovery;
-import dev.etcdj.wal.io.MemoryFileStore;
 import dev.etcdj.wal.record.WalMetadata;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -50,7 +49,7 @@ class QuorumRecoveryTest {
   private static final BackendOptions OPTIONS = BackendOptions.of(() -> 0, () -> {});
   private static final long FLOOR = 5_000_000_000L;
 
-  private MemoryFileStore files = new MemoryFileStore();
+  private FaultyFileStore files = new FaultyFileStore();
   private MemoryBackend backend = new MemoryBackend(OPTIONS);
   private long self;
   private long highestInBackup;
@@ -67,7 +66,7 @@ class QuorumRecoveryTest {
 
   /// The log adds three members and puts a key, and then removes this member if `removed`.
   private void createLog(boolean removed) throws Exception {
-    files = new MemoryFileStore();
+    files = new FaultyFileStore();
     backend = new MemoryBackend(OPTIONS);
     InitialCluster cluster = InitialCluster.of(config(_ -> {}));
     self = cluster.self();
@@ -109,7 +108,7 @@ class QuorumRecoveryTest {
   }
 
   private void crash() {
-    files.crash(new MemoryFileStore.Survival.Nothing());
+    files.crash(new FaultyFileStore.Survival.Nothing());
     backend = backend.crash(OPTIONS, null);
   }
 
@@ -143,7 +142,7 @@ class QuorumRecoveryTest {
         // The member stops.
       }
       crash();
-      files = files.durableCopy();
+      files = files.copyDurableTo(new FaultyFileStore());
       assertTrue(assertRecovered(open(_ -> {})) >= FLOOR, "sync " + sync);
     }
   }

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.etcdj.wal.io.MemoryFileStore;
 import java.nio.file.Path;
 import java.util.Arrays;
 import org.junit.jupiter.api.BeforeEach;
@@ -15,7 +14,7 @@ class WatermarksTest {
   private static final Path FOLDER = Path.of("/data/member/snap");
   private static final Path FILE = FOLDER.resolve("watermarks");
 
-  private final MemoryFileStore files = new MemoryFileStore();
+  private final FaultyFileStore files = new FaultyFileStore();
   private final Watermarks watermarks = Watermarks.read(files, FOLDER);
 
   @BeforeEach

@@ -30,7 +30,6 @@ import dev.etcdj.server.embed.MovableClock;
 import dev.etcdj.server.member.RunningMember;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
-import dev.etcdj.wal.io.MemoryFileStore;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -65,7 +64,7 @@ class HistoryCommandsTest {
 
   @TempDir Path folder;
   private final MovableClock clock = new MovableClock();
-  private final MemoryFileStore walDisk = new MemoryFileStore();
+  private final FaultyFileStore walDisk = new FaultyFileStore();
   private String endpoint;
 
   private String run(String line) {

@@ -2,190 +2,88 @@ package dev.etcdj.wal.io;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
-import java.util.function.Consumer;
-import java.util.random.RandomGenerator;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// A disk in memory that can lose everything a real one may lose: file contents that were not
-/// synced, whole or by sectors, and names whose directory was not synced. It also fails and stalls
-/// on request. Thread-safe.
+/// The files of a member that lives in memory. A sync does nothing. Thread-safe.
 public final class MemoryFileStore implements FileStore {
-  /// What of the unsynced survives a crash.
-  public sealed interface Survival {
-    /// Nothing.
-    record Nothing() implements Survival {}
+  private sealed interface Node {}
 
-    /// Everything, as after a kill of the process.
-    record Everything() implements Survival {}
+  private record Directory() implements Node {}
 
-    /// Of each file any set of sectors, of each directory any prefix of its changes.
-    record Sectors(RandomGenerator random) implements Survival {}
-
-    /// Of each file the first bytes that were written, counted over all its writes; all names.
-    record FirstBytes(long bytes) implements Survival {}
+  /// Guarded by itself. Invariant: the bytes from `size` on are zeros.
+  private static final class Contents implements Node {
+    byte[] bytes = new byte[0];
+    int size;
+    boolean isLocked;
   }
 
-  private final MemoryDirectory root = new MemoryDirectory();
-  private long freeBytes = Long.MAX_VALUE;
-  private int syncs;
-  private long syncNanos;
-  private int writes;
-  private int syncsUntilFailure = -1;
-  private long bytesUntilWriteFailure = -1;
-  private boolean ignoresSyncs;
-  private int epoch;
-  private Consumer<Path> beforeSync = path -> {};
-
-  // ---- what tests steer and see
-
-  /// Loses what `survival` does not keep; open files and locks are gone.
-  public synchronized void crash(Survival survival) {
-    epoch++;
-    ignoresSyncs = false;
-    root.crash(survival);
-    syncsUntilFailure = -1;
-    bytesUntilWriteFailure = -1;
-    beforeSync = path -> {};
-  }
-
-  /// Another disk, with what this one would hold if nothing unsynced survived a crash now.
-  public synchronized MemoryFileStore durableCopy() {
-    MemoryFileStore copy = new MemoryFileStore();
-    root.durableInto(copy.root);
-    return copy;
-  }
-
-  /// The `n`-th sync of file contents from now on fails (0: the next), and what it should have made
-  /// durable will not become so, even if a later one succeeds.
-  public synchronized void failSync(int n) {
-    syncsUntilFailure = n;
-  }
-
-  /// Until the next crash, syncs of file contents report success and make nothing durable.
-  public synchronized void ignoreSyncs() {
-    ignoresSyncs = true;
-  }
-
-  /// The write that passes `bytes` more bytes stops there and fails.
-  public synchronized void failWriteAfter(long bytes) {
-    bytesUntilWriteFailure = bytes;
-  }
-
-  /// No more than `bytes` further bytes can be allocated.
-  public synchronized void leaveFree(long bytes) {
-    freeBytes = bytes;
-  }
-
-  /// Runs before every sync of a file or directory, outside any lock, so that it may stall.
-  public synchronized void beforeSync(Consumer<Path> hook) {
-    beforeSync = hook;
-  }
-
-  /// Each sync of a file reports that it took `nanos`. It does not wait.
-  public synchronized void reportSyncsOf(long nanos) {
-    syncNanos = nanos;
-  }
-
-  /// How many syncs of file contents were asked for.
-  public synchronized int syncs() {
-    return syncs;
-  }
-
-  /// How many writes were asked for.
-  public synchronized int writes() {
-    return writes;
-  }
-
-  /// Contents as a reader sees them.
-  public synchronized byte[] contents(Path path) throws IOException {
-    return file(path).contents();
-  }
-
-  /// Replaces contents, durably: damage.
-  public synchronized void damage(Path path, byte[] contents) throws IOException {
-    MemoryFile node = file(path);
-    node.resize(0);
-    node.write(0, contents.clone());
-    node.sync();
-  }
-
-  // ---- FileStore
+  private final Map<Path, Node> nodes = new HashMap<>();
 
   @Override
   public synchronized boolean exists(Path path) {
-    Path above = path.getParent();
-    MemoryDirectory parent = above == null ? null : directoryOrNull(above);
-    return above == null || (parent != null && parent.get(name(path)) != null);
+    return path.getParent() == null || nodes.containsKey(path);
   }
 
   @Override
   public synchronized List<String> list(Path directory) {
-    MemoryDirectory node = directoryOrNull(directory);
-    return node == null ? List.of() : node.names();
+    return nodes.keySet().stream()
+        .filter(path -> directory.equals(path.getParent()))
+        .map(path -> path.getFileName().toString())
+        .sorted()
+        .toList();
   }
 
   @Override
   public synchronized void createDirectories(Path directory) {
-    MemoryDirectory at = root;
-    for (Path step : directory) {
-      MemoryNode next = at.get(step.toString());
-      if (next == null) {
-        next = new MemoryDirectory();
-        at.put(step.toString(), next);
-      }
-      at = (MemoryDirectory) next;
+    for (Path path = directory; path != null; path = path.getParent()) {
+      nodes.putIfAbsent(path, new Directory());
     }
   }
 
   @Override
-  public synchronized StoredFile open(Path path, Access access) throws IOException {
-    MemoryDirectory parent = directory(path.getParent());
-    boolean present = parent.get(name(path)) != null;
+  public synchronized StoredFile open(Path file, Access access) throws IOException {
     if (access == Access.CREATE) {
-      if (present) {
-        throw new FileAlreadyExistsException(path.toString());
+      require(file.getParent());
+      if (nodes.putIfAbsent(file, new Contents()) != null) {
+        throw new FileAlreadyExistsException(file.toString());
       }
-      parent.put(name(path), new MemoryFile());
     }
-    return new Handle(path, file(path), access != Access.READ);
+    if (nodes.get(file) instanceof Contents contents) {
+      return new Handle(contents);
+    }
+    throw new NoSuchFileException(file.toString());
   }
 
   @Override
   public synchronized void rename(Path from, Path to) throws IOException {
-    MemoryDirectory parent = directory(from.getParent());
-    if (parent != directory(to.getParent())) {
-      throw new IOException("only within one directory: " + from + " to " + to);
+    require(from);
+    delete(to);
+    for (Path path : List.copyOf(nodes.keySet())) {
+      if (path.startsWith(from)) {
+        nodes.put(to.resolve(from.relativize(path)), nodes.remove(path));
+      }
     }
-    MemoryNode node = parent.get(name(from));
-    if (node == null) {
-      throw new NoSuchFileException(from.toString());
-    }
-    parent.move(name(from), name(to));
   }
 
   @Override
   public synchronized void delete(Path path) throws IOException {
-    MemoryDirectory parent = directoryOrNull(path.getParent());
-    MemoryNode node = parent == null ? null : parent.get(name(path));
-    if (parent == null || node == null) {
-      return;
+    if (nodes.get(path) instanceof Directory && !list(path).isEmpty()) {
+      throw new DirectoryNotEmptyException(path.toString());
     }
-    if (node instanceof MemoryDirectory directory && !directory.names().isEmpty()) {
-      throw new IOException("not empty: " + path);
-    }
-    if (node instanceof MemoryFile file) {
-      freeBytes += freeBytes == Long.MAX_VALUE ? 0 : file.size();
-    }
-    parent.remove(name(path));
+    nodes.remove(path);
   }
 
   @Override
-  public synchronized long usableBytes(Path directory) {
-    return freeBytes;
+  public long usableBytes(Path directory) {
+    return Long.MAX_VALUE;
   }
 
   @Override
@@ -194,180 +92,89 @@ public final class MemoryFileStore implements FileStore {
   }
 
   @Override
-  public void syncDirectory(Path directory) throws IOException {
-    hook().accept(directory);
-    synchronized (this) {
-      directory(directory).sync();
-    }
-  }
+  public void syncDirectory(Path directory) {}
 
-  private synchronized Consumer<Path> hook() {
-    return beforeSync;
-  }
-
-  private @Nullable MemoryDirectory directoryOrNull(@Nullable Path path) {
-    if (path == null) {
-      return null;
-    }
-    @Nullable MemoryNode at = root;
-    for (Path step : path) {
-      at = at instanceof MemoryDirectory directory ? directory.get(step.toString()) : null;
-    }
-    return at instanceof MemoryDirectory directory ? directory : null;
-  }
-
-  private MemoryDirectory directory(@Nullable Path path) throws IOException {
-    MemoryDirectory found = directoryOrNull(path);
-    if (found == null) {
+  private void require(@Nullable Path path) throws IOException {
+    if (!nodes.containsKey(path)) {
       throw new NoSuchFileException(String.valueOf(path));
     }
-    return found;
   }
 
-  private MemoryFile file(Path path) throws IOException {
-    if (directory(path.getParent()).get(name(path)) instanceof MemoryFile file) {
-      return file;
-    }
-    throw new NoSuchFileException(path.toString());
-  }
+  private static final class Handle implements StoredFile {
+    private final Contents file;
+    private boolean holdsLock;
 
-  private static String name(Path path) {
-    return path.getFileName().toString();
-  }
-
-  private final class Handle implements StoredFile {
-    private final Path path;
-    private final MemoryFile node;
-    private final boolean writable;
-    private final int openedIn = epoch;
-    private boolean open = true;
-
-    Handle(Path path, MemoryFile node, boolean writable) {
-      this.path = path;
-      this.node = node;
-      this.writable = writable;
+    Handle(Contents file) {
+      this.file = file;
     }
 
     @Override
-    public long size() throws IOException {
-      synchronized (MemoryFileStore.this) {
-        check(false);
-        return node.size();
+    public long size() {
+      synchronized (file) {
+        return file.size;
       }
     }
 
     @Override
-    public int read(ByteBuffer into, long position) throws IOException {
-      synchronized (MemoryFileStore.this) {
-        check(false);
-        int bytes = (int) Math.min(into.remaining(), node.size() - position);
-        if (bytes <= 0) {
+    public int read(ByteBuffer into, long position) {
+      synchronized (file) {
+        if (position >= file.size) {
           return into.hasRemaining() ? -1 : 0;
         }
-        node.read(into, position, bytes);
+        int bytes = Math.min(into.remaining(), file.size - (int) position);
+        into.put(file.bytes, (int) position, bytes);
         return bytes;
       }
     }
 
     @Override
-    public long write(ByteBuffer from, long position) throws IOException {
-      synchronized (MemoryFileStore.this) {
-        check(true);
-        writes++;
-        long room = Long.MAX_VALUE;
-        if (bytesUntilWriteFailure >= 0) {
-          room = bytesUntilWriteFailure;
-          bytesUntilWriteFailure -= Math.min(bytesUntilWriteFailure, from.remaining());
-        }
-        if (freeBytes < Long.MAX_VALUE) {
-          room = Math.min(room, freeBytes + Math.max(0, node.size() - position));
-        }
-        byte[] bytes = new byte[(int) Math.min(room, from.remaining())];
-        from.get(bytes);
-        allocate(position + bytes.length);
-        node.write(position, bytes);
-        if (from.hasRemaining()) {
-          throw new IOException("No space left on device");
-        }
+    public long write(ByteBuffer from, long position) {
+      synchronized (file) {
+        preallocate(position + from.remaining());
+        from.get(file.bytes, (int) position, from.remaining());
         return 0;
       }
     }
 
     @Override
-    public void truncate(long size) throws IOException {
-      synchronized (MemoryFileStore.this) {
-        check(true);
-        if (size < node.size()) {
-          freeBytes += freeBytes == Long.MAX_VALUE ? 0 : node.size() - size;
-          node.resize(size);
+    public void truncate(long size) {
+      synchronized (file) {
+        if (size < file.size) {
+          Arrays.fill(file.bytes, (int) size, file.size, (byte) 0);
+          file.size = (int) size;
         }
       }
     }
 
     @Override
-    public void preallocate(long size) throws IOException {
-      synchronized (MemoryFileStore.this) {
-        check(true);
-        if (size > node.size()) {
-          if (size - node.size() > freeBytes) {
-            throw new IOException("No space left on device");
-          }
-          allocate(size);
-          node.resize(size);
+    public void preallocate(long size) {
+      synchronized (file) {
+        file.size = Math.max(file.size, Math.toIntExact(size));
+        if (file.size > file.bytes.length) {
+          file.bytes = Arrays.copyOf(file.bytes, Math.max(file.size, 2 * file.bytes.length));
         }
-      }
-    }
-
-    private void allocate(long size) {
-      if (freeBytes < Long.MAX_VALUE && size > node.size()) {
-        freeBytes -= size - node.size();
       }
     }
 
     @Override
-    public long sync() throws IOException {
-      hook().accept(path);
-      synchronized (MemoryFileStore.this) {
-        check(true);
-        syncs++;
-        if (syncsUntilFailure == 0) {
-          syncsUntilFailure = -1;
-          node.forgetUnsynced();
-          throw new IOException("Input/output error");
-        }
-        syncsUntilFailure -= syncsUntilFailure > 0 ? 1 : 0;
-        if (!ignoresSyncs) {
-          node.sync();
-        }
-        return syncNanos;
-      }
+    public long sync() {
+      return 0;
     }
 
     @Override
-    public boolean tryLock() throws IOException {
-      synchronized (MemoryFileStore.this) {
-        check(true);
-        if (node.lockHolder != null && node.lockHolder != this) {
-          return false;
-        }
-        node.lockHolder = this;
-        return true;
+    public boolean tryLock() {
+      synchronized (file) {
+        holdsLock |= !file.isLocked;
+        file.isLocked = true;
+        return holdsLock;
       }
     }
 
     @Override
     public void close() {
-      synchronized (MemoryFileStore.this) {
-        open = false;
-        if (node.lockHolder == this) {
-          node.lockHolder = null;
-        }
-      }
-    }
-
-    private void check(boolean forWriting) throws IOException {
-      if (!open || openedIn != epoch || (forWriting && !writable)) {
-        throw new IOException("not open" + (forWriting ? " for writing: " : ": ") + path);
+      synchronized (file) {
+        file.isLocked &= !holdsLock;
+        holdsLock = false;
       }
     }
   }

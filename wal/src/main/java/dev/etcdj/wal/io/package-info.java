@@ -1,6 +1,5 @@
 /// The disk as the log sees it: `FileStore` and `StoredFile` are the seam. `RealFileStore` stands
-/// behind it in a member on disk, `MemoryFileStore` in one that lives in memory; in simulations the
-/// latter also loses and tears writes.
+/// behind it in a member on disk, `MemoryFileStore` in one that lives in memory.
 @NullMarked
 package dev.etcdj.wal.io;
 

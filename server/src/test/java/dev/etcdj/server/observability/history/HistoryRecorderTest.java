@@ -11,7 +11,7 @@ import dev.etcdj.proto.etcdjpb.HistoryPeriod;
 import dev.etcdj.proto.etcdjpb.HistoryResponse;
 import dev.etcdj.proto.etcdjpb.HistorySample;
 import dev.etcdj.proto.etcdjpb.TopResponse;
-import dev.etcdj.wal.io.MemoryFileStore;
+import dev.etcdj.server.durable.FaultyFileStore;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,7 +33,7 @@ class HistoryRecorderTest {
   private static final Path FILE = Path.of("/data/member/history");
   private static final long YEAR_MILLIS = Duration.ofDays(365).toMillis();
 
-  private final MemoryFileStore files = new MemoryFileStore();
+  private final FaultyFileStore files = new FaultyFileStore();
   private Executor writer = Runnable::run;
   private long nanos;
   private long wallMillis = 1_800_000_000_000L;

@@ -3,11 +3,11 @@ package dev.etcdj.simulation.check;
 import dev.etcdj.raft.log.HardState;
 import dev.etcdj.raft.log.MemoryLog;
 import dev.etcdj.raft.message.Message;
+import dev.etcdj.simulation.disk.FaultyFileStore;
 import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.World;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalRecovery;
-import dev.etcdj.wal.io.MemoryFileStore;
 import java.util.function.Supplier;
 
 /// What a member has told others it finds again after a crash; what is committed is durable on a
@@ -129,7 +129,7 @@ final class Durability {
   }
 
   private static long durable(Member member) {
-    MemoryFileStore disk = member.disk().files().durableCopy();
+    FaultyFileStore disk = member.disk().files().copyDurableTo(new FaultyFileStore());
     if (!Wal.exists(disk, member.walFolder())) {
       return 0;
     }

@@ -3,8 +3,8 @@ package dev.etcdj.simulation.disaster;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.simulation.disk.Disk;
+import dev.etcdj.simulation.disk.FaultyFileStore;
 import dev.etcdj.wal.io.FileStore;
-import dev.etcdj.wal.io.MemoryFileStore;
 import dev.etcdj.wal.io.StoredFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -55,22 +55,22 @@ final class Volume {
     }
   }
 
-  final MemoryFileStore files;
+  final FaultyFileStore files;
   private final List<Data> stores = new ArrayList<>();
 
   Volume() {
-    this(new MemoryFileStore());
+    this(new FaultyFileStore());
     files.createDirectories(DIR.root());
     sync(DIR.root().getParent());
   }
 
-  private Volume(MemoryFileStore files) {
+  private Volume(FaultyFileStore files) {
     this.files = files;
   }
 
   /// A snapshot of the volume. Only while no member runs on it.
   Volume copy() {
-    Volume copy = new Volume(files.durableCopy());
+    Volume copy = new Volume(files.copyDurableTo(new FaultyFileStore()));
     stores.forEach(data -> copy.stores.add(data.copy()));
     return copy;
   }
@@ -116,12 +116,12 @@ final class Volume {
   void losePower(RandomGenerator random) {
     files.crash(
         random.nextInt(3) == 0
-            ? new MemoryFileStore.Survival.Nothing()
-            : new MemoryFileStore.Survival.Sectors(random));
+            ? new FaultyFileStore.Survival.Nothing()
+            : new FaultyFileStore.Survival.Sectors(random));
   }
 
   /// Closes the files of a process that has ended, and keeps all that it wrote.
   void loseProcess() {
-    files.crash(new MemoryFileStore.Survival.Everything());
+    files.crash(new FaultyFileStore.Survival.Everything());
   }
 }

@@ -3,7 +3,6 @@ package dev.etcdj.simulation.disk;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.BackendSpace;
 import dev.etcdj.mvcc.backend.MemoryBackend;
-import dev.etcdj.wal.io.MemoryFileStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -12,23 +11,23 @@ import java.util.random.RandomGenerator;
 
 /// Everything a member keeps: its log files, its store and the snapshots it received.
 public final class Disk {
-  private final MemoryFileStore files;
+  private final FaultyFileStore files;
   private final MemorySnapshotStore snapshots = new MemorySnapshotStore();
   private final RandomGenerator random;
   private MemoryBackend backend;
 
   public Disk(RandomGenerator random) {
-    this(random, new MemoryFileStore());
+    this(random, new FaultyFileStore());
   }
 
-  private Disk(RandomGenerator random, MemoryFileStore files) {
+  private Disk(RandomGenerator random, FaultyFileStore files) {
     this.random = random;
     this.files = files;
   }
 
   /// A copy of the disk of a member that does not run.
   public Disk copy() {
-    Disk copy = new Disk(random, files.durableCopy());
+    Disk copy = new Disk(random, files.copyDurableTo(new FaultyFileStore()));
     copy.snapshots.putAll(snapshots);
     // A backend that has ended never changes: each `open` makes a new one from it.
     copy.backend = backend;
@@ -63,13 +62,13 @@ public final class Disk {
   public void losePower() {
     files.crash(
         random.nextInt(3) == 0
-            ? new MemoryFileStore.Survival.Nothing()
-            : new MemoryFileStore.Survival.Sectors(random));
+            ? new FaultyFileStore.Survival.Nothing()
+            : new FaultyFileStore.Survival.Sectors(random));
   }
 
   /// The process ends and the machine does not: everything written is kept.
   public void loseProcess() {
-    files.crash(new MemoryFileStore.Survival.Everything());
+    files.crash(new FaultyFileStore.Survival.Everything());
   }
 
   /// Whether the last commit of the store found no room.
@@ -92,7 +91,7 @@ public final class Disk {
     }
   }
 
-  public MemoryFileStore files() {
+  public FaultyFileStore files() {
     return files;
   }
 

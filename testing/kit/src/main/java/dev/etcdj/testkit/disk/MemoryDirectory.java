@@ -1,6 +1,6 @@
-package dev.etcdj.wal.io;
+package dev.etcdj.testkit.disk;
 
-import dev.etcdj.wal.io.MemoryFileStore.Survival;
+import dev.etcdj.testkit.disk.FaultyDisk.Survival;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
