@@ -35,13 +35,12 @@ import dev.etcdj.etcdctl.command.WatchCommand;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.doctor.DoctorCommand;
 import dev.etcdj.etcdctl.du.DuCommand;
-import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.flags.CommandWords;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
 import dev.etcdj.etcdctl.slow.SlowCommand;
 import dev.etcdj.etcdctl.text.GoText;
 import dev.etcdj.etcdctl.ui.UiCommand;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -170,13 +169,13 @@ final class CommandTree {
     return made.get();
   }
 
-  /// Finds the command in `args`: its words are the first arguments that are neither flags nor the
-  /// values of flags, and may be cut to what still tells them apart.
+  /// Finds the command in `args`.
   ///
   /// @throws Failure when there is no such command
   static Call find(List<String> args) {
     List<String> rest = new ArrayList<>(args);
-    int at = nextWord(rest, 0);
+    CommandWords words = new CommandWords(ALL.keySet(), OWN, GlobalFlags.ALL);
+    int at = words.nextWord(rest);
     if (at < 0) {
       return new Call("", null, rest);
     }
@@ -188,8 +187,8 @@ final class CommandTree {
       asked.add("--help");
       return find(asked);
     }
-    String first = complete("", rest.get(at));
-    if (first.isEmpty()) {
+    String name = words.take(rest);
+    if (name.isEmpty()) {
       throw new Failure(
           Failure.ERROR,
           "unknown command "
@@ -197,57 +196,6 @@ final class CommandTree {
               + " for \"etcdctl\"\n"
               + "Run 'etcdctl --help' for usage.");
     }
-    rest.remove(at);
-    if (!GROUPS.containsKey(first)) {
-      return new Call(first, command(first), rest);
-    }
-    at = nextWord(rest, at);
-    String second = at < 0 ? "" : complete(first + " ", rest.get(at));
-    if (second.isEmpty()) {
-      return new Call(first, null, rest);
-    }
-    rest.remove(at);
-    return new Call(second, command(second), rest);
-  }
-
-  /// The full name that `word` behind `parent` is the beginning of; empty when none or several are.
-  private static String complete(String parent, String word) {
-    Set<String> found = new HashSet<>();
-    for (String name : ALL.keySet()) {
-      String own = parent.isEmpty() ? name.split(" ", 2)[0] : name;
-      if (own.equals(parent + word)) {
-        return own;
-      }
-      if (own.startsWith(parent + word) && !OWN.contains(own)) {
-        found.add(own);
-      }
-    }
-    return found.size() == 1 ? found.iterator().next() : "";
-  }
-
-  /// Where the next argument stands that is no flag and no flag's value; -1: nowhere.
-  private static int nextWord(List<String> args, int from) {
-    for (int i = from; i < args.size(); i++) {
-      String arg = args.get(i);
-      if (arg.equals("--")) {
-        return -1;
-      }
-      if (!arg.startsWith("-") || arg.length() == 1) {
-        return i;
-      }
-      if (!arg.contains("=") && takesValue(arg)) {
-        i++;
-      }
-    }
-    return -1;
-  }
-
-  private static boolean takesValue(String arg) {
-    for (Flag flag : GlobalFlags.ALL) {
-      if (arg.equals(flag.dashed()) || (flag.letter() != 0 && arg.equals("-" + flag.letter()))) {
-        return flag.kind() != Flag.Kind.BOOL;
-      }
-    }
-    return false;
+    return new Call(name, GROUPS.containsKey(name) ? null : command(name), rest);
   }
 }

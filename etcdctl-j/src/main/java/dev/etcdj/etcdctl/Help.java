@@ -3,10 +3,9 @@ package dev.etcdj.etcdctl;
 import dev.etcdj.etcdctl.command.CtlCommand;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.flags.FlagHelp;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
-import dev.etcdj.etcdctl.text.GoText;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -33,9 +32,8 @@ final class Help {
     console.line("");
     console.line("Flags:");
     List<Flag> flags = new ArrayList<>(command.flags());
-    String last = name.substring(name.lastIndexOf(' ') + 1);
-    flags.add(Flag.bool("help", "help for " + last).withLetter('h'));
-    flags(flags, console);
+    flags.add(Flag.helpFor(name));
+    console.print(FlagHelp.of(flags));
     console.line(MORE);
   }
 
@@ -59,7 +57,7 @@ final class Help {
     console.line("");
     if (!group.isEmpty()) {
       console.line("Flags:");
-      flags(List.of(Flag.bool("help", "help for " + group).withLetter('h')), console);
+      console.print(FlagHelp.of(List.of(Flag.helpFor(group))));
       console.line("");
     }
     console.line(
@@ -73,7 +71,7 @@ final class Help {
   static void options(Console console) {
     console.line("The following options can be passed to any command:");
     console.line("");
-    flags(GlobalFlags.ALL, console);
+    console.print(FlagHelp.of(GlobalFlags.ALL));
   }
 
   private static Map<String, String> lines(String group) {
@@ -94,33 +92,5 @@ final class Help {
       }
     }
     return lines;
-  }
-
-  /// Flags in columns, by name.
-  static void flags(List<Flag> flags, Console console) {
-    List<Flag> sorted = new ArrayList<>(flags);
-    sorted.sort(Comparator.comparing(Flag::name));
-    int width = sorted.stream().mapToInt(flag -> head(flag).length()).max().orElse(0);
-    for (Flag flag : sorted) {
-      String head = head(flag);
-      console.line(head + " ".repeat(width - head.length() + 3) + flag.help() + fallback(flag));
-    }
-  }
-
-  private static String head(Flag flag) {
-    String letter = flag.letter() == 0 ? "      " : "  -" + flag.letter() + ", ";
-    String word = flag.kind().word();
-    return letter + flag.dashed() + (word.isEmpty() ? "" : " " + word);
-  }
-
-  private static String fallback(Flag flag) {
-    return switch (flag.kind()) {
-      case BOOL -> flag.fallback().equals("true") ? " (default true)" : "";
-      case INT, UINT -> flag.fallback().equals("0") ? "" : " (default " + flag.fallback() + ")";
-      case STRING ->
-          flag.fallback().isEmpty() ? "" : " (default " + GoText.quote(flag.fallback()) + ")";
-      case STRINGS -> " (default [" + flag.fallback() + "])";
-      case DURATION -> " (default " + flag.fallback() + ")";
-    };
   }
 }

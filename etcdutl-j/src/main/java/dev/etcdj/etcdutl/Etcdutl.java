@@ -1,5 +1,8 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.FlagParser;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ProcessText;
@@ -11,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import picocli.CommandLine;
 
 /// The offline tool as a process. Exit status, as etcdutl's: 0; 1 when something is refused or
 /// failed; 4 for an output format that does not exist; 128 for arguments that make no sense.
@@ -38,29 +40,11 @@ public final class Etcdutl {
   /// @param line as typed, without the program's name
   /// @return the exit status
   public int run(List<String> line) {
-    List<String> rest = new ArrayList<>(line);
-    UtlRoot root = new UtlRoot(out, err);
-    CommandLine command = UtlCommandLine.takeCommand(UtlCommandLine.of(root), rest);
     try {
       Optional<String> undecoded = ProcessText.problem(line, Map.of());
-      if (undecoded.isPresent()) {
-        return fail(undecoded.get());
-      }
-      if (command.getCommand() instanceof UtlCheck) {
-        UtlCheck.separateMemberFlags(rest);
-      }
-      UtlCommandLine.parse(command, rest);
-      if (!root.help && command.getCommand() instanceof UtlCommand action) {
-        action.run(root);
-      } else {
-        out.print(UtlUsage.of(command));
-      }
-      return 0;
-    } catch (UtlFailure failure) {
+      return undecoded.isPresent() ? fail(undecoded.get()) : execute(new ArrayList<>(line));
+    } catch (Failure failure) {
       err.print("Error: " + failure.text() + "\n");
-      if (failure.isExplained()) {
-        err.print(UtlUsage.of(command) + "\nError: " + failure.text() + "\n");
-      }
       return failure.exitCode();
     } catch (StorageException damage) {
       return fail(String.valueOf(damage.getMessage()));
@@ -72,8 +56,37 @@ public final class Etcdutl {
     }
   }
 
+  private int execute(List<String> line) throws Exception {
+    UtlSpec spec = UtlCommandTree.take(line);
+    if (spec.equals(UtlCheck.SPEC)) {
+      UtlCheck.separateMemberFlags(line);
+    }
+    FlagParser parser = new FlagParser(spec.with(UtlRoot.FLAGS).flags());
+    Arguments arguments;
+    UtlCommand command;
+    try {
+      int word = UtlCommandTree.WORDS.nextWord(line);
+      if (spec.equals(UtlCommandTree.ROOT) && word >= 0) {
+        var _ = parser.parse(line.subList(0, word)); // The first error is reported.
+        String unknown = "unknown command \"%s\" for \"etcdutl\"".formatted(line.get(word));
+        return refuse(unknown, "Run 'etcdutl --help' for usage.");
+      }
+      arguments = parser.parse(line);
+      command = spec.command(arguments);
+    } catch (Failure failure) {
+      return refuse(failure.text(), UtlUsage.of(spec));
+    }
+    command.run(new UtlRoot(out, err, arguments));
+    return 0;
+  }
+
+  /// etcdutl prints the error before and after its advice.
+  private int refuse(String error, String advice) {
+    return fail(error + "\n" + advice + "\nError: " + error);
+  }
+
   private int fail(String text) {
     err.print("Error: " + text + "\n");
-    return UtlFailure.ERROR;
+    return Failure.ERROR;
   }
 }

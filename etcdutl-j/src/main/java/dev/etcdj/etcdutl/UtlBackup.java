@@ -1,5 +1,8 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.mvcc.backend.ZstdLibrary;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupPoint;
@@ -25,51 +28,43 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /// `backup`: the commands that read a continuous backup.
-@Command(
-    name = "backup",
-    description = "Lists, verifies and restores a continuous backup",
-    subcommands = {UtlBackup.ListRanges.class, UtlBackupRestore.class, UtlBackup.Verify.class})
 final class UtlBackup {
   /// The flags that say where a backup is. They are the server's.
   static final class Location {
-    @Parameters List<String> words = new ArrayList<>();
+    static final List<Flag> FLAGS =
+        List.of(
+            Flag.text(
+                "backup-url",
+                "",
+                "Required. Location of the backup: s3://bucket/prefix, gs://bucket/prefix or a directory"),
+            Flag.text("backup-s3-endpoint", "", "URL of the S3 server, if it is not AWS"),
+            Flag.text(
+                "backup-s3-region",
+                "",
+                "Region of the bucket (default: as the AWS environment says)"),
+            Flag.text(
+                "backup-encryption-key-file", "", "File with the keys of an encrypted backup"));
 
-    @Option(
-        names = "--backup-url",
-        required = true,
-        paramLabel = "string",
-        description =
-            "Required. Location of the backup: s3://bucket/prefix, gs://bucket/prefix or a directory")
-    String url = "";
+    final List<String> words;
+    final String url;
+    final String endpoint;
+    final String region;
+    final Path keyFile;
 
-    @Option(
-        names = "--backup-s3-endpoint",
-        paramLabel = "string",
-        description = "URL of the S3 server, if it is not AWS")
-    String endpoint = "";
+    /// @param words arguments that the command does not expect
+    Location(Arguments line, List<String> words) {
+      this.words = words;
+      url = line.text("backup-url");
+      endpoint = line.text("backup-s3-endpoint");
+      region = line.text("backup-s3-region");
+      keyFile = line.path("backup-encryption-key-file");
+    }
 
-    @Option(
-        names = "--backup-s3-region",
-        paramLabel = "string",
-        description = "Region of the bucket (default: as the AWS environment says)")
-    String region = "";
-
-    @Option(
-        names = "--backup-encryption-key-file",
-        paramLabel = "string",
-        description = "File with the keys of an encrypted backup")
-    Path keyFile = UtlCommands.NO_PATH;
-
-    Backup open() throws UtlFailure, ConfigException, IOException {
+    Backup open() throws ConfigException, IOException {
       if (!words.isEmpty()) {
-        throw new UtlFailure(
-            UtlFailure.BAD_ARGUMENTS, "unexpected argument \"" + words.getFirst() + "\"");
+        throw new Failure(Failure.BAD_ARGS, "unexpected argument \"" + words.getFirst() + "\"");
       }
       ZstdLibrary.load(Path.of("").toAbsolutePath());
       return Backup.open(
@@ -81,12 +76,12 @@ final class UtlBackup {
     }
 
     /// Returns the newest state that a snapshot leads to.
-    RestoreTarget newest(Backup backup) throws UtlFailure, IOException {
+    RestoreTarget newest(Backup backup) throws IOException {
       try {
         return RestoreTarget.at(backup.newest().orElseThrow(this::empty));
       } catch (DamagedObjectException e) {
-        throw new UtlFailure(
-            UtlFailure.ERROR,
+        throw new Failure(
+            Failure.ERROR,
             "cannot restore the newest state: "
                 + e.getMessage()
                 + backup
@@ -96,21 +91,29 @@ final class UtlBackup {
       }
     }
 
-    UtlFailure empty() {
-      return new UtlFailure(
-          UtlFailure.ERROR, url + " holds no snapshot, so nothing can be restored");
+    Failure empty() {
+      return new Failure(Failure.ERROR, url + " holds no snapshot, so nothing can be restored");
     }
   }
 
-  @Command(
-      name = "list",
-      customSynopsis = "--backup-url {url} [flags]",
-      description = "Lists the snapshots of a backup, and how far the log leads from each")
   static final class ListRanges implements UtlCommand {
-    @Mixin Location location = new Location();
+    static final UtlSpec SPEC =
+        UtlSpec.of(
+                "backup list",
+                "--backup-url {url} [flags]",
+                "Lists the snapshots of a backup, and how far the log leads from each",
+                ListRanges::new)
+            .with(Location.FLAGS)
+            .requiring("backup-url");
+
+    private final Location location;
+
+    ListRanges(Arguments line) {
+      location = new Location(line, line.positional());
+    }
 
     @Override
-    public void run(UtlRoot root) throws UtlFailure, ConfigException, IOException {
+    public void run(UtlRoot root) throws ConfigException, IOException {
       boolean json = isJson(root);
       try (Backup backup = location.open()) {
         List<String> problems = new ArrayList<>();
@@ -121,31 +124,39 @@ final class UtlBackup {
     }
   }
 
-  @Command(
-      name = "verify",
-      customSynopsis = "--backup-url {url} [flags]",
-      description = "Reads every object of a backup, and names gaps and damaged objects")
   static final class Verify implements UtlCommand {
-    @Mixin Location location = new Location();
+    static final UtlSpec SPEC =
+        UtlSpec.of(
+                "backup verify",
+                "--backup-url {url} [flags]",
+                "Reads every object of a backup, and names gaps and damaged objects",
+                Verify::new)
+            .with(Location.FLAGS)
+            .with(
+                Flag.bool(
+                    "restore",
+                    "Also restore the newest state to scratch space, and compare its hash with the cluster's"),
+                Flag.text(
+                    "scratch-dir",
+                    "",
+                    "Where --restore works; it needs twice the snapshot's size (default: the temporary directory)"))
+            .requiring("backup-url");
 
-    @Option(
-        names = "--restore",
-        description =
-            "Also restore the newest state to scratch space, and compare its hash with the cluster's")
-    boolean restores;
+    private final Location location;
+    private final boolean restores;
+    private final Path scratch;
 
-    @Option(
-        names = "--scratch-dir",
-        paramLabel = "string",
-        description =
-            "Where --restore works; it needs twice the snapshot's size (default: the temporary directory)")
-    Path scratch = UtlCommands.NO_PATH;
+    Verify(Arguments line) {
+      location = new Location(line, line.positional());
+      restores = line.is("restore");
+      scratch = line.path("scratch-dir");
+    }
 
     @Override
-    public void run(UtlRoot root) throws UtlFailure, ConfigException, IOException {
+    public void run(UtlRoot root) throws ConfigException, IOException {
       boolean json = isJson(root);
       if (!restores && !scratch.equals(UtlCommands.NO_PATH)) {
-        throw new UtlFailure(UtlFailure.BAD_ARGUMENTS, "--scratch-dir needs --restore");
+        throw new Failure(Failure.BAD_ARGS, "--scratch-dir needs --restore");
       }
       try (Backup backup = location.open()) {
         BackupVerification found = BackupVerification.of(backup, progress(root));
@@ -157,7 +168,7 @@ final class UtlBackup {
       }
     }
 
-    private void restore(UtlRoot root, boolean json, Backup backup) throws UtlFailure, IOException {
+    private void restore(UtlRoot root, boolean json, Backup backup) throws IOException {
       Path folder =
           scratch.equals(UtlCommands.NO_PATH)
               ? Path.of(System.getProperty("java.io.tmpdir"))
@@ -189,9 +200,9 @@ final class UtlBackup {
     }
   }
 
-  static boolean isJson(UtlRoot root) throws UtlFailure {
+  static boolean isJson(UtlRoot root) {
     if (!List.of("simple", "table", "json").contains(root.format)) {
-      throw new UtlFailure(UtlFailure.BAD_FEATURE, root.format + " not supported as output format");
+      throw new Failure(Failure.BAD_FEATURE, root.format + " not supported as output format");
     }
     return root.format.equals("json");
   }
@@ -231,11 +242,10 @@ final class UtlBackup {
       Location location,
       List<Backup.Range> ranges,
       List<String> problems,
-      boolean isNewestRestorable)
-      throws UtlFailure {
+      boolean isNewestRestorable) {
     if (!problems.isEmpty()) {
-      throw new UtlFailure(
-          UtlFailure.ERROR,
+      throw new Failure(
+          Failure.ERROR,
           String.join("\nError: ", problems)
               + (ranges.isEmpty()
                   ? "\nNo point can be reached."

@@ -1,5 +1,8 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupRestore;
 import dev.etcdj.server.backup.archive.BackupRevisions;
@@ -18,52 +21,51 @@ import java.time.InstantSource;
 import java.time.ZoneId;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /// `backup restore`: turns its flags into a [RestoreTarget], and runs a [BackupRestore].
-@Command(
-    name = "restore",
-    customSynopsis = "--backup-url {url} (--data-dir {dir} | --snapshot-file {file}) [flags]",
-    description =
-        "Restores a state of a backup to a snapshot file, or to a data directory with a raised revision")
 final class UtlBackupRestore implements UtlCommand {
-  @Mixin UtlBackup.Location location = new UtlBackup.Location();
-  @Mixin UtlNewMember member = new UtlNewMember();
-  @Spec @Nullable CommandSpec spec;
+  static final UtlSpec SPEC =
+      UtlSpec.of(
+              "backup restore",
+              "--backup-url {url} (--data-dir {dir} | --snapshot-file {file}) [flags]",
+              "Restores a state of a backup to a snapshot file, or to a data directory with a raised revision",
+              UtlBackupRestore::new)
+          .with(UtlBackup.Location.FLAGS)
+          .with(UtlNewMember.FLAGS)
+          .with(
+              Flag.unsigned("revision", 0, "Revision to restore (default, or 0: the newest state)"),
+              Flag.text(
+                  "snapshot-file", "", "Path of a new snapshot file, which etcd's tools can read"),
+              Flag.text(
+                  "time",
+                  "",
+                  "Restore the state at this time: 2026-01-02T15:04:05Z, the output of date, or 10m for ten minutes ago"),
+              Flag.unsigned(
+                  "timeline",
+                  0,
+                  "Timeline of --revision or --time (default: the newest that has it)"))
+          .requiring("backup-url");
 
-  @Option(
-      names = "--revision",
-      paramLabel = "uint",
-      converter = UtlValues.Unsigned.class,
-      description = "Revision to restore (default, or 0: the newest state)")
-  long revision;
+  private final UtlBackup.Location location;
+  private final UtlNewMember member;
+  private final long revision;
+  private final Path snapshotFile;
+  private final @Nullable String time;
+  private final long timeline;
+  private final boolean hasBump;
 
-  @Option(
-      names = "--snapshot-file",
-      paramLabel = "string",
-      description = "Path of a new snapshot file, which etcd's tools can read")
-  Path snapshotFile = UtlCommands.NO_PATH;
-
-  @Option(
-      names = "--time",
-      paramLabel = "string",
-      description =
-          "Restore the state at this time: 2026-01-02T15:04:05Z, the output of date, or 10m for ten minutes ago")
-  @Nullable String time;
-
-  @Option(
-      names = "--timeline",
-      paramLabel = "uint",
-      converter = UtlValues.Unsigned.class,
-      description = "Timeline of --revision or --time (default: the newest that has it)")
-  long timeline;
+  UtlBackupRestore(Arguments line) {
+    location = new UtlBackup.Location(line, line.positional());
+    member = new UtlNewMember(line);
+    revision = line.number("revision");
+    snapshotFile = line.path("snapshot-file");
+    time = line.has("time") ? line.text("time") : null;
+    hasBump = line.has("bump-revision");
+    timeline = line.number("timeline");
+  }
 
   @Override
-  public void run(UtlRoot root) throws UtlFailure, ConfigException, IOException {
+  public void run(UtlRoot root) throws ConfigException, IOException {
     boolean json = UtlBackup.isJson(root);
     boolean toFile = !snapshotFile.equals(UtlCommands.NO_PATH);
     require(
@@ -83,12 +85,12 @@ final class UtlBackupRestore implements UtlCommand {
       RestoreTarget target = asked == null ? location.newest(backup) : asked;
       long highest = BackupRevisions.highest(backup);
       // A restore that keeps its revision is a copy, which does not replace the cluster.
-      boolean isCopy = isGiven("--bump-revision") && bump == 0;
+      boolean isCopy = hasBump && bump == 0;
       BackupRestore restore =
           new BackupRestore(backup, target)
               .takingOver(!isCopy)
               .onProgress(UtlBackup.progress(root));
-      if (toFile || isGiven("--bump-revision")) {
+      if (toFile || hasBump) {
         Restored restored =
             toFile
                 ? restore.intoSnapshotFile(snapshotFile)
@@ -120,12 +122,8 @@ final class UtlBackupRestore implements UtlCommand {
     }
   }
 
-  private boolean isGiven(String flag) {
-    return spec != null && spec.commandLine().getParseResult().hasMatchedOption(flag);
-  }
-
   /// Returns null for the newest state.
-  private @Nullable RestoreTarget askedTarget() throws UtlFailure {
+  private @Nullable RestoreTarget askedTarget() {
     if (time == null) {
       return revision == 0
           ? null
@@ -167,9 +165,9 @@ final class UtlBackupRestore implements UtlCommand {
     }
   }
 
-  private static void require(boolean holds, String otherwise) throws UtlFailure {
+  private static void require(boolean holds, String otherwise) {
     if (!holds) {
-      throw new UtlFailure(UtlFailure.BAD_ARGUMENTS, otherwise);
+      throw new Failure(Failure.BAD_ARGS, otherwise);
     }
   }
 }

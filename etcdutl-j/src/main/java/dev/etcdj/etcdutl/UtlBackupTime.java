@@ -1,5 +1,6 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.etcdctl.console.Failure;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -89,7 +90,7 @@ final class UtlBackupTime {
   }
 
   /// @param here the machine's zone, which decides what its own abbreviations mean
-  static Instant parse(String value, Instant now, ZoneId here) throws UtlFailure {
+  static Instant parse(String value, Instant now, ZoneId here) {
     String text = tidy(value);
     if (isRelative(text)) {
       return now.minus(duration(text.toLowerCase(Locale.ROOT)));
@@ -131,7 +132,7 @@ final class UtlBackupTime {
     return sum;
   }
 
-  private static LocalDateTime local(String text) throws UtlFailure {
+  private static LocalDateTime local(String text) {
     for (DateTimeFormatter format : FORMATS) {
       try {
         return LocalDateTime.parse(text, format);
@@ -142,7 +143,7 @@ final class UtlBackupTime {
     throw refused(EXAMPLES);
   }
 
-  private static ZoneOffset offset(String zone, LocalDateTime time, ZoneId here) throws UtlFailure {
+  private static ZoneOffset offset(String zone, LocalDateTime time, ZoneId here) {
     if (!Character.isLetter(zone.charAt(0))) {
       try {
         return ZoneOffset.of(zone);
@@ -165,7 +166,7 @@ final class UtlBackupTime {
     return ZoneOffset.ofHours(hours);
   }
 
-  private static UtlFailure refused(String text) {
-    return new UtlFailure(UtlFailure.BAD_ARGUMENTS, text);
+  private static Failure refused(String text) {
+    return new Failure(Failure.BAD_ARGS, text);
   }
 }

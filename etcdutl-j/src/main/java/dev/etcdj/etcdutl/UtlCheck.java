@@ -1,29 +1,35 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdutl.offline.SwapCheck;
 import dev.etcdj.etcdutl.offline.SwapCheck.Finding;
 import dev.etcdj.etcdutl.offline.SwapCheck.Severity;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /// `check`: prints one line for each finding. It exits with 1 if the member would not start, and
 /// under `--strict` with 2 if there is a warning.
-@Command(
-    name = "check",
-    customSynopsis = "[--strict] [etcd's flags]",
-    description = "Reports what would fail or differ if etcd-j were started with etcd's flags")
 final class UtlCheck implements UtlCommand {
   private static final int WARNED = 2;
   private static final Set<String> OWN_FLAGS = Set.of("--strict", "--help", "-h");
 
-  @Option(names = "--strict", description = "exit with status 2 if there is a warning")
-  boolean strict;
+  static final UtlSpec SPEC =
+      UtlSpec.of(
+              "check",
+              "[--strict] [etcd's flags]",
+              "Reports what would fail or differ if etcd-j were started with etcd's flags",
+              UtlCheck::new)
+          .with(Flag.bool("strict", "exit with status 2 if there is a warning"));
 
-  @Parameters List<String> memberFlags = new ArrayList<>();
+  private final List<String> memberFlags;
+  private final boolean strict;
+
+  UtlCheck(Arguments line) {
+    memberFlags = line.positional();
+    strict = line.is("strict");
+  }
 
   /// Puts `--` in front of the member's flags, so that only the server's parser reads them.
   static void separateMemberFlags(List<String> arguments) {
@@ -34,15 +40,15 @@ final class UtlCheck implements UtlCommand {
   }
 
   @Override
-  public void run(UtlRoot root) throws UtlFailure {
+  public void run(UtlRoot root) {
     List<Finding> findings = SwapCheck.run(memberFlags, System.getenv());
     findings.forEach(each -> root.out.print(each.severity() + " " + each.text() + "\n"));
     root.out.flush();
     if (findings.stream().anyMatch(each -> each.severity() == Severity.FAIL)) {
-      throw new UtlFailure(UtlFailure.ERROR, "etcd-j would not start");
+      throw new Failure(Failure.ERROR, "etcd-j would not start");
     }
     if (strict && findings.stream().anyMatch(each -> each.severity() == Severity.WARN)) {
-      throw new UtlFailure(WARNED, "etcd-j would start, with warnings");
+      throw new Failure(WARNED, "etcd-j would start, with warnings");
     }
     root.out.print("etcd-j would start\n");
   }

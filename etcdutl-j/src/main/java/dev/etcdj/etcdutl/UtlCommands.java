@@ -1,5 +1,8 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdutl.offline.BackupStatus;
 import dev.etcdj.etcdutl.offline.HistoryHash;
 import dev.etcdj.etcdutl.offline.Migration;
@@ -12,16 +15,8 @@ import dev.etcdj.server.durable.RefetchRequest;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.convert.StorageVersion;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /// The commands with their flags, except for [UtlRestore]. A command takes any number of arguments
 /// and checks that number itself, because etcdutl's message and exit status differ by command.
@@ -33,68 +28,51 @@ final class UtlCommands {
 
   private UtlCommands() {}
 
-  @Command(
-      name = "completion",
-      customSynopsis = "[bash|zsh|fish|powershell]",
-      description = "Generate completion script")
-  static final class Completion implements UtlCommand {
-    @Parameters(completionCandidates = Shells.class)
-    List<String> shells = new ArrayList<>();
-
-    @Override
-    public void run(UtlRoot root) throws UtlFailure {
-      root.out.print(UtlCompletion.script(UtlCommandLine.of(root), only(shells)));
-    }
-  }
-
-  static final class Shells implements Iterable<String> {
-    @Override
-    public Iterator<String> iterator() {
-      return List.of("bash", "zsh", "fish", "powershell").iterator();
-    }
-  }
-
-  @Command(
-      name = "defrag",
-      customSynopsis = "[flags]",
-      description = "Defragments the storage of the etcd")
   static final class Defrag implements UtlCommand {
-    @Option(
-        names = "--data-dir",
-        required = true,
-        paramLabel = "string",
-        description = "Required. Defragments a data directory not in use by etcd.")
-    Path dataDir = NO_PATH;
+    static final UtlSpec SPEC =
+        UtlSpec.of("defrag", "[flags]", "Defragments the storage of the etcd", Defrag::new)
+            .with(
+                Flag.text(
+                    "data-dir", "", "Required. Defragments a data directory not in use by etcd."))
+            .requiring("data-dir");
+
+    private final Path dataDir;
+
+    Defrag(Arguments line) {
+      dataDir = line.path("data-dir");
+    }
 
     @Override
-    public void run(UtlRoot root) throws UtlFailure {
+    public void run(UtlRoot root) {
       try {
         OfflineDefragmentation.run(dataDir);
       } catch (OfflineException | RuntimeException e) {
-        throw new UtlFailure(
-            UtlFailure.ERROR,
+        throw new Failure(
+            Failure.ERROR,
             "Failed to defragment etcd data[%s] (%s)".formatted(dataDir, e.getMessage()));
       }
     }
   }
 
-  @Command(
-      name = "hashkv",
-      customSynopsis = "<filename> [flags]",
-      description = "Prints the KV history hash of a given file")
   static final class HashKv implements UtlCommand {
-    @Parameters List<Path> files = new ArrayList<>();
+    static final UtlSpec SPEC =
+        UtlSpec.of(
+                "hashkv",
+                "<filename> [flags]",
+                "Prints the KV history hash of a given file",
+                HashKv::new)
+            .with(Flag.number("rev", "maximum revision to hash (default: latest revision)"));
 
-    @Option(
-        names = "--rev",
-        paramLabel = "int",
-        converter = UtlValues.Signed.class,
-        description = "maximum revision to hash (default: latest revision)")
-    long revision;
+    private final Path file;
+    private final long revision;
+
+    HashKv(Arguments line) {
+      file = Path.of(line.only());
+      revision = line.number("rev");
+    }
 
     @Override
-    public void run(UtlRoot root) throws UtlFailure, OfflineException {
-      Path file = only(files);
+    public void run(UtlRoot root) throws OfflineException {
       UtlPrinter printer = root.printer();
       try (StoreLock _ = root.lock(file)) {
         printer.print(HistoryHash.of(file, revision));
@@ -102,97 +80,65 @@ final class UtlCommands {
     }
   }
 
-  @Command(
-      name = "help",
-      helpCommand = true,
-      customSynopsis = "[command] [flags]",
-      description = "Help about any command")
-  static final class Help implements UtlCommand {
-    @Parameters(completionCandidates = Topics.class)
-    List<String> words = new ArrayList<>();
-
-    @Override
-    public void run(UtlRoot root) {
-      CommandLine topic =
-          UtlCommandLine.takeCommand(UtlCommandLine.of(root), new ArrayList<>(words));
-      if (topic.getParent() == null && !words.isEmpty()) {
-        root.err.print(
-            words.stream().collect(Collectors.joining("` `", "Unknown help topic [`", "`]\n")));
-        root.err.print(UtlUsage.of(topic));
-      } else {
-        root.out.print(UtlUsage.of(topic));
-      }
-    }
-  }
-
-  static final class Topics implements Iterable<String> {
-    @Override
-    public Iterator<String> iterator() {
-      return Stream.of(UtlRoot.class.getAnnotation(Command.class).subcommands())
-          .filter(command -> command != Help.class)
-          .map(command -> command.getAnnotation(Command.class).name())
-          .iterator();
-    }
-  }
-
-  @Command(
-      name = "migrate",
-      customSynopsis = "[flags]",
-      description =
-          "Migrates schema of etcd data dir files to make them compatible with different etcd"
-              + " version")
   static final class Migrate implements UtlCommand {
-    @Option(
-        names = "--data-dir",
-        required = true,
-        paramLabel = "string",
-        description = "Path to the etcd data dir")
-    Path dataDir = NO_PATH;
+    static final UtlSpec SPEC =
+        UtlSpec.of(
+                "migrate",
+                "[flags]",
+                "Migrates schema of etcd data dir files to make them compatible with different etcd"
+                    + " version",
+                Migrate::new)
+            .with(
+                Flag.text("data-dir", "", "Path to the etcd data dir"),
+                Flag.bool(
+                    "force",
+                    "Ignore migration failure and forcefully override storage version. Not recommended."),
+                Flag.text(
+                    "target-version",
+                    "",
+                    "Target etcd version to migrate contents of data dir. Minimal value 3.5."
+                        + " Format \"X.Y\" for example 3.6."),
+                Flag.text(
+                    "wal-dir",
+                    "",
+                    "Path to the member's WAL directory, if it is not in the data dir"))
+            .requiring("data-dir", "target-version");
 
-    @Option(
-        names = "--force",
-        description =
-            "Ignore migration failure and forcefully override storage version. Not recommended.")
-    boolean force;
+    private final Path dataDir;
+    private final boolean force;
+    private final String target;
+    private final Path walDir;
 
-    @Option(
-        names = "--target-version",
-        required = true,
-        paramLabel = "string",
-        description =
-            "Target etcd version to migrate contents of data dir. Minimal value 3.5."
-                + " Format \"X.Y\" for example 3.6.")
-    String target = "";
-
-    @Option(
-        names = "--wal-dir",
-        paramLabel = "string",
-        description = "Path to the member's WAL directory, if it is not in the data dir")
-    Path walDir = NO_PATH;
+    Migrate(Arguments line) {
+      dataDir = line.path("data-dir");
+      force = line.is("force");
+      target = line.text("target-version");
+      walDir = line.path("wal-dir");
+    }
 
     @Override
-    public void run(UtlRoot root) throws UtlFailure, OfflineException, StartException {
+    public void run(UtlRoot root) throws OfflineException, StartException {
       if (!target.matches("[^.]*\\.[^.]*")) {
-        throw new UtlFailure(
-            UtlFailure.BAD_ARGUMENTS,
+        throw new Failure(
+            Failure.BAD_ARGS,
             "wrong target version format, expected \"X.Y\", got \"%s\"".formatted(target));
       }
       int dot = target.indexOf('.');
       int major = versionPart(target.substring(0, dot));
       int minor = versionPart(target.substring(dot + 1));
       if (major < 3 || (major == 3 && minor < 5)) {
-        throw new UtlFailure(
-            UtlFailure.BAD_ARGUMENTS,
+        throw new Failure(
+            Failure.BAD_ARGS,
             "target version \"%s\" not supported. Minimal \"3.5\"".formatted(target));
       }
       DataDir dir = walDir.equals(NO_PATH) ? new DataDir(dataDir) : new DataDir(dataDir, walDir);
       Migration.run(dir, new StorageVersion(major, minor), force, root.timeoutNanos);
     }
 
-    private static int versionPart(String text) throws UtlFailure {
+    private static int versionPart(String text) {
       if (!text.matches("[0-9]{1,9}")) {
-        throw new UtlFailure(
-            UtlFailure.BAD_ARGUMENTS,
+        throw new Failure(
+            Failure.BAD_ARGS,
             "failed to parse target version: strconv.ParseInt: parsing \"%s\": invalid syntax"
                 .formatted(text));
       }
@@ -200,21 +146,22 @@ final class UtlCommands {
     }
   }
 
-  @Command(
-      name = "snapshot",
-      description = "Manages etcd node snapshots",
-      subcommands = {UtlRestore.class, Status.class})
-  static final class Snapshot {}
-
-  @Command(
-      name = "status",
-      customSynopsis = "<filename> [flags]",
-      description = "Gets backend snapshot status of a given file")
   static final class Status implements UtlCommand {
-    @Parameters List<Path> files = new ArrayList<>();
+    static final UtlSpec SPEC =
+        UtlSpec.of(
+            "snapshot status",
+            "<filename> [flags]",
+            "Gets backend snapshot status of a given file",
+            Status::new);
+
+    private final List<Path> files;
+
+    Status(Arguments line) {
+      files = line.positional().stream().map(Path::of).toList();
+    }
 
     @Override
-    public void run(UtlRoot root) throws UtlFailure, OfflineException {
+    public void run(UtlRoot root) throws OfflineException {
       Path file = onlyFile("snapshot status", files);
       UtlPrinter printer = root.printer();
       try (StoreLock _ = root.lock(file)) {
@@ -223,11 +170,10 @@ final class UtlCommands {
     }
   }
 
-  @Command(
-      name = "version",
-      customSynopsis = "[flags]",
-      description = "Prints the version of etcdutl")
   static final class PrintVersion implements UtlCommand {
+    static final UtlSpec SPEC =
+        UtlSpec.of("version", "[flags]", "Prints the version of etcdutl", _ -> new PrintVersion());
+
     @Override
     public void run(UtlRoot root) {
       root.out.print("etcdutl version: " + Version.ETCD + "\n");
@@ -235,20 +181,28 @@ final class UtlCommands {
     }
   }
 
-  @Command(
-      name = "refetch",
-      customSynopsis = "--data-dir {dir} [flags]",
-      description = "Makes a damaged member fetch all data from its cluster at its next start")
   static final class Refetch implements UtlCommand {
-    @Option(
-        names = "--data-dir",
-        required = true,
-        paramLabel = "string",
-        description = "Path to the data directory of the member, which must be stopped")
-    Path dataDir = NO_PATH;
+    static final UtlSpec SPEC =
+        UtlSpec.of(
+                "refetch",
+                "--data-dir {dir} [flags]",
+                "Makes a damaged member fetch all data from its cluster at its next start",
+                Refetch::new)
+            .with(
+                Flag.text(
+                    "data-dir",
+                    "",
+                    "Path to the data directory of the member, which must be stopped"),
+                Flag.text("wal-dir", "", WAL_DIR))
+            .requiring("data-dir");
 
-    @Option(names = "--wal-dir", paramLabel = "string", description = WAL_DIR)
-    Path walDir = NO_PATH;
+    private final Path dataDir;
+    private final Path walDir;
+
+    Refetch(Arguments line) {
+      dataDir = line.path("data-dir");
+      walDir = line.path("wal-dir");
+    }
 
     @Override
     public void run(UtlRoot root) throws StartException {
@@ -265,17 +219,10 @@ final class UtlCommands {
     return flag.equals(NO_PATH) ? null : flag;
   }
 
-  static Path onlyFile(String command, List<Path> files) throws UtlFailure {
+  static Path onlyFile(String command, List<Path> files) {
     if (files.size() != 1) {
-      throw new UtlFailure(UtlFailure.BAD_ARGUMENTS, command + " requires exactly one argument");
+      throw new Failure(Failure.BAD_ARGS, command + " requires exactly one argument");
     }
     return files.getFirst();
-  }
-
-  private static <T> T only(List<T> arguments) throws UtlFailure {
-    if (arguments.size() != 1) {
-      throw UtlFailure.misread("accepts 1 arg(s), received " + arguments.size());
-    }
-    return arguments.getFirst();
   }
 }

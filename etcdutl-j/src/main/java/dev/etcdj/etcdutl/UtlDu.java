@@ -1,6 +1,9 @@
 package dev.etcdj.etcdutl;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdutl.offline.OfflineException;
 import dev.etcdj.etcdutl.offline.OfflineUsage;
 import dev.etcdj.mvcc.StoreUsage;
@@ -17,42 +20,33 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /// `du`: prints the keys and bytes of a store by prefix, in the forms of `etcdctl-j du`.
-@Command(
-    name = "du",
-    customSynopsis = "<snapshot file or data dir> [prefix] [flags]",
-    description = "Shows the keys and bytes by prefix in a snapshot file or a stopped member")
 final class UtlDu implements UtlCommand {
   private static final List<String> TITLES = List.of("SIZE", "LIVE", "HISTORY", "KEYS", "PREFIX");
 
-  @Parameters List<String> arguments = new ArrayList<>();
+  static final UtlSpec SPEC =
+      UtlSpec.of(
+              "du",
+              "<snapshot file or data dir> [prefix] [flags]",
+              "Shows the keys and bytes by prefix in a snapshot file or a stopped member",
+              UtlDu::new)
+          .with(
+              Flag.unsigned("depth", 2, "Number of path segments to list below the prefix"),
+              Flag.unsigned("limit", 50, "Maximum number of prefixes; the largest are listed"),
+              Flag.text("separators", "/", "Characters that end a path segment, such as /:."));
 
-  @Option(
-      names = "--depth",
-      paramLabel = "uint",
-      defaultValue = "2",
-      converter = UtlValues.Unsigned.class,
-      description = "Number of path segments to list below the prefix")
-  long depth;
+  private final List<String> arguments;
+  private final long depth;
+  private final long limit;
+  private final String separators;
 
-  @Option(
-      names = "--limit",
-      paramLabel = "uint",
-      defaultValue = "50",
-      converter = UtlValues.Unsigned.class,
-      description = "Maximum number of prefixes; the largest are listed")
-  long limit;
-
-  @Option(
-      names = "--separators",
-      paramLabel = "string",
-      defaultValue = "/",
-      description = "Characters that end a path segment, such as /:.")
-  String separators = "/";
+  UtlDu(Arguments line) {
+    arguments = line.positional();
+    depth = line.number("depth");
+    limit = line.number("limit");
+    separators = line.text("separators");
+  }
 
   /// A prefix with those listed directly under it, the largest first.
   private record ListedPrefix(Prefix usage, List<ListedPrefix> children) {
@@ -88,21 +82,21 @@ final class UtlDu implements UtlCommand {
   }
 
   @Override
-  public void run(UtlRoot root) throws UtlFailure, OfflineException {
+  public void run(UtlRoot root) throws OfflineException {
     boolean json = UtlBackup.isJson(root);
     if (arguments.isEmpty() || arguments.size() > 2) {
-      throw new UtlFailure(
-          UtlFailure.BAD_ARGUMENTS,
+      throw new Failure(
+          Failure.BAD_ARGS,
           "du requires a snapshot file or a data directory, and at most one prefix");
     }
     if (limit == 0) {
-      throw new UtlFailure(UtlFailure.BAD_ARGUMENTS, "--limit must be at least 1");
+      throw new Failure(Failure.BAD_ARGS, "--limit must be at least 1");
     }
     KeySeparators splitAt;
     try {
       splitAt = new KeySeparators(separators);
     } catch (IllegalArgumentException e) {
-      throw new UtlFailure(UtlFailure.BAD_ARGUMENTS, "--" + e.getMessage());
+      throw new Failure(Failure.BAD_ARGS, "--" + e.getMessage());
     }
     StoreUsage store = OfflineUsage.of(Path.of(arguments.getFirst()), root.timeoutNanos);
     Listing listing =

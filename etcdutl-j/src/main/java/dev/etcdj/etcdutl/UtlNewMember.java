@@ -1,74 +1,69 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
 import java.nio.file.Path;
-import picocli.CommandLine.Option;
+import java.util.List;
 
 /// The flags of a restore that describe the new member and its cluster.
 final class UtlNewMember {
-  @Option(
-      names = "--bump-revision",
-      paramLabel = "uint",
-      converter = UtlValues.Unsigned.class,
-      description = "How much to increase the latest revision after restore")
-  long bump;
+  static final List<Flag> FLAGS =
+      List.of(
+          Flag.unsigned(
+              "bump-revision", 0, "How much to increase the latest revision after restore"),
+          Flag.text("data-dir", "", "Path to the output data directory"),
+          Flag.text(
+              "initial-advertise-peer-urls",
+              "http://localhost:2380",
+              "List of this member's peer URLs to advertise to the rest of the cluster"),
+          Flag.text(
+              "initial-cluster",
+              "default=http://localhost:2380",
+              "Initial cluster configuration for restore bootstrap"),
+          Flag.text(
+              "initial-cluster-token",
+              "etcd-cluster",
+              "Initial cluster token for the etcd cluster during restore bootstrap"),
+          Flag.bool(
+              "mark-compacted",
+              "Mark the latest revision after restore as the point of scheduled compaction"
+                  + " (required if --bump-revision > 0, disallowed otherwise)"),
+          Flag.text("name", "default", "Human-readable name for this member"),
+          Flag.text("wal-dir", "", UtlCommands.WAL_DIR));
 
-  @Option(
-      names = "--data-dir",
-      paramLabel = "string",
-      description = "Path to the output data directory")
-  Path dataDir = UtlCommands.NO_PATH;
+  final long bump;
+  final Path dataDir;
+  final String peerUrls;
+  final String initialCluster;
+  String token;
+  final boolean markCompacted;
+  final String name;
+  final Path walDir;
 
-  @Option(
-      names = "--initial-advertise-peer-urls",
-      paramLabel = "string",
-      defaultValue = "http://localhost:2380",
-      description = "List of this member's peer URLs to advertise to the rest of the cluster")
-  String peerUrls = "";
-
-  @Option(
-      names = "--initial-cluster",
-      paramLabel = "string",
-      defaultValue = "default=http://localhost:2380",
-      description = "Initial cluster configuration for restore bootstrap")
-  String initialCluster = "";
-
-  @Option(
-      names = "--initial-cluster-token",
-      paramLabel = "string",
-      defaultValue = "etcd-cluster",
-      description = "Initial cluster token for the etcd cluster during restore bootstrap")
-  String token = "";
-
-  @Option(
-      names = "--mark-compacted",
-      description =
-          "Mark the latest revision after restore as the point of scheduled compaction"
-              + " (required if --bump-revision > 0, disallowed otherwise)")
-  boolean markCompacted;
-
-  @Option(
-      names = "--name",
-      paramLabel = "string",
-      defaultValue = "default",
-      description = "Human-readable name for this member")
-  String name = "";
-
-  @Option(names = "--wal-dir", paramLabel = "string", description = UtlCommands.WAL_DIR)
-  Path walDir = UtlCommands.NO_PATH;
+  UtlNewMember(Arguments line) {
+    bump = line.number("bump-revision");
+    dataDir = line.path("data-dir");
+    peerUrls = line.text("initial-advertise-peer-urls");
+    initialCluster = line.text("initial-cluster");
+    token = line.text("initial-cluster-token");
+    markCompacted = line.is("mark-compacted");
+    name = line.text("name");
+    walDir = line.path("wal-dir");
+  }
 
   /// How much the revision grows.
-  long bump() throws UtlFailure {
+  long bump() {
     if (bump > 0 != markCompacted) {
-      throw new UtlFailure(
-          UtlFailure.BAD_ARGUMENTS, "--mark-compacted required if --revision-bump > 0");
+      throw new Failure(Failure.BAD_ARGS, "--mark-compacted required if --revision-bump > 0");
     }
     return bump;
   }
 
-  ServerConfig config() throws UtlFailure {
+  ServerConfig config() {
     Path data = dataDir.equals(UtlCommands.NO_PATH) ? Path.of(name + ".etcd") : dataDir;
     try {
       return ServerConfig.builder()
@@ -82,9 +77,9 @@ final class UtlNewMember {
   }
 
   /// etcdutl prints a member's message without its prefix.
-  static UtlFailure refused(Exception why) {
-    return new UtlFailure(
-        UtlFailure.ERROR,
+  static Failure refused(Exception why) {
+    return new Failure(
+        Failure.ERROR,
         String.valueOf(why.getMessage()).replaceFirst("^error setting up initial cluster: ", ""));
   }
 }

@@ -1,5 +1,6 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdutl.offline.BackupStatus;
 import dev.etcdj.etcdutl.offline.HistoryHash;
 import dev.etcdj.server.config.ByteSizes;
@@ -17,12 +18,12 @@ final class UtlPrinter {
   private final PrintStream out;
   private final String form;
 
-  /// @throws UtlFailure when there is no such form
-  UtlPrinter(PrintStream out, String form) throws UtlFailure {
+  /// @throws Failure when there is no such form
+  UtlPrinter(PrintStream out, String form) {
     this.out = out;
     this.form = form;
     if (!List.of("fields", "json", "protobuf", "simple", "table").contains(form)) {
-      throw new UtlFailure(UtlFailure.BAD_FEATURE, "unsupported output format");
+      throw new Failure(Failure.BAD_FEATURE, "unsupported output format");
     }
   }
 
@@ -30,7 +31,7 @@ final class UtlPrinter {
     out.print(text + "\n");
   }
 
-  void print(BackupStatus status) throws UtlFailure {
+  void print(BackupStatus status) {
     String hash = Integer.toUnsignedString(status.hash());
     SequencedMap<String, Object> values = new LinkedHashMap<>();
     if (form.equals("fields")) {
@@ -55,7 +56,7 @@ final class UtlPrinter {
     print(values);
   }
 
-  void print(HistoryHash found) throws UtlFailure {
+  void print(HistoryHash found) {
     SequencedMap<String, Object> values = new LinkedHashMap<>();
     List<String> names =
         switch (form) {
@@ -69,7 +70,7 @@ final class UtlPrinter {
     print(values);
   }
 
-  private void print(SequencedMap<String, Object> values) throws UtlFailure {
+  private void print(SequencedMap<String, Object> values) {
     switch (form) {
       case "fields" -> values.forEach((name, value) -> line("\"" + name + "\" : " + value));
       case "json" ->
@@ -80,8 +81,7 @@ final class UtlPrinter {
       case "simple" ->
           line(values.values().stream().map(String::valueOf).collect(Collectors.joining(", ")));
       case "table" -> table(values);
-      default ->
-          throw new UtlFailure(UtlFailure.BAD_FEATURE, form + " not supported as output format");
+      default -> throw new Failure(Failure.BAD_FEATURE, form + " not supported as output format");
     }
   }
 

@@ -1,31 +1,38 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdutl.offline.MemberRequests;
 import dev.etcdj.etcdutl.offline.OfflineException;
 import dev.etcdj.server.durable.StartException;
 import java.io.IOException;
 import java.nio.file.Path;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /// Makes a member continue alone, and prints the outcome.
-@Command(
-    name = "recover-quorum",
-    customSynopsis = "--data-dir {dir} [flags]",
-    description = "Makes a member without a quorum the only voter")
 final class UtlRecoverQuorum implements UtlCommand {
-  @Option(
-      names = "--data-dir",
-      required = true,
-      paramLabel = "string",
-      description = "Path to the data directory of the one surviving member that is to continue")
-  Path dataDir = UtlCommands.NO_PATH;
+  static final UtlSpec SPEC =
+      UtlSpec.of(
+              "recover-quorum",
+              "--data-dir {dir} [flags]",
+              "Makes a member without a quorum the only voter",
+              UtlRecoverQuorum::new)
+          .with(
+              Flag.text(
+                  "data-dir",
+                  "",
+                  "Path to the data directory of the one surviving member that is to continue"),
+              Flag.bool(
+                  "force",
+                  "Recover a stopped member, or one that advises otherwise; on two members this gives two clusters"))
+          .requiring("data-dir");
 
-  @Option(
-      names = "--force",
-      description =
-          "Recover a stopped member, or one that advises otherwise; on two members this gives two clusters")
-  boolean force;
+  private final Path dataDir;
+  private final boolean force;
+
+  UtlRecoverQuorum(Arguments line) {
+    dataDir = line.path("data-dir");
+    force = line.is("force");
+  }
 
   @Override
   public void run(UtlRoot root) throws IOException, OfflineException, StartException {

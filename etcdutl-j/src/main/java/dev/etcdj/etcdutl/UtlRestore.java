@@ -1,5 +1,8 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdutl.offline.BackupStatus;
 import dev.etcdj.etcdutl.offline.Restore;
 import dev.etcdj.etcdutl.offline.StoreLock;
@@ -9,43 +12,42 @@ import dev.etcdj.server.durable.StartException;
 import java.io.Console;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /// `snapshot restore`: turns its flags into a member's settings, and runs a [Restore].
-@Command(
-    name = "restore",
-    customSynopsis = "<filename> --data-dir {output dir} [options] [flags]",
-    description = "Restores an etcd member snapshot to an etcd directory")
 final class UtlRestore implements UtlCommand {
-  @Parameters List<Path> files = new ArrayList<>();
-  @Mixin UtlNewMember member = new UtlNewMember();
+  static final UtlSpec SPEC =
+      UtlSpec.of(
+              "snapshot restore",
+              "<filename> --data-dir {output dir} [options] [flags]",
+              "Restores an etcd member snapshot to an etcd directory",
+              UtlRestore::new)
+          .with(UtlNewMember.FLAGS)
+          .with(
+              // A setting of bbolt. It has no effect here.
+              Flag.unsigned(
+                  "initial-memory-map-size",
+                  10L << 30,
+                  "Initial memory map size of the database in bytes. It uses the default value if not"
+                      + " defined or defined to 0"),
+              Flag.bool(
+                  "skip-hash-check",
+                  "Ignore snapshot integrity hash value (required if copied from data directory)"),
+              Flag.bool(
+                  "raise-revision",
+                  "Raise the revision as every recovery does, and use a new cluster ID; for a cluster of one, which the others join"));
 
-  /// A setting of bbolt. It has no effect here.
-  @Option(
-      names = "--initial-memory-map-size",
-      paramLabel = "uint",
-      defaultValue = "10737418240",
-      converter = UtlValues.Unsigned.class,
-      description =
-          "Initial memory map size of the database in bytes. It uses the default value if not"
-              + " defined or defined to 0")
-  long memoryMapBytes;
+  private final List<Path> files;
+  private final UtlNewMember member;
+  private final boolean skipHashCheck;
+  private final boolean raisesRevision;
 
-  @Option(
-      names = "--skip-hash-check",
-      description = "Ignore snapshot integrity hash value (required if copied from data directory)")
-  boolean skipHashCheck;
-
-  @Option(
-      names = "--raise-revision",
-      description =
-          "Raise the revision as every recovery does, and use a new cluster ID; for a cluster of one, which the others join")
-  boolean raisesRevision;
+  UtlRestore(Arguments line) {
+    files = line.positional().stream().map(Path::of).toList();
+    member = new UtlNewMember(line);
+    skipHashCheck = line.is("skip-hash-check");
+    raisesRevision = line.is("raise-revision");
+  }
 
   @Override
   public void run(UtlRoot root) throws Exception {
@@ -53,8 +55,8 @@ final class UtlRestore implements UtlCommand {
     long bump = member.bump();
     ServerConfig config = member.config();
     if (raisesRevision && (bump > 0 || config.cluster().initialMembers().size() > 1)) {
-      throw new UtlFailure(
-          UtlFailure.BAD_ARGUMENTS,
+      throw new Failure(
+          Failure.BAD_ARGS,
           "--raise-revision excludes --bump-revision, and needs an --initial-cluster of one member");
     }
     try (StoreLock _ = root.lock(backup)) {

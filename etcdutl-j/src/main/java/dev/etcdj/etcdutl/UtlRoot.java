@@ -1,67 +1,43 @@
 package dev.etcdj.etcdutl;
 
-import static picocli.CommandLine.ScopeType.INHERIT;
-
+import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.text.GoDuration;
 import dev.etcdj.etcdutl.offline.OfflineException;
 import dev.etcdj.etcdutl.offline.StoreLock;
 import java.io.PrintStream;
 import java.nio.file.Path;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
+import java.util.List;
 
-/// The root of the command tree: the global flags, and the streams that commands print to.
-@Command(
-    name = "etcdutl",
-    subcommands = {
-      UtlCommands.Completion.class,
-      UtlCommands.Defrag.class,
-      UtlCommands.HashKv.class,
-      UtlCommands.Help.class,
-      UtlCommands.Migrate.class,
-      UtlCommands.Snapshot.class,
-      UtlCommands.PrintVersion.class,
-      UtlCommands.Refetch.class,
-      UtlRecoverQuorum.class,
-      UtlSetAside.class,
-      UtlCheck.class,
-      UtlDu.class,
-      UtlBackup.class,
-      UtlUndo.class
-    })
+/// The global flags, and the streams that commands print to.
 final class UtlRoot {
+  static final List<Flag> FLAGS =
+      List.of(
+          Flag.duration(
+              "timeout",
+              "10s",
+              "time to wait to obtain a file lock on db file, 0 to block indefinitely"),
+          Flag.text(
+                  "write-out",
+                  "simple",
+                  "set the output format (fields, json, protobuf, simple, table)")
+              .withLetter('w'));
+
   final PrintStream out;
   final PrintStream err;
+  final long timeoutNanos;
+  final String format;
 
-  @Option(
-      names = {"-h", "--help"},
-      scope = INHERIT,
-      usageHelp = true)
-  boolean help;
-
-  @Option(
-      names = "--timeout",
-      scope = INHERIT,
-      paramLabel = "duration",
-      defaultValue = "10s",
-      converter = UtlValues.Nanos.class,
-      description = "time to wait to obtain a file lock on db file, 0 to block indefinitely")
-  long timeoutNanos;
-
-  @Option(
-      names = {"-w", "--write-out"},
-      scope = INHERIT,
-      paramLabel = "string",
-      defaultValue = "simple",
-      description = "set the output format (fields, json, protobuf, simple, table)")
-  String format = "";
-
-  UtlRoot(PrintStream out, PrintStream err) {
+  UtlRoot(PrintStream out, PrintStream err, Arguments line) {
     this.out = out;
     this.err = err;
+    timeoutNanos = GoDuration.parse(line.text("timeout")).toNanos();
+    format = line.text("write-out");
   }
 
-  /// @throws UtlFailure when `--write-out` names no format
-  UtlPrinter printer() throws UtlFailure {
+  /// @throws Failure when `--write-out` names no format
+  UtlPrinter printer() {
     return new UtlPrinter(out, format);
   }
 

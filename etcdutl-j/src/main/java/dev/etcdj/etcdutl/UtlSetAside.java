@@ -1,28 +1,34 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdutl.offline.MemberRequests;
 import dev.etcdj.etcdutl.offline.OfflineException;
 import dev.etcdj.server.durable.StartException;
 import java.io.IOException;
 import java.nio.file.Path;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /// Makes a member empty by renaming its data.
-@Command(
-    name = "set-aside",
-    customSynopsis = "--data-dir {dir} [flags]",
-    description = "Renames the data of a member, which then starts as an empty one")
 final class UtlSetAside implements UtlCommand {
-  @Option(
-      names = "--data-dir",
-      required = true,
-      paramLabel = "string",
-      description = "Path to the data directory of the member, which may be running")
-  Path dataDir = UtlCommands.NO_PATH;
+  static final UtlSpec SPEC =
+      UtlSpec.of(
+              "set-aside",
+              "--data-dir {dir} [flags]",
+              "Renames the data of a member, which then starts as an empty one",
+              UtlSetAside::new)
+          .with(
+              Flag.text(
+                  "data-dir", "", "Path to the data directory of the member, which may be running"),
+              Flag.bool("force", "Do it although the running member advises otherwise"))
+          .requiring("data-dir");
 
-  @Option(names = "--force", description = "Do it although the running member advises otherwise")
-  boolean force;
+  private final Path dataDir;
+  private final boolean force;
+
+  UtlSetAside(Arguments line) {
+    dataDir = line.path("data-dir");
+    force = line.is("force");
+  }
 
   @Override
   public void run(UtlRoot root) throws IOException, OfflineException, StartException {

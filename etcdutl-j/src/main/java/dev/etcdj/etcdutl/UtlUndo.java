@@ -1,6 +1,9 @@
 package dev.etcdj.etcdutl;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdutl.offline.OfflineException;
 import dev.etcdj.etcdutl.undo.KeyChange.Kind;
 import dev.etcdj.etcdutl.undo.LiveCluster;
@@ -17,70 +20,74 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /// `undo`: makes a plan, shows it, and writes it when the operator agrees.
-@Command(
-    name = "undo",
-    customSynopsis =
-        "({prefix} [--time {time} | --revision {n}] | --resume {plan} | --revert {plan}) [flags]",
-    description = "Puts keys of a running cluster back to an earlier state, or lists their changes")
 final class UtlUndo implements UtlCommand {
-  @Parameters List<String> words = new ArrayList<>();
-  @Mixin UtlConnection connection = new UtlConnection();
-  @Mixin UtlUndoSource source = new UtlUndoSource();
+  static final UtlSpec SPEC =
+      UtlSpec.of(
+              "undo",
+              "({prefix} [--time {time} | --revision {n}] | --resume {plan} | --revert {plan}) [flags]",
+              "Puts keys of a running cluster back to an earlier state, or lists their changes",
+              UtlUndo::new)
+          .with(UtlConnection.FLAGS)
+          .with(UtlUndoSource.FLAGS)
+          .with(
+              Flag.bool("overwrite", "Also put back the keys that have changed since"),
+              Flag.bool("delete", "Also delete the keys that were created since"),
+              new Flag(
+                  "match",
+                  (char) 0,
+                  Flag.Kind.REGEXP,
+                  "",
+                  "Only the keys in which this regular expression is found"),
+              Flag.bool("list-all", "List every key, not only 20 of each kind"),
+              Flag.bool("yes", "Write without asking"),
+              Flag.text("resume", "", "Write the rest of this plan of an earlier run"),
+              Flag.text("revert", "", "Take back the writes of this plan of an earlier run"),
+              Flag.text(
+                  "scratch-dir",
+                  "",
+                  "Where the plan is kept and a backup is unpacked (default: the temporary directory)"));
 
-  @Option(names = "--overwrite", description = "Also put back the keys that have changed since")
-  boolean overwrites;
+  private final List<String> words;
+  private final UtlConnection connection;
+  private final UtlUndoSource source;
+  private final boolean overwrites;
+  private final boolean deletes;
+  private final @Nullable Pattern match;
+  private final boolean listsAll;
+  private final boolean isConfirmed;
+  private final @Nullable Path resumed;
+  private final @Nullable Path reverted;
+  private final Path scratchDir;
 
-  @Option(names = "--delete", description = "Also delete the keys that were created since")
-  boolean deletes;
-
-  @Option(
-      names = "--match",
-      paramLabel = "regexp",
-      description = "Only the keys in which this regular expression is found")
-  @Nullable Pattern match;
-
-  @Option(names = "--list-all", description = "List every key, not only 20 of each kind")
-  boolean listsAll;
-
-  @Option(names = "--yes", description = "Write without asking")
-  boolean isConfirmed;
-
-  @Option(
-      names = "--resume",
-      paramLabel = "string",
-      description = "Write the rest of this plan of an earlier run")
-  @Nullable Path resumed;
-
-  @Option(
-      names = "--revert",
-      paramLabel = "string",
-      description = "Take back the writes of this plan of an earlier run")
-  @Nullable Path reverted;
-
-  @Option(
-      names = "--scratch-dir",
-      paramLabel = "string",
-      description =
-          "Where the plan is kept and a backup is unpacked (default: the temporary directory)")
-  Path scratchDir = Path.of(System.getProperty("java.io.tmpdir"));
+  UtlUndo(Arguments line) {
+    words = line.positional();
+    connection = new UtlConnection(line);
+    source = new UtlUndoSource(line);
+    overwrites = line.is("overwrite");
+    deletes = line.is("delete");
+    match = line.has("match") ? Pattern.compile(line.text("match")) : null;
+    listsAll = line.is("list-all");
+    isConfirmed = line.is("yes");
+    resumed = line.has("resume") ? line.path("resume") : null;
+    reverted = line.has("revert") ? line.path("revert") : null;
+    scratchDir =
+        line.has("scratch-dir")
+            ? line.path("scratch-dir")
+            : Path.of(System.getProperty("java.io.tmpdir"));
+  }
 
   @Override
   public void run(UtlRoot root) throws Exception {
     if (!root.format.equals("simple")) {
-      throw new UtlFailure(UtlFailure.BAD_FEATURE, root.format + " not supported as output format");
+      throw new Failure(Failure.BAD_FEATURE, root.format + " not supported as output format");
     }
     source.resolve(InstantSource.system().instant());
     boolean hasPlan = resumed != null || reverted != null;
@@ -116,7 +123,7 @@ final class UtlUndo implements UtlCommand {
   }
 
   private void undo(UtlRoot root, LiveCluster cluster)
-      throws UtlFailure, IOException, ConfigException, OfflineException {
+      throws IOException, ConfigException, OfflineException {
     try (ScratchFolder scratch = new ScratchFolder(scratchDir)) {
       Path plan = scratch.path().resolve("plan");
       UtlUndoReport preview = new UtlUndoReport(root, listsAll, 0);
@@ -169,27 +176,27 @@ final class UtlUndo implements UtlCommand {
     return kinds;
   }
 
-  private void confirm(UtlRoot root, long planned) throws UtlFailure {
+  private void confirm(UtlRoot root, long planned) {
     if (isConfirmed) {
       return;
     }
     root.out.flush();
     Console terminal = System.console();
     if (terminal == null || !terminal.isTerminal()) {
-      throw new UtlFailure(
-          UtlFailure.ERROR,
+      throw new Failure(
+          Failure.ERROR,
           "nothing was written: add --yes to confirm"
               + (source.time == null ? "" : ", with the --revision above in place of --time"));
     }
     String answer = terminal.readLine("Write %s? [y/N] ", UtlUndoReport.keys(planned));
     if (answer == null || !answer.strip().matches("(?i)y|yes")) {
-      throw new UtlFailure(UtlFailure.ERROR, "nothing was written");
+      throw new Failure(Failure.ERROR, "nothing was written");
     }
   }
 
   /// @param kept the plan that the printed commands name
   private void write(UtlRoot root, LiveCluster cluster, Path plan, long planned, Path kept)
-      throws UtlFailure, IOException {
+      throws IOException {
     // The commands come first, because a signal may end the run at any time.
     String arguments = UtlConnection.quote(kept.toString()) + connection.asArguments();
     root.out.print(
@@ -201,22 +208,22 @@ final class UtlUndo implements UtlCommand {
     try {
       new PlanWriter(cluster, result).write(plan);
     } catch (EtcdException e) {
-      throw new UtlFailure(
-          UtlFailure.ERROR,
+      throw new Failure(
+          Failure.ERROR,
           e.text() + "; when that is solved, run: etcdutl-j undo --resume " + arguments);
     } finally {
       result.printTotals();
     }
     long missing = planned - result.count(Outcome.ACCEPTED);
     if (missing > 0) {
-      throw new UtlFailure(
-          UtlFailure.ERROR, "the plan was written except for " + UtlUndoReport.keys(missing));
+      throw new Failure(
+          Failure.ERROR, "the plan was written except for " + UtlUndoReport.keys(missing));
     }
   }
 
-  static void require(boolean holds, String otherwise) throws UtlFailure {
+  static void require(boolean holds, String otherwise) {
     if (!holds) {
-      throw new UtlFailure(UtlFailure.BAD_ARGUMENTS, otherwise);
+      throw new Failure(Failure.BAD_ARGS, otherwise);
     }
   }
 }

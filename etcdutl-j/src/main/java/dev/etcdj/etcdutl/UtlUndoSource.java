@@ -3,6 +3,8 @@ package dev.etcdj.etcdutl;
 import com.google.protobuf.ByteString;
 import dev.etcdj.client.kv.KeyValue;
 import dev.etcdj.client.transport.ResponseHeader;
+import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdutl.offline.OfflineException;
 import dev.etcdj.etcdutl.offline.SnapshotKeys;
 import dev.etcdj.etcdutl.offline.StoreLock;
@@ -20,65 +22,50 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Option;
 
 /// The flags of `undo` that choose the earlier state, and the reading of that state.
 final class UtlUndoSource {
-  @Option(
-      names = "--revision",
-      paramLabel = "uint",
-      converter = UtlValues.Unsigned.class,
-      description = "Go back to this revision")
-  @Nullable Long revision;
+  static final List<Flag> FLAGS =
+      List.of(
+          Flag.unsigned("revision", 0, "Go back to this revision"),
+          Flag.text(
+              "time",
+              "",
+              "Go back to this time: 2026-01-02T15:04:05Z, the output of date, or 10m for ten minutes ago"),
+          Flag.text(
+              "snapshot-file",
+              "",
+              "Read the state from this snapshot, by default at its newest revision"),
+          Flag.text("backup-url", "", "Read the state from this continuous backup"),
+          Flag.text("backup-s3-endpoint", "", "URL of the S3 server, if it is not AWS"),
+          Flag.text(
+              "backup-s3-region",
+              "",
+              "Region of the bucket (default: as the AWS environment says)"),
+          Flag.text("backup-encryption-key-file", "", "File with the keys of an encrypted backup"),
+          Flag.unsigned(
+              "timeline", 0, "Timeline of the backup (default: the newest that has the state)"));
 
-  @Option(
-      names = "--time",
-      paramLabel = "string",
-      description =
-          "Go back to this time: 2026-01-02T15:04:05Z, the output of date, or 10m for ten minutes ago")
-  @Nullable String time;
-
-  @Option(
-      names = "--snapshot-file",
-      paramLabel = "string",
-      description = "Read the state from this snapshot, by default at its newest revision")
-  @Nullable Path snapshotFile;
-
-  @Option(
-      names = "--backup-url",
-      paramLabel = "string",
-      description = "Read the state from this continuous backup")
-  @Nullable String backupUrl;
-
-  @Option(
-      names = "--backup-s3-endpoint",
-      paramLabel = "string",
-      description = "URL of the S3 server, if it is not AWS")
-  String s3Endpoint = "";
-
-  @Option(
-      names = "--backup-s3-region",
-      paramLabel = "string",
-      description = "Region of the bucket (default: as the AWS environment says)")
-  String s3Region = "";
-
-  @Option(
-      names = "--backup-encryption-key-file",
-      paramLabel = "string",
-      description = "File with the keys of an encrypted backup")
-  Path keyFile = UtlCommands.NO_PATH;
-
-  @Option(
-      names = "--timeline",
-      paramLabel = "uint",
-      converter = UtlValues.Unsigned.class,
-      description = "Timeline of the backup (default: the newest that has the state)")
-  long timeline;
-
+  final @Nullable Long revision;
+  final @Nullable String time;
+  final @Nullable Path snapshotFile;
+  final @Nullable String backupUrl;
+  final long timeline;
+  private final UtlBackup.Location location;
   private @Nullable Instant instant;
+
+  UtlUndoSource(Arguments line) {
+    revision = line.has("revision") ? line.number("revision") : null;
+    time = line.has("time") ? line.text("time") : null;
+    snapshotFile = line.has("snapshot-file") ? line.path("snapshot-file") : null;
+    backupUrl = line.has("backup-url") ? line.text("backup-url") : null;
+    location = new UtlBackup.Location(line, List.of());
+    timeline = line.number("timeline");
+  }
 
   /// Takes the keys of the earlier state.
   interface Reader {
@@ -90,7 +77,7 @@ final class UtlUndoSource {
   }
 
   /// Checks the flags, and fixes what a duration means before a prompt or a connection takes time.
-  void resolve(Instant now) throws UtlFailure {
+  void resolve(Instant now) {
     UtlUndo.require(revision == null || time == null, "give either --revision or --time, not both");
     UtlUndo.require(revision == null || revision > 0, "--revision must be at least 1");
     UtlUndo.require(
@@ -102,7 +89,9 @@ final class UtlUndoSource {
     UtlUndo.require(backupUrl == null || isGiven(), "--backup-url needs --time or --revision");
     UtlUndo.require(backupUrl == null || !backupUrl.isEmpty(), "--backup-url is empty");
     UtlUndo.require(
-        backupUrl != null || (timeline == 0 && (s3Endpoint + s3Region + keyFile).isEmpty()),
+        backupUrl != null
+            || (timeline == 0
+                && (location.endpoint + location.region + location.keyFile).isEmpty()),
         "--timeline and the other flags of a backup need --backup-url");
     if (time != null) {
       instant =
@@ -120,11 +109,10 @@ final class UtlUndoSource {
       Path scratch,
       UtlUndoReport report,
       Reader reader)
-      throws UtlFailure, IOException, ConfigException, OfflineException {
+      throws IOException, ConfigException, OfflineException {
     ResponseHeader header = cluster.header(prefix);
     root.out.printf("Cluster %x is at revision %s.\n", header.clusterId(), header.revision());
-    Path file =
-        backupUrl == null ? snapshotFile : restore(root, backupUrl, scratch.resolve("snapshot"));
+    Path file = backupUrl == null ? snapshotFile : restore(root, scratch.resolve("snapshot"));
     if (file == null) {
       reader.read(cluster.keys(prefix, inHistory(root, cluster, header.revision())));
       return;
@@ -143,8 +131,7 @@ final class UtlUndoSource {
     }
   }
 
-  private long inHistory(UtlRoot root, LiveCluster cluster, long newest)
-      throws UtlFailure, IOException {
+  private long inHistory(UtlRoot root, LiveCluster cluster, long newest) throws IOException {
     if (instant == null) {
       long asked = Objects.requireNonNull(revision);
       UtlUndo.require(asked <= newest, "the cluster has not reached revision " + asked);
@@ -162,13 +149,7 @@ final class UtlUndoSource {
     return found.revision();
   }
 
-  private Path restore(UtlRoot root, String url, Path file)
-      throws UtlFailure, ConfigException, IOException {
-    UtlBackup.Location location = new UtlBackup.Location();
-    location.url = url;
-    location.endpoint = s3Endpoint;
-    location.region = s3Region;
-    location.keyFile = keyFile;
+  private Path restore(UtlRoot root, Path file) throws ConfigException, IOException {
     RestoreTarget target =
         instant == null
             ? new RestoreTarget(

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.etcdctl.console.Failure;
 import java.time.Instant;
 import java.time.ZoneId;
 import org.junit.jupiter.api.Test;
@@ -39,7 +40,7 @@ class UtlBackupTimeTest {
         "90 minutes ago",
         "-5400s"
       })
-  void allSpellingsGiveTheSameTime(String value) throws UtlFailure {
+  void allSpellingsGiveTheSameTime(String value) {
     assertEquals(Instant.parse("2026-01-02T15:04:05Z"), UtlBackupTime.parse(value, NOW, UTC));
   }
 
@@ -59,12 +60,12 @@ class UtlBackupTimeTest {
         "Fri Jan  2 15:04:05 CST 2026 | several meanings"
       })
   void anUnclearValueIsRefused(String value, String why) {
-    UtlFailure failure = assertThrows(UtlFailure.class, () -> UtlBackupTime.parse(value, NOW, UTC));
+    Failure failure = assertThrows(Failure.class, () -> UtlBackupTime.parse(value, NOW, UTC));
     assertTrue(failure.text().contains(why), failure.text());
   }
 
   @Test
-  void theMachinesZoneDecidesWhatItsAbbreviationMeans() throws UtlFailure {
+  void theMachinesZoneDecidesWhatItsAbbreviationMeans() {
     String printed = "Fri Jan  2 15:04:05 CST 2026";
     assertEquals(
         Instant.parse("2026-01-02T21:04:05Z"),

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: `docs/etcdutl-j.md` shows what each command prints for `--help`.
@@ -32,8 +33,8 @@ class UtlReferenceTest {
   @Test
   void thePageIsUpToDate() throws IOException {
     String page =
-        UtlCommandLine.all(UtlCommandLine.of(new UtlRoot(System.out, System.err)))
-            .map(command -> command.getCommandSpec().qualifiedName().replaceFirst("^etcdutl ?", ""))
+        Stream.concat(Stream.of(UtlCommandTree.ROOT), UtlCommandTree.ALL.stream())
+            .map(UtlSpec::name)
             .filter(command -> !command.equals("help"))
             .map(UtlReferenceTest::section)
             .collect(Collectors.joining("", HEAD, ""));

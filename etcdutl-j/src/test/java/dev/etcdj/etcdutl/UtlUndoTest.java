@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.etcdj.client.ClientConfig;
 import dev.etcdj.client.transport.TlsOptions;
 import dev.etcdj.client.transport.UserPassword;
+import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.flags.FlagParser;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.util.List;
@@ -47,8 +49,9 @@ class UtlUndoTest {
 
   @Test
   void aVariableCountsButMayNotContradictAFlag() throws Exception {
-    UtlConnection connection = new UtlConnection();
-    UtlCommandLine.parse(UtlCommandLine.of(connection), List.of("--user", "o'neil:se:cret"));
+    UtlConnection connection =
+        new UtlConnection(
+            new FlagParser(UtlConnection.FLAGS).parse(List.of("--user", "o'neil:se:cret")));
     ClientConfig config =
         connection.config(
             Map.of("ETCDCTL_ENDPOINTS", "a:1,b:2", "ETCDCTL_INSECURE_TRANSPORT", "false"));
@@ -56,6 +59,6 @@ class UtlUndoTest {
     assertEquals(TlsOptions.SYSTEM, config.tls());
     assertEquals(new UserPassword("o'neil", "se:cret"), config.user());
     assertEquals(" '--user=o'\\''neil'", connection.asArguments());
-    assertThrows(UtlFailure.class, () -> connection.config(Map.of("ETCDCTL_USER", "root")));
+    assertThrows(Failure.class, () -> connection.config(Map.of("ETCDCTL_USER", "root")));
   }
 }

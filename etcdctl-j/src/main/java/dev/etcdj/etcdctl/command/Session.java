@@ -2,12 +2,11 @@ package dev.etcdj.etcdctl.command;
 
 import dev.etcdj.client.Client;
 import dev.etcdj.client.ClientConfig;
-import dev.etcdj.client.transport.MessageLimits;
-import dev.etcdj.client.transport.Pings;
 import dev.etcdj.client.transport.TlsOptions;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.Discovery;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
 import dev.etcdj.etcdctl.inspect.ClusterInspector;
 import dev.etcdj.etcdctl.inspect.EndpointDiagnosis;
@@ -104,7 +103,7 @@ public final class Session implements AutoCloseable {
   public List<String> endpoints() {
     List<String> known = endpoints;
     if (known == null) {
-      known = Discovery.endpoints(globals().arguments(), console);
+      known = Discovery.endpoints(globals().arguments(), console::errorLine);
       if (known.isEmpty()) {
         known = globals().arguments().list("endpoints");
       }
@@ -197,26 +196,7 @@ public final class Session implements AutoCloseable {
   }
 
   private ClientConfig config(List<String> endpoints) {
-    GlobalFlags flags = globals();
-    Arguments values = flags.arguments();
-    long requestBytes = values.number("max-request-bytes");
-    long responseBytes = values.number("max-recv-bytes");
-    return ClientConfig.builder()
-        .endpoints(endpoints)
-        .connectTimeout(flags.duration("dial-timeout"))
-        .callTimeout(flags.duration("command-timeout"))
-        .pings(new Pings(flags.duration("keepalive-time"), flags.duration("keepalive-timeout")))
-        .limits(
-            new MessageLimits(
-                requestBytes == 0
-                    ? MessageLimits.DEFAULT.requestBytes()
-                    : Math.toIntExact(requestBytes),
-                responseBytes == 0
-                    ? MessageLimits.DEFAULT.responseBytes()
-                    : Math.toIntExact(responseBytes)))
-        .tls(tls())
-        .tokens(() -> token)
-        .build();
+    return globals().clientConfig(endpoints).tls(tls()).tokens(() -> token).build();
   }
 
   /// How to talk TLS; null: plain text, unless an endpoint asks for TLS.

@@ -2,6 +2,7 @@ package dev.etcdj.etcdctl.flags;
 
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.text.GoText;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +37,11 @@ public record Arguments(
     return flag.fallback();
   }
 
+  /// The flag's value as a path.
+  public Path path(String name) {
+    return Path.of(text(name));
+  }
+
   /// The value of a switch.
   public boolean is(String name) {
     return GoText.parseBool(text(name));
@@ -60,6 +66,16 @@ public record Arguments(
   /// Positional argument `index`.
   public String at(int index) {
     return positional.get(index);
+  }
+
+  /// The only positional argument.
+  ///
+  /// @throws Failure if there is not exactly one
+  public String only() {
+    if (size() != 1) {
+      throw new Failure(Failure.ERROR, "accepts 1 arg(s), received " + size());
+    }
+    return at(0);
   }
 
   /// How many positional arguments there are.

@@ -1,6 +1,8 @@
 package dev.etcdj.etcdctl.flags;
 
+import java.util.Collection;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /// A flag of a command, or of all of them.
 ///
@@ -25,11 +27,18 @@ public record Flag(String name, char letter, Kind kind, String fallback, String 
     UINT,
     STRING,
     STRINGS,
-    DURATION;
+    DURATION,
+    REGEXP,
+    /// As [#STRINGS], but each repetition of the flag adds to the list.
+    LIST;
 
     /// The word that help texts use for it; empty where no value is needed.
     public String word() {
-      return this == BOOL ? "" : name().toLowerCase(Locale.ROOT);
+      return switch (this) {
+        case BOOL -> "";
+        case LIST -> "strings";
+        default -> name().toLowerCase(Locale.ROOT);
+      };
     }
   }
 
@@ -46,6 +55,27 @@ public record Flag(String name, char letter, Kind kind, String fallback, String 
   /// A number with a default.
   public static Flag number(String name, int fallback, String help) {
     return new Flag(name, (char) 0, Kind.INT, Integer.toString(fallback), help);
+  }
+
+  /// A number that is not negative.
+  public static Flag unsigned(String name, long fallback, String help) {
+    return new Flag(name, (char) 0, Kind.UINT, Long.toString(fallback), help);
+  }
+
+  /// The `--help` of the command with this name.
+  public static Flag helpFor(String command) {
+    return bool("help", "help for " + command.substring(command.lastIndexOf(' ') + 1))
+        .withLetter('h');
+  }
+
+  /// The flag whose long or one-letter form is `typed`; null if there is none.
+  public static @Nullable Flag find(Collection<Flag> flags, String typed) {
+    for (Flag flag : flags) {
+      if (typed.equals(flag.dashed()) || (flag.letter != 0 && typed.equals("-" + flag.letter))) {
+        return flag;
+      }
+    }
+    return null;
   }
 
   /// A duration.

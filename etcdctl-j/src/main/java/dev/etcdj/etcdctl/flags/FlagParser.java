@@ -1,5 +1,7 @@
 package dev.etcdj.etcdctl.flags;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.text.GoDuration;
 import dev.etcdj.etcdctl.text.GoText;
@@ -7,6 +9,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import picocli.CommandLine;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.CommandSpec;
@@ -17,8 +20,8 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /// Splits a command line into flags and arguments with picocli, set to the habits of Go's pflag:
-/// flags before, between and behind arguments, the last one wins, `--` ends them, nothing is
-/// expanded, and a flag takes whatever follows it as its value.
+/// flags before, between and behind arguments, the last one wins unless it is a list, `--` ends
+/// them, nothing is expanded, and a flag takes whatever follows it as its value.
 ///
 /// The model is built by hand, of the flags that the command line may name: a model of all of them
 /// would cost more than the request.
@@ -62,7 +65,7 @@ public final class FlagParser {
   }
 
   /// What picocli has to know of a command with these flags.
-  public static CommandSpec spec(List<Flag> accepted) {
+  static CommandSpec spec(List<Flag> accepted) {
     CommandSpec spec = CommandSpec.create();
     accepted.forEach(flag -> spec.addOption(option(flag)));
     return spec;
@@ -86,7 +89,7 @@ public final class FlagParser {
   /// @throws Failure with pflag's own words
   public Arguments parse(List<String> args) {
     Map<String, String> given = new LinkedHashMap<>();
-    List<String> plain = takeAssignedSwitches(args, given);
+    List<String> plain = takeSwitches(args, given);
     ParseResult result;
     try {
       result = parser(plain).parseArgs(plain.toArray(String[]::new));
@@ -99,9 +102,14 @@ public final class FlagParser {
     }
     for (OptionSpec option : result.matchedOptions()) {
       String name = option.longestName().substring(2);
-      Object found = option.getValue();
-      String value = String.valueOf(found);
-      check(name, value);
+      List<String> values =
+          option.typeInfo().isBoolean() ? List.of() : option.originalStringValues();
+      for (String each : values) {
+        check(name, each);
+      }
+      Object last = option.getValue();
+      boolean isList = requireNonNull(flags.get(name)).kind() == Flag.Kind.LIST;
+      String value = isList ? String.join(",", values) : String.valueOf(last);
       given.putIfAbsent(name, value);
     }
     List<String> positional = new ArrayList<>();
@@ -112,21 +120,27 @@ public final class FlagParser {
     return new Arguments(given, flags, List.copyOf(positional), List.of());
   }
 
-  /// Takes out switches of the form `--name=value`, for which picocli has no setting that does not
-  /// also let a bare switch swallow the argument behind it.
-  private List<String> takeAssignedSwitches(List<String> args, Map<String, String> given) {
+  /// Takes out the switches. picocli has no setting for `--name=value` that does not also let a
+  /// bare switch swallow the argument behind it.
+  private List<String> takeSwitches(List<String> args, Map<String, String> given) {
     List<String> rest = new ArrayList<>();
     boolean ended = false;
+    boolean isValue = false;
     for (String arg : args) {
       int equals = arg.indexOf('=');
-      Flag flag = equals > 2 && arg.startsWith("--") ? flags.get(arg.substring(2, equals)) : null;
-      if (!ended && flag != null && flag.kind() == Flag.Kind.BOOL) {
-        check(flag.name(), arg.substring(equals + 1));
-        given.put(flag.name(), arg.substring(equals + 1));
-      } else {
-        rest.add(arg);
-      }
+      Flag flag =
+          ended || isValue
+              ? null
+              : Flag.find(flags.values(), equals < 0 ? arg : arg.substring(0, equals));
+      isValue = flag != null && flag.kind() != Flag.Kind.BOOL && equals < 0;
       ended |= arg.equals("--");
+      if (flag == null || flag.kind() != Flag.Kind.BOOL) {
+        rest.add(arg);
+      } else {
+        String value = equals < 0 ? "true" : arg.substring(equals + 1);
+        check(flag.name(), value);
+        given.put(flag.name(), value);
+      }
     }
     return rest;
   }
@@ -154,9 +168,10 @@ public final class FlagParser {
       switch (flag.kind()) {
         case BOOL -> GoText.parseBool(value);
         case INT -> GoText.parseInt(value, 0);
-        case UINT -> GoText.parseUnsigned(value, 0);
+        case UINT -> GoText.parseNonNegative(value);
+        case REGEXP -> Pattern.compile(value);
         case DURATION -> GoDuration.parse(value);
-        case STRING, STRINGS -> {}
+        case STRING, STRINGS, LIST -> {}
       }
     } catch (IllegalArgumentException e) {
       throw badValue(flag, value, e);
@@ -188,7 +203,8 @@ public final class FlagParser {
   private static Failure missing(MissingParameterException e, String last) {
     String name =
         e.getMissing().getFirst() instanceof OptionSpec option ? option.longestName() : "";
-    String letter = last.startsWith("-") && !last.startsWith("--") ? last.substring(1) : "";
+    String letter =
+        last.startsWith("-") && !last.startsWith("--") ? last.substring(last.length() - 1) : "";
     return new Failure(
         Failure.ERROR,
         "flag needs an argument: " + (letter.isEmpty() ? name : "'" + letter + "' in -" + letter));

@@ -4,6 +4,9 @@ import static dev.etcdj.etcdctl.flags.Flag.bool;
 import static dev.etcdj.etcdctl.flags.Flag.number;
 import static dev.etcdj.etcdctl.flags.Flag.text;
 
+import dev.etcdj.client.ClientConfig;
+import dev.etcdj.client.transport.MessageLimits;
+import dev.etcdj.client.transport.Pings;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.text.GoDuration;
@@ -159,6 +162,30 @@ public record GlobalFlags(Arguments arguments) {
               + (flag.kind() == Flag.Kind.STRINGS ? "[" + value.replace(",", " ") + "]" : value));
     }
     return lines;
+  }
+
+  /// A client's settings with the timeouts and message limits of these flags.
+  public ClientConfig.Builder clientConfig(List<String> endpoints) {
+    long requestBytes = arguments.number("max-request-bytes");
+    long responseBytes = arguments.number("max-recv-bytes");
+    return ClientConfig.builder()
+        .endpoints(endpoints)
+        .connectTimeout(duration("dial-timeout"))
+        .callTimeout(duration("command-timeout"))
+        .pings(new Pings(duration("keepalive-time"), duration("keepalive-timeout")))
+        .limits(
+            new MessageLimits(
+                requestBytes == 0
+                    ? MessageLimits.DEFAULT.requestBytes()
+                    : Math.toIntExact(requestBytes),
+                responseBytes == 0
+                    ? MessageLimits.DEFAULT.responseBytes()
+                    : Math.toIntExact(responseBytes)));
+  }
+
+  /// The name of the variable that may replace `flag`.
+  public static String variableOf(Flag flag) {
+    return PREFIX + variable(flag);
   }
 
   /// A duration's value.

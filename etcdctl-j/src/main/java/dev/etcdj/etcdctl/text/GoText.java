@@ -123,6 +123,17 @@ public final class GoText {
     return value.longValue();
   }
 
+  /// Reads an unsigned number that fits a `long`, in the radix of its prefix.
+  ///
+  /// @throws IllegalArgumentException with Go's words
+  public static long parseNonNegative(String text) {
+    long value = parseUnsigned(text, 0);
+    if (value < 0) {
+      throw new IllegalArgumentException(range("ParseUint", text));
+    }
+    return value;
+  }
+
   private static BigInteger parse(String function, String text, int radix) {
     String digits = text;
     String sign = "";

@@ -1,8 +1,5 @@
-package dev.etcdj.etcdctl;
+package dev.etcdj.etcdctl.flags;
 
-import dev.etcdj.etcdctl.command.CtlCommand;
-import dev.etcdj.etcdctl.flags.Flag;
-import dev.etcdj.etcdctl.flags.GlobalFlags;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -21,8 +18,7 @@ import java.util.TreeMap;
 final class PowerShellCompletion {
   private PowerShellCompletion() {}
 
-  /// @param programs the names by which the program may be called
-  static String script(List<String> programs) {
+  static String script(CompletionScripts tool) {
     return """
         Register-ArgumentCompleter -Native -CommandName %s -ScriptBlock {
             param($typed, $line, $cursor)
@@ -58,21 +54,21 @@ final class PowerShellCompletion {
             }
         }
         """
-        .formatted(String.join(", ", programs), String.join("\n", rows()));
+        .formatted(String.join(", ", tool.programs()), String.join("\n", rows(tool)));
   }
 
-  private static List<String> rows() {
+  private static List<String> rows(CompletionScripts tool) {
     List<String> rows = new ArrayList<>();
-    new TreeMap<>(CommandTree.groups())
+    new TreeMap<>(tool.groups())
         .forEach((group, help) -> rows.add(row("", group, "command", help)));
-    for (String name : CommandTree.names()) {
-      CtlCommand command = CommandTree.command(name);
+    for (CompletionScripts.Entry command : tool.commands()) {
+      String name = command.name();
       int last = name.lastIndexOf(' ');
       String group = last < 0 ? "" : name.substring(0, last);
-      rows.add(row(group, name.substring(last + 1), "command", CommandTree.summary(name)));
+      rows.add(row(group, name.substring(last + 1), "command", command.summary()));
       command.flags().forEach(flag -> flag(name, flag, rows));
     }
-    GlobalFlags.ALL.forEach(flag -> flag("*", flag, rows));
+    tool.globalFlags().forEach(flag -> flag("*", flag, rows));
     return rows;
   }
 

@@ -1,23 +1,22 @@
-package dev.etcdj.etcdctl.command;
+package dev.etcdj.etcdctl.flags;
 
 import dev.etcdj.client.transport.SrvLookup;
-import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
-import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.text.GoText;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import javax.naming.NamingException;
 
 /// Finds endpoints by the DNS records `_etcd-client-ssl._tcp.<domain>` and
 /// `_etcd-client._tcp.<domain>`.
-final class Discovery {
+public final class Discovery {
   private Discovery() {}
 
   /// What `--discovery-srv` finds; nothing when it is not given.
   ///
   /// @throws Failure when neither record is there
-  static List<String> endpoints(Arguments flags, Console console) {
+  public static List<String> endpoints(Arguments flags, Consumer<String> warnings) {
     String domain = flags.text("discovery-srv");
     if (domain.isEmpty()) {
       return List.of();
@@ -34,7 +33,7 @@ final class Discovery {
     List<String> secure = new ArrayList<>();
     for (String endpoint : found) {
       if (endpoint.startsWith("http://")) {
-        console.errorLine("ignoring discovered insecure endpoint " + GoText.quote(endpoint));
+        warnings.accept("ignoring discovered insecure endpoint " + GoText.quote(endpoint));
       } else {
         secure.add(endpoint);
       }
