@@ -467,6 +467,8 @@
             <!-- The compiler's own JVM ends before optimised code has paid for itself. -->
             <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J-XX:+UseSerialGC</arg>
+            <!-- From javac's default of 8 MiB, the heap grows only by full collections. -->
+            <arg>-J-Xms384m</arg>
           </compilerArgs>
         </configuration>
       </plugin>

@@ -125,6 +125,7 @@
               <compilerArgs combine.self="override">
                 <arg>-J-XX:TieredStopAtLevel=1</arg>
                 <arg>-J-XX:+UseSerialGC</arg>
+                <arg>-J-Xms384m</arg>
               </compilerArgs>
               <annotationProcessorPaths combine.self="override"/>
             </configuration>
