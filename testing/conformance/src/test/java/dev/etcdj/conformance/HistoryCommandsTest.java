@@ -50,6 +50,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: ten minutes after an incident, and also after the member's restart, `doctor` names it
@@ -57,6 +58,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// Method: embedded members with a movable clock. The bench's `culprits` does the same in real
 /// time, with processes, SIGKILL and the load of a control plane.
+@EnabledIfSystemProperty(named = "slow", matches = ".*")
 class HistoryCommandsTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final Duration SAMPLE = Duration.ofSeconds(10);

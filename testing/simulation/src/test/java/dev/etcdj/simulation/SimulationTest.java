@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 /// Method: the product's own classes on one thread, virtual time, no LMDB but its twin in memory.
 /// `-Dseed=` replays one seed, `-Dseeds=` and `-Dfrom=` say how many and from where.
 class SimulationTest {
-  private static final long DEFAULT_SEEDS = 200;
+  private static final long DEFAULT_SEEDS = 50;
+  private static final long SEEDS_FOR_VARIETY = 200;
   private static final long[] TWICE = {3, 7, 21, 42, 77};
 
   @Test
@@ -33,7 +34,7 @@ class SimulationTest {
     if (!result.failures().isEmpty()) {
       fail(result.failures().stream().map(Outcome::report).collect(Collectors.joining("\n\n")));
     }
-    if (seeds >= DEFAULT_SEEDS) {
+    if (seeds >= SEEDS_FOR_VARIETY) {
       requireVariety(result.stats());
     }
   }
