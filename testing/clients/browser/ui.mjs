@@ -219,8 +219,10 @@ await check('a page that has just been opened shows what the members recorded be
 });
 
 await check('a click on a chart shows the ranking of that time', async () => {
+  await page.locator('#timeline li').filter({ hasText: 'm2 started' }).getByRole('button').dispatchEvent('click');
+  const atStart = await page.locator('#past-title').innerText();
   await clickChart(page.locator('#load .chart'), -28, 60);
-  await sees('#past-title', /^Busiest at \d/);
+  await page.locator('#past-title').filter({ hasNotText: atStart }).waitFor();
   await sees('#past tbody tr', '/registry/');
   await page.getByLabel('What to rank at that time').selectOption('Clients');
   await sees('#past tbody tr', /^127\.0\.0\.1/);
@@ -383,7 +385,7 @@ await check('a lost member is marked, and the doctor names it', async () => {
   await sees('#members tbody tr', new RegExp(`^${lost}.*unreachable`));
   await sees('#findings li', `${lost} does not respond`);
   await sees('#hour > .content', `No history from ${lost}`);
-  await sees('#timeline li', new RegExp(`${lost}.*not over`));
+  await sees('#timeline li', new RegExp(`connection to ${lost}.*not over`));
   await sees('#hour-summary', /\d not over/);
   await picture('incident');
 });
