@@ -90,7 +90,7 @@ final class HottestPrefixes implements AutoCloseable {
   }
 
   /// Members count all keys without a separator under the empty prefix; here each stands for
-  /// itself. For members up to 0.3.0, only the slash is a separator.
+  /// itself. For members of 0.2.0, only the slash is a separator.
   private static TopResponse prefixes(MemberInspector member) {
     TopResponse top = member.top(TopRequest.Group.PREFIX, TopRequest.Order.REQUESTS, FETCHED);
     List<TopEntry> entries = new ArrayList<>(top.getEntriesList());

@@ -69,7 +69,7 @@ function marksOf({ timeline }) {
 
 class HourPanel {
   #panel = new Panel('hour', {
-    unsupported: 'These members keep no history: they run etcd, or etcd-j 0.3.0 or older. The charts below begin when you open the page.',
+    unsupported: 'These members keep no history: they run etcd, or an earlier etcd-j. The charts below begin when you open the page.',
   });
   #timeline = new Panel('timeline');
   #past = new Panel('past');
