@@ -180,7 +180,7 @@ export class LineChart {
         top: '35%',
         textStyle: { color: label.color, fontSize: 12, fontWeight: 'normal' },
       },
-      grid: { left: 50, right: 26, top: plot.marks ? 16 : 8, bottom: 22 },
+      grid: { left: 50, right: 26, top: plot.marks ? 16 : 8, bottom: 26 },
       xAxis: {
         type: 'time',
         min: from,
@@ -188,7 +188,7 @@ export class LineChart {
         splitNumber: isLong ? 5 : 2,
         axisLine,
         axisTick: axisLine,
-        axisLabel: { ...label, formatter: isLong ? '{HH}:{mm}' : clock },
+        axisLabel: { ...label, margin: 12, formatter: isLong ? '{HH}:{mm}' : clock },
         axisPointer: { show: true, snap: false, triggerTooltip: false, label: { show: false } },
       },
       yAxis: {
