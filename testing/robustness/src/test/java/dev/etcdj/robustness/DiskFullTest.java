@@ -245,15 +245,18 @@ class DiskFullTest {
     }
   }
 
-  /// The disk has space for two segments and the snapshot's file, but not for the store as well.
+  /// The disk has space for one segment and the snapshot's file, but not for the store as well.
+  /// A second segment never fits, so its allocation does not race with the install.
   @Test
   void aFollowerWaitsInTheInstallOfASnapshot() throws Exception {
-    try (SmallDisk disk = SmallDisk.mount(folder.resolve("m0"), 155);
+    try (SmallDisk disk = SmallDisk.mount(folder.resolve("m0"), 94);
         ProcessCluster cluster =
             new ProcessCluster(folder, 3, "--snapshot-count=5", "--snapshot-catchup-entries=1")) {
       cluster.start();
       assertEquals(143, cluster.member(0).terminate());
       await("the others take writes", () -> put(cluster, 1, "key", 10) == null);
+      // For up to two election timeouts the leader could still begin a snapshot, of fewer keys.
+      Thread.sleep(2_000);
       Random random = new Random(1);
       byte[] incompressible = new byte[1_000_000];
       for (int i = 0; i < 20; i++) {
