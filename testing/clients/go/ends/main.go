@@ -189,9 +189,10 @@ func main() {
 			}
 			marks++
 			put(ctx, client)
+			marked := time.Now()
 			missing := missing(watchers, marks)
-			check(fmt.Sprintf("round %d, m%d ends (leader: %v, writers' gap %v)", round, n+1, leads,
-				gap.Round(time.Millisecond)), len(missing) == 0, missing)
+			check(fmt.Sprintf("round %d, m%d ends (leader: %v, writers' gap %v, watchers' delay %v)", round, n+1, leads,
+				gap.Round(time.Millisecond), time.Since(marked).Round(time.Millisecond)), len(missing) == 0, missing)
 			control("restart", n+1)
 			time.Sleep(time.Second)
 		}
@@ -219,8 +220,9 @@ func put(ctx context.Context, client *clientv3.Client) {
 }
 
 // missing waits until all watchers have seen so many marks and tells what became of the others.
+// Behind Traefik, a watch resumes only after the read timeout of 30 s.
 func missing(watchers []*watcher, marks int64) (late []string) {
-	for stop := time.Now().Add(patience / 3); time.Now().Before(stop); time.Sleep(20 * time.Millisecond) {
+	for stop := time.Now().Add(patience); time.Now().Before(stop); time.Sleep(20 * time.Millisecond) {
 		late = nil
 		for i, w := range watchers {
 			if w.marks.Load() < marks {
