@@ -88,7 +88,8 @@ func unexpectedIn(line string, during logContext) string {
 	if during.stopping && abortedUpload.MatchString(line) {
 		return ""
 	}
-	if fullDiskText.MatchString(line) {
+	// The history stops writing before the disk is full.
+	if fullDiskText.MatchString(line) || strings.Contains(line, "the disk has less than 16 MiB free") {
 		if during.diskFull {
 			return ""
 		}
