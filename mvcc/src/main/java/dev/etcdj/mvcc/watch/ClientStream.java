@@ -272,6 +272,8 @@ final class ClientStream implements WatchStream {
         .filter(watcher -> watcher.wasSynced || watcher.entry != null)
         .mapToLong(StoreWatcher::firstUnsent)
         .filter(revision -> revision >= completeFrom)
+        // The revision before it has the previous values.
+        .map(revision -> Math.max(completeFrom, revision - 1))
         .min()
         .ifPresent(revision -> hub.history.holds.renew(revision, hub.nanoClock.getAsLong()));
   }

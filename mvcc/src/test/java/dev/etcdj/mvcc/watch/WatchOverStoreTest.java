@@ -297,6 +297,15 @@ class WatchOverStoreTest {
     assertEquals(500, readAndCount('<'));
   }
 
+  @Test
+  void aCompactionAtTheLargeRevisionLeavesItsPreviousValues() {
+    prevKv = true;
+    takesBytes = true;
+    var _ = deleteAndCompact(0);
+    passSeconds(10);
+    assertEquals(500, readAndCount('<'));
+  }
+
   private static List<String> sorted(List<String> texts) {
     return texts.stream().sorted().toList();
   }
