@@ -13,6 +13,7 @@ import io.netty.util.AttributeKey;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -174,6 +175,15 @@ public final class ConnectionLimit {
 
   /// Stands before the handler that sets up what a listening socket accepts.
   private final class Gate extends ChannelInboundHandlerAdapter {
+    /// An event loop sets up and reads all its new connections in one turn, while the keepalives of
+    /// the others wait. So beyond this many, the listener accepts only one after each pause.
+    private static final int MAX_UNPOLLED = 128;
+
+    private static final long UNPOLLED_PAUSE_MILLIS = 20;
+
+    /// The accepted connections whose event loop has not polled its sockets since.
+    private final AtomicInteger unpolled = new AtomicInteger();
+
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
       Channel connection = (Channel) message;
@@ -196,7 +206,11 @@ public final class ConnectionLimit {
       ctx.fireChannelRead(connection);
       // Only now has it an event loop, without which it cannot be closed.
       remember(place);
-      if (isOverfull()) {
+      // Netty runs a timer after it has polled the sockets.
+      var _ = connection.eventLoop().schedule(unpolled::decrementAndGet, 1, TimeUnit.NANOSECONDS);
+      if (unpolled.incrementAndGet() >= MAX_UNPOLLED) {
+        pause(ctx, UNPOLLED_PAUSE_MILLIS);
+      } else if (isOverfull()) {
         pause(ctx, MOMENT_MILLIS);
       }
     }

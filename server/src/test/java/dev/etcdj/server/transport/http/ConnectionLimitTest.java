@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -31,10 +32,15 @@ class ConnectionLimitTest {
   private final EventLoops loops = new EventLoops("test-limit", 1);
   private final BlockingQueue<ConnectionCounts.End> ended = new LinkedBlockingQueue<>();
   private final List<Socket> sockets = new ArrayList<>();
+  private final AtomicInteger accepted = new AtomicInteger();
   private Listener listener;
 
   @BeforeEach
   void listen() throws IOException {
+    listen(MAX);
+  }
+
+  private void listen(int max) throws IOException {
     Router router = new Router();
     router.add(
         "GET",
@@ -44,10 +50,12 @@ class ConnectionLimitTest {
     ConnectionLimit limit =
         new ConnectionLimit(
             "test",
-            MAX,
+            max,
             new ConnectionCounts() {
               @Override
-              public void open(int change) {}
+              public void open(int change) {
+                accepted.addAndGet(change);
+              }
 
               @Override
               public void ended(End why) {
@@ -97,6 +105,28 @@ class ConnectionLimitTest {
     } catch (SocketException reset) {
       return false;
     }
+  }
+
+  @Test
+  void aBurstWaitsInTheKernelWhileTheEventLoopIsBusy() throws Exception {
+    listener.close();
+    listen(1_000);
+    CompletableFuture<Void> accepts = new CompletableFuture<>();
+    CompletableFuture<Void> serves = new CompletableFuture<>();
+    loops.acceptor().execute(accepts::join);
+    loops.group().execute(serves::join);
+    long began = System.nanoTime();
+    for (int i = 0; i < 800; i++) {
+      var _ = connect();
+    }
+    accepts.complete(null);
+    Thread.sleep(300);
+    int count = accepted.get();
+    long pauses = (System.nanoTime() - began) / 20_000_000;
+    serves.complete(null);
+    // NIO accepts up to 16 at once. A slow machine only raises the bound.
+    assertTrue(count <= 128 + 16 * (pauses + 1), count + " accepted");
+    assertTrue(answers(sockets.getLast()));
   }
 
   @Test
