@@ -1,9 +1,12 @@
 package dev.etcdj.conformance;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
 import dev.etcdj.proto.etcdserverpb.MemberAddRequest;
+import dev.etcdj.proto.etcdserverpb.StatusResponse;
 import io.grpc.CallOptions;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
@@ -66,6 +69,18 @@ final class Cluster implements AutoCloseable {
         && members.getLast() instanceof EtcdProcess) {
       ByteString none = ByteString.copyFromUtf8("no such key");
       ask(members.getFirst(), Verb.DELETE, DeleteRangeRequest.newBuilder().setKey(none).build());
+    }
+  }
+
+  /// A new member can report an older storage version for up to 4 s (RAFT-164).
+  void awaitStorageVersion() throws InterruptedException {
+    for (Target member : members) {
+      untilTaken(
+          () -> {
+            StatusResponse status =
+                (StatusResponse) ask(member, Verb.STATUS, Verb.STATUS.request());
+            assertEquals("3.7.0", status.getStorageVersion(), member.name());
+          });
     }
   }
 

@@ -36,6 +36,8 @@ final class Pair implements AutoCloseable {
         etcd.join(Cluster.Kind.ETCD);
         own.join(Cluster.Kind.OURS);
       }
+      etcd.awaitStorageVersion();
+      own.awaitStorageVersion();
       return new Pair(etcd, own);
     } catch (Exception | AssertionError e) {
       etcd.close();
