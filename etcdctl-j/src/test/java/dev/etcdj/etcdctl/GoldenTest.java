@@ -70,6 +70,9 @@ class GoldenTest {
     StringBuilder recorded = new StringBuilder(text.substring(0, Math.max(0, text.indexOf("$ "))));
     List<String> differences = new ArrayList<>();
     try (TestServer server = TestServer.start()) {
+      if (text.contains("Server version ")) {
+        awaitStorageVersion(server);
+      }
       for (GoldenScript.Step step : GoldenScript.parse(text)) {
         Outcome outcome = record ? runOracle(step, server) : runHere(step, server);
         remember(outcome);
@@ -85,6 +88,14 @@ class GoldenTest {
       Files.writeString(file, recorded.toString().stripTrailing() + "\n");
     }
     assertEquals("", String.join("\n", differences));
+  }
+
+  /// A snapshot reports the storage version, which etcd may set seconds after it begins to serve.
+  private static void awaitStorageVersion(TestServer server) {
+    RunningCommand.await(
+        () ->
+            RunningCommand.run(server, "endpoint status -w json")
+                .contains("\"storageVersion\":\"3.7."));
   }
 
   private Outcome runHere(GoldenScript.Step step, TestServer server) {
