@@ -69,7 +69,8 @@ class GoldenTest {
     boolean record = Boolean.getBoolean("golden.record");
     StringBuilder recorded = new StringBuilder(text.substring(0, Math.max(0, text.indexOf("$ "))));
     List<String> differences = new ArrayList<>();
-    try (TestServer server = TestServer.start()) {
+    // `endpoint health` has 700 ms for a request that goes through the WAL.
+    try (TestServer server = TestServer.start("--unsafe-no-fsync")) {
       if (text.contains("Server version ")) {
         awaitStorageVersion(server);
       }

@@ -34,10 +34,11 @@ final class TestServer implements AutoCloseable {
   ///
   /// Its ports are always the same: member and cluster id follow from the peer URL, and both stand
   /// in recorded answers.
-  static TestServer start() {
+  static TestServer start(String... flags) {
     return start(
         Integer.getInteger("etcdj.test.clientPort", 23748),
-        Integer.getInteger("etcdj.test.peerPort", 23749));
+        Integer.getInteger("etcdj.test.peerPort", 23749),
+        flags);
   }
 
   /// Starts another one beside it.
