@@ -2,6 +2,7 @@ package dev.etcdj.testkit;
 
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.Proxy;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
@@ -18,7 +19,8 @@ public final class BlackHole implements AutoCloseable {
   public BlackHole(String address, int port) throws IOException {
     listener = new ServerSocket(port, 1, InetAddress.ofLiteral(address));
     while (true) {
-      backlog.add(new Socket());
+      // A default socket first looks for a proxy, and can time out before it tries to connect.
+      backlog.add(new Socket(Proxy.NO_PROXY));
       try {
         backlog.getLast().connect(listener.getLocalSocketAddress(), 50);
       } catch (SocketTimeoutException full) {
