@@ -202,8 +202,19 @@ func killAll(members []*Member) { launch.Kill(processesOf(members...)...) }
 func (m *Member) Kill() { launch.Kill(processesOf(m)...) }
 
 // Endpoints lists host:port of all members, the leader's first: a lone client then always pays the
-// same way, wherever the election went.
+// same way, wherever the election went. It waits for an election that is under way.
 func (c *Cluster) Endpoints() ([]string, error) {
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
+		endpoints, err := c.currentEndpoints()
+		if !errors.Is(err, errNoSingleLeader) || time.Now().After(deadline) {
+			return endpoints, err
+		}
+	}
+}
+
+var errNoSingleLeader = errors.New("the members do not agree on the leader")
+
+func (c *Cluster) currentEndpoints() ([]string, error) {
 	var first, rest []string
 	for _, m := range c.Members {
 		conn, err := m.Dial()
@@ -224,7 +235,7 @@ func (c *Cluster) Endpoints() ([]string, error) {
 		}
 	}
 	if len(first) != 1 {
-		return nil, errors.New("the members do not agree on the leader")
+		return nil, errNoSingleLeader
 	}
 	return append(first, rest...), nil
 }
