@@ -104,10 +104,10 @@ func leases(ctx context.Context, c *clientv3.Client) {
 	check("its time to live", -1, got(c.TimeToLive(ctx, grant.ID)).TTL)
 	check("keep a lease alive that is gone", rpctypes.ErrLeaseNotFound, failure(c.KeepAliveOnce(ctx, grant.ID)))
 
+	started := time.Now()
 	short := got(c.Grant(ctx, 1))
 	put := got(c.Put(ctx, "lease/short", "1", clientv3.WithLease(short.ID)))
-	started := time.Now()
 	event := take(c.Watch(ctx, "lease/short", clientv3.WithRev(put.Header.Revision+1)), 1)[0]
 	check("expires", "DELETE", event.Type)
-	check("not too early", true, time.Since(started) > 800*time.Millisecond)
+	check("not too early", true, time.Since(started) > time.Duration(short.TTL)*800*time.Millisecond)
 }
