@@ -187,7 +187,7 @@ class HourPanel {
   }
 
   #rank() {
-    if (!this.#hour || this.#chosen === undefined) return;
+    if (!this.#hour || this.#chosen === undefined || document.hidden) return;
     const { members, timeline } = this.#hour;
     // The last seconds are in no ranking yet.
     const time = Math.min(this.#chosen, ...members.flatMap(({ samples }) => samples.slice(-1).map(({ start, end }) => (start + end) / 2)));
