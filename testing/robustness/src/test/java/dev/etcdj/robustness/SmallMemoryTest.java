@@ -148,7 +148,7 @@ class SmallMemoryTest {
   }
 
   private static boolean hasCutOffAClient(ProcessCluster cluster) throws Exception {
-    return cluster.member(0).get("/metrics").contains("reason=\"unread\"} 1");
+    return cluster.member(0).get("/metrics").contains("reason=\"unread\"} 1\n");
   }
 
   /// MAINT-15. Heap and buffers have 64 MiB together, for the whole member.

@@ -13,6 +13,7 @@ import io.netty.util.AttributeKey;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -86,10 +87,10 @@ public final class ConnectionLimit {
         .execute(() -> connection.unsafe().close(connection.unsafe().voidPromise()));
   }
 
-  /// Counts why a connection is about to be closed.
+  /// Counts why a connection is about to be closed. Only the first reason counts.
   public static void count(Channel connection, ConnectionCounts.End why) {
     Place place = connection.attr(PLACE).get();
-    if (place != null) {
+    if (place != null && place.counted.compareAndSet(false, true)) {
       place.limit().counts.ended(why);
     }
   }
@@ -161,6 +162,7 @@ public final class ConnectionLimit {
   /// What one connection takes up.
   private final class Place {
     final Channel connection;
+    final AtomicBoolean counted = new AtomicBoolean();
     // Written under the lock. Read without it by the connection itself, which asks often.
     volatile boolean asked;
 

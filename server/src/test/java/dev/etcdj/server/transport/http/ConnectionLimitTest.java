@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -31,6 +32,7 @@ class ConnectionLimitTest {
 
   private final EventLoops loops = new EventLoops("test-limit", 1);
   private final BlockingQueue<ConnectionCounts.End> ended = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Channel> connections = new LinkedBlockingQueue<>();
   private final List<Socket> sockets = new ArrayList<>();
   private final AtomicInteger accepted = new AtomicInteger();
   private Listener listener;
@@ -67,7 +69,10 @@ class ConnectionLimitTest {
             loops,
             ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))).getFirst(),
             limit,
-            ctx -> HttpServerHandler.install(ctx, options));
+            ctx -> {
+              connections.add(ctx.channel());
+              HttpServerHandler.install(ctx, options);
+            });
   }
 
   @AfterEach
@@ -105,6 +110,15 @@ class ConnectionLimitTest {
     } catch (SocketException reset) {
       return false;
     }
+  }
+
+  @Test
+  void aConnectionThatIsEndedTwiceCountsOnce() throws Exception {
+    assertTrue(answers(connect()));
+    Channel connection = connections.take();
+    ConnectionLimit.end(connection, ConnectionCounts.End.UNREAD);
+    ConnectionLimit.end(connection, ConnectionCounts.End.UNREAD);
+    assertEquals(List.of(ConnectionCounts.End.UNREAD), List.copyOf(ended));
   }
 
   @Test
