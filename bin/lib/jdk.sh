@@ -112,7 +112,8 @@ take_classpath() {
   fi
   [ -r "$target/classpath.txt" ] || return 1
   for jar in "$target"/*-SNAPSHOT.jar "$target"/*[0-9].jar; do
-    [ -f "$jar" ] && own=$jar && break
+    # The jar of an earlier version stays until `mvn clean`.
+    if [ -f "$jar" ] && { [ -z "$own" ] || [ "$jar" -nt "$own" ]; }; then own=$jar; fi
   done
   [ -n "$own" ] || return 1
   list=$(<"$target/classpath.txt")
