@@ -28,8 +28,8 @@ public final class ProgressAfterReads {
   /// Bounds the notifications that one read causes. The newest subscriptions stay.
   static final int MAX_STREAMS_PER_CONNECTION = 8;
 
-  /// A client with several endpoints also reads on other members. So in a cluster, a subscribed
-  /// stream's request is followed by checks at this interval until its client may ask again.
+  /// A client with several endpoints also reads on other members, which may be ahead of this one.
+  /// So in a cluster, a request is followed by checks at this interval until the next one is due.
   static final long FOLLOW_UP_NANOS = 20_000_000;
 
   private static final int FOLLOW_UPS = 4;
@@ -95,9 +95,7 @@ public final class ProgressAfterReads {
       if (!enabled || closed) {
         return;
       }
-      if (isSubscribed()) {
-        beginFollowUps();
-      }
+      beginFollowUps();
       hasRequested = true;
       requestNanos = nanoClock.getAsLong();
       subscribed.compute(

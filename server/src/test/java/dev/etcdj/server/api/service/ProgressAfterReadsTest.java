@@ -248,12 +248,13 @@ final class ProgressAfterReadsTest {
   }
 
   @Test
-  void inAClusterARepeatedRequestIsFollowedUpUntilTheNextIsDue() {
+  void inAClusterEvenTheFirstRequestIsFollowedUpUntilTheNextIsDue() {
     Client client = subscribed();
     assertEquals("progress 1", client.request());
     assertEquals(0, timers.size(), "a single member sees every read");
 
     hasPeers = true;
+    client = new Client(0);
     assertEquals("progress 1", client.request());
     for (int revision = 2; revision <= 5; revision++) {
       put("b");
