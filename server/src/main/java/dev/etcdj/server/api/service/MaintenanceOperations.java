@@ -208,13 +208,14 @@ final class MaintenanceOperations {
 
     @Override
     void read(UnaryCall<DefragmentRequest> call) {
-      queue.begin(call, () -> WorkerThreads.start("defragment", () -> defragment(call)));
+      Runnable work = context.state().defragmentation().request();
+      queue.begin(call, () -> WorkerThreads.start("defragment", () -> defragment(call, work)));
     }
 
-    private void defragment(UnaryCall<DefragmentRequest> call) {
+    private void defragment(UnaryCall<DefragmentRequest> call, Runnable work) {
       try {
         LOG.info("starting defragment");
-        context.state().defragmentation().run();
+        work.run();
         LOG.info("finished defragment");
         call.loop().execute(() -> call.reply(DefragmentResponse.getDefaultInstance()));
       } catch (StorageException e) {

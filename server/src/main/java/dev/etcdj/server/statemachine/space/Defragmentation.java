@@ -4,6 +4,7 @@ import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.config.ByteSizes;
 import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -18,6 +19,11 @@ public final class Defragmentation {
   private final LongSupplier nanoClock;
   private final Listener listener;
   private final ReentrantLock running = new ReentrantLock();
+
+  private final AtomicLong begunRuns = new AtomicLong();
+
+  /// The number of the last run that succeeded. Written under the lock.
+  private volatile long succeededRun;
 
   /// Is told of each run, on its thread.
   public interface Listener {
@@ -47,8 +53,10 @@ public final class Defragmentation {
   public void run() {
     running.lock();
     try {
+      long number = begunRuns.incrementAndGet();
       listener.began();
       rewrite();
+      succeededRun = number;
     } catch (StorageException e) {
       LOG.atWarn().addKeyValue("error", e.getMessage()).log("failed to defragment");
       throw e;
@@ -56,6 +64,17 @@ public final class Defragmentation {
       listener.ended();
       running.unlock();
     }
+  }
+
+  /// Returns a task that calls [#run], unless a run that began after this request has succeeded.
+  /// So all requests that arrive during one run share the next.
+  public Runnable request() {
+    long begun = begunRuns.get();
+    return () -> {
+      if (succeededRun <= begun) {
+        run();
+      }
+    };
   }
 
   /// As [#run], unless a run is under way. A failure is only logged.
