@@ -32,6 +32,7 @@ public final class ChainVerifier {
   private final Supplier<List<ParsedCertificate>> roots;
   private final List<ParsedCertificate> named;
   private final InstantSource clock;
+  private final VerifiedSignatures signatures = new VerifiedSignatures();
 
   private ChainVerifier(
       Supplier<List<ParsedCertificate>> roots, List<ParsedCertificate> named, InstantSource clock) {
@@ -127,7 +128,7 @@ public final class ChainVerifier {
   }
 
   /// One depth-first search for the chains from a leaf to the roots.
-  private static final class Search {
+  private final class Search {
     final List<ParsedCertificate> roots;
     private final List<ParsedCertificate> intermediates;
     private final Instant now;
@@ -184,7 +185,7 @@ public final class ChainVerifier {
       // Signatures are checked from the root down, so that a forged chain fails at the first one.
       List<List<ParsedCertificate>> chains = isRoot ? List.of(longer) : extend(longer);
       try {
-        path.getLast().checkSignature(parent.supportedKey());
+        signatures.check(path.getLast(), parent);
       } catch (GeneralSecurityException e) {
         throw unknownAuthority(parent, String.valueOf(e.getMessage()));
       }

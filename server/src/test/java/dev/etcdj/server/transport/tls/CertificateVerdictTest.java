@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -76,6 +77,28 @@ class CertificateVerdictTest {
     } catch (IOException | CertificateException e) {
       return "refused: " + e.getMessage();
     }
+  }
+
+  @Test
+  void aKnownSignatureExcusesNoForgeryAndNoExpiry() throws Exception {
+    ChainGenerator chains = new ChainGenerator(folder);
+    List<ParsedCertificate> shown = Pem.certificates(chains.write("leaf:san-ip"));
+    Instant[] now = {Instant.now()};
+    ChainVerifier verifier =
+        ChainVerifier.trusting(Pem.certificates(chains.writeTrusted()), () -> now[0]);
+    verifier.verifyClient(shown);
+    verifier.verifyClient(shown);
+
+    byte[] changed = shown.getFirst().getEncoded();
+    changed[changed.length - 1] ^= 1;
+    List<ParsedCertificate> forged = new ArrayList<>(shown);
+    forged.set(0, new ParsedCertificate(changed));
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThrows(VerificationException.class, () -> verifier.verifyClient(forged));
+    }
+
+    now[0] = shown.getFirst().getNotAfter().toInstant().plusSeconds(1);
+    assertThrows(VerificationException.class, () -> verifier.verifyClient(shown));
   }
 
   private String server(String description, String host) throws Exception {
