@@ -10,6 +10,7 @@ import dev.etcdj.proto.status.RpcError;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,11 @@ public final class PagedRange {
   public record Txn(long revision, boolean succeeded, List<PagedRange> ranges) {}
 
   private static final int PAGE_BYTES = 64 << 10;
+
+  /// Each list has a thread, and together they would take the cores from the writes. So they read
+  /// their pages in turn, on half of the cores. No permit is held while a client is awaited.
+  private static final Semaphore READERS =
+      new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2), true);
 
   /// A [Row] and its slot in the list.
   private static final int ROW_BYTES = 40;
@@ -140,7 +146,12 @@ public final class PagedRange {
   }
 
   private <T> T read(Function<SnapshotReadTxn, T> page) {
-    return hold == null ? store.read(page) : hold.read(page);
+    READERS.acquireUninterruptibly();
+    try {
+      return hold == null ? store.read(page) : hold.read(page);
+    } finally {
+      READERS.release();
+    }
   }
 
   /// Begins at the first key-value.
