@@ -247,11 +247,14 @@ class DiskFullTest {
 
   /// The disk has space for one segment and the snapshot's file, but not for the store as well.
   /// A second segment never fits, so its allocation does not race with the install.
+  ///
+  /// The snapshot count exceeds the entries of the bootstrap. Otherwise the last member to start
+  /// could get a snapshot then, and the leader would keep its log for 30 s (LIM-31).
   @Test
   void aFollowerWaitsInTheInstallOfASnapshot() throws Exception {
     try (SmallDisk disk = SmallDisk.mount(folder.resolve("m0"), 94);
         ProcessCluster cluster =
-            new ProcessCluster(folder, 3, "--snapshot-count=5", "--snapshot-catchup-entries=1")) {
+            new ProcessCluster(folder, 3, "--snapshot-count=20", "--snapshot-catchup-entries=1")) {
       cluster.start();
       assertEquals(143, cluster.member(0).terminate());
       await("the others take writes", () -> put(cluster, 1, "key", 10) == null);
