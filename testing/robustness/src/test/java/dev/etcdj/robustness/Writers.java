@@ -69,9 +69,12 @@ final class Writers implements AutoCloseable {
           longestPauseNanos.accumulateAndGet(client, now - served, Math::max);
           served = now;
         }
-        Thread.sleep(pauseMillis);
       } catch (StatusRuntimeException unknownOutcome) {
         // The value is never written again; if it was applied all the same, the history shows it.
+      }
+      // A failed put needs the pause too: it fails at once while the member's port is closed.
+      try {
+        Thread.sleep(pauseMillis);
       } catch (InterruptedException stop) {
         return;
       }
