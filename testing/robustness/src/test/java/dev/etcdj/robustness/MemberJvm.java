@@ -26,6 +26,16 @@ final class MemberJvm {
           "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
           "--sun-misc-unsafe-memory-access=allow");
 
+  /// Less work at a start, as in the launchers. Without C2, method profiles are of no use.
+  private static final List<String> QUICK_START =
+      List.of(
+          "-XX:+UnlockDiagnosticVMOptions",
+          "-XX:ArchiveRelocationMode=0",
+          "-XX:-AOTRecordTraining",
+          "-XX:-AOTReplayTraining",
+          "-Djnr.ffi.x86asm.enabled=false",
+          "-Dio.netty.jfr.enabled=false");
+
   /// Up to the main class.
   static final List<String> COMMAND = command();
 
@@ -86,6 +96,7 @@ final class MemberJvm {
     List<String> java = new ArrayList<>();
     java.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     java.addAll(JVM_ACCESS);
+    java.addAll(QUICK_START);
     java.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m", "-ea"));
     java.addAll(List.of(cache, "-Xlog:disable", "-cp", String.join(":", classPath())));
     java.add("dev.etcdj.server.main." + main);
