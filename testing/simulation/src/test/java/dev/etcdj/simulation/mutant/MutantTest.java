@@ -1,5 +1,6 @@
 package dev.etcdj.simulation.mutant;
 
+import static java.util.Map.entry;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
@@ -9,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -27,6 +29,26 @@ class MutantTest {
   private static final long DISASTER_SEEDS = 100;
   private static final Path TABLE = Path.of("target", "mutants.md");
   private static final StringBuilder ROWS = new StringBuilder();
+
+  /// Seeds that are tried first, for faults that few seeds find. They only save time: if one misses
+  /// its fault, the search begins at 1.
+  private static final Map<String, Integer> KNOWN_SEEDS =
+      Map.ofEntries(
+          entry("vote before fsync", 49),
+          entry("consistent_index in another transaction than its data", 128),
+          entry("serve a linearizable read without quorum", 135),
+          entry("let a deposed leader expire a lease", 60),
+          entry("release a WAL segment too early", 415),
+          entry("propose again what an earlier leader decided", 50),
+          entry("let a learner stand for election", 70),
+          entry("let a removed member stay", 20),
+          entry("auto-join gives an empty member its former ID", 60),
+          entry("a snapshot installed without its membership", 24),
+          entry("a transfer without an up-to-date log", 147),
+          entry("a stale read after a transfer", 135),
+          entry("disaster: nobody checks the objects after their upload", 92),
+          entry("disaster: a restore by time ignores that the clock has jumped", 59),
+          entry("disaster: members bootstrap beside a recovered one", 21));
 
   private static final String WANTED = System.getProperty("mutants", "all");
 
@@ -54,7 +76,11 @@ class MutantTest {
     Method search = seeds.getDeclaredMethod("firstFailure", long.class, long.class);
     search.setAccessible(true);
     long count = mutant.catcher() == Mutant.Catcher.DISASTER ? DISASTER_SEEDS : SEEDS;
-    String[] failure = (String[]) search.invoke(null, 1L, count);
+    Integer known = KNOWN_SEEDS.get(mutant.kind());
+    String[] failure = known == null ? null : (String[]) search.invoke(null, known.longValue(), 1L);
+    if (failure == null) {
+      failure = (String[]) search.invoke(null, 1L, count);
+    }
     assertNotNull(failure, () -> "no seed up to " + count + " notices: " + mutant);
     if (mutant.check() != null) {
       assertEquals(mutant.check(), failure[1], failure[2]);
