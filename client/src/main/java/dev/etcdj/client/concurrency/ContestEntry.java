@@ -10,6 +10,7 @@ import dev.etcdj.client.kv.GetRequest.SortTarget;
 import dev.etcdj.client.kv.GetResponse;
 import dev.etcdj.client.kv.KeyRange;
 import dev.etcdj.client.kv.KeyValue;
+import dev.etcdj.client.kv.Op;
 import dev.etcdj.client.kv.PutRequest;
 import dev.etcdj.client.kv.TxnRequest;
 import dev.etcdj.client.kv.TxnResponse;
@@ -27,6 +28,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 
 /// One's own part in a contest (CONC-4, CONC-6, CONC-10, CONC-12, CONC-14, CONC-25).
+///
+/// A request that timed out can still be applied later. So each change compares the key's mod
+/// revision, and each [#enter] raises it: a late request cannot undo a newer one.
 final class ContestEntry {
   private final LeaseSession session;
   private final KeyRange contest;
@@ -39,6 +43,9 @@ final class ContestEntry {
 
   /// The last request that creates the key; read by whoever calls [#leave].
   private volatile CompletableFuture<?> entering = CompletableFuture.completedFuture(null);
+
+  /// The key's mod revision after the last write of this handle. A wrong one costs a round trip.
+  private volatile long lastWritten = Long.MAX_VALUE;
 
   /// @param kind begins the text of errors
   ContestEntry(LeaseSession session, ByteString name, String kind) {
@@ -60,25 +67,28 @@ final class ContestEntry {
 
   /// Takes part with `value`, and waits until it is its turn.
   CompletableFuture<Ownership> enter(ByteString value) {
+    CompletableFuture<Void> left = Objects.requireNonNull(leaving.get());
+    CompletableFuture<TxnResponse> sent = createOrRewrite(value);
+    entering = sent;
+    return sent.thenCompose(response -> placed(response, left));
+  }
+
+  /// A key of an earlier attempt keeps its place, and gets the new value (CONC-25).
+  private CompletableFuture<TxnResponse> createOrRewrite(ByteString value) {
     TxnRequest enter =
         new TxnRequest(
             List.of(Compare.key(key, Compare.Relation.EQUAL, new Compare.CreateRevision(0))),
-            List.of(PutRequest.of(key, value).withLease(session.leaseId()), oldest(contest)),
+            List.of(put(value), oldest(contest)),
             List.of(GetRequest.of(KeyRange.single(key)), oldest(contest)));
-    CompletableFuture<Void> left = Objects.requireNonNull(leaving.get());
-    CompletableFuture<TxnResponse> sent = session.kv().txn(enter);
-    entering = sent;
-    return sent.thenCompose(response -> entered(response, value, left));
+    return write(enter).thenCompose(response -> rewriteIfFound(response, value));
   }
 
-  private CompletableFuture<Ownership> entered(
-      TxnResponse response, ByteString value, CompletableFuture<Void> left) {
-    if (response.responses().getFirst() instanceof GetResponse again
-        && !again.kvs().getFirst().value().equals(value)) {
-      // An earlier attempt, whose answer was lost, took the place with another value (CONC-25).
-      return proclaim(value).thenCompose(changed -> placed(response, left));
+  private CompletableFuture<TxnResponse> rewriteIfFound(TxnResponse entered, ByteString value) {
+    if (entered.succeeded()) {
+      return CompletableFuture.completedFuture(entered);
     }
-    return placed(response, left);
+    return changeAt(found(entered).getFirst().modRevision(), put(value))
+        .thenCompose(rewrite -> rewrite.succeeded() ? CompletableFuture.completedFuture(entered) : createOrRewrite(value));
   }
 
   private CompletableFuture<Ownership> placed(TxnResponse response, CompletableFuture<Void> left) {
@@ -160,14 +170,7 @@ final class ContestEntry {
 
   /// Announces another value, as long as the key is there.
   CompletableFuture<ResponseHeader> proclaim(ByteString value) {
-    TxnRequest change =
-        new TxnRequest(
-            List.of(Compare.key(key, Compare.Relation.GREATER, new Compare.CreateRevision(0))),
-            List.of(PutRequest.of(key, value).withLease(session.leaseId())),
-            List.of());
-    return session
-        .kv()
-        .txn(change)
+    return changeIfPresent(lastWritten, put(value))
         .thenCompose(
             response ->
                 response.succeeded()
@@ -187,7 +190,37 @@ final class ContestEntry {
     // A deletion that overtook the creation, by way of another member, would leave the key behind.
     return entering
         .handle((entered, error) -> DeleteRequest.of(KeyRange.single(key)))
-        .thenCompose(session.kv()::delete)
+        .thenCompose(delete -> changeIfPresent(lastWritten, delete))
         .thenApply(deleted -> deleted.header());
+  }
+
+  private PutRequest put(ByteString value) {
+    return PutRequest.of(key, value).withLease(session.leaseId());
+  }
+
+  /// Tries until the change succeeds or the key is gone.
+  private CompletableFuture<TxnResponse> changeIfPresent(long modRevision, Op change) {
+    return changeAt(modRevision, change)
+        .thenCompose(response -> response.succeeded() || found(response).isEmpty() ? CompletableFuture.completedFuture(response) : changeIfPresent(found(response).getFirst().modRevision(), change));
+  }
+
+  private CompletableFuture<TxnResponse> changeAt(long modRevision, Op change) {
+    return write(new TxnRequest(
+        List.of(Compare.key(key, Compare.Relation.EQUAL, new Compare.ModRevision(modRevision))),
+        List.of(change), List.of(GetRequest.of(KeyRange.single(key)))));
+  }
+
+  private CompletableFuture<TxnResponse> write(TxnRequest request) {
+    return session.kv().txn(request).thenApply(response -> {
+      if (response.succeeded()) {
+        lastWritten = response.header().revision();
+      }
+      return response;
+    });
+  }
+
+  /// The key, if it exists, as a transaction read it after its comparison failed.
+  private static List<KeyValue> found(TxnResponse failed) {
+    return ((GetResponse) failed.responses().getFirst()).kvs();
   }
 }
