@@ -88,7 +88,11 @@ final class ContestEntry {
       return CompletableFuture.completedFuture(entered);
     }
     return changeAt(found(entered).getFirst().modRevision(), put(value))
-        .thenCompose(rewrite -> rewrite.succeeded() ? CompletableFuture.completedFuture(entered) : createOrRewrite(value));
+        .thenCompose(
+            rewrite ->
+                rewrite.succeeded()
+                    ? CompletableFuture.completedFuture(entered)
+                    : createOrRewrite(value));
   }
 
   private CompletableFuture<Ownership> placed(TxnResponse response, CompletableFuture<Void> left) {
@@ -201,22 +205,32 @@ final class ContestEntry {
   /// Tries until the change succeeds or the key is gone.
   private CompletableFuture<TxnResponse> changeIfPresent(long modRevision, Op change) {
     return changeAt(modRevision, change)
-        .thenCompose(response -> response.succeeded() || found(response).isEmpty() ? CompletableFuture.completedFuture(response) : changeIfPresent(found(response).getFirst().modRevision(), change));
+        .thenCompose(
+            response ->
+                response.succeeded() || found(response).isEmpty()
+                    ? CompletableFuture.completedFuture(response)
+                    : changeIfPresent(found(response).getFirst().modRevision(), change));
   }
 
   private CompletableFuture<TxnResponse> changeAt(long modRevision, Op change) {
-    return write(new TxnRequest(
-        List.of(Compare.key(key, Compare.Relation.EQUAL, new Compare.ModRevision(modRevision))),
-        List.of(change), List.of(GetRequest.of(KeyRange.single(key)))));
+    return write(
+        new TxnRequest(
+            List.of(Compare.key(key, Compare.Relation.EQUAL, new Compare.ModRevision(modRevision))),
+            List.of(change),
+            List.of(GetRequest.of(KeyRange.single(key)))));
   }
 
   private CompletableFuture<TxnResponse> write(TxnRequest request) {
-    return session.kv().txn(request).thenApply(response -> {
-      if (response.succeeded()) {
-        lastWritten = response.header().revision();
-      }
-      return response;
-    });
+    return session
+        .kv()
+        .txn(request)
+        .thenApply(
+            response -> {
+              if (response.succeeded()) {
+                lastWritten = response.header().revision();
+              }
+              return response;
+            });
   }
 
   /// The key, if it exists, as a transaction read it after its comparison failed.

@@ -3,13 +3,16 @@ package dev.etcdj.robustness;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.proto.mvccpb.Event;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.UUID;
+import java.util.concurrent.LinkedBlockingQueue;
 
 /// What clients saw. Every written value is unique, and nothing else writes to the cluster, so the
 /// watch stream must hold one event for each revision from 2 on.
@@ -17,11 +20,24 @@ public final class History {
   /// A put that was acknowledged with `revision`.
   record Acknowledged(String key, String value, long revision) {}
 
-  private final ConcurrentLinkedQueue<Acknowledged> acknowledged = new ConcurrentLinkedQueue<>();
+  private static final int MAX_VALUE_BYTES = 1024;
+
+  private final Queue<Acknowledged> acknowledged = new LinkedBlockingQueue<>();
   private final List<Event> events = new java.util.ArrayList<>();
 
+  /// A value as the history keeps it. A long one becomes its beginning and a hash, because a long
+  /// run writes gigabytes.
+  static ByteString shortened(ByteString value) {
+    if (value.size() <= MAX_VALUE_BYTES) {
+      return value;
+    }
+    UUID hash = UUID.nameUUIDFromBytes(value.toByteArray());
+    return ByteString.copyFromUtf8(value.substring(0, 24).toStringUtf8() + " " + hash);
+  }
+
   void acknowledged(String key, String value, long revision) {
-    acknowledged.add(new Acknowledged(key, value, revision));
+    String kept = shortened(ByteString.copyFromUtf8(value)).toStringUtf8();
+    acknowledged.add(new Acknowledged(key, kept, revision));
   }
 
   int acknowledgedCount() {
@@ -29,7 +45,10 @@ public final class History {
   }
 
   synchronized void seen(List<Event> batch) {
-    events.addAll(batch);
+    for (Event event : batch) {
+      ByteString kept = shortened(event.getKv().getValue());
+      events.add(event.toBuilder().setKv(event.getKv().toBuilder().setValue(kept)).build());
+    }
   }
 
   /// All events so far.

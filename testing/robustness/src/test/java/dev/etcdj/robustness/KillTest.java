@@ -107,7 +107,10 @@ class KillTest {
                     .build());
     Map<String, String> state = new HashMap<>();
     all.getKvsList()
-        .forEach(kv -> state.put(kv.getKey().toStringUtf8(), kv.getValue().toStringUtf8()));
+        .forEach(
+            kv ->
+                state.put(
+                    kv.getKey().toStringUtf8(), History.shortened(kv.getValue()).toStringUtf8()));
     return state;
   }
 }

@@ -51,24 +51,40 @@ class LateRequestTest extends ServerUnderTest {
 
   @BeforeEach
   void startProxy() throws Exception {
-    member = NettyChannelBuilder.forTarget(URI.create(endpoint).getAuthority()).usePlaintext().build();
-    proxy = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
-        .addService(ServerServiceDefinition.builder(KVGrpc.SERVICE_NAME).addMethod(forward(KVGrpc.getTxnMethod())).addMethod(forward(KVGrpc.getDeleteRangeMethod())).build())
-        .addService(ServerServiceDefinition.builder(LeaseGrpc.SERVICE_NAME).addMethod(forward(LeaseGrpc.getLeaseGrantMethod())).build())
-        .build().start();
+    member =
+        NettyChannelBuilder.forTarget(URI.create(endpoint).getAuthority()).usePlaintext().build();
+    proxy =
+        NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+            .addService(
+                ServerServiceDefinition.builder(KVGrpc.SERVICE_NAME)
+                    .addMethod(forward(KVGrpc.getTxnMethod()))
+                    .addMethod(forward(KVGrpc.getDeleteRangeMethod()))
+                    .build())
+            .addService(
+                ServerServiceDefinition.builder(LeaseGrpc.SERVICE_NAME)
+                    .addMethod(forward(LeaseGrpc.getLeaseGrantMethod()))
+                    .build())
+            .build()
+            .start();
     proxied = Client.open(config.withEndpoints(List.of("127.0.0.1:" + proxy.getPort())));
     session = proxied.blocking().session(600);
   }
 
   private <Q, R> ServerMethodDefinition<Q, R> forward(MethodDescriptor<Q, R> method) {
-    return ServerMethodDefinition.create(method, ServerCalls.asyncUnaryCall((request, response) -> {
-      if (writesBeforeTimeout.getAndDecrement() == 0) {
-        lateRequest = () -> ClientCalls.blockingUnaryCall(member, method, CallOptions.DEFAULT, request);
-        response.onError(Status.DEADLINE_EXCEEDED.asException());
-      } else {
-        ClientCalls.asyncUnaryCall(member.newCall(method, CallOptions.DEFAULT), request, response);
-      }
-    }));
+    return ServerMethodDefinition.create(
+        method,
+        ServerCalls.asyncUnaryCall(
+            (request, response) -> {
+              if (writesBeforeTimeout.getAndDecrement() == 0) {
+                lateRequest =
+                    () ->
+                        ClientCalls.blockingUnaryCall(member, method, CallOptions.DEFAULT, request);
+                response.onError(Status.DEADLINE_EXCEEDED.asException());
+              } else {
+                ClientCalls.asyncUnaryCall(
+                    member.newCall(method, CallOptions.DEFAULT), request, response);
+              }
+            }));
   }
 
   @AfterEach
@@ -120,7 +136,9 @@ class LateRequestTest extends ServerUnderTest {
     assertEquals(NEWEST, valueOf(own));
 
     election.resign();
-    assertEquals("election: not leader", assertThrows(EtcdException.class, () -> election.proclaim(LATE)).text());
+    assertEquals(
+        "election: not leader",
+        assertThrows(EtcdException.class, () -> election.proclaim(LATE)).text());
     assertEquals(List.of(), allKeys(etcd));
   }
 
