@@ -1,14 +1,10 @@
 package dev.etcdj.raft;
 
-import dev.etcdj.raft.check.RaftInvariantViolation;
 import dev.etcdj.raft.log.Bytes;
-import dev.etcdj.raft.log.Entry;
-import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.RaftLog;
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.raft.quorum.IdSet;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// How a node campaigns, and how it votes for others (thesis §3.4, §3.6.1, §9.6). Term, vote and
@@ -75,21 +71,7 @@ final class Elections {
   /// A committed configuration change that is not applied may take the vote from this node, or
   /// change which voters are a majority (RAFT-33).
   private boolean hasUnappliedConfChange() {
-    long next = log.applied() + 1;
-    long pageBytes = Math.max(1, config.limits().maxCommittedSizePerReady());
-    while (next <= log.committed()) {
-      List<Entry> page = log.slice(next, log.committed() + 1, pageBytes);
-      if (page == null) {
-        throw new RaftInvariantViolation("entry " + next + " is compacted before it was applied");
-      }
-      for (Entry entry : page) {
-        if (entry.type() != EntryType.NORMAL) {
-          return true;
-        }
-      }
-      next += page.size();
-    }
-    return false;
+    return raft.hasCommittedConfChangeAfter(log.applied());
   }
 
   private void campaign(Campaign campaign) {

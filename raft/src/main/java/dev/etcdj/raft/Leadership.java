@@ -327,7 +327,8 @@ final class Leadership {
         }
       }
     }
-    if (timeoutNowDue) {
+    // The target could commit its own removal and exit before the last voter knows of the commit.
+    if (timeoutNowDue && !(raft.hasTwoVoters() && hasUncommittedConfChange())) {
       // After the appends, so that the target campaigns with the newest commit index.
       timeoutNowDue = false;
       raft.outbox.send(new Message.TimeoutNow(id, transferee, term));

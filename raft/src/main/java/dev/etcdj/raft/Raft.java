@@ -419,6 +419,30 @@ final class Raft {
 
   // Configuration.
 
+  /// Whether the log holds a committed configuration change after `index`.
+  boolean hasCommittedConfChangeAfter(long index) {
+    long next = index + 1;
+    long pageBytes = Math.max(1, config.limits().maxCommittedSizePerReady());
+    while (next <= log.committed()) {
+      List<Entry> page = log.slice(next, log.committed() + 1, pageBytes);
+      if (page == null) {
+        throw new RaftInvariantViolation("entry " + next + " is compacted before it was applied");
+      }
+      for (Entry entry : page) {
+        if (entry.type() != EntryType.NORMAL) {
+          return true;
+        }
+      }
+      next += page.size();
+    }
+    return false;
+  }
+
+  /// Whether a removal would leave a voter that is no majority of the present configuration.
+  boolean hasTwoVoters() {
+    return members.voters().size() == 2;
+  }
+
   /// A snapshot with this configuration has replaced the log.
   void restoreMembers(Configuration incoming) {
     membersBeforeSnapshot = membersBeforeSnapshot == null ? members : membersBeforeSnapshot;

@@ -224,6 +224,16 @@ public final class RawNode {
     return new SoftState(raft.leader(), raft.role());
   }
 
+  /// Whether the commit index of the next Ready must be durable before the owner sends or applies
+  /// anything more. That is so when it commits a configuration change among two voters: a removed
+  /// voter exits, and if the other one restarted with an older commit index, it would wait for that
+  /// voter forever.
+  public boolean mustSyncCommit() {
+    return raft.hasTwoVoters()
+        && raft.hasCommittedConfChangeAfter(
+            Math.max(previousHard.commit(), raft.log.firstIndex() - 1));
+  }
+
   /// Everything that has become due since the last Ready. The caller must act on it.
   public Ready ready() {
     raft.flush();

@@ -391,6 +391,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     boolean worked = false;
     while (pump.accepts() && node.hasReady()) {
       worked = true;
+      boolean mustSyncCommit = node.mustSyncCommit();
       Ready ready = node.ready();
       if (node.isTransferringLeadership()) {
         doubt.begin();
@@ -400,7 +401,11 @@ public final class RaftLoop implements Agent, RaftHandle {
       if (!ready.readStates().isEmpty()) {
         events.readStates(ready.readStates());
       }
-      pump.handle(ready);
+      if (mustSyncCommit) {
+        pump.handleAfterSync(ready);
+      } else {
+        pump.handle(ready);
+      }
     }
     return worked;
   }
@@ -441,7 +446,8 @@ public final class RaftLoop implements Agent, RaftHandle {
     boolean urgent =
         switch (input) {
           case Input.Applied _ -> awaitsApply;
-          case Input.Written(Message.StorageAppend work, boolean _) -> !work.responses().isEmpty();
+          case Input.Written(Message.StorageAppend work, boolean durable) ->
+              durable || !work.responses().isEmpty();
           case Input.FromClient _,
               Input.ReadIndexRequest _,
               Input.Received _,

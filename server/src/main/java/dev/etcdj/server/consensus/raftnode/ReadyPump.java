@@ -43,6 +43,9 @@ public final class ReadyPump {
   private final List<Message> outgoing = new ArrayList<>();
   private final AppendTimes times = new AppendTimes();
 
+  /// The rest of one `Ready`, until its commit index is durable. No other is taken meanwhile.
+  private @Nullable List<Message> waitingForSync;
+
   /// When the loop's turn began: by this its appends are timed.
   private long turnNanos;
   private AgentGuard guard = new AgentGuard("raft-loop");
@@ -105,12 +108,12 @@ public final class ReadyPump {
   /// out only so many bytes that are not applied. A member whose apply loop is busy for minutes,
   /// with a leader's snapshot or a full disk, has to go on voting and answering heartbeats.
   boolean accepts() {
-    return waitingForLog.size() < MAX_WAITING;
+    return waitingForLog.size() < MAX_WAITING && waitingForSync == null;
   }
 
   /// Whether client proposals may be taken: not while the disk is behind.
   boolean acceptsProposals() {
-    return !isLogBehind() && waitingForApply.isEmpty();
+    return !isLogBehind() && waitingForApply.isEmpty() && waitingForSync == null;
   }
 
   /// Whether the log writer's queue is full.
@@ -160,9 +163,27 @@ public final class ReadyPump {
 
   void handle(Ready ready) {
     guard.check();
+    dispatch(ready.messages(), ready.mustSync());
+  }
+
+  /// Like [#handle], but sends and applies nothing before the hard state of `ready` is durable.
+  void handleAfterSync(Ready ready) {
+    guard.check();
+    List<Message> rest = new ArrayList<>();
     for (Message message : ready.messages()) {
+      if (message instanceof Message.StorageAppend work) {
+        write(work, true);
+      } else {
+        rest.add(message);
+      }
+    }
+    waitingForSync = rest;
+  }
+
+  private void dispatch(List<Message> messages, boolean mustSync) {
+    for (Message message : messages) {
       switch (message) {
-        case Message.StorageAppend work -> write(work, ready.mustSync() || work.snapshot() != null);
+        case Message.StorageAppend work -> write(work, mustSync || work.snapshot() != null);
         case Message.StorageApply work -> apply(work);
         case Message.InstallSnapshot snapshot -> {
           snapshotLeaves.accept(snapshot.to());
@@ -198,6 +219,10 @@ public final class ReadyPump {
     }
     unwrittenBytes -= MemoryLog.heapBytesOf(work.entries());
     promise(work.responses());
+    if (waitingForSync != null && isDurable()) {
+      dispatch(waitingForSync, false);
+      waitingForSync = null;
+    }
     flushOutgoing();
   }
 
