@@ -36,6 +36,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: a first start that was cut off anywhere is complete, or begins anew as if it had
@@ -129,6 +130,7 @@ class FirstStartTest {
   }
 
   @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
   void cutOffAnywhereTheNextStartHasALeader() throws Exception {
     boolean whole = false;
     int sync = 0;

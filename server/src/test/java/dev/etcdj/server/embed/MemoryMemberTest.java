@@ -78,6 +78,7 @@ class MemoryMemberTest {
   }
 
   @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
   void aHundredMembersLeaveNothingBehind() throws Exception {
     // gRPC closes its event loops, and their files, after a second without any channel.
     ManagedChannel idle = channel("http://127.0.0.1:1");

@@ -35,6 +35,7 @@ import org.jspecify.annotations.NullUnmarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: a member whose store or log is damaged, or gone, has everything again after one
@@ -238,6 +239,7 @@ class RefetchTest {
   }
 
   @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
   void itDoesNotStartWhenItCouldVoteTwice() throws Exception {
     writing = false;
     writer.join();

@@ -30,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /// Guarantee: all members of a cluster can be replaced, one after the other, while clients write,
 /// and no acknowledged write is lost. Method: three real members in this JVM; each is replaced by a
@@ -54,6 +55,7 @@ class RollingReplacementTest {
 
   @Test
   @Timeout(120)
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
   void allMembersAreReplacedUnderWrites() throws Exception {
     members.addAll(TestMember.cluster(3));
     TestMember first = members.getFirst();

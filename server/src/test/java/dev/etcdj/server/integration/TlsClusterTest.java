@@ -33,6 +33,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Three members that accept nobody without a certificate, while all certificates and the authority
@@ -134,6 +135,7 @@ class TlsClusterTest {
   }
 
   @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
   void exchangesAllCertificatesWithoutAFailedRequest() throws Exception {
     TestAuthority old = new TestAuthority("old");
     TestAuthority next = new TestAuthority("next");

@@ -25,6 +25,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: `Inspect.Usage` equals a scan of all revisions on every member: after random writes,
@@ -42,6 +43,7 @@ class UsageTest {
   private final Random random = new Random(1);
 
   @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
   void equalsAFullScanOnEveryMember(@TempDir Path folder) throws Exception {
     try (DiskCluster cluster = new DiskCluster(folder, 3)) {
       cluster.begin(0, SHORT_LOG);

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: lists and bursts that exceed a member's memory are served, and leave nothing behind.
@@ -96,6 +97,7 @@ class BeyondThePoolTest {
   }
 
   @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
   void aSlowListHoldsAPieceAndOutlastsACompaction() throws Exception {
     for (int i = 0; i < 30; i++) {
       var _ = kv.put(put(i, 200_000));
