@@ -87,19 +87,25 @@ public final class ChainCheck {
   }
 
   private void checkJoins(LogHeader head) throws IOException {
-    LogHeader from = joined;
     LogHeader to = previous;
-    // Between objects without entries there can be no gap.
-    if (from != null && to != null && to.end().index() > from.end().index()) {
-      BackupPoint end = later(snapshot.point(), from.end());
+    if (to != null) {
+      BackupPoint end = joined == null ? snapshot.point() : later(snapshot.point(), joined.end());
+      long after = Math.max(joined == null ? 0 : joined.sequence(), snapshot.sequence());
       long last = Math.min(to.sequence() + 1, head.sequence());
-      for (long sequence = Math.max(from.sequence(), snapshot.sequence()) + 1;
-          sequence <= Math.min(last, from.sequence() + MAX_HEADERS);
-          sequence++) {
-        end = join(end, backup.header(sequence));
+      // Of too many, the newest are checked: they include the last objects of an earlier uploader,
+      // which a slow upload is likeliest to replace.
+      if (last - after > MAX_HEADERS && to.end().index() > end.index()) {
+        after = last - MAX_HEADERS + 1;
+        end = later(end, backup.header(after).end());
+      }
+      // Between objects without entries there can be no gap.
+      if (to.end().index() > end.index()) {
+        for (long sequence = after + 1; sequence <= last; sequence++) {
+          end = join(end, backup.header(sequence));
+        }
       }
     }
-    joined = to == null ? head : to;
+    joined = to;
     previous = head;
   }
 

@@ -108,14 +108,7 @@ class BackupHealingTest extends BackupWorld {
   void anObjectThatALateUploadHasReplacedIsFoundAndHealed() throws IOException {
     Node leader = new Node(1, "a").leads();
     run(200, leader);
-    // The late upload has fewer entries than the object that it replaces.
-    LogHeader before = reader().findHeader(197);
-    objects.remove(log(198));
-    reader()
-        .append(
-            new LogHeader(
-                198, before.timelineId(), 2, 2, 198, before.end(), 0, before.fingerprint()),
-            List.of());
+    replaceObject198();
 
     BackupVerification found = verify();
     assertFalse(found.isNewestRestorable());
@@ -124,6 +117,32 @@ class BackupHealingTest extends BackupWorld {
         found.problems());
     run(32, leader);
     assertEquals(232, restoreNewest());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aNewUploaderChecksTheLastObjectsOfTheOneBefore(boolean hasLedBefore) throws IOException {
+    Node first = new Node(1, "a");
+    Node second = new Node(2, "a");
+    (hasLedBefore ? second : first).leads();
+    run(20, first, second);
+    run(180, first.leads(), second);
+    run(2, second.leads());
+    replaceObject198();
+    assertFalse(verify().isNewestRestorable());
+    run(32, second);
+    assertEquals(234, restoreNewest());
+  }
+
+  private void replaceObject198() throws IOException {
+    // The late upload has fewer entries than the object that it replaces.
+    LogHeader before = reader().findHeader(197);
+    objects.remove(log(198));
+    reader()
+        .append(
+            new LogHeader(
+                198, before.timelineId(), 2, 2, 198, before.end(), 0, before.fingerprint()),
+            List.of());
   }
 
   @Test
