@@ -7,6 +7,7 @@ import dev.etcdj.simulation.workload.SteadyWriter;
 import dev.etcdj.simulation.world.SharedCondition.Kind;
 import dev.etcdj.simulation.world.SharedCondition.Rhythm;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -19,7 +20,7 @@ final class SharedConditionRun {
   private static final long TTL_SECONDS = 20;
 
   /// The condition may cause elections for this long, and after it only those that raise the
-  /// leader's priority.
+  /// leader's priority or choose a member whose WAL has always had room.
   private static final long SETTLE_NANOS = 25 * SECOND;
 
   private static final long RUN_NANOS = 45 * SECOND;
@@ -29,6 +30,10 @@ final class SharedConditionRun {
   private final SplittableRandom random;
   private final AbandonedLease lease;
   private final SteadyWriter writer;
+
+  /// The numbers of the members that have had to wait for disk space.
+  private final BitSet ranOutOfSpace = new BitSet();
+
   private long beganNanos = -1;
   private long electionsBefore;
   private long settledElections;
@@ -64,10 +69,19 @@ final class SharedConditionRun {
         world.members().stream().filter(Member::isLeader).mapToInt(Member::number).max().orElse(0);
     // A member's number is its rank by priority, and it may catch up late.
     boolean rose = condition.priorities() && leader > settledLeader;
-    if (passed < SETTLE_NANOS || condition.kind() == Kind.TRANSFERS || rose) {
+    // Segments are preallocated, so a full disk may first stop a WAL late, and the leader's alone.
+    boolean foundRoom =
+        condition.kind() == Kind.FULL_WAL
+            && leader != 0
+            && ranOutOfSpace.get(settledLeader)
+            && !ranOutOfSpace.get(leader);
+    if (passed < SETTLE_NANOS || condition.kind() == Kind.TRANSFERS || rose || foundRoom) {
       settledElections = world.stats().elections;
       settledLeader = leader;
     }
+    world.members().stream()
+        .filter(member -> member.isUp() && member.machine().space().isStuck())
+        .forEach(member -> ranOutOfSpace.set(member.number()));
     Broken.unless(
         world.stats().elections == settledElections,
         "elections stop",
