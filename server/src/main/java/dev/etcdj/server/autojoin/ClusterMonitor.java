@@ -3,6 +3,7 @@ package dev.etcdj.server.autojoin;
 import dev.etcdj.server.autojoin.AutoJoinFiles.Taken;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
 import java.io.IOException;
@@ -44,6 +45,9 @@ final class ClusterMonitor {
   private boolean troubled = true;
   private long lastRoundNanos;
   private long leaderSeenNanos;
+
+  /// See [Survey#endedTerm]; from the last round.
+  private long endedTerm;
 
   /// Whether the last round found no cluster that prevails over this one. The backup reads it.
   private volatile boolean unopposed;
@@ -99,10 +103,11 @@ final class ClusterMonitor {
     return unopposed;
   }
 
-  /// A learner never campaigns, so it remembers a leader that is gone.
+  /// A learner never campaigns, so it remembers a leader that is gone or has stepped down.
   boolean hasLeader() {
-    Member leader = parts.membership().member(parts.raft().view().leader());
-    return leader != null && parts.isConnected(leader);
+    RaftView view = parts.raft().view();
+    Member leader = parts.membership().member(view.leader());
+    return leader != null && parts.isConnected(leader) && (isVoter() || view.term() != endedTerm);
   }
 
   void check(int wanted) {
@@ -184,6 +189,7 @@ final class ClusterMonitor {
     if (actions.isStopping()) {
       return;
     }
+    endedTerm = survey.endedTerm();
     compareClusters(survey, now);
     boolean leaderless = now - leaderSeenNanos > patienceNanos;
     if (serving && yields()) {

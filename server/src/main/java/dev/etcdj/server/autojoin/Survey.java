@@ -275,6 +275,13 @@ final class Survey {
         .orElse(null);
   }
 
+  /// This member's term if its leader has responded that it does not lead, else 0.
+  long endedTerm() {
+    boolean steppedDown =
+        own.holders.stream().anyMatch(other -> other.id == self.view.leader() && !other.leads());
+    return steppedDown ? self.view.term() : 0;
+  }
+
   boolean findsLeader() {
     return leader() != null;
   }

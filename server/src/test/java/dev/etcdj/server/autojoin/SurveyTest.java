@@ -83,6 +83,16 @@ class SurveyTest {
   }
 
   @Test
+  void aTermHasEndedOnlyIfItsLeaderSaysSo() throws Exception {
+    cluster(1, 3, 0, 9, 1);
+    assertEquals(0, survey(1).endedTerm());
+    cluster(1, 3, 0, 9, 0);
+    assertEquals(0, survey(1).endedTerm());
+    cluster(1, 3, NO_LEADER, 9, 0);
+    assertEquals(2, survey(1).endedTerm());
+  }
+
+  @Test
   void equalSurvivorsNameTheSameMemberAndItsDirectory() throws Exception {
     cluster(1, 5, NO_LEADER, 9, 3, 4);
     empty.addAll(List.of(0, 1, 2));
