@@ -46,9 +46,10 @@ class MutantTest {
           entry("a snapshot installed without its membership", 24),
           entry("a transfer without an up-to-date log", 147),
           entry("a stale read after a transfer", 135),
-          entry("disaster: nobody checks the objects after their upload", 92),
-          entry("disaster: a restore by time ignores that the clock has jumped", 59),
-          entry("disaster: members bootstrap beside a recovered one", 21));
+          entry("disaster: a waiting founder clears its data directory without looking", 37),
+          entry("disaster: recover-quorum is advised although members do not respond", 29),
+          entry("disaster: a restore by time ignores that the clock has jumped", 83),
+          entry("disaster: members bootstrap beside a recovered one", 22));
 
   private static final String WANTED = System.getProperty("mutants", "all");
 
