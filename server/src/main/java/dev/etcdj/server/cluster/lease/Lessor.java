@@ -452,7 +452,13 @@ public final class Lessor implements LeaseListener {
           return;
         }
         ttl = deadline.lease.ttlSeconds();
-        deadline.expiryNanos = now + ttl * NANOS;
+        // A deposed leader may renew the lease later than this, until its election timeout ends.
+        // So a renewal does not take back the extra time that the promotion gave for that.
+        long graceNanos =
+            Math.min(
+                promotedNanos + electionTimeoutNanos - now,
+                deadline.expiryNanos - now - ttl * NANOS);
+        deadline.expiryNanos = now + ttl * NANOS + Math.max(0, graceNanos);
         deadline.extended = false;
         deadline.provisional = false;
         checkpoints.put(deadline, now);

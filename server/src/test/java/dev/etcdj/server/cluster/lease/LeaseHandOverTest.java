@@ -168,7 +168,8 @@ class LeaseHandOverTest {
     next.lead(2);
     assertEquals(60, next.lessor.renewAtOnce(LEASE));
     transfer();
-    assertEquals(60, next.lessor.timeToLive(LEASE, false).remainingSeconds());
+    // The renewal keeps the election timeout that the promotion has added.
+    assertEquals(61, next.lessor.timeToLive(LEASE, false).remainingSeconds());
   }
 
   @Test

@@ -118,6 +118,23 @@ class LessorTest {
     assertEquals(List.of(), lessor.takeOverdue(10, SECOND));
   }
 
+  /// The deposed leader may renew lease 1 during the first second. It does not know lease 2.
+  @Test
+  void aRenewalKeepsTheExtraTimeOfThePromotion() {
+    inUnit(unit -> leases.grant(1, 10, unit));
+    lead(3);
+    inUnit(unit -> leases.grant(2, 10, unit));
+    nanos.addAndGet(SECOND / 4);
+    assertEquals("RENEWED 10", renew(1));
+    assertEquals("RENEWED 10", renew(2));
+    nanos.addAndGet(10 * SECOND);
+    assertEquals(List.of(2L), lessor.takeOverdue(10, 7 * SECOND));
+    nanos.addAndGet(3 * SECOND / 4 - 1);
+    assertEquals(List.of(), lessor.takeOverdue(10, 7 * SECOND));
+    nanos.incrementAndGet();
+    assertEquals(List.of(1L), lessor.takeOverdue(10, 7 * SECOND));
+  }
+
   @Test
   void anExpiredLeaseCountsUntilItsKeysAreDeleted() {
     lead(1);
