@@ -127,7 +127,10 @@ class LessorTest {
     nanos.addAndGet(SECOND / 4);
     assertEquals("RENEWED 10", renew(1));
     assertEquals("RENEWED 10", renew(2));
-    nanos.addAndGet(10 * SECOND);
+    nanos.addAndGet(SECOND / 2);
+    assertEquals(10, lessor.timeToLive(1, false).remainingSeconds());
+    assertEquals(9, lessor.timeToLive(2, false).remainingSeconds());
+    nanos.addAndGet(10 * SECOND - SECOND / 2);
     assertEquals(List.of(2L), lessor.takeOverdue(10, 7 * SECOND));
     nanos.addAndGet(3 * SECOND / 4 - 1);
     assertEquals(List.of(), lessor.takeOverdue(10, 7 * SECOND));
