@@ -39,7 +39,14 @@ public final class WatchBacklog {
   static final long MAX_LAG_NANOS = 4 * MIN_LAG_NANOS;
 
   /// A backlog, and when watchers of its prefix were last seen to be late.
-  private record Seen(Backlog backlog, long atNanos) {}
+  private record Seen(Backlog backlog, long atNanos) {
+    /// Each report is a request to every member. A few watchers do not raise the cost of a write,
+    /// so their reports end sooner.
+    boolean isOver(long now) {
+      boolean few = backlog.watchers() <= Window.EVENT_DISCOUNT;
+      return now - atNanos > (few ? MIN_LAG_NANOS : Window.BACKLOG_NANOS);
+    }
+  }
 
   private final LongSupplier revision;
   private final Admission.Clock clock;
@@ -47,8 +54,8 @@ public final class WatchBacklog {
   private final Set<Stream> streams = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean scheduled = new AtomicBoolean();
 
-  /// A prefix is reported for [Window#BACKLOG_NANOS] after its watchers have caught up. Otherwise
-  /// the window would forget what its writes cost, and admit a burst that causes the next backlog.
+  /// A prefix is reported for a while after its watchers have caught up. Otherwise the window
+  /// would forget what its writes cost, and admit a burst that causes the next backlog.
   @OwnedBy("timers")
   private Map<ByteString, Seen> known = new LinkedHashMap<>();
 
@@ -213,7 +220,7 @@ public final class WatchBacklog {
   }
 
   private void remember(Map<ByteString, Backlog> late, long next, long now) {
-    known.values().removeIf(seen -> now - seen.atNanos() > Window.BACKLOG_NANOS);
+    known.values().removeIf(seen -> seen.isOver(now));
     known.replaceAll(
         (prefix, seen) ->
             new Seen(new Backlog(prefix, next, seen.backlog().watchers()), seen.atNanos()));

@@ -43,7 +43,7 @@ public final class Window {
   private static final int EVENT_COST = 256;
 
   /// Sending a byte to a watcher takes this many times less work than writing it.
-  private static final int EVENT_DISCOUNT = 8;
+  static final int EVENT_DISCOUNT = 8;
 
   /// On a slow member writes cost more, so that a full window is about this much work.
   private static final long WORK_NANOS = 250_000_000L;

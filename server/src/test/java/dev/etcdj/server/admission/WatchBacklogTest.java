@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.watch.UnsentEvents;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
@@ -58,14 +59,25 @@ final class WatchBacklogTest implements UnsentEvents {
   }
 
   @Test
-  void aPrefixIsReportedUntilASecondAfterItsWatchersHaveCaughtUp() {
-    behind.add("a");
+  void reportsOfAFewWatchersEndSoonAfterTheyHaveCaughtUp() {
+    behind.addAll(Collections.nCopies(7, "a"));
+    assertTrue(isLateAfter(60));
+    behind.clear();
+    assertFalse(isLateAfter(50));
+    assertEquals(List.of(new Backlog(copyFromUtf8("a"), 10, 8)), reported);
+    assertFalse(isLateAfter(10));
+    assertEquals(List.of(), reported);
+  }
+
+  @Test
+  void aPrefixIsReportedUntilASecondAfterItsManyWatchersHaveCaughtUp() {
+    behind.addAll(Collections.nCopies(8, "a"));
     assertFalse(isLateAfter(30));
     assertTrue(isLateAfter(30));
-    assertEquals(List.of(new Backlog(copyFromUtf8("a"), 5, 2)), reported);
+    assertEquals(List.of(new Backlog(copyFromUtf8("a"), 5, 9)), reported);
     behind.clear();
     assertFalse(isLateAfter(900));
-    assertEquals(List.of(new Backlog(copyFromUtf8("a"), 10, 2)), reported);
+    assertEquals(List.of(new Backlog(copyFromUtf8("a"), 10, 9)), reported);
     assertFalse(isLateAfter(200));
     assertEquals(List.of(), reported);
     assertTrue(samples.isEmpty(), "an idle member takes no samples");
