@@ -84,6 +84,7 @@ final class GrpcConnections {
     if (routes != null) {
       HttpStreams.install(codec, httpKey, routes, requests, reads.allowance());
     }
+    pipeline.addBefore(context.name(), null, new BdpPings(http2));
     HeaderTableUpdates.install(http2);
     ConnectionAbort.install(context, http2.connection());
     open.add(first.channel());
