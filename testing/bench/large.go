@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -223,8 +222,6 @@ func (r *largeRun) needDisk(bytes int64) error {
 	}
 	return nil
 }
-
-func (r *largeRun) storeFile() string { return filepath.Join(r.member.DataDir, "member", "snap", "db") }
 
 // storeBytes is the size of the store's file as the member reports it, without space allocated ahead.
 func (r *largeRun) storeBytes(ctx context.Context) (file, inUse int64, err error) {

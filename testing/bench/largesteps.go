@@ -264,7 +264,7 @@ func (r *largeRun) limitMemory(ctx context.Context) error {
 	bytes := max(file/4, 256*mib) / mib * mib
 	r.record("limit, MiB", float64(bytes)/mib)
 	r.member.Kill()
-	if r.limit, err = newMemoryLimit(r.cgroup, r.storeFile(), bytes); err != nil {
+	if r.limit, err = newMemoryLimit(r.cgroup, r.member.storeFile(), bytes); err != nil {
 		return err
 	}
 	r.cluster.Side.Flags = []string{"--memory-limit", fmt.Sprint(bytes)}

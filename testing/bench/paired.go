@@ -52,6 +52,17 @@ func (s *setup) sidesOf(round int) []Side {
 	return sides
 }
 
+// cacheStores reads the members' stores into the page cache. Some hosts evict idle pages although memory
+// is free, so a side that has waited for its turn would otherwise stall on page faults.
+func (c *Cluster) cacheStores() error {
+	for _, m := range c.Members {
+		if err := cache(m.storeFile()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // awaitQuiet waits until the members have done the work that their turn left, such as compiling, so
 // that it does not slow the next turn. It returns their usage then, or after at most a turn's length.
 func (c *Cluster) awaitQuiet() (Usage, error) {

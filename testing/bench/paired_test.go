@@ -5,6 +5,8 @@ import (
 	"flag"
 	"fmt"
 	"math"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -80,6 +82,32 @@ func TestReplayReportCountsFailuresOfTheWarmup(t *testing.T) {
 	for _, want := range []string{"renewals, all rounds | 0 | 8 | |", "CPU per write, all members, µs | 2,000 | 1,000 | 0.50 |"} {
 		if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
 			t.Errorf("want %s in:\n%s", want, &out)
+		}
+	}
+}
+
+func TestCacheStoresReadsEvictedStoresBack(t *testing.T) {
+	cluster := &Cluster{Members: []*Member{{}, {}}}
+	for _, m := range cluster.Members {
+		m.DataDir = t.TempDir()
+		if err := os.MkdirAll(filepath.Dir(m.storeFile()), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		file, err := os.Create(m.storeFile())
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = file.Write(make([]byte, mib))
+		if err := errors.Join(err, file.Sync(), file.Close(), (&memoryLimit{file: m.storeFile()}).dropCache()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := cluster.cacheStores(); err != nil {
+		t.Fatal(err)
+	}
+	for i, m := range cluster.Members {
+		if cached, err := (&memoryLimit{file: m.storeFile()}).cachedBytes(); cached != mib || err != nil {
+			t.Errorf("member %d has %d of %d bytes in the page cache: %v", i, cached, mib, err)
 		}
 	}
 }

@@ -51,7 +51,13 @@ func (o *replayOptions) playTurns() (r replayResults, err error) {
 		}
 	}
 	play := func(rounds int, turn func(*stage) (played, error)) (bySide[played], error) {
-		return alternate(&o.setup, rounds, func(side Side, _ int) (played, error) { return turn(stages[side.Name]) })
+		return alternate(&o.setup, rounds, func(side Side, _ int) (played, error) {
+			s := stages[side.Name]
+			if err := s.bench.Cluster.cacheStores(); err != nil {
+				return played{}, err
+			}
+			return turn(s)
+		})
 	}
 	if r.warmup, err = o.warmInTurns(stages); err != nil {
 		return r, err
@@ -69,6 +75,9 @@ func (o *replayOptions) playTurns() (r replayResults, err error) {
 	if err == nil && o.capacitySteps > 0 {
 		r.capacity, err = alternate(&o.setup, repeats, func(side Side, _ int) (capacity, error) {
 			s := stages[side.Name]
+			if err := s.bench.Cluster.cacheStores(); err != nil {
+				return capacity{}, err
+			}
 			c, err := s.findCapacity(o.nodes[0], inDuration(o.step))
 			if err == nil {
 				_, err = s.bench.Cluster.awaitQuiet()
@@ -98,7 +107,11 @@ func (o *replayOptions) warmInTurns(stages map[string]*stage) (bySide[played], e
 			if length <= 0 {
 				continue
 			}
-			p, err := stages[side.Name].turn("warm-up", o.roundOf(0, min(length, warmupTurn)), nil)
+			s := stages[side.Name]
+			if err := s.bench.Cluster.cacheStores(); err != nil {
+				return nil, fmt.Errorf("%s: %w", side.Name, err)
+			}
+			p, err := s.turn("warm-up", o.roundOf(0, min(length, warmupTurn)), nil)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", side.Name, err)
 			}

@@ -61,6 +61,8 @@ func newCertificate(dir string) (*launch.Certificate, error) {
 // PID of the member's process. The launchers replace themselves by the server, so it is the server's.
 func (m *Member) PID() int { return m.process.PID }
 
+func (m *Member) storeFile() string { return filepath.Join(m.DataDir, "member", "snap", "db") }
+
 // StartCluster starts a cluster with empty data folders below dir and waits until it has a leader.
 func StartCluster(side Side, members, basePort int, dir string) (*Cluster, error) {
 	if err := os.RemoveAll(dir); err != nil {

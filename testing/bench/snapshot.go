@@ -33,7 +33,7 @@ func bigSnapshot(b *Bench) (Sample, error) {
 		return Sample{}, err
 	}
 	time.Sleep(time.Duration(b.StoreMB) * diskRestPerMB)
-	if err := cache(filepath.Join(b.leader().DataDir, "member", "snap", "db")); err != nil {
+	if err := cache(b.leader().storeFile()); err != nil {
 		return Sample{}, err
 	}
 	d, err := b.startBadDay("background", 100)
