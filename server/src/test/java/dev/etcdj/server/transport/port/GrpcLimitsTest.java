@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -98,6 +99,20 @@ class GrpcLimitsTest {
       client.flush();
       assertNotNull(client.await(RawHttp2.PING));
       assertNull(client.await(RawHttp2.RST_STREAM), "the connection stays open");
+    }
+  }
+
+  @Test
+  void thePortDelaysTheAcknowledgementOfABdpPing() throws IOException {
+    byte[] payload = ByteBuffer.allocate(Long.BYTES).putLong(BdpPings.PAYLOAD).array();
+    try (RawHttp2 client = new RawHttp2(serve(GrpcConfig.DEFAULT, HOUR))) {
+      client.flush();
+      assertNotNull(client.await(RawHttp2.SETTINGS));
+      long sent = System.nanoTime();
+      client.write(RawHttp2.PING, 0, 0, payload);
+      client.flush();
+      assertArrayEquals(payload, client.await(RawHttp2.PING).payload());
+      assertTrue(System.nanoTime() - sent >= BdpPings.MAX_DELAY_MILLIS * MILLI);
     }
   }
 
