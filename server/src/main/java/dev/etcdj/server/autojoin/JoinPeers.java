@@ -141,13 +141,16 @@ final class JoinPeers {
   }
 
   void post(int index, String path, byte[] body, long timeoutNanos, PeerCalls.Answer answer) {
-    calls.post(
-        urls.get(index),
-        path,
-        body,
-        timeoutNanos,
-        (code, response) -> {
-          var _ = timers.after(0, () -> answer.done(code, response));
-        });
+    // A status request only reads. A join request names the ID to add, which is added only once.
+    calls
+        .repeatable()
+        .post(
+            urls.get(index),
+            path,
+            body,
+            timeoutNanos,
+            (code, response) -> {
+              var _ = timers.after(0, () -> answer.done(code, response));
+            });
   }
 }

@@ -84,7 +84,10 @@ public final class ClusterWatchBacklog {
       }
       backlogs = latest;
     }
-    calls.post(to, PATH, encode(backlogs), CALL_TIMEOUT_NANOS, reply -> sent(to, backlogs, reply));
+    // A report replaces the one before it.
+    calls
+        .repeatable()
+        .post(to, PATH, encode(backlogs), CALL_TIMEOUT_NANOS, reply -> sent(to, backlogs, reply));
   }
 
   private void sent(Member to, List<Backlog> backlogs, Reply reply) {

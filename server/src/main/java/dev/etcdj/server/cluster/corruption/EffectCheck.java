@@ -194,25 +194,27 @@ public final class EffectCheck {
   }
 
   private void ask(Member member, Comparison comparison, long[] indexes, Sums then) {
-    peers.post(
-        member.peerUrls(),
-        PATH,
-        EffectMessage.request(membership.clusterId(), member.id(), indexes),
-        TIMEOUT_NANOS,
-        (status, body) ->
-            onApplyLoop(
-                () -> {
-                  if (status == 200) {
-                    comparison.failures = 0;
-                    then.received(EffectMessage.numbers(body));
-                    return;
-                  }
-                  comparison.failures++;
-                  comparison.notBeforeNanos =
-                      nanoClock.getAsLong()
-                          + (status == 0 ? UNREACHABLE_PAUSE_NANOS : REFUSED_PAUSE_NANOS);
-                  then.received(null);
-                }));
+    peers
+        .repeatable()
+        .post(
+            member.peerUrls(),
+            PATH,
+            EffectMessage.request(membership.clusterId(), member.id(), indexes),
+            TIMEOUT_NANOS,
+            (status, body) ->
+                onApplyLoop(
+                    () -> {
+                      if (status == 200) {
+                        comparison.failures = 0;
+                        then.received(EffectMessage.numbers(body));
+                        return;
+                      }
+                      comparison.failures++;
+                      comparison.notBeforeNanos =
+                          nanoClock.getAsLong()
+                              + (status == 0 ? UNREACHABLE_PAUSE_NANOS : REFUSED_PAUSE_NANOS);
+                      then.received(null);
+                    }));
   }
 
   /// Both ends and what this member knows between them, at multiples of a power of two: those of

@@ -129,17 +129,19 @@ public final class RollbackCheck {
 
   private CompletableFuture<Void> askAnybody(String url) {
     CompletableFuture<Void> over = new CompletableFuture<>();
-    peers.post(
-        List.of(url),
-        PATH,
-        reportTo(ANYBODY),
-        START_TIMEOUT_NANOS,
-        (status, body) -> {
-          if (status == 200) {
-            var _ = take(body);
-          }
-          over.complete(null);
-        });
+    peers
+        .repeatable()
+        .post(
+            List.of(url),
+            PATH,
+            reportTo(ANYBODY),
+            START_TIMEOUT_NANOS,
+            (status, body) -> {
+              if (status == 200) {
+                var _ = take(body);
+              }
+              over.complete(null);
+            });
     return over;
   }
 
@@ -175,17 +177,19 @@ public final class RollbackCheck {
       return CompletableFuture.completedFuture(null);
     }
     CompletableFuture<Void> over = new CompletableFuture<>();
-    peers.post(
-        member.peerUrls(),
-        PATH,
-        reportTo(member.id()),
-        timeoutNanos,
-        (status, body) -> {
-          if (status != 200 || take(body) == null) {
-            failed(member.id(), status == 404 ? REFUSED_PAUSE_NANOS : 0);
-          }
-          over.complete(null);
-        });
+    peers
+        .repeatable()
+        .post(
+            member.peerUrls(),
+            PATH,
+            reportTo(member.id()),
+            timeoutNanos,
+            (status, body) -> {
+              if (status != 200 || take(body) == null) {
+                failed(member.id(), status == 404 ? REFUSED_PAUSE_NANOS : 0);
+              }
+              over.complete(null);
+            });
     return over;
   }
 

@@ -14,6 +14,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -22,12 +23,12 @@ import org.jspecify.annotations.Nullable;
 
 /// One client connection: one request at a time, then idle until used again or too old.
 final class ClientConnection extends ChannelInboundHandlerAdapter {
-  /// A kept connection was gone before any part of an answer came.
-  static final class Stale extends IOException {
+  /// The connection closed before any byte of the request was written.
+  static final class NotSent extends IOException {
     private static final long serialVersionUID = 1L;
 
-    Stale() {
-      super("connection was closed while idle");
+    NotSent() {
+      super("connection closed by the peer before the request was sent");
     }
   }
 
@@ -38,7 +39,6 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
 
   // Event loop only.
   private @Nullable CompletableFuture<PeerClient.Response> pending;
-  private boolean reused;
   private int maxBytes;
   private @Nullable HttpResponse head;
   private byte[] body = new byte[0];
@@ -70,21 +70,19 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
 
   /// Sends a request, or the head of one whose body follows on the channel, and collects the
   /// answer. Any thread; the connection must be idle.
-  CompletableFuture<PeerClient.Response> send(
-      HttpRequest request, int maxResponseBytes, boolean onKeptConnection) {
+  CompletableFuture<PeerClient.Response> send(HttpRequest request, int maxResponseBytes) {
     CompletableFuture<PeerClient.Response> answer = new CompletableFuture<>();
-    Channel opened = channel;
-    if (opened == null) {
-      ReferenceCountUtil.release(request);
-      answer.completeExceptionally(new Stale());
-      return answer;
-    }
+    Channel opened = Objects.requireNonNull(channel);
     opened
         .eventLoop()
         .execute(
             () -> {
+              if (!opened.isActive()) {
+                ReferenceCountUtil.release(request);
+                answer.completeExceptionally(new NotSent());
+                return;
+              }
               pending = answer;
-              reused = onKeptConnection;
               maxBytes = maxResponseBytes;
               head = null;
               body = new byte[0];
@@ -96,7 +94,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
                   .addListener(
                       done -> {
                         if (!done.isSuccess()) {
-                          fail(reused ? new Stale() : done.cause());
+                          fail(done.cause());
                           opened.close();
                         }
                       });
@@ -124,6 +122,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
   }
 
   private void content(ChannelHandlerContext ctx, HttpContent piece) {
+    if (piece.decoderResult().isFailure()) {
+      fail(new IOException("the response is incomplete", piece.decoderResult().cause()));
+      ctx.close();
+      return;
+    }
     ByteBuf bytes = piece.content();
     int length = bytes.readableBytes();
     if (body.length + length > maxBytes) {
@@ -175,13 +178,13 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
     forget.accept(this);
-    fail(reused && head == null ? new Stale() : new IOException("connection closed by the peer"));
+    fail(new IOException("connection closed by the peer"));
     ctx.fireChannelInactive();
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    fail(reused && head == null ? new Stale() : cause);
+    fail(cause);
     ctx.close();
   }
 }

@@ -36,6 +36,11 @@ public record MemberCalls(Membership membership, PeerCalls peers) {
         .toList();
   }
 
+  /// See [PeerCalls#repeatable].
+  public MemberCalls repeatable() {
+    return new MemberCalls(membership, peers.repeatable());
+  }
+
   /// Posts `body` to any URL of `to`.
   ///
   /// @param done is called once, on any thread, and must not block
@@ -54,13 +59,14 @@ public record MemberCalls(Membership membership, PeerCalls peers) {
                 }));
   }
 
-  /// Posts a query, which the member passes to [#serve].
+  /// Posts a query, which the member passes to [#serve]. A query changes nothing, so it is
+  // repeatable.
   public void query(
       Member to, String path, List<Long> arguments, long timeoutNanos, Consumer<Reply> done) {
     ByteBuffer query = ByteBuffer.allocate(queryBytes(arguments.size()));
     query.putLong(membership.clusterId()).putLong(to.id());
     arguments.forEach(query::putLong);
-    post(to, path, query.array(), timeoutNanos, done);
+    repeatable().post(to, path, query.array(), timeoutNanos, done);
   }
 
   /// Responds to a query, with 400 if it is malformed or not meant for this member.

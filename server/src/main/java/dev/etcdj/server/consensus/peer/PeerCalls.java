@@ -4,11 +4,20 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import java.util.List;
 
 /// Posts to another member's peer port. Never blocks.
+///
+/// A request arrives at most once, possibly after the call has failed or timed out.
 @FunctionalInterface
 public interface PeerCalls {
   /// @param peerUrls all URLs of the member; any that works is used
   /// @param timeoutNanos after which the answer no longer matters
   void post(List<String> peerUrls, String path, byte[] body, long timeoutNanos, Answer answer);
+
+  /// Returns calls for requests that do no harm when they arrive twice or out of order. Such a
+  // request
+  /// may be sent again when its connection breaks.
+  default PeerCalls repeatable() {
+    return this;
+  }
 
   /// Receives the one answer, on any thread. Must not block.
   @FunctionalInterface
@@ -19,7 +28,15 @@ public interface PeerCalls {
 
   /// By HTTP, with bodies in protobuf.
   static PeerCalls by(PeerClient client) {
-    return (peerUrls, path, body, timeoutNanos, answer) ->
+    return new PeerCalls() {
+      @Override
+      public PeerCalls repeatable() {
+        return by(client.repeatable());
+      }
+
+      @Override
+      public void post(
+          List<String> peerUrls, String path, byte[] body, long timeoutNanos, Answer answer) {
         client
             .call(
                 peerUrls,
@@ -37,5 +54,7 @@ public interface PeerCalls {
                     answer.done(0, new byte[0]);
                   }
                 });
+      }
+    };
   }
 }

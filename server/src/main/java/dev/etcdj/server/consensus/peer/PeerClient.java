@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 /// Makes HTTP/1.1 requests to peer URLs. Connections are kept for a short while and used again;
 /// redirects are not followed. Any thread; callbacks come on event loops.
 ///
+/// A request that may have arrived is not sent again, unless it is a GET or is made through
+/// [#repeatable]. A call that fails therefore has an unknown outcome.
+///
 /// At most [#MAX_IDLE] idle connections are kept per URL. There is no bound on calls in
 /// flight here: every caller has its own.
 public final class PeerClient {
@@ -33,12 +36,26 @@ public final class PeerClient {
   static final long MAX_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(4_500);
 
   private final Dialer dialer;
-  private final UrlOrder order = new UrlOrder();
-  private final Map<URI, Deque<ClientConnection>> idle = new HashMap<>();
+  private final UrlOrder order;
+  private final Map<URI, Deque<ClientConnection>> idle;
+  private final boolean repeatsPosts;
 
   /// A client on connections of this dialer.
   public PeerClient(Dialer dialer) {
+    this(dialer, new UrlOrder(), new HashMap<>(), false);
+  }
+
+  private PeerClient(
+      Dialer dialer, UrlOrder order, Map<URI, Deque<ClientConnection>> idle, boolean repeatsPosts) {
     this.dialer = dialer;
+    this.order = order;
+    this.idle = idle;
+    this.repeatsPosts = repeatsPosts;
+  }
+
+  /// Returns a client on the same connections, for requests that do no harm when they arrive twice.
+  PeerClient repeatable() {
+    return new PeerClient(dialer, order, idle, true);
   }
 
   /// An answer: whatever status came.
@@ -87,7 +104,7 @@ public final class PeerClient {
   }
 
   /// Requests `path` of a member, at any of its URLs. The request is sent on the first connection
-  /// that is established, and to another URL only if that connection breaks without a response.
+  /// that is established. If that connection breaks, later calls prefer the other URLs.
   public CompletableFuture<Response> call(
       List<String> peerUrls,
       String method,
@@ -144,9 +161,9 @@ public final class PeerClient {
     }
   }
 
-  /// One request, which is sent again if its connection breaks: a kept connection may have been
-  /// closed meanwhile, and a proxy may accept connections for a URL that is dead. Each peer request
-  /// means the same when it is seen twice.
+  /// One request. If it is repeatable, it is sent again when its connection breaks: the peer may
+  // have
+  /// closed a kept connection meanwhile, and a proxy may accept connections for a URL that is dead.
   private final class Call {
     private final CompletableFuture<Response> result = new CompletableFuture<>();
     private final String method;
@@ -221,7 +238,7 @@ public final class PeerClient {
     }
 
     private void send(ClientConnection connection, boolean kept, URI url, List<URI> urls) {
-      CompletableFuture<Response> sent = connection.send(request(url), maxResponseBytes, kept);
+      CompletableFuture<Response> sent = connection.send(request(url), maxResponseBytes);
       expired.thenRun(
           () -> {
             if (!sent.isDone()) {
@@ -237,23 +254,28 @@ public final class PeerClient {
               }
               result.complete(response);
             } else if (!expired.isDone()) {
-              retry(url, urls, failure);
+              retry(url, kept, urls, failure);
             }
           });
     }
 
-    private void retry(URI broken, List<URI> urls, Throwable failure) {
-      if (failure instanceof ClientConnection.Stale) {
+    private void retry(URI broken, boolean kept, List<URI> urls, Throwable failure) {
+      boolean mayResend = isRepeatable() || failure instanceof ClientConnection.NotSent;
+      if (mayResend && kept) {
         dial(urls);
         return;
       }
       order.failed(broken);
       List<URI> others = urls.stream().filter(url -> !url.equals(broken)).toList();
-      if (others.isEmpty()) {
+      if (!mayResend || others.isEmpty()) {
         result.completeExceptionally(failure);
       } else {
         dial(others);
       }
+    }
+
+    private boolean isRepeatable() {
+      return repeatsPosts || method.equals("GET");
     }
 
     private FullHttpRequest request(URI url) {

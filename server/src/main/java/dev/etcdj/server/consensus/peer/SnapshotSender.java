@@ -160,7 +160,7 @@ final class SnapshotSender {
                 })
             .get();
     try {
-      CompletableFuture<PeerClient.Response> answer = connection.send(head, 64 << 10, false);
+      CompletableFuture<PeerClient.Response> answer = connection.send(head, 64 << 10);
       long bytes = writeBody(channel, gate, envelope, source, answer);
       long timeoutSeconds = ANSWER_TIMEOUT_SECONDS + bytes / BYTES_PER_ANSWER_SECOND;
       PeerClient.Response response = answer.get(timeoutSeconds, TimeUnit.SECONDS);
