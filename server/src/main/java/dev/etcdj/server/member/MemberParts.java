@@ -351,7 +351,6 @@ final class MemberParts {
     Random random = new Random(new SecureRandom().nextLong());
     return new Replica.Seams(
         nanoClock,
-        System.currentTimeMillis(),
         random::nextInt,
         new RaftTraceLog(),
         transport,

@@ -108,14 +108,12 @@ public final class Replica implements AutoCloseable {
   /// What a replica takes from outside instead of from the JVM.
   ///
   /// @param nanoClock monotonic
-  /// @param startMillis wall clock, different at each start of a member
   /// @param randomInt a number from 0 to below its argument
   /// @param peers sends to other members, who are told of it through [#start]
   /// @param calls what is asked of other members beside raft
   /// @param entryFiles makes files for the entries that a slow follower needs; null for none
   public record Seams(
       LongSupplier nanoClock,
-      long startMillis,
       IntUnaryOperator randomInt,
       TraceSink trace,
       PeerTransport peers,
@@ -124,12 +122,11 @@ public final class Replica implements AutoCloseable {
     /// For a replica that has no real files.
     public Seams(
         LongSupplier nanoClock,
-        long startMillis,
         IntUnaryOperator randomInt,
         TraceSink trace,
         PeerTransport peers,
         PeerCalls calls) {
-      this(nanoClock, startMillis, randomInt, trace, peers, calls, null);
+      this(nanoClock, randomInt, trace, peers, calls, null);
     }
   }
 
@@ -177,7 +174,7 @@ public final class Replica implements AutoCloseable {
             config,
             limits,
             new StateMachine.Identity(
-                self, storage.log().metadata().clusterId(), seams.startMillis()),
+                self, storage.log().metadata().clusterId(), seams.randomInt()),
             new StateMachine.Storage(
                 storage.backend(),
                 DataDir.of(config.storage()).db(),

@@ -37,6 +37,7 @@ import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.IntUnaryOperator;
 import java.util.function.LongSupplier;
 
 /// What a member makes of its log: the replicated state, who applies entries to it, and the ways in
@@ -63,8 +64,8 @@ public final class StateMachine implements RaftEvents {
 
   /// Whose it is.
   ///
-  /// @param startMillis wall clock, different at each start of the member
-  public record Identity(long member, long cluster, long startMillis) {}
+  /// @param randomInt draws the first request ID
+  public record Identity(long member, long cluster, IntUnaryOperator randomInt) {}
 
   /// Where its state lies.
   ///
@@ -136,7 +137,7 @@ public final class StateMachine implements RaftEvents {
             membership,
             () -> openKv(storage, leases, limits));
 
-    this.ids = new RequestIds(identity.member(), identity.startMillis());
+    this.ids = new RequestIds(identity.member(), identity.randomInt());
     this.waiters = new Waiters(ids, limits.requests().proposals());
     this.space =
         new StoreSpace(

@@ -21,6 +21,7 @@ import dev.etcdj.server.statemachine.wire.Commands;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -66,7 +67,7 @@ class ProposerTest {
 
   @Test
   void requestIdsAreUniqueAndCountUp() {
-    RequestIds ids = new RequestIds(0x12345, (1L << 40) - 1);
+    RequestIds ids = new RequestIds(0x12345, bound -> bound - 1);
     Set<Long> seen = new HashSet<>();
     for (int i = 0; i < 1_000; i++) {
       long id = ids.next();
@@ -76,8 +77,19 @@ class ProposerTest {
   }
 
   @Test
+  void startsOfOneMemberShareNoRequestIds() {
+    Set<Long> seen = new HashSet<>();
+    for (int start = 0; start < 100; start++) {
+      RequestIds ids = new RequestIds(0x12345, new Random(start)::nextInt);
+      for (int i = 0; i < 1_000; i++) {
+        assertTrue(seen.add(ids.next()));
+      }
+    }
+  }
+
+  @Test
   void waitersSkipSlotsThatAreStillTaken() {
-    Waiters few = new Waiters(new RequestIds(1, 1), 4);
+    Waiters few = new Waiters(new RequestIds(1, _ -> 0), 4);
     List<Proposal> waiting = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       Proposal proposal = new Proposal(few, null, _ -> {}, 0);

@@ -125,7 +125,7 @@ public final class Machine {
         new StateMachine(
             config(quotaBytes),
             LIMITS,
-            new StateMachine.Identity(ScriptedRaft.SELF, 0xc1, 1_000),
+            new StateMachine.Identity(ScriptedRaft.SELF, 0xc1, _ -> 1),
             new StateMachine.Storage(
                 backend,
                 Path.of("memory"),

@@ -240,7 +240,6 @@ final class PodProcess implements AutoJoin.Host {
     Replica.Seams seams =
         new Replica.Seams(
             world.time::now,
-            pod.clock.millis(),
             random.split()::nextInt,
             TraceSink.NONE,
             world.network.transport(this),

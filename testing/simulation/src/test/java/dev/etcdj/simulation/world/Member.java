@@ -138,7 +138,6 @@ public final class Member {
             wakeups,
             new Replica.Seams(
                 clock,
-                wallOriginMillis + world.time().now() / 1_000_000,
                 random.split()::nextInt,
                 TraceSink.NONE,
                 world.network().transport(this),
