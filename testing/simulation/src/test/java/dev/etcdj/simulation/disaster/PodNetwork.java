@@ -4,11 +4,11 @@ import static dev.etcdj.simulation.disaster.PodWorld.MILLI;
 
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.consensus.peer.PeerTransport;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
 import dev.etcdj.server.member.replica.StateMachine;
 import dev.etcdj.simulation.disk.MemorySnapshotStore;
+import dev.etcdj.simulation.network.Link;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,8 +33,40 @@ final class PodNetwork {
     return random.nextLong(random.nextInt(50) == 0 ? 80 * MILLI : MILLI);
   }
 
-  private long callDelayNanos() {
-    return world.faulty && random.nextInt(12) == 0 ? random.nextLong(4_000 * MILLI) : delayNanos();
+  private Link link(Pod from, Pod to) {
+    return new Link(world.time, random) {
+      @Override
+      protected boolean passes() {
+        return PodNetwork.this.passes(from, to);
+      }
+
+      @Override
+      protected boolean passesBack() {
+        return passes();
+      }
+
+      @Override
+      protected boolean breaks() {
+        return world.faulty && random.nextInt(100) == 0;
+      }
+
+      @Override
+      protected long delayNanos() {
+        return PodNetwork.this.delayNanos();
+      }
+
+      @Override
+      protected long callDelayNanos() {
+        return world.faulty && random.nextInt(12) == 0
+            ? random.nextLong(4_000 * MILLI)
+            : delayNanos();
+      }
+
+      @Override
+      protected boolean hasStreams() {
+        return false;
+      }
+    };
   }
 
   boolean passes(Pod from, Pod to) {
@@ -46,38 +78,18 @@ final class PodNetwork {
   }
 
   PeerCalls calls(PodProcess caller) {
-    Pod from = caller.pod;
-    return (urls, path, body, timeoutNanos, answer) -> {
-      Pod to = podAt(urls.getFirst());
-      boolean[] answered = {false};
-      PeerCalls.Answer once =
-          (status, response) -> {
-            if (!answered[0] && caller.isAlive()) {
-              answered[0] = true;
-              answer.done(status, response);
-            }
-          };
-      world.time.after(timeoutNanos, () -> once.done(0, new byte[0]));
-      PeerCalls.Answer back =
-          (status, response) -> {
-            if (passes(to, from)) {
-              world.time.after(callDelayNanos(), () -> once.done(status, response));
-            }
-          };
-      if (passes(from, to)) {
-        world.time.after(
-            callDelayNanos(),
-            () -> {
-              PeerServer.Answering route = to.process == null ? null : to.process.routes.get(path);
-              // As with the streams in `transport`, a lost machine's call ends with it.
-              if (route == null || (!caller.isAlive() && world.checks.isBootstrapping)) {
-                back.done(0, new byte[0]);
-              } else {
-                route.serve(body, back);
-              }
-            });
-      }
-    };
+    return new Link.Calls(
+        url -> {
+          Pod to = podAt(url);
+          // As with the streams in `transport`, a lost machine's call ends with it.
+          return new Link.Target(
+              link(caller.pod, to),
+              path ->
+                  to.process == null || (!caller.isAlive() && world.checks.isBootstrapping)
+                      ? null
+                      : to.process.routes.get(path));
+        },
+        caller::isAlive);
   }
 
   PeerTransport transport(PodProcess process) {
@@ -92,16 +104,21 @@ final class PodNetwork {
           Pod to = podOfMember.get(message.to());
           if (message instanceof Message.InstallSnapshot install) {
             sendSnapshot(pod, to, install);
-          } else if (passes(pod, to)) {
-            world.time.after(
-                delayNanos(),
-                () -> {
-                  // A new bootstrap reuses the member IDs, at the instant of the loss. No stream
-                  // leads from a lost machine to the one that has replaced its peer.
-                  if (process.isAlive() || !world.checks.isBootstrapping) {
-                    deliver(to, clusterId, message);
-                  }
-                });
+          } else {
+            link(pod, to)
+                .send(
+                    message,
+                    () -> {
+                      // A new bootstrap reuses the member IDs, at the instant of the loss. No
+                      // stream
+                      // leads from a lost machine to the one that has replaced its peer.
+                      if (process.isAlive() || !world.checks.isBootstrapping) {
+                        deliver(to, clusterId, message);
+                      }
+                    },
+                    () ->
+                        process.after(
+                            0, () -> process.replica.raft().reportUnreachable(message.to())));
           }
         }
       }
@@ -160,16 +177,22 @@ final class PodNetwork {
                   var install =
                       new Message.InstallSnapshot(
                           message.from(), message.to(), message.term(), snapshot.metadata());
-                  sender.after(
-                      random.nextLong(400 * MILLI),
-                      () -> {
-                        boolean arrived = passes(from, to) && to.runsAs(clusterId, message.to());
-                        if (arrived) {
-                          to.data().disk.snapshots().put(snapshot.metadata().index(), contents);
-                          deliver(to, clusterId, install);
-                        }
-                        from.replica().raft().reportSnapshot(message.to(), !arrived);
-                      });
+                  link(from, to)
+                      .sendSnapshot(
+                          () -> {
+                            boolean arrived =
+                                sender.isAlive() && to.runsAs(clusterId, message.to());
+                            if (arrived) {
+                              to.data().disk.snapshots().put(snapshot.metadata().index(), contents);
+                              deliver(to, clusterId, install);
+                            }
+                            return arrived;
+                          },
+                          failed ->
+                              sender.after(
+                                  0,
+                                  () ->
+                                      sender.replica.raft().reportSnapshot(message.to(), failed)));
                 });
   }
 }

@@ -23,6 +23,8 @@ public record Mutant(String kind, Catcher catcher, String check, List<Edit> edit
 
     /// Admission in a closed loop with models of writers and watchers.
     OVERLOAD("dev.etcdj.simulation.overload.OverloadSimulationTest"),
+    /// Real peer transports whose connections break.
+    PEER_CONTRACT("dev.etcdj.simulation.network.PeerNetworkContractTest"),
     /// Clusters of raft alone. They also enter joint configurations, which no member proposes.
     RAFT("dev.etcdj.raft.cluster.ClusterPropertyTest");
 
@@ -63,6 +65,10 @@ public record Mutant(String kind, Catcher catcher, String check, List<Edit> edit
 
   static Mutant ofRaft(String kind, String... fileOriginalReplacement) {
     return new Mutant(kind, Catcher.RAFT, null, of(kind, fileOriginalReplacement).edits());
+  }
+
+  static Mutant ofPeerContract(String rule, String kind, String... fileOriginalReplacement) {
+    return new Mutant(kind, Catcher.PEER_CONTRACT, rule, of(kind, fileOriginalReplacement).edits());
   }
 
   static Mutant ofAutoJoin(String kind, String... fileOriginalReplacement) {

@@ -11,6 +11,12 @@ final class ReactionMutants {
 
   static final List<Mutant> ALL =
       List.of(
+          Mutant.ofPeerContract(
+              "at most once",
+              "reaction: send a Raft message again after its connection broke",
+              SERVER + "consensus/peer/PeerClient.java",
+              "return repeatsPosts ||",
+              "return path.equals(\"/raft\") || repeatsPosts ||"),
           Mutant.ofSharedCondition(
               "reaction: hand over to a member that is no better",
               HAND_OVER,

@@ -20,7 +20,7 @@ public final class Network {
   private final int size;
   private final boolean[][] cut;
   private final long[][] healedAt;
-  private final long[][][] lastArrival;
+  private final Link[][] links;
   private boolean lossy;
 
   public Network(World world, int size, SplittableRandom random) {
@@ -29,7 +29,7 @@ public final class Network {
     this.size = size;
     this.cut = new boolean[size + 1][size + 1];
     this.healedAt = new long[size + 1][size + 1];
-    this.lastArrival = new long[size + 1][size + 1][2];
+    this.links = new Link[size + 1][size + 1];
   }
 
   // ---- faults -----------------------------------------------------------------------------------
@@ -66,7 +66,7 @@ public final class Network {
     }
   }
 
-  /// Whether messages get lost.
+  /// Whether messages get lost and connections break.
   public void lossy(boolean loses) {
     lossy = loses;
   }
@@ -77,9 +77,42 @@ public final class Network {
     return random.nextInt(50) == 0 ? base + random.nextLong(80 * MILLI) : base;
   }
 
-  private boolean passes(Member from, Member to) {
-    return !cut[from.number()][to.number()]
-        && !(lossy && random.nextDouble() < world.scenario().loss());
+  private boolean isUnlucky() {
+    return lossy && random.nextDouble() < world.scenario().loss();
+  }
+
+  /// Number 0 stands for a URL at which there is no host.
+  private Link link(int from, int to) {
+    if (links[from][to] == null) {
+      links[from][to] =
+          new Link(world.time(), random) {
+            @Override
+            protected boolean passes() {
+              return to != 0 && !cut[from][to] && !isUnlucky();
+            }
+
+            @Override
+            protected boolean passesBack() {
+              return !cut[to][from] && !isUnlucky();
+            }
+
+            @Override
+            protected boolean breaks() {
+              return isUnlucky();
+            }
+
+            @Override
+            protected long delayNanos() {
+              return Network.this.delayNanos();
+            }
+
+            @Override
+            protected boolean hasStreams() {
+              return world.scenario().orderedStreams();
+            }
+          };
+    }
+    return links[from][to];
   }
 
   // ---- members ----------------------------------------------------------------------------------
@@ -129,15 +162,8 @@ public final class Network {
   }
 
   private void send(Member from, Member to, Message message) {
-    if (!passes(from, to)) {
-      world.trace().note("lost", from.number(), to.number(), kind(message));
-      if (random.nextInt(2) == 0) {
-        unreachable(from, to);
-      }
-      return;
-    }
     deliver(from, to, message);
-    // A forwarded proposal is never duplicated: it would be executed twice.
+    // The transport repeats nothing, but Raft must tolerate duplicates of all but a proposal.
     boolean repeatable = !(message instanceof Message.Propose);
     if (repeatable && random.nextDouble() < world.scenario().duplication()) {
       deliver(from, to, message);
@@ -145,19 +171,9 @@ public final class Network {
   }
 
   private void deliver(Member from, Member to, Message message) {
-    long arrival = world.time().now() + delayNanos();
-    if (world.scenario().orderedStreams()) {
-      long[] last = lastArrival[from.number()][to.number()];
-      boolean isAppend =
-          message instanceof Message.Append || message instanceof Message.CommitIndex;
-      int stream = isAppend ? 1 : 0;
-      arrival = Math.max(arrival, last[stream] + 1);
-      last[stream] = arrival;
-    }
-    world
-        .time()
-        .after(
-            arrival - world.time().now(),
+    link(from.number(), to.number())
+        .send(
+            message,
             () -> {
               if (to.isUp() && to.machine().membership().isRemoved(from.id())) {
                 tell(from, from.life(), from::removed);
@@ -168,7 +184,8 @@ public final class Network {
               } else if (random.nextInt(2) == 0) {
                 unreachable(from, to);
               }
-            });
+            },
+            () -> unreachable(from, to));
   }
 
   /// The process of `dead` has ended: who reaches its host learns so, one as a rule later than the
@@ -185,6 +202,7 @@ public final class Network {
   }
 
   private void unreachable(Member from, Member to) {
+    world.trace().note("unreachable", from.number(), to.number(), 0);
     tell(from, from.life(), () -> from.replica().raft().reportUnreachable(to.id()));
   }
 
@@ -220,14 +238,10 @@ public final class Network {
                   Message install =
                       new Message.InstallSnapshot(
                           message.from(), message.to(), message.term(), snapshot.metadata());
-                  long takes = 5 * MILLI + random.nextLong(400 * MILLI);
-                  world
-                      .time()
-                      .after(
-                          takes,
+                  link(from.number(), to.number())
+                      .sendSnapshot(
                           () -> {
-                            boolean arrived =
-                                passes(from, to) && from.isUp() && from.life() == life && to.isUp();
+                            boolean arrived = from.isUp() && from.life() == life && to.isUp();
                             world
                                 .trace()
                                 .note("snapshot", to.number(), from.number(), arrived ? 1 : 0);
@@ -236,11 +250,13 @@ public final class Network {
                               to.disk().snapshots().put(snapshot.metadata().index(), contents);
                               boolean _ = to.replica().raft().step(install);
                             }
-                            tell(
-                                from,
-                                life,
-                                () -> from.replica().raft().reportSnapshot(to.id(), !arrived));
-                          });
+                            return arrived;
+                          },
+                          failed ->
+                              tell(
+                                  from,
+                                  life,
+                                  () -> from.replica().raft().reportSnapshot(to.id(), failed)));
                 });
   }
 
@@ -249,36 +265,13 @@ public final class Network {
   /// Calls from `member` to others.
   public PeerCalls calls(Member member) {
     int life = member.life();
-    return (peerUrls, path, body, timeoutNanos, answer) -> {
-      Member to = world.memberAt(peerUrls.getFirst());
-      long[] answered = {0};
-      PeerCalls.Answer once =
-          (status, reply) -> {
-            if (answered[0]++ == 0 && member.isUp() && member.life() == life) {
-              answer.done(status, reply);
-            }
-          };
-      world.time().after(timeoutNanos, () -> once.done(0, new byte[0]));
-      if (to == null || !passes(member, to)) {
-        return;
-      }
-      PeerCalls.Answer back =
-          (status, reply) -> {
-            if (passes(to, member)) {
-              world.time().after(delayNanos(), () -> once.done(status, reply));
-            }
-          };
-      world
-          .time()
-          .after(
-              delayNanos(),
-              () -> {
-                if (!to.isUp()) {
-                  once.done(0, new byte[0]);
-                } else {
-                  to.peerRoute(path).serve(body, back);
-                }
-              });
-    };
+    return new Link.Calls(
+        url -> {
+          Member to = world.memberAt(url);
+          return new Link.Target(
+              link(member.number(), to == null ? 0 : to.number()),
+              path -> to.isUp() ? to.peerRoute(path) : null);
+        },
+        () -> member.isUp() && member.life() == life);
   }
 }
