@@ -64,6 +64,7 @@ public final class ConnectRace<T> {
     connecting.addListener(
         done -> {
           if (done.isSuccess()) {
+            TcpKeepAlive.configure(connecting.channel());
             attempt.complete(connecting.channel());
           } else {
             attempt.completeExceptionally(done.cause());

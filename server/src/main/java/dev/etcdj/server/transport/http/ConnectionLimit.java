@@ -1,6 +1,7 @@
 package dev.etcdj.server.transport.http;
 
 import dev.etcdj.server.transport.call.LoopClock;
+import dev.etcdj.server.transport.dial.TcpKeepAlive;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelFactory;
@@ -8,7 +9,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ReflectiveChannelFactory;
 import io.netty.channel.ServerChannel;
-import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.util.AttributeKey;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -36,11 +36,6 @@ public final class ConnectionLimit {
   private static final long MOMENT_MILLIS = 1;
 
   private static final long NANOS_BETWEEN_LINES = TimeUnit.MINUTES.toNanos(1);
-
-  // A host that is gone without a word is noticed after a minute.
-  private static final int IDLE_SECONDS = 30;
-  private static final int PROBE_SECONDS = 10;
-  private static final int PROBES = 3;
 
   private final String port;
   private final int max;
@@ -202,9 +197,7 @@ public final class ConnectionLimit {
       }
       Place place = new Place(connection);
       connection.attr(PLACE).set(place);
-      connection.config().setOption(EpollChannelOption.TCP_KEEPIDLE, IDLE_SECONDS);
-      connection.config().setOption(EpollChannelOption.TCP_KEEPINTVL, PROBE_SECONDS);
-      connection.config().setOption(EpollChannelOption.TCP_KEEPCNT, PROBES);
+      TcpKeepAlive.configure(connection);
       ctx.fireChannelRead(connection);
       // Only now has it an event loop, without which it cannot be closed.
       remember(place);

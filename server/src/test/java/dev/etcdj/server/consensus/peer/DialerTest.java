@@ -12,6 +12,10 @@ import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.tls.Tls;
 import dev.etcdj.testkit.BlackHole;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.channel.socket.nio.NioChannelOption;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -24,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import jdk.net.ExtendedSocketOptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -45,6 +50,23 @@ class DialerTest {
               null);
       var dialed = dialer.dial(Urls.parse(url), dialer.nextLoop(), _ -> {});
       assertThrows(ExecutionException.class, () -> dialed.get(5, TimeUnit.SECONDS));
+    }
+  }
+
+  /// A snapshot's sender waits minutes for the response, and only a probe shows that none will
+  // come.
+  @Test
+  void aSilentConnectionIsProbedAfterHalfAMinute() throws Exception {
+    try (TestMember member = new TestMember(1)) {
+      Dialer dialer = dialer(member.loops, _ -> addresses("127.0.0.1"));
+      var config = dialer.dial(member.url, dialer.nextLoop(), _ -> {}).get().config();
+      assertTrue(config.getOption(ChannelOption.SO_KEEPALIVE));
+      assertEquals(
+          30,
+          config.getOption(
+              Epoll.isAvailable()
+                  ? EpollChannelOption.TCP_KEEPIDLE
+                  : NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE)));
     }
   }
 

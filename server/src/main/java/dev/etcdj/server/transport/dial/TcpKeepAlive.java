@@ -1,0 +1,43 @@
+package dev.etcdj.server.transport.dial;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.channel.socket.nio.NioChannelOption;
+import java.net.SocketOption;
+import jdk.net.ExtendedSocketOptions;
+
+/// Sets the timers of TCP keepalive, whose default is two hours. A machine that dies sends no FIN,
+/// so only a probe ends a connection that waits for it: after 30 s if the machine is back, and
+// after
+/// a minute otherwise.
+public final class TcpKeepAlive {
+  private static final int IDLE_SECONDS = 30;
+  private static final int PROBE_SECONDS = 10;
+  private static final int PROBES = 3;
+
+  private TcpKeepAlive() {}
+
+  /// Does nothing to a channel that is not a TCP connection.
+  public static void configure(Channel channel) {
+    set(channel, EpollChannelOption.TCP_KEEPIDLE, ExtendedSocketOptions.TCP_KEEPIDLE, IDLE_SECONDS);
+    set(
+        channel,
+        EpollChannelOption.TCP_KEEPINTVL,
+        ExtendedSocketOptions.TCP_KEEPINTERVAL,
+        PROBE_SECONDS);
+    set(channel, EpollChannelOption.TCP_KEEPCNT, ExtendedSocketOptions.TCP_KEEPCOUNT, PROBES);
+  }
+
+  private static void set(
+      Channel channel, ChannelOption<Integer> epoll, SocketOption<Integer> nio, int value) {
+    try {
+      if (!channel.config().setOption(epoll, value)) {
+        channel.config().setOption(NioChannelOption.of(nio), value);
+      }
+    } catch (ChannelException closed) {
+      // macOS refuses options for a connection that was reset. The next read reports the reset.
+    }
+  }
+}
