@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Asks the leader to promote a learner, over the peer port, and again while there is no final
 /// answer (CLUS-100). Any thread; nothing blocks.
+///
+/// The request is repeatable, because a voter never becomes a learner again.
 public final class PromotionForwarder {
   /// What follows is the learner's id in decimal.
   public static final String PATH = "/members/promote/";
@@ -96,6 +98,9 @@ public final class PromotionForwarder {
     private final ProposalCallback callback;
     private final long deadline;
 
+    /// Whether an earlier attempt may have promoted the member. Attempts never overlap.
+    private boolean mayHavePromoted;
+
     Forward(long id, @Nullable String token, ProposalCallback callback, long deadline) {
       this.id = id;
       this.token = token;
@@ -121,8 +126,9 @@ public final class PromotionForwarder {
             token,
             left,
             response -> {
-              ApplyResult result = response == null ? null : result(response);
+              ApplyResult result = response == null ? null : result(response, mayHavePromoted);
               if (result == null) {
+                mayHavePromoted = true;
                 ask(List.of());
               } else {
                 callback.done(result);
@@ -133,8 +139,13 @@ public final class PromotionForwarder {
   }
 
   /// Null when another attempt may come to something else.
-  private static @Nullable ApplyResult result(PeerClient.Response response) {
+  private static @Nullable ApplyResult result(
+      PeerClient.Response response, boolean mayHavePromoted) {
     String text = new String(response.body(), StandardCharsets.UTF_8);
+    if (mayHavePromoted && response.status() == 412 && text.contains(NOT_LEARNER)) {
+      // A refusal would tell the client that its request has changed nothing.
+      return new ApplyResult.Refused(RpcError.TIMEOUT.exception());
+    }
     return switch (response.status()) {
       case 200 -> members(response.body());
       case 404 -> new ApplyResult.Refused(RpcError.MEMBER_NOT_FOUND.exception());

@@ -190,6 +190,11 @@ class MemberChangesTest {
     answers.add(answer(412, "membership: can only promote a learner member\n"));
     changes.promote(7, null, results::add);
     assertEquals(RpcError.MEMBER_NOT_LEARNER.text(), refusal());
+    answers.add(null);
+    answers.add(answer(412, PromotionForwarder.NOT_LEARNER));
+    changes.promote(7, null, results::add);
+    machine.advance(Machine.SECOND / 10);
+    assertEquals(RpcError.TIMEOUT.text(), refusal(), "the lost attempt may have promoted it");
     answers.add(answer(412, RpcError.LEARNER_NOT_READY.text()));
     changes.promote(7, null, results::add);
     assertEquals(RpcError.LEARNER_NOT_READY.text(), refusal());
