@@ -217,7 +217,7 @@ public final class CatchUpLog implements LogReader {
     if (chunk == null) {
       return memory.entries(lo, hi, maxBytes);
     }
-    chunks.tailMap(chunk.first).values().stream().limit(READ_AHEAD_CHUNKS).forEach(this::load);
+    loadFrom(chunk);
     List<Entry> all = chunk.entries;
     if (all == null) {
       var reading = Objects.requireNonNull(chunk.loaded);
@@ -238,7 +238,30 @@ public final class CatchUpLog implements LogReader {
         break;
       }
     }
+    if (to == all.size() && chunk.bytes > readAheadBytes() / 2) {
+      // Several chunks of this size would exceed the memory. A follower that asks again waits for a
+      // read.
+      loaded.remove(chunk);
+      chunk.loaded = null;
+    }
     return List.copyOf(all.subList(from, to));
+  }
+
+  private long readAheadBytes() {
+    return memoryBytes / MAX_LOADED_CHUNKS * READ_AHEAD_CHUNKS;
+  }
+
+  /// A chunk is as large as its largest entry, so the number of chunks alone bounds no memory.
+  private void loadFrom(Chunk first) {
+    long bytes = 0;
+    int count = 0;
+    for (Chunk chunk : chunks.tailMap(first.first).values()) {
+      bytes += chunk.bytes;
+      if (++count > 1 && (count > READ_AHEAD_CHUNKS || bytes > readAheadBytes())) {
+        return;
+      }
+      load(chunk);
+    }
   }
 
   private void load(Chunk chunk) {

@@ -138,6 +138,29 @@ class CatchUpLogTest {
     assertEquals(meanwhile, catchUp(node, held));
   }
 
+  @Test
+  void largeEntriesAreReadBackOneAtATime() {
+    LoopHarness node = leader(folder, 300);
+    long held = node.log.lastIndex();
+    acknowledge(node, 3, held);
+    node.apply();
+    for (int i = 0; i < 20; i++) {
+      node.propose("x".repeat(MEMORY_BYTES / 2));
+      node.sync();
+      acknowledge(node, 2, node.log.lastIndex());
+      node.apply();
+      runDisk();
+    }
+    long index = held + 10;
+    for (int read = 0; read < 2; read++) {
+      assertEquals(List.of(), node.catchUp.entries(index, index + 1, Long.MAX_VALUE), "not cached");
+      assertEquals(1, disk.size(), "nothing is read ahead");
+      runDisk();
+      assertEquals(
+          index, node.catchUp.entries(index, index + 1, Long.MAX_VALUE).getFirst().index());
+    }
+  }
+
   /// RAFT-150.
   @Test
   void theLogBorrowsForAFollowerAndGivesBackThroughItsFile() {
