@@ -24,7 +24,7 @@ final class GatewayOrigin implements CallOrigin {
 
   private final HttpHeaders headers;
   private final Route.Exchange exchange;
-  private final CallLoop loop = CallLoop.current();
+  private final CallLoop loop = CallLoop.current(this::disconnect);
   private @Nullable ScheduledFuture<?> deadline;
   private @Nullable ScheduledFuture<?> silence;
   private long sentParts;

@@ -88,7 +88,7 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
     ChannelHandlerContext http = exchange.takeOver();
     WebSocketExchange socket = new WebSocketExchange(http, oneMessage);
     ChannelPipeline pipeline = http.pipeline();
-    http.writeAndFlush(accepted);
+    http.writeAndFlush(accepted).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
     pipeline.replace(http.handler(), "web-socket", socket);
     String codec = pipeline.context(HttpServerCodec.class).name();
     pipeline.addAfter(codec, "web-socket-encoder", new WebSocket13FrameEncoder(false));
@@ -265,6 +265,7 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
     if (reply.body().length > 0) {
       socket()
           .write(new TextWebSocketFrame(withoutNewline(reply.body())))
+          .addListener(ChannelFutureListener.CLOSE_ON_FAILURE)
           .addListener(_ -> sent.run());
     } else {
       sent.run();
@@ -318,6 +319,7 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
       unsentBytes += part.length;
       socket()
           .writeAndFlush(frame)
+          .addListener(ChannelFutureListener.CLOSE_ON_FAILURE)
           .addListener(
               _ -> {
                 unsentBytes -= part.length;
@@ -334,7 +336,9 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
     public void end() {
       body = null;
       if (inMessage) {
-        socket().write(new ContinuationWebSocketFrame(true, 0, Unpooled.EMPTY_BUFFER));
+        socket()
+            .write(new ContinuationWebSocketFrame(true, 0, Unpooled.EMPTY_BUFFER))
+            .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
       }
       WebSocketExchange.this.end();
     }

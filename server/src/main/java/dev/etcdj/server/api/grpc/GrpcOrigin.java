@@ -22,7 +22,7 @@ abstract class GrpcOrigin<Q extends MessageLite> extends ServerCall.Listener<Inc
   private final @Nullable ConnectionStreams streams;
 
   private final int streamId;
-  private final CallLoop loop = CallLoop.current();
+  private final CallLoop loop = CallLoop.current(this::disconnect);
 
   GrpcOrigin(ServerCall<Incoming<Q>, WireMessage> call, Metadata metadata) {
     this.call = call;

@@ -48,7 +48,8 @@ public record PromotionRoute(Pipeline pipeline, Membership membership) {
     private final CompletableFuture<HttpReply> reply;
 
     Promotion(HttpCall http, CompletableFuture<HttpReply> reply) {
-      Origin origin = new Origin(http, CallLoop.current());
+      Origin origin =
+          new Origin(http, CallLoop.current(() -> end(HttpReply.error(500, "internal error"))));
       this.call =
           new UnaryLifecycle<>(pipeline, pipeline.operations().memberPromote(), origin, this);
       this.reply = reply;

@@ -12,12 +12,13 @@ import java.util.concurrent.ConcurrentHashMap;
 ///
 /// Each queue belongs to its loop, and is dropped when it is empty.
 final class BackgroundTurns {
-  private final Map<CallExecutor, FairQueue<Runnable>> queues = new ConcurrentHashMap<>();
+  private final Map<Object, FairQueue<Runnable>> queues = new ConcurrentHashMap<>();
 
   /// As [CallExecutor#enqueueBackground].
   void enqueue(CallExecutor loop, Flow flow, Runnable task) {
-    FairQueue<Runnable> queue = queues.computeIfAbsent(loop, _ -> new FairQueue<>());
-    var _ = queue.add(flow, task);
+    FairQueue<Runnable> queue = queues.computeIfAbsent(loop.thread(), _ -> new FairQueue<>());
+    // The task may run in another call's turn, and its failure must end its own call.
+    var _ = queue.add(flow, () -> loop.execute(task));
     loop.enqueueBackground(() -> runNext(loop, queue));
   }
 
@@ -25,7 +26,7 @@ final class BackgroundTurns {
     var next = Objects.requireNonNull(queue.peek(), "each turn has a task");
     next.close();
     if (queue.queued() == 0) {
-      queues.remove(loop);
+      queues.remove(loop.thread());
     }
     next.item().run();
   }

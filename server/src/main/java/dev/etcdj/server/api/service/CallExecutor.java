@@ -3,6 +3,11 @@ package dev.etcdj.server.api.service;
 /// The one thread that a call lives on. What the call is and does is touched there only, so it
 /// needs no locks.
 public interface CallExecutor {
+  /// Returns a key that is equal for all executors of one thread.
+  default Object thread() {
+    return this;
+  }
+
   /// Runs `task` there: at once when called there. Any thread.
   void execute(Runnable task);
 

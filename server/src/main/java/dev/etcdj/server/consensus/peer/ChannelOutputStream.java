@@ -2,6 +2,7 @@ package dev.etcdj.server.consensus.peer;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http.DefaultHttpContent;
@@ -121,7 +122,9 @@ final class ChannelOutputStream extends OutputStream {
     }
     gate.awaitWritable(channel);
     piece = null;
-    channel.writeAndFlush(new DefaultHttpContent(full));
+    channel
+        .writeAndFlush(new DefaultHttpContent(full))
+        .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
   }
 
   @Override

@@ -133,7 +133,7 @@ public final class Dialer {
       if (result.complete(channel)) {
         return;
       }
-    } catch (IOException | RuntimeException failure) {
+    } catch (IOException | RuntimeException | OutOfMemoryError failure) {
       result.completeExceptionally(failure);
     }
     channel.close();

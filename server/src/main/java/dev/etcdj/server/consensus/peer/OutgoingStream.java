@@ -1,6 +1,7 @@
 package dev.etcdj.server.consensus.peer;
 
 import dev.etcdj.raft.message.Message;
+import dev.etcdj.server.transport.call.ChannelTasks;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -22,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 /// Bounded three ways: [#MAX_QUEUED] messages and [#MAX_QUEUED_BYTES] wait here, then
 /// [#offer] refuses; what has been encoded is bounded by the channel's high water mark, above
 /// which nothing more is taken from the queue; and a write that makes no progress for
-/// `writeTimeoutNanos` ends the stream.
+/// `writeTimeoutNanos` ends the stream. So does any failure to encode or write; the peer then dials
+// again.
 final class OutgoingStream extends ChannelInboundHandlerAdapter {
   static final int MAX_QUEUED = 4096;
   static final long MAX_QUEUED_BYTES = 64L << 20;
@@ -108,7 +110,7 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter {
   void flush() {
     ChannelHandlerContext context = ctx;
     if (context != null && drainAsked.compareAndSet(false, true)) {
-      context.executor().execute(this::drain);
+      ChannelTasks.execute(context.channel(), this::drain);
     }
   }
 
@@ -136,7 +138,10 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter {
         context
             .executor()
             .scheduleAtFixedRate(
-                this::tick, HEARTBEAT_NANOS, HEARTBEAT_NANOS, TimeUnit.NANOSECONDS);
+                () -> ChannelTasks.run(context.channel(), this::tick),
+                HEARTBEAT_NANOS,
+                HEARTBEAT_NANOS,
+                TimeUnit.NANOSECONDS);
   }
 
   private void drain() {
@@ -146,7 +151,7 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter {
       return;
     }
     boolean wrote = false;
-    while (context.channel().isWritable()) {
+    while (!closed && context.channel().isWritable()) {
       ByteBuf group = nextGroup(context);
       if (group == null) {
         break;
@@ -168,11 +173,16 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter {
     ByteBuf group = context.alloc().buffer((int) Math.min(Math.max(waiting, 256), GROUP_BYTES));
     int taken = 0;
     long takenBytes = 0;
-    while (message != null) {
-      encoder.write(message, group);
-      taken++;
-      takenBytes += RaftCodec.roughSize(message);
-      message = group.readableBytes() < GROUP_BYTES ? queue.poll() : null;
+    try {
+      while (message != null) {
+        encoder.write(message, group);
+        taken++;
+        takenBytes += RaftCodec.roughSize(message);
+        message = group.readableBytes() < GROUP_BYTES ? queue.poll() : null;
+      }
+    } catch (RuntimeException | Error failure) {
+      group.release();
+      throw failure;
     }
     queued.addAndGet(-taken);
     queuedBytes.addAndGet(-takenBytes);
@@ -190,6 +200,9 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter {
         .write(new DefaultHttpContent(group))
         .addListener(
             done -> {
+              if (!done.isSuccess() && context.channel().isActive()) {
+                exceptionCaught(context, done.cause());
+              }
               groupsDone++;
               lastProgress = nanoClock.getAsLong();
             });
@@ -217,7 +230,7 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter {
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext context) {
     if (context.channel().isWritable()) {
-      drain();
+      ChannelTasks.run(context.channel(), this::drain);
     }
     context.fireChannelWritabilityChanged();
   }
@@ -237,6 +250,9 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter {
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     reason = String.valueOf(cause.getMessage());
+    // TLS closes later, and nothing may follow a gap: an append is encoded relative to the one
+    // before.
+    end();
     context.close();
   }
 

@@ -9,6 +9,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Sends single messages by `POST /raft`, for a peer that has no stream open here. At most
 /// [#MAX_IN_FLIGHT] requests at a time, [#MAX_QUEUED] messages behind them (LIM-47).
@@ -18,6 +20,8 @@ final class PostPipeline {
   // A peer that takes the connection and never answers must not hold a place for ever.
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final int MAX_ANSWER_BYTES = 64 << 10;
+
+  private static final Logger LOG = LoggerFactory.getLogger(PostPipeline.class);
 
   private final RemotePeer peer;
   private final PeerContext context;
@@ -51,11 +55,23 @@ final class PostPipeline {
   }
 
   private void post(Message.Remote message) {
+    URI url = peer.urls().current();
+    try {
+      post(message, url);
+    } catch (RuntimeException | OutOfMemoryError failure) {
+      LOG.atWarn()
+          .addKeyValue("remote-peer-id", Long.toHexString(peer.id()))
+          .addKeyValue("error", failure.toString())
+          .log("failed to send a Raft message");
+      done(url, null);
+    }
+  }
+
+  private void post(Message.Remote message, URI url) {
     ByteBuf encoded = Unpooled.buffer(RaftCodec.roughSize(message));
     RaftCodec.write(message, encoded);
     byte[] body = new byte[encoded.readableBytes()];
     encoded.readBytes(body);
-    URI url = peer.urls().current();
     peer.metrics().sentBytes(body.length);
     context
         .client()

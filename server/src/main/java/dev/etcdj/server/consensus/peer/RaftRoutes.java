@@ -7,6 +7,7 @@ import dev.etcdj.server.transport.http.HttpReply;
 import dev.etcdj.server.transport.http.Route;
 import dev.etcdj.server.transport.http.Router;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.CorruptedFrameException;
 import io.netty.handler.codec.http.DefaultHttpResponse;
@@ -202,7 +203,7 @@ final class RaftRoutes {
     response.headers().set(PeerIdentity.SERVER_VERSION, context.identity().version());
     response.headers().set(PeerIdentity.CLUSTER_ID, context.identity().clusterHex());
     response.headers().set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
-    ctx.writeAndFlush(response);
+    ctx.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
     OutgoingStream stream =
         new OutgoingStream(
             kind,

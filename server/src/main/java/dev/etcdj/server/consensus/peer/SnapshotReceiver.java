@@ -41,10 +41,15 @@ final class SnapshotReceiver {
     }
     BodyPipe pipe = new BodyPipe(exchange);
     long from = RaftRoutes.senderOf(head.headers());
-    Thread.ofPlatform()
-        .daemon()
-        .name("peer-snapshot-receive")
-        .start(() -> exchange.reply(routes.named(receive(from, pipe))));
+    try {
+      Thread.ofPlatform()
+          .daemon()
+          .name("peer-snapshot-receive")
+          .start(() -> exchange.reply(routes.named(receive(from, pipe))));
+    } catch (OutOfMemoryError noThread) {
+      inFlight.decrementAndGet();
+      return exchange.discardThen(HttpReply.error(503, "cannot start a thread for the snapshot"));
+    }
     return pipe;
   }
 

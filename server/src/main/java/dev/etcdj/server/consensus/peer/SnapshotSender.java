@@ -6,6 +6,7 @@ import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultHttpRequest;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -58,12 +59,23 @@ final class SnapshotSender {
         .thenCompose(
             packed ->
                 packed ? context.events().openPackedSnapshot() : context.events().openSnapshot())
-        .whenComplete(
-            (source, failure) ->
-                Thread.ofPlatform()
-                    .daemon()
-                    .name("peer-snapshot-send")
-                    .start(() -> run(peer, message, source, failure)));
+        .whenComplete((source, failure) -> start(peer, message, source, failure));
+  }
+
+  private void start(
+      RemotePeer peer,
+      Message.InstallSnapshot message,
+      SnapshotSource source,
+      Throwable openFailure) {
+    try {
+      Thread.ofPlatform()
+          .daemon()
+          .name("peer-snapshot-send")
+          .start(() -> run(peer, message, source, openFailure));
+    } catch (OutOfMemoryError noThread) {
+      // Without a report, raft would send this follower nothing any more.
+      run(peer, message, source, noThread);
+    }
   }
 
   /// A peer that does not answer gets bbolt, which every peer takes.
@@ -193,7 +205,9 @@ final class SnapshotSender {
       SnapshotSource source,
       CompletableFuture<PeerClient.Response> answer)
       throws IOException {
-    channel.write(new DefaultHttpContent(envelope));
+    channel
+        .write(new DefaultHttpContent(envelope))
+        .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
     ChannelOutputStream out = new ChannelOutputStream(channel, gate);
     try (out) {
       source.writeTo(out);
@@ -202,7 +216,9 @@ final class SnapshotSender {
         throw new IOException(
             "snapshot holds " + out.written() + " bytes instead of " + source.bytes());
       }
-      channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT);
+      channel
+          .writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT)
+          .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
     } catch (IOException broken) {
       // The peer may have answered before it hung up, and then the answer says why.
       if (!answer.isDone() || answer.isCompletedExceptionally()) {

@@ -3,6 +3,7 @@ package dev.etcdj.server.consensus.peer;
 import dev.etcdj.raft.message.Message;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
@@ -144,7 +145,7 @@ final class StreamReader {
       }
       context.identity().describe(request.headers());
       request.headers().set(PeerIdentity.RAFT_TO, Long.toHexString(peer.id()));
-      ctx.writeAndFlush(request);
+      ctx.writeAndFlush(request).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
     }
 
     @Override
@@ -245,11 +246,16 @@ final class StreamReader {
         if (read.isEmpty()) {
           return;
         }
-        int refused = read.size() - context.events().received(read);
+        int refused;
+        try {
+          refused = read.size() - context.events().received(read);
+        } finally {
+          // The decoder completes one more read at the close, which must not repeat these messages.
+          read.clear();
+        }
         for (int i = 0; i < refused; i++) {
           peer.metrics().receiveFailed();
         }
-        read.clear();
       }
 
       @Override

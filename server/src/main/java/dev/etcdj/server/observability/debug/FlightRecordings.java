@@ -69,7 +69,7 @@ public final class FlightRecordings {
   private final class Request implements Route.Body {
     private final Route.Exchange exchange;
     private final int seconds;
-    private final CallLoop loop = CallLoop.current();
+    private final CallLoop loop;
     private final CountDownLatch gone = new CountDownLatch(1);
     private final Semaphore room = new Semaphore(PIECES_UNDER_WAY);
     private boolean started;
@@ -77,6 +77,7 @@ public final class FlightRecordings {
     Request(Route.Exchange exchange, int seconds) {
       this.exchange = exchange;
       this.seconds = seconds;
+      this.loop = CallLoop.current(exchange::disconnect);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.etcdj.server.transport.direct;
 
 import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.server.transport.call.ChannelTasks;
 import dev.etcdj.server.transport.call.Gzip;
 import dev.etcdj.server.transport.grpcnetty.RawMetadata;
 import io.grpc.Status;
@@ -67,6 +68,11 @@ final class AnswerWriter implements Runnable {
     return loop;
   }
 
+  /// Queues `task` on the loop, and closes the connection if it throws. Any thread.
+  void execute(Runnable task) {
+    ChannelTasks.execute(context.channel(), task);
+  }
+
   /// Any thread.
   ByteBufAllocator allocator() {
     return context.alloc();
@@ -83,7 +89,7 @@ final class AnswerWriter implements Runnable {
   /// Takes a call that has its answer. Any thread.
   void add(DirectUnaryCall<?, ?> call) {
     if (!loop.inEventLoop()) {
-      loop.execute(() -> add(call));
+      execute(() -> add(call));
       return;
     }
     due.add(call);
@@ -93,7 +99,7 @@ final class AnswerWriter implements Runnable {
   private void flushSoon() {
     if (!scheduled) {
       scheduled = true;
-      loop.execute(this);
+      execute(this);
     }
   }
 

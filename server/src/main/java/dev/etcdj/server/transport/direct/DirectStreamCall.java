@@ -40,7 +40,7 @@ final class DirectStreamCall<Q, R> extends DirectCall<Q, R> {
     if (waiting != null) {
       waitingAnswers++;
       // Not from within the codec's flush, which is where the write completes.
-      waiting.addListener(_ -> answers.loop().execute(this::answerLeft));
+      waiting.addListener(_ -> answers.execute(this::answerLeft));
     }
   }
 

@@ -70,7 +70,7 @@ final class DirectUnaryCall<Q, R> extends DirectCall<Q, R>
       if (pace != null) {
         pace.acquire();
       }
-      answers.loop().execute(() -> writePart(part, pace));
+      answers.execute(() -> writePart(part, pace));
     } catch (RejectedExecutionException portClosed) {
       drop(part, pace);
     } catch (EtcdException clientGone) {

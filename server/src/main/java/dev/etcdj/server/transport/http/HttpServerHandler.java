@@ -1,9 +1,11 @@
 package dev.etcdj.server.transport.http;
 
+import dev.etcdj.server.transport.call.ChannelTasks;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
@@ -215,8 +217,9 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
     bodyComplete = false;
     if (HttpUtil.is100ContinueExpected(head)) {
       ctx.writeAndFlush(
-          new DefaultFullHttpResponse(
-              HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE, Unpooled.EMPTY_BUFFER));
+              new DefaultFullHttpResponse(
+                  HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE, Unpooled.EMPTY_BUFFER))
+          .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
     }
     RequestTarget.toOriginForm(head);
     HttpReply decided = decidedBeforeRouting(head);
@@ -312,7 +315,7 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
 
   private void executeOnLoop(Runnable task) {
     try {
-      ctx.executor().execute(task);
+      ChannelTasks.execute(ctx.channel(), task);
     } catch (RejectedExecutionException portClosed) {
       // The connection has ended with its loop.
     }
@@ -331,7 +334,7 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
     if (!keepAlive) {
       response.headers().set(HttpHeaderNames.CONNECTION, "close");
     }
-    ctx.write(response);
+    ctx.write(response).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
     streaming = true;
     return new Parts(room);
   }
@@ -405,6 +408,7 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
 
   /// The answer is complete; `written` is its last part.
   private void finish(ChannelFuture written, boolean close) {
+    written.addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
     body = null;
     streaming = false;
     allowHalfClosure(false);
@@ -509,6 +513,7 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
     public void write(byte[] part) {
       unsentBytes += part.length;
       ctx.writeAndFlush(new DefaultHttpContent(Unpooled.wrappedBuffer(part)))
+          .addListener(ChannelFutureListener.CLOSE_ON_FAILURE)
           .addListener(
               _ -> {
                 unsentBytes -= part.length;

@@ -1,6 +1,7 @@
 package dev.etcdj.server.transport.port;
 
 import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.server.transport.call.ChannelTasks;
 import dev.etcdj.server.transport.call.LoopScheduler.ConnectionSlices;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
@@ -160,7 +161,7 @@ final class FrameBatches extends ChannelDuplexHandler {
   private void endBatch(ChannelHandlerContext ctx) {
     batchFrames = 0;
     batchBytes = 0;
-    if (!slices.mayReadMore(() -> resume(ctx))) {
+    if (!slices.mayReadMore(() -> ChannelTasks.run(ctx.channel(), () -> resume(ctx)))) {
       pauses++;
       paused = true;
       ctx.channel().config().setAutoRead(false);

@@ -1,6 +1,7 @@
 package dev.etcdj.server.transport.port;
 
 import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.server.transport.call.ChannelTasks;
 import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
 import dev.etcdj.server.transport.http.HttpServerHandler;
@@ -187,7 +188,7 @@ final class HttpStreams extends Http2FrameListenerDecorator {
     waiting.remove(stream);
     if (running.remove(stream) && !waiting.isEmpty()) {
       // Later, because the codec may be closing all streams.
-      channel.eventLoop().execute(this::serveWaiting);
+      ChannelTasks.execute(channel, this::serveWaiting);
     }
   }
 

@@ -2,6 +2,7 @@ package dev.etcdj.server.transport.port;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.server.transport.call.ChannelTasks;
 import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
 import io.grpc.Status;
@@ -284,7 +285,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     private void refuseLater() {
       ChannelHandlerContext ctx = context;
       if (ctx != null) {
-        ctx.executor().execute(() -> refuse(ctx));
+        ChannelTasks.execute(ctx.channel(), () -> refuse(ctx));
       }
     }
 
@@ -301,7 +302,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     private void admitted() {
       ChannelHandlerContext ctx = context;
       if (ctx != null) {
-        ctx.executor().execute(() -> goOn(ctx));
+        ChannelTasks.execute(ctx.channel(), () -> goOn(ctx));
       }
     }
 
@@ -350,7 +351,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
         forget();
       } else if (!whole && !waits && silent && memory.isWanted()) {
         // Not from within the visit of all streams, which it would change.
-        ctx.executor().execute(() -> refuse(ctx));
+        ChannelTasks.execute(ctx.channel(), () -> refuse(ctx));
       }
       silent = true;
     }
