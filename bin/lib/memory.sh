@@ -109,9 +109,14 @@ take_memory_limit() {
   [ "$heap" -le 31744 ] || heap=31744
   # The young generation begins no larger than without a limit.
   memory_options=("-Xmx${heap}m" "-XX:NewSize=$((rest < 384 ? rest / 16 : 24))m" "-XX:MaxDirectMemorySize=$((rest / 4 + 8))m")
-  if [ "$heap" -lt 64 ]; then memory_options=("-Xms${heap}m" "${memory_options[@]}"); fi
-  # A small heap needs more regions than the launcher's size would give it.
-  if [ "$rest" -le 3200 ]; then memory_options=(-XX:G1HeapRegionSize=1m "${memory_options[@]}"); fi
+  if [ "$heap" -lt 100 ]; then
+    # G1 gives a value of 1.1 MiB two whole regions. This heap has too few for the copies on a write's path,
+    # and is small enough to be collected in one pause.
+    memory_options=(-XX:-UseG1GC -XX:+UseSerialGC "-Xms${heap}m" "-XX:MaxNewSize=$((rest / 8))m" "${memory_options[@]}")
+  elif [ "$rest" -le 3200 ]; then
+    # A small heap needs more regions than the launcher's size would give it.
+    memory_options=(-XX:G1HeapRegionSize=1m "${memory_options[@]}")
+  fi
 }
 
 # take_thread_limit: sets the array `thread_options`. Pools that are sized by the machine's cores can
