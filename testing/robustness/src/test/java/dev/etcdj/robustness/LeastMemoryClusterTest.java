@@ -21,12 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: members at the lowest memory limit replicate the largest values, also to followers
-// that
-/// fall behind.
+/// that fall behind.
 ///
 /// Method: five members with the launcher's options for 192 MiB. Two followers at a time pause
-// while
-/// more than a heap of values is written, and catch up beside the next writes.
+/// while more than a heap of values is written, and catch up beside the next writes.
 @Slow
 class LeastMemoryClusterTest {
   private static final int MEMBERS = 5;

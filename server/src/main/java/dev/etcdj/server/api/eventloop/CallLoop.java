@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 /// The [CallExecutor] of a call whose connection belongs to a Netty event loop.
 ///
 /// @param disconnect runs after a task has thrown, because the call would otherwise stay open and
-// silent
+///     silent
 public record CallLoop(LoopScheduler scheduler, Runnable disconnect) implements CallExecutor {
   private static final Logger LOG = LoggerFactory.getLogger(CallLoop.class);
 

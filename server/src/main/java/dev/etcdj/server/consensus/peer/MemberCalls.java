@@ -60,7 +60,7 @@ public record MemberCalls(Membership membership, PeerCalls peers) {
   }
 
   /// Posts a query, which the member passes to [#serve]. A query changes nothing, so it is
-  // repeatable.
+  /// repeatable.
   public void query(
       Member to, String path, List<Long> arguments, long timeoutNanos, Consumer<Reply> done) {
     ByteBuffer query = ByteBuffer.allocate(queryBytes(arguments.size()));

@@ -20,11 +20,10 @@ import org.jspecify.annotations.Nullable;
 /// One stream that a peer has opened to be written to. The raft loop queues messages; the event
 /// loop encodes everything queued by then into few large buffers with one flush.
 ///
-/// Bounded three ways: [#MAX_QUEUED] messages and [#MAX_QUEUED_BYTES] wait here, then
-/// [#offer] refuses; what has been encoded is bounded by the channel's high water mark, above
-/// which nothing more is taken from the queue; and a write that makes no progress for
-/// `writeTimeoutNanos` ends the stream. So does any failure to encode or write; the peer then dials
-// again.
+/// Bounded three ways: [#MAX_QUEUED] messages and [#MAX_QUEUED_BYTES] wait here, then [#offer]
+/// refuses; what has been encoded is bounded by the channel's high water mark, above which nothing
+/// more is taken from the queue; and a write that makes no progress for `writeTimeoutNanos` ends
+/// the stream. So does any failure to encode or write; the peer then dials again.
 final class OutgoingStream extends ChannelInboundHandlerAdapter {
   static final int MAX_QUEUED = 4096;
   static final long MAX_QUEUED_BYTES = 64L << 20;

@@ -13,8 +13,7 @@ public interface PeerCalls {
   void post(List<String> peerUrls, String path, byte[] body, long timeoutNanos, Answer answer);
 
   /// Returns calls for requests that do no harm when they arrive twice or out of order. Such a
-  // request
-  /// may be sent again when its connection breaks.
+  /// request may be sent again when its connection breaks.
   default PeerCalls repeatable() {
     return this;
   }

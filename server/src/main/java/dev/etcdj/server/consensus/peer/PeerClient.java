@@ -162,8 +162,8 @@ public final class PeerClient {
   }
 
   /// One request. If it is repeatable, it is sent again when its connection breaks: the peer may
-  // have
-  /// closed a kept connection meanwhile, and a proxy may accept connections for a URL that is dead.
+  /// have closed a kept connection meanwhile, and a proxy may accept connections for a URL that is
+  /// dead.
   private final class Call {
     private final CompletableFuture<Response> result = new CompletableFuture<>();
     private final String method;

@@ -4,13 +4,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntUnaryOperator;
 
 /// Makes the IDs by which a member recognizes its own requests (RAFT-124): 16 bits of the member
-// ID,
-/// and a counter of 48 bits.
+/// ID, and a counter of 48 bits.
 ///
 /// The counter starts at a random value. If it started at the time, a member whose clock was set
-// back
-/// could reuse an ID after a restart, and respond with the result or the read index of an old
-// request.
+/// back could reuse an ID after a restart, and respond with the result or the read index of an old
+/// request.
 public final class RequestIds {
   private static final int SUFFIX_BITS = 48;
   private static final long SUFFIX_MASK = (1L << SUFFIX_BITS) - 1;

@@ -5,8 +5,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Closes a connection when one of its tasks throws, as when direct memory is used up. Netty only
-// logs
-/// the failure, which would leave the connection open and silent, or with a gap in its bytes.
+/// logs the failure, which would leave the connection open and silent, or with a gap in its bytes.
 public final class ChannelTasks {
   private static final Logger LOG = LoggerFactory.getLogger(ChannelTasks.class);
 

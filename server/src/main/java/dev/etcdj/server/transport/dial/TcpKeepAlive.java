@@ -10,8 +10,7 @@ import jdk.net.ExtendedSocketOptions;
 
 /// Sets the timers of TCP keepalive, whose default is two hours. A machine that dies sends no FIN,
 /// so only a probe ends a connection that waits for it: after 30 s if the machine is back, and
-// after
-/// a minute otherwise.
+/// after a minute otherwise.
 public final class TcpKeepAlive {
   private static final int IDLE_SECONDS = 30;
   private static final int PROBE_SECONDS = 10;

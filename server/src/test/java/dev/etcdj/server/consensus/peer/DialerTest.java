@@ -54,7 +54,7 @@ class DialerTest {
   }
 
   /// A snapshot's sender waits minutes for the response, and only a probe shows that none will
-  // come.
+  /// come.
   @Test
   void aSilentConnectionIsProbedAfterHalfAMinute() throws Exception {
     try (TestMember member = new TestMember(1)) {

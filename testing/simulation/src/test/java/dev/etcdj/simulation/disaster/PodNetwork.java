@@ -110,8 +110,7 @@ final class PodNetwork {
                     message,
                     () -> {
                       // A new bootstrap reuses the member IDs, at the instant of the loss. No
-                      // stream
-                      // leads from a lost machine to the one that has replaced its peer.
+                      // stream leads from a lost machine to the one that has replaced its peer.
                       if (process.isAlive() || !world.checks.isBootstrapping) {
                         deliver(to, clusterId, message);
                       }

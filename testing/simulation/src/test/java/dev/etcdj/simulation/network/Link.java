@@ -11,8 +11,7 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /// The twin of the peer connections from one member to another. [PeerNetworkContractTest] checks
-// that
-/// it does everything that the real ones do.
+/// that it does everything that the real ones do.
 ///
 /// A subclass decides when there are faults, and this class decides what they do to a request.
 public abstract class Link {

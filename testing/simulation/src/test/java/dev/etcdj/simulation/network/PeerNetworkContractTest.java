@@ -15,8 +15,7 @@ import org.junit.jupiter.api.Timeout;
 /// the real network does to a request, the twin does too.
 ///
 /// Method: the same seeded requests go through real transports behind [BreakingRelay]s, and through
-// a
-/// [Link]. `-DpeerSeeds` sets the number of real runs, and `-Dseed` the first. A seed fixes the
+/// a [Link]. `-DpeerSeeds` sets the number of real runs, and `-Dseed` the first. A seed fixes the
 /// requests and the faults of each connection, but not the timing of real threads.
 class PeerNetworkContractTest {
   private static final int TWIN_SEEDS = 10;
