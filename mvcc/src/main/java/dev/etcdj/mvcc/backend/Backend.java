@@ -50,6 +50,11 @@ public interface Backend extends AutoCloseable {
   /// For how long no write batch has fitted, 0 while one does. Any thread.
   long stallNanos();
 
+  /// A number that changes while a commit gets through its rows, however slowly. Any thread.
+  default long commitProgress() {
+    return 0;
+  }
+
   /// How much there is room for, how much is taken, and whether that is getting short. Any thread;
   /// never waits.
   BackendSpace space();

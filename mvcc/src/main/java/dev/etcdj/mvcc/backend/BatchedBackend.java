@@ -191,6 +191,11 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   }
 
   @Override
+  public final long commitProgress() {
+    return state.engine.commitProgress();
+  }
+
+  @Override
   public final long stallNanos() {
     lock.lock();
     try {

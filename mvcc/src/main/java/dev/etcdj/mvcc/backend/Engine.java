@@ -25,6 +25,11 @@ interface Engine {
   /// must not block. The reader gets the same exception.
   default void whenDamaged(Consumer<StorageException> listener) {}
 
+  /// See [Backend#commitProgress].
+  default long commitProgress() {
+    return 0;
+  }
+
   /// The durable state now.
   DurableState durableState();
 

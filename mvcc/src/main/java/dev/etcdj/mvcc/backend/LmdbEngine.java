@@ -240,6 +240,11 @@ final class LmdbEngine implements Engine {
   }
 
   @Override
+  public long commitProgress() {
+    return writer.rowsWritten();
+  }
+
+  @Override
   public DurableState durableState() {
     return durableState;
   }

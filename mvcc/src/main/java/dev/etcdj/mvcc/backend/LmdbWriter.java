@@ -4,6 +4,7 @@ import static org.lmdbjava.PutFlags.MDB_APPEND;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Cursor;
@@ -25,6 +26,7 @@ final class LmdbWriter {
   private final RowChecksum checksum;
   private final Pieces pieces;
   private final LongSupplier nanoClock;
+  private final AtomicLong rowsWritten = new AtomicLong();
 
   /// Null unless the file has format 3.
   private final @Nullable PackedRowWriter packed;
@@ -40,6 +42,11 @@ final class LmdbWriter {
   /// Leaves that the change of one row copies: its own, and that of its pieces.
   int pagesPerEdit() {
     return packed != null || lmdb.format() == StoreFormat.V2_1 ? 2 : 1;
+  }
+
+  /// Any thread.
+  long rowsWritten() {
+    return rowsWritten.get();
   }
 
   /// Makes `memtable` durable.
@@ -89,6 +96,7 @@ final class LmdbWriter {
         ByteBuffer room =
             cursor.reserve(keyRoom, checksum.stored(length), above ? AT_THE_END : ANYWHERE);
         checksum.write(key, packed == null ? value : packed.row(), length, room);
+        rowsWritten.incrementAndGet();
       }
     }
   }
@@ -114,6 +122,7 @@ final class LmdbWriter {
             key, value, length, dbi.reserve(txn, keyRoom, checksum.stored(length), ANYWHERE));
         changed = true;
       }
+      rowsWritten.incrementAndGet();
       walk.next();
     }
     return changed;

@@ -92,7 +92,10 @@ public enum RpcError {
   RANGE_STREAM_SORT(Code.UNIMPLEMENTED, "RangeStream does not support custom sort orders"),
   RANGE_STREAM_FILTER(Code.UNIMPLEMENTED, "RangeStream does not support revision filters"),
   CONTEXT_CANCELED(Code.CANCELED, "context canceled"),
-  CONTEXT_DEADLINE_EXCEEDED(Code.DEADLINE_EXCEEDED, "context deadline exceeded");
+  CONTEXT_DEADLINE_EXCEEDED(Code.DEADLINE_EXCEEDED, "context deadline exceeded"),
+  /// The member cannot serve, and has not begun the request. etcd never sends this text, but its
+  /// Go client responds to it by sending even a write again, to its next endpoint.
+  MEMBER_CANNOT_SERVE(Code.UNAVAILABLE, "there is no connection available");
 
   /// gRPC status codes as numbers, so that storage code needs no gRPC to name an error.
   public enum Code {

@@ -227,4 +227,9 @@ public final class Admission {
   public long delayedTotal() {
     return window.delayedTotal();
   }
+
+  /// Runs `action` for each open call, on that call's loop.
+  public void forEachCall(Consumer<Permit.Owner> action) {
+    openCalls.forEach(action);
+  }
 }

@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -141,10 +142,13 @@ final class OpenCalls {
   void sweep(long nowNanos, boolean checksStalls) {
     largest = null;
     if (checksStalls) {
-      for (Holder each : holders) {
-        each.loop.execute(
-            () -> List.copyOf(each.permits).forEach(call -> call.owner.endIfStalled(nowNanos)));
-      }
+      forEach(call -> call.endIfStalled(nowNanos));
+    }
+  }
+
+  void forEach(Consumer<Permit.Owner> action) {
+    for (Holder each : holders) {
+      each.loop.execute(() -> List.copyOf(each.permits).forEach(call -> action.accept(call.owner)));
     }
   }
 }

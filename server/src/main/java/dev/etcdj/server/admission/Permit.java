@@ -15,6 +15,9 @@ public final class Permit {
 
     /// Ends the call if its client has taken nothing for [Admission#STALL_NANOS].
     default void endIfStalled(long nowNanos) {}
+
+    /// Ends the call if the member sheds its clients, and the client can resume it elsewhere.
+    default void endIfMemberSheds() {}
   }
 
   final OpenCalls.Holder holder;

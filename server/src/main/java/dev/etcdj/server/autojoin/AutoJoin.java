@@ -46,6 +46,10 @@ public final class AutoJoin {
       return member.id() == membership.self() || connections.activeSince(member.id()) != 0;
     }
 
+    boolean canServe(Member member) {
+      return isConnected(member) && connections.canServe(member.id());
+    }
+
     /// Moves `task` to the timers' thread.
     void run(Runnable task) {
       var _ = timers.after(0, task);

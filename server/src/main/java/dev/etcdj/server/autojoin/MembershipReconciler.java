@@ -16,6 +16,7 @@ import dev.etcdj.server.statemachine.state.ApplyResult;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -129,14 +130,14 @@ final class MembershipReconciler {
     if (unwanted.stream().anyMatch(member -> member.id() == parts.membership().self())) {
       // A leader that removed itself could exit before the last voter learns of the commit.
       members.stream()
-          .filter(m -> !m.learner() && !unwanted.contains(m) && parts.isConnected(m))
+          .filter(m -> !m.learner() && !unwanted.contains(m) && parts.canServe(m))
           .findFirst()
           .ifPresent(this::transferLeadership);
     } else {
       // Members that are down go first, because the quorum needs the others until then.
       unwanted.stream()
           .filter(member -> keepsQuorumWithout(member, members))
-          .min(Comparator.comparing(parts::isConnected))
+          .min(Comparator.comparing(parts::isConnected).thenComparing(parts::canServe))
           .ifPresent(
               member ->
                   propose(
@@ -170,7 +171,8 @@ final class MembershipReconciler {
   private boolean keepsQuorumWithout(Member leaving, List<Member> members) {
     List<Member> voters =
         members.stream().filter(member -> !member.learner() && !member.equals(leaving)).toList();
-    return voters.stream().filter(parts::isConnected).count() > voters.size() / 2;
+    Predicate<Member> counts = parts.canServe(leaving) ? parts::canServe : parts::isConnected;
+    return voters.stream().filter(counts).count() > voters.size() / 2;
   }
 
   private void promote(List<Member> learners, Map<Long, Long> matchIndexes) {
@@ -184,7 +186,7 @@ final class MembershipReconciler {
     }
     for (Member learner : learners) {
       if (learner.started()
-          && parts.isConnected(learner)
+          && parts.canServe(learner)
           && matchIndexes.getOrDefault(learner.id(), 0L) >= catchUpIndex) {
         Member named = new Member(learner.id(), "", List.of(), List.of(), false);
         byte[] context = MemberJson.encodeContext(new MemberJson.Context(named, true));

@@ -70,7 +70,7 @@ final class AutoJoinWiring implements AutoJoin.Host {
             machine.membership(),
             machine.proposer(),
             machine.applier()::appliedTerm,
-            parts.transport::activeSince,
+            parts.replica.health(),
             PeerCalls.by(parts.transport.client()),
             machine.timers(),
             nanoClock,

@@ -5,6 +5,7 @@ import dev.etcdj.server.api.gateway.Gateway;
 import dev.etcdj.server.api.grpc.GrpcServices;
 import dev.etcdj.server.api.service.Pipeline;
 import dev.etcdj.server.api.service.StatusReporter;
+import dev.etcdj.server.cluster.health.MemberHealth;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.observability.debug.DebugVars;
@@ -46,6 +47,8 @@ final class ClientListener implements AutoCloseable {
   // On ports of their own they do not fail for want of a place among the clients.
   private static final int MAX_PROBES = 32;
 
+  private static final long CHECKS_PER_GOAWAY = 5_000_000_000L / MemberHealth.PERIOD_NANOS;
+
   private final ServerConfig config;
   private final Tls tls;
   private final GrpcServices services;
@@ -58,7 +61,10 @@ final class ClientListener implements AutoCloseable {
   private final Router metricsRouter = new Router();
   private final List<Listener> httpListeners = new ArrayList<>();
   private final EventLoops loops;
-  private @Nullable ClientPort port;
+  // The timers read it without the monitor, which a drain holds for long.
+  private volatile @Nullable ClientPort port;
+  // Owned by the timers.
+  private long sheddingChecks;
   private boolean closed;
 
   // Read by health checks on the event loops.
@@ -210,6 +216,17 @@ final class ClientListener implements AutoCloseable {
             .filter(InetSocketAddress.class::isInstance)
             .map(InetSocketAddress.class::cast)
             .toList();
+  }
+
+  /// A client behind a TCP load balancer reaches another member only on a new connection. The
+  /// balancer needs a while to notice the failing probe, so GOAWAY is repeated.
+  void setShedding(boolean sheds) {
+    ClientPort opened = port;
+    if (!sheds) {
+      sheddingChecks = 0;
+    } else if (opened != null && sheddingChecks++ % CHECKS_PER_GOAWAY == 0) {
+      opened.goAway();
+    }
   }
 
   /// Ends what clients have here so that they go on elsewhere. Blocks for `graceNanos` at most.

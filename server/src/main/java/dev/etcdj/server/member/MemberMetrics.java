@@ -69,6 +69,7 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
       TaskCounters tasks,
       MemoryBudget memory) {
     ServerMetrics server = metrics.server();
+    server.sheddingClients.bind(() -> services.state().health().shedsClients() ? 1 : 0);
     server.hasLeader.bind(() -> raft.view().hasLeader() ? 1 : 0);
     server.isLeader.bind(() -> raft.view().isLeader() ? 1 : 0);
     server.proposalsCommitted.bind(() -> raft.view().committed());

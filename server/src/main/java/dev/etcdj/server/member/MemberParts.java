@@ -217,7 +217,8 @@ final class MemberParts {
             new ServiceParts(
                 serviceLimits(config),
                 Defragmentations.of(config, machine, metrics, setServing, nanoClock),
-                Reconfiguration.of(config, raft, machine, transport, memberMetrics, nanoClock),
+                Reconfiguration.of(
+                    config, raft, machine, transport, replica.health(), memberMetrics, nanoClock),
                 new BigReads.Limits(
                     memory.openCalls() / 2,
                     memory.maxResponseBytes(),
@@ -278,6 +279,8 @@ final class MemberParts {
                 Math.min(shares.clients(), memory.clientConnections()),
                 new PooledConnections(memory.pool(), metrics.connections("client"))),
             peerLoops);
+    replica.health().onShedding(services::setShedding);
+    replica.health().onShedding(clients::setShedding);
     clients.whenLost(lifecycle::fail);
     peerLoops.whenLost(lifecycle::fail);
     observers.start(pipeline.operations(), machine, context.watches(), metrics.server());

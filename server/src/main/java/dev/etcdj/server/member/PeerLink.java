@@ -4,6 +4,7 @@ import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.consensus.peer.PeerEvents;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import dev.etcdj.server.member.replica.Replica;
+import dev.etcdj.server.member.replica.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -35,12 +36,18 @@ record PeerLink(Supplier<Replica> replica, SnapshotTransfers snapshots, Runnable
 
   @Override
   public void receiveSnapshot(long index, InputStream contents) throws IOException {
-    // It could not be installed, and its file would take the space that the member waits for.
-    var space = replica.get().machine().space();
-    if (space.isStuck()) {
-      throw new IOException(space.shortage());
+    StateMachine machine = replica.get().machine();
+    machine.faults().snapshotBegan(index);
+    try {
+      // It could not be installed, and its file would take the space that the member waits for.
+      var space = machine.space();
+      if (space.isStuck()) {
+        throw new IOException(space.shortage());
+      }
+      snapshots.receive(index, contents);
+    } finally {
+      machine.faults().snapshotEnded();
     }
-    snapshots.receive(index, contents);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.server.cluster.health.MemberHealth;
 import dev.etcdj.server.cluster.reconfig.MemberChanges;
 import dev.etcdj.server.cluster.reconfig.PromotionForwarder;
 import dev.etcdj.server.cluster.reconfig.QuorumGuard;
@@ -20,14 +21,11 @@ final class Reconfiguration {
       RaftHandle raft,
       StateMachine machine,
       HttpPeerTransport transport,
+      MemberHealth health,
       MemberMetrics metrics,
       LongSupplier nanoClock) {
     return new MemberChanges(
-        new QuorumGuard(
-            config.cluster().strictChanges(),
-            machine.membership(),
-            transport::activeSince,
-            nanoClock),
+        new QuorumGuard(config.cluster().strictChanges(), machine.membership(), health, nanoClock),
         new Succession(
             raft,
             machine.membership(),

@@ -199,8 +199,7 @@ public final class RunningMember implements AutoCloseable {
             AutoCompactor.Compaction.by(machine.proposer()))
         .start(config.compaction().auto(), machine.timers());
     if (config.corruption().autoRefetch()) {
-      StoreChecks.autoRefetch(
-          raft, machine, parts.transport::activeSince, refetched, lifecycle::fail);
+      StoreChecks.autoRefetch(raft, machine, parts.replica.health(), refetched, lifecycle::fail);
     }
     if (backup != null) {
       backup.start();

@@ -3,24 +3,37 @@ package dev.etcdj.robustness;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.client.Client;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
+import dev.etcdj.proto.etcdserverpb.MoveLeaderRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.StatusRequest;
 import dev.etcdj.proto.etcdserverpb.StatusResponse;
+import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
+import dev.etcdj.proto.etcdserverpb.WatchGrpc;
+import dev.etcdj.proto.etcdserverpb.WatchRequest;
+import dev.etcdj.proto.etcdserverpb.WatchResponse;
 import dev.etcdj.testkit.SmallDisk;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ConnectivityState;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -28,8 +41,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: on a full disk a member names the disk, answers what it can, refuses at once what
-/// adds data, leaves the lead to others, and goes on by itself when there is room, with all that it
-/// acknowledged.
+/// adds data, leaves the lead and its clients to others, and goes on by itself when there is room,
+/// with all that it acknowledged.
 ///
 /// Method: real processes on small file systems of their own, filled and freed under them.
 @Slow
@@ -191,6 +204,7 @@ class DiskFullTest {
       cluster.start();
       int full = cluster.leader();
       int other = (full + 1) % 3;
+      CompletableFuture<Status> watchEnd = openWatch(cluster, full);
       disks.get(full).fill();
       int[] acknowledged = new int[1];
       await(
@@ -203,14 +217,16 @@ class DiskFullTest {
             int leader = leader(cluster);
             return leader >= 0 && leader != full;
           });
-      assertTrue(isRefusal(put(cluster, full, "refused", 10)));
       requireOneLine(cluster, full);
       assertFalse(cluster.member(full).healthy());
       // It may not have heard from the new leader yet.
       cluster.member(other).awaitHealthy(SOON);
-      assertTrue(count(cluster, full) >= acknowledged[0], "it reads what the others write");
+      assertEquals(Status.Code.UNAVAILABLE, watchEnd.get(20, TimeUnit.SECONDS).getCode());
+      requireOutOfTheWay(cluster, full);
 
       disks.forEach(SmallDisk::fill);
+      // A store finds its disk full only at a commit.
+      await("the others are full", () -> isRefusal(put(cluster, other, "refused", 10)));
       for (int i = 0; i < cluster.size(); i++) {
         int member = i;
         await("each member refuses", () -> isRefusal(put(cluster, member, "refused", 10)));
@@ -221,8 +237,64 @@ class DiskFullTest {
         disk.free();
       }
       await("it takes writes again", () -> put(cluster, full, "after", 10) == null);
+      cluster.awaitHealthy();
       cluster.compareMembers(cluster.revision(full));
     }
+  }
+
+  /// @return how the stream ends
+  private static CompletableFuture<Status> openWatch(ProcessCluster cluster, int member)
+      throws Exception {
+    CompletableFuture<WatchResponse> created = new CompletableFuture<>();
+    CompletableFuture<Status> end = new CompletableFuture<>();
+    var call =
+        cluster
+            .channel(member)
+            .newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT.withWaitForReady());
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onMessage(WatchResponse response) {
+            created.complete(response);
+          }
+
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            end.complete(status);
+          }
+        },
+        new Metadata());
+    call.request(2);
+    var create = WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("quiet"));
+    call.sendMessage(WatchRequest.newBuilder().setCreateRequest(create).build());
+    assertTrue(created.get(20, TimeUnit.SECONDS).getCreated());
+    return end;
+  }
+
+  /// Clients and leadership avoid the member, and the operator still reaches it.
+  private static void requireOutOfTheWay(ProcessCluster cluster, int full) throws Exception {
+    String[] endpoints = new String[cluster.size()];
+    Arrays.setAll(endpoints, i -> "127.0.0.1:" + cluster.clientPort(i));
+    try (Client client = Client.open(endpoints)) {
+      ByteString key = ByteString.copyFromUtf8("counted");
+      for (int version = 1; version <= 15; version++) {
+        client.blocking().kv().put(key, key);
+      }
+      assertEquals(15, client.blocking().kv().get(key).kvs().getFirst().version());
+    }
+    StatusResponse status =
+        MaintenanceGrpc.newBlockingStub(cluster.channel(full))
+            .status(StatusRequest.getDefaultInstance());
+    assertTrue(status.getErrors(0).contains("its disk is full"), status.toString());
+    assertTrue(cluster.member(full).get("/metrics").contains("\netcdj_server_shedding_clients 1"));
+    assertEquals("ok", cluster.member(full).get("/livez").strip());
+    await("GOAWAY", () -> cluster.channel(full).getState(false) == ConnectivityState.IDLE);
+
+    var toFull = MoveLeaderRequest.newBuilder().setTargetID(status.getHeader().getMemberId());
+    var leader = MaintenanceGrpc.newBlockingStub(cluster.channel(cluster.leader()));
+    var refusal =
+        assertThrows(StatusRuntimeException.class, () -> leader.moveLeader(toFull.build()));
+    assertEquals("etcdserver: bad leader transferee", refusal.getStatus().getDescription());
   }
 
   @Test

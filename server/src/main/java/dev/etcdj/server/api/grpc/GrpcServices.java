@@ -29,6 +29,10 @@ public final class GrpcServices {
   private final LibraryCalls libraryCalls;
   private final List<ServerServiceDefinition> definitions = new ArrayList<>();
 
+  // Guarded by this.
+  private boolean serving;
+  private boolean shedding;
+
   /// @param meter told of messages that gRPC's own counting misses
   public GrpcServices(Pipeline pipeline, PackedMessages.Meter meter) {
     this.pipeline = pipeline;
@@ -70,10 +74,21 @@ public final class GrpcServices {
   }
 
   /// What the gRPC health service says of the server as a whole (MAINT-111).
-  public void setServing(boolean serving) {
+  public synchronized void setServing(boolean now) {
+    serving = now;
+    publishHealth();
+  }
+
+  /// The health service also says NOT_SERVING while the member sheds its clients.
+  public synchronized void setShedding(boolean now) {
+    shedding = now;
+    publishHealth();
+  }
+
+  private void publishHealth() {
     health.setStatus(
         HealthStatusManager.SERVICE_NAME_ALL_SERVICES,
-        serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
+        serving && !shedding ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
   }
 
   /// Names no service in the error, as Go's library does not.

@@ -49,6 +49,7 @@ final class CallErrors {
     String text = error.text();
     return text.equals(RpcError.REQUEST_TOO_MANY_REQUESTS.text())
         || text.equals(RpcError.NO_LEADER.text())
+        || text.equals(RpcError.MEMBER_CANNOT_SERVE.text())
         || text.equals(RpcError.PROPOSAL_DROPPED.text());
   }
 

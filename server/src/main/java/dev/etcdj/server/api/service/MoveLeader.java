@@ -51,7 +51,8 @@ final class MoveLeader extends UnaryOperation<MoveLeaderRequest> {
     }
     long target = call.request().getTargetID();
     Member member = context.membership().member(target);
-    if (member == null || member.learner()) {
+    boolean worse = !context.health().canServe(target) && context.health().canServe(view.self());
+    if (member == null || member.learner() || worse) {
       throw RpcError.BAD_LEADER_TRANSFEREE.exception();
     }
     if (target == view.self()) {

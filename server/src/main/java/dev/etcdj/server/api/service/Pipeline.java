@@ -4,13 +4,15 @@ import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.admission.Admission;
+import dev.etcdj.server.admission.Permit;
 import dev.etcdj.server.api.login.Credentials;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 
 /// The stages of every request, on every transport. Their order decides which error a client sees
 /// when several apply, so it is etcd's:
 ///
-/// 1. preconditions: learner, version of the client, leader (KV-20)
+/// 1. preconditions: whether the member sheds its clients, learner, version of the client, leader
+///    (KV-20)
 /// 2. quota, then validation (KV-21)
 /// 3. a write: authentication, authorisation unless apply does it, the window, proposal (KV-22); a
 ///    read: the read index if it is linearizable, authentication, authorisation, the read (KV-50,
@@ -22,6 +24,7 @@ public final class Pipeline {
   private final ServiceContext context;
   private final Operations operations;
   private final Preconditions preconditions;
+  private final ClientShedding shedding;
   private final Admission admission;
   private final Access access;
   private final WriteSizes writeSizes;
@@ -38,6 +41,15 @@ public final class Pipeline {
     this.preconditions =
         new Preconditions(context.membership(), context.raft(), context.proposer());
     this.admission = context.admission();
+    this.shedding = new ClientShedding(context.health());
+    context
+        .health()
+        .onShedding(
+            sheds -> {
+              if (sheds) {
+                context.admission().forEachCall(Permit.Owner::endIfMemberSheds);
+              }
+            });
     this.writeSizes = new WriteSizes(context);
     this.quotas = new QuotaCheck(context.stores());
     this.access = new Access(authenticator, context.stores());
@@ -59,11 +71,18 @@ public final class Pipeline {
     return quotas;
   }
 
+  ClientShedding shedding() {
+    return shedding;
+  }
+
   /// Stage 1.
   ///
   /// @return false if the call has been ended with an error
   boolean checkPreconditions(Operation<?> operation, Call call) {
-    EtcdException refusal = preconditions.refusal(operation, call);
+    EtcdException refusal =
+        shedding.refuses(operation)
+            ? RpcError.MEMBER_CANNOT_SERVE.exception()
+            : preconditions.refusal(operation, call);
     if (refusal != null) {
       call.fail(refusal);
     }
@@ -76,12 +95,20 @@ public final class Pipeline {
     Q request = call.request();
     long cost = operation.quotaCost(request);
     if (!context.state().space().allows(cost)) {
+      // This call may be the first to find the member full.
+      context.health().refresh();
+      if (shedding.refuses(operation)) {
+        throw RpcError.MEMBER_CANNOT_SERVE.exception();
+      }
       // The error is sent once the alarm is raised (KV-120).
       context.state().space().refuse(cost, () -> call.failed(RpcError.NO_SPACE.exception()));
       return;
     }
     operation.validate(request);
     UnaryOperation.Route route = operation.route(request);
+    if (route != UnaryOperation.Route.READ_SERIALIZABLE && shedding.refusesToWait(operation)) {
+      throw RpcError.MEMBER_CANNOT_SERVE.exception();
+    }
     call.holdRequest();
     if (route != UnaryOperation.Route.READ_LINEARIZABLE) {
       resume(call);

@@ -2,6 +2,7 @@ package dev.etcdj.server.api.service;
 
 import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.server.admission.Admission;
+import dev.etcdj.server.cluster.health.MemberHealth;
 import dev.etcdj.server.cluster.lease.LeaseRenewals;
 import dev.etcdj.server.cluster.reconfig.MemberChanges;
 import dev.etcdj.server.consensus.propose.Proposer;
@@ -96,7 +97,8 @@ public record ServiceContext(
       Membership membership,
       Applier applier,
       StoreSpace space,
-      Defragmentation defragmentation) {}
+      Defragmentation defragmentation,
+      MemberHealth health) {}
 
   /// The ways into the log, and of reading after it.
   public record Consensus(
@@ -134,6 +136,10 @@ public record ServiceContext(
 
   ReplicatedState stores() {
     return state.stores();
+  }
+
+  MemberHealth health() {
+    return state.health();
   }
 
   Membership membership() {

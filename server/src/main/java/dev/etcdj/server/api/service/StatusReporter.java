@@ -5,7 +5,9 @@ import dev.etcdj.proto.etcdserverpb.AlarmMember;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.proto.etcdserverpb.DowngradeInfo;
 import dev.etcdj.proto.etcdserverpb.StatusResponse;
+import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.cluster.health.MemberHealth;
 import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.statemachine.space.StoreSpace;
 import java.util.List;
@@ -15,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// What the member says about itself, for the Status call and for HTTP. Any thread; nothing
 /// blocks.
 public final class StatusReporter {
+  private static final String CANNOT_SERVE = "etcdserver: member cannot serve: ";
+
   private final ServiceContext context;
 
   public StatusReporter(ServiceContext context) {
@@ -44,6 +48,10 @@ public final class StatusReporter {
     }
     for (AlarmMember alarm : alarms()) {
       status.addErrors(text(alarm));
+    }
+    String reason = context.health().reason();
+    if (reason != null) {
+      status.addErrors(CANNOT_SERVE + reason);
     }
     return status.build();
   }
@@ -102,6 +110,12 @@ public final class StatusReporter {
   /// Completes when a linearizable read would be answered, exceptionally with the error it would
   /// get (an [EtcdException]).
   public CompletableFuture<Void> linearizableRead() {
+    MemberHealth health = context.health();
+    String reason = health.reason();
+    if (reason != null && (health.shedsClients() || health.isBlocked())) {
+      return CompletableFuture.failedFuture(
+          new EtcdException(RpcError.Code.UNAVAILABLE, CANNOT_SERVE + reason));
+    }
     return context.reads().ready();
   }
 

@@ -116,6 +116,14 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
     }
   }
 
+  /// The stream ends as at a shutdown, after which clients resume on another member.
+  @Override
+  public void endIfMemberSheds() {
+    if (pipeline.shedding().refuses(operation)) {
+      fail(CallErrors.stopped());
+    }
+  }
+
   @Override
   void releaseSent() {
     unread.release();

@@ -5,6 +5,7 @@ import com.google.protobuf.MessageLite;
 import dev.etcdj.mvcc.txn.OpResult;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.Flow;
@@ -166,6 +167,17 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
       fail(CallErrors.outcomeUnknown());
     }
     return held - permit().bytes();
+  }
+
+  /// A write is left to its outcome or its timeout, because it may be in the log.
+  @Override
+  public void endIfMemberSheds() {
+    ClientShedding shedding = pipeline.shedding();
+    if (request != null
+        && operation.route(request) == UnaryOperation.Route.READ_LINEARIZABLE
+        && (shedding.refuses(operation) || shedding.refusesToWait(operation))) {
+      fail(RpcError.MEMBER_CANNOT_SERVE.exception());
+    }
   }
 
   // ---- for the operation ------------------------------------------------------------------------

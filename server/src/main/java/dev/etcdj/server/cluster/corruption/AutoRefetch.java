@@ -108,7 +108,8 @@ public final class AutoRefetch {
   private List<Member> healthyVoters() {
     return membership.members().stream()
         .filter(one -> !one.learner() && !isCorrupt(one.id()))
-        .filter(voter -> connections.activeSince(voter.id()) != 0)
+        .filter(
+            voter -> connections.activeSince(voter.id()) != 0 && connections.canServe(voter.id()))
         .toList();
   }
 

@@ -93,7 +93,9 @@ public final class DiskHandOver {
   private long patienceNanos = FIRST_PATIENCE_NANOS;
 
   /// What this member tells a leader, apart from its disks.
-  public record Self(int priority, LongSupplier appliedIndex, BooleanSupplier corrupt) {}
+  ///
+  /// @param unfit whether it is corrupt or cannot serve
+  public record Self(int priority, LongSupplier appliedIndex, BooleanSupplier unfit) {}
 
   /// A voter that could lead.
   ///
@@ -212,13 +214,19 @@ public final class DiskHandOver {
     return new Candidate(id, priority, freeNanos);
   }
 
+  /// Reads from a response for how long the member has been free of `fault`; 0 if it is malformed.
+  public static long freeNanos(ByteBuffer response, Fault fault) {
+    Candidate member = decode(0, response.duplicate());
+    return member == null ? 0 : member.freeNanos().get(List.of(Fault.values()).indexOf(fault));
+  }
+
   /// Tells a leader about this member's disks. Any thread.
   public void serve(byte[] request, PeerCalls.Answer answer) {
     calls.serve(request, 1, answer, query -> canLead(query.getLong()) ? encode() : null);
   }
 
   private boolean canLead(long required) {
-    return self.appliedIndex().getAsLong() >= required && !self.corrupt().getAsBoolean();
+    return self.appliedIndex().getAsLong() >= required && !self.unfit().getAsBoolean();
   }
 
   private byte[] encode() {

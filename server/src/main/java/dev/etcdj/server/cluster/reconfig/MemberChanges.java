@@ -153,7 +153,9 @@ public final class MemberChanges {
       return RpcError.MEMBER_NOT_FOUND;
     }
     long own = matches.getOrDefault(guard.membership().self(), 0L);
-    return match < READY_SHARE * own ? RpcError.LEARNER_NOT_READY : null;
+    return match < READY_SHARE * own || !guard.connections().canServe(id)
+        ? RpcError.LEARNER_NOT_READY
+        : null;
   }
 
   private Proposal propose(Kind kind, long id, byte[] context, ProposalCallback callback) {

@@ -13,6 +13,10 @@ import org.slf4j.LoggerFactory;
 /// Refuses changes of the members after which those that run may be no majority
 /// (`--strict-reconfig-check`). Judges by what this member knows and whom it is connected to.
 ///
+/// A voter that cannot serve will soon stop acknowledging entries, so it does not count. The two
+/// steps that replace it stay allowed, even if all voters are full: adding a learner, and removing
+/// that voter.
+///
 /// @param strict whether it refuses more than the removal of the last voter
 /// @param nanoClock in step with that of `connections`
 public record QuorumGuard(
@@ -32,7 +36,7 @@ public record QuorumGuard(
     if (!learner && started(voters) < majority) {
       return notEnoughStarted("add");
     }
-    return connected(voters) < majority ? unhealthy("add") : null;
+    return connected(learner ? voters : serving(voters)) < majority ? unhealthy("add") : null;
   }
 
   /// CLUS-82..84. The last voter is refused whatever the setting: nobody could decide anything
@@ -54,7 +58,8 @@ public record QuorumGuard(
     if (id != membership.self() && connections.activeSince(id) == 0) {
       return null;
     }
-    return connected(voters) - 1 < majority(voters.size() - 1) ? unhealthy("remove") : null;
+    List<Member> counted = connections.canServe(id) ? serving(voters) : voters;
+    return connected(counted) - 1 < majority(voters.size() - 1) ? unhealthy("remove") : null;
   }
 
   /// The learner counts as a voter that has started (CLUS-101).
@@ -67,6 +72,10 @@ public record QuorumGuard(
 
   private List<Member> voters() {
     return membership.members().stream().filter(member -> !member.learner()).toList();
+  }
+
+  private List<Member> serving(List<Member> members) {
+    return members.stream().filter(member -> connections.canServe(member.id())).toList();
   }
 
   private static long started(List<Member> members) {

@@ -86,7 +86,7 @@ final class LeadershipTransfer {
 
   /// The voter that can take over soonest: one that answers, then the one with the longest log,
   /// then the one whose connection is the oldest, as etcd does (MAINT-80). 0 when none is
-  /// connected.
+  /// connected. A voter that cannot serve is the last choice.
   private long bestPlaced(Status status) {
     return status.progress().entrySet().stream()
         .filter(follower -> follower.getKey() != status.id())
@@ -94,7 +94,8 @@ final class LeadershipTransfer {
         .filter(follower -> peers.activeSince(follower.getKey()) != 0)
         .min(
             Comparator.<Map.Entry<Long, Status.ProgressView>, Boolean>comparing(
-                    follower -> !follower.getValue().recentActive())
+                    follower -> !events.canServe(follower.getKey()))
+                .thenComparing(follower -> !follower.getValue().recentActive())
                 .thenComparing(follower -> -follower.getValue().match())
                 .thenComparing(follower -> peers.activeSince(follower.getKey())))
         .map(Map.Entry::getKey)

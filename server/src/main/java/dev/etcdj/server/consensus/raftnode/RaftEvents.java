@@ -18,6 +18,11 @@ public interface RaftEvents {
     return CompletableFuture.completedFuture(null);
   }
 
+  /// Whether member `id` can serve, for the choice of a successor.
+  default boolean canServe(long id) {
+    return true;
+  }
+
   /// The leader of `term` has told this member to campaign.
   default void askedToLead(long term) {}
 

@@ -21,6 +21,7 @@ import dev.etcdj.server.cluster.capacity.IndexShares;
 import dev.etcdj.server.cluster.corruption.CorruptAlarm;
 import dev.etcdj.server.cluster.corruption.EffectCheck;
 import dev.etcdj.server.cluster.corruption.RollbackCheck;
+import dev.etcdj.server.cluster.health.MemberHealth;
 import dev.etcdj.server.cluster.leadership.DiskHandOver;
 import dev.etcdj.server.cluster.leadership.DiskWatch;
 import dev.etcdj.server.cluster.leadership.LeaderPriority;
@@ -33,6 +34,7 @@ import dev.etcdj.server.cluster.lease.LeaseRenewals;
 import dev.etcdj.server.cluster.lease.LeaseRoutes;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.consensus.peer.MemberCalls;
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.consensus.peer.PeerTransport;
@@ -94,6 +96,7 @@ public final class Replica implements AutoCloseable {
   private final StateMachine machine;
   private final ClusterWatchBacklog watchBacklog;
   private final Admission admission;
+  private final MemberHealth health;
   private final DiskWatch diskWatch;
   private final DiskHandOver diskHandOver;
   private final LeaderPriority leaderPriority;
@@ -161,7 +164,8 @@ public final class Replica implements AutoCloseable {
     this.walWriter =
         new WalWriter(
             storage.log().wal(), limits.queues().wal(), wakeups.wal(), syncs, listener::failed);
-    this.events = new ReplicaRaftEvents(seams.trace(), this::machine, this::leaseHandOver);
+    this.events =
+        new ReplicaRaftEvents(seams.trace(), this::machine, this::leaseHandOver, this::health);
     this.catchUpLog =
         new CatchUpLog(
             storage.log().memory(),
@@ -205,12 +209,20 @@ public final class Replica implements AutoCloseable {
             now -> syncs.slowSeconds(now, raft.syncStallNanos()),
             electionNanos,
             clock);
-    BooleanSupplier corrupt = () -> machine.state().alarms().isActive(self, AlarmType.CORRUPT);
+    this.health =
+        new MemberHealth(
+            machine.faults(),
+            raft,
+            new MemberCalls(membership(), seams.calls()),
+            seams.peers()::activeSince,
+            clock);
+    BooleanSupplier unfit =
+        () -> stores.alarms().isActive(self, AlarmType.CORRUPT) || !health.canServe(self);
     this.diskHandOver =
         new DiskHandOver(
             diskWatch,
             new DiskHandOver.Self(
-                config.timing().leaderPriority(), machine.applier()::appliedIndex, corrupt),
+                config.timing().leaderPriority(), machine.applier()::appliedIndex, unfit),
             raft,
             membership(),
             seams.peers()::activeSince,
@@ -224,7 +236,7 @@ public final class Replica implements AutoCloseable {
             membership(),
             seams.peers()::activeSince,
             machine.applier()::appliedIndex,
-            () -> diskWatch.isTrusted() && !corrupt.getAsBoolean(),
+            () -> diskWatch.isTrusted() && !unfit.getAsBoolean(),
             seams.calls(),
             clock);
 
@@ -412,6 +424,7 @@ public final class Replica implements AutoCloseable {
     indexShares.start(machine.timers());
     checkpointer.start(machine.timers());
     machine.timers().every(DiskHandOver.LOOK_NANOS, diskHandOver::look);
+    health.start(machine.timers());
     leaderPriority.start(machine.timers());
     if (config.timing().initialElectionTickAdvance()) {
       new FirstElection(
@@ -456,6 +469,7 @@ public final class Replica implements AutoCloseable {
     routes.accept(EffectCheck.PATH, effects::serve);
     routes.accept(IndexShares.PATH, indexShares::serve);
     routes.accept(RollbackCheck.PATH, rollbacks::serve);
+    routes.accept(MemberHealth.PATH, health::serve);
     routes.accept(DiskHandOver.PATH, diskHandOver::serve);
     routes.accept(LeaderPriority.PATH, leaderPriority::serve);
     watchBacklog.serve(routes, admission.window()::report);
@@ -471,7 +485,8 @@ public final class Replica implements AutoCloseable {
             membership,
             machine.applier(),
             machine.space(),
-            outside.defragmentation()),
+            outside.defragmentation(),
+            health),
         new ServiceContext.Consensus(
             raft, machine.proposer(), machine.reads(), machine.ids(), outside.changes()),
         renewals,
@@ -520,9 +535,15 @@ public final class Replica implements AutoCloseable {
     return machine;
   }
 
+  /// Tells which members can serve.
+  public MemberHealth health() {
+    return health;
+  }
+
   /// Reacts to a backend that has become full or has free space again. Any thread.
   public void spaceChanged() {
     var _ = diskWatch.look();
+    health.refresh();
   }
 
   // The next three are for parts that are built before the state machine and call it later.

@@ -2,6 +2,7 @@ package dev.etcdj.server.member.replica;
 
 import dev.etcdj.raft.ReadState;
 import dev.etcdj.raft.trace.TraceSink;
+import dev.etcdj.server.cluster.health.MemberHealth;
 import dev.etcdj.server.cluster.lease.LeaseHandOver;
 import dev.etcdj.server.consensus.raftnode.LeaderNews;
 import dev.etcdj.server.consensus.raftnode.RaftEvents;
@@ -19,13 +20,18 @@ final class ReplicaRaftEvents implements RaftEvents {
   private final TraceSink trace;
   private final Supplier<StateMachine> machine;
   private final Supplier<LeaseHandOver> leases;
+  private final Supplier<MemberHealth> health;
   private final Map<TransferReason.Kind, Long> transfers = new ConcurrentHashMap<>();
 
   ReplicaRaftEvents(
-      TraceSink trace, Supplier<StateMachine> machine, Supplier<LeaseHandOver> leases) {
+      TraceSink trace,
+      Supplier<StateMachine> machine,
+      Supplier<LeaseHandOver> leases,
+      Supplier<MemberHealth> health) {
     this.trace = trace;
     this.machine = machine;
     this.leases = leases;
+    this.health = health;
   }
 
   @Override
@@ -38,6 +44,11 @@ final class ReplicaRaftEvents implements RaftEvents {
   @Override
   public CompletableFuture<Void> steppedDownFor(long successor) {
     return leases.get().send(successor);
+  }
+
+  @Override
+  public boolean canServe(long id) {
+    return health.get().canServe(id);
   }
 
   @Override

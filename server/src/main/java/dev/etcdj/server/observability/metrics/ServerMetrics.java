@@ -4,6 +4,7 @@ package dev.etcdj.server.observability.metrics;
 public final class ServerMetrics {
   /// 1 while this member knows a leader.
   public final Gauge hasLeader;
+  public final Gauge sheddingClients;
   /// 1 while this member leads.
   public final Gauge isLeader;
   /// 1 while this member is a learner.
@@ -121,6 +122,10 @@ public final class ServerMetrics {
         registry.counter(
             "etcdj_server_priority_hand_overs_total",
             "The number of times this member has handed leadership over to one of higher priority.");
+    sheddingClients =
+        registry.gauge(
+            "etcdj_server_shedding_clients",
+            "1 while this member cannot serve and sends its clients to the others, else 0.");
     leaderTransfers =
         registry.counters(
             "etcdj_server_leader_transfers_total",

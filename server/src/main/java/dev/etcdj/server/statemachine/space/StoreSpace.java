@@ -142,7 +142,8 @@ public final class StoreSpace {
     return may;
   }
 
-  private boolean storeTakesMore() {
+  /// As [#mayApply], for a caller that is not the apply loop.
+  public boolean storeTakesMore() {
     return (!isStoreStuck() || state.backend().hasRoom()) && !index.awaitsShares();
   }
 
@@ -160,6 +161,17 @@ public final class StoreSpace {
   /// For how long the store has taken nothing, because a commit does not end; 0 while it does.
   public long stallNanos() {
     return state.backend().stallNanos();
+  }
+
+  /// A number that changes while a commit of the store makes progress.
+  public long commitProgress() {
+    return state.backend().commitProgress();
+  }
+
+  /// Why this member refuses new data that the cluster may have space for; null if it does not.
+  public @Nullable String localShortage() {
+    String ofDisk = shortage();
+    return ofDisk == null && index.shortage() == Shortage.UNDECIDED ? index.describe() : ofDisk;
   }
 
   private boolean isStoreStuck() {

@@ -203,6 +203,11 @@ public final class ClientPort implements AutoCloseable {
         .toList();
   }
 
+  /// Has the HTTP/2 clients connect again; their running calls may finish. Does not block.
+  public void goAway() {
+    grpcConnections.goAway();
+  }
+
   /// Takes no more connections and has clients open no more calls on those they have; the calls
   /// that run may finish. Blocks until they have: `graceNanos` at most for those of
   /// gRPC, and as long again for the others.

@@ -95,6 +95,11 @@ final class GrpcConnections {
     open.close().awaitUninterruptibly(graceNanos, TimeUnit.NANOSECONDS);
   }
 
+  /// Sends GOAWAY on each connection. It closes when its calls have ended.
+  void goAway() {
+    var _ = open.close();
+  }
+
   /// Gives up each connection; its client sees the calls end as UNAVAILABLE.
   void abort() {
     open.forEach(ConnectionAbort::abort);

@@ -18,8 +18,10 @@ import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.memory.SizeLimits;
 import dev.etcdj.server.api.login.Credentials;
 import dev.etcdj.server.api.login.TokenOptions;
+import dev.etcdj.server.cluster.health.MemberHealth;
 import dev.etcdj.server.cluster.lease.LeadershipCheck;
 import dev.etcdj.server.cluster.lease.LeaseRenewals;
+import dev.etcdj.server.consensus.peer.MemberCalls;
 import dev.etcdj.server.statemachine.apply.Machine;
 import dev.etcdj.server.statemachine.apply.ScriptedRaft;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
@@ -42,6 +44,7 @@ final class ServiceFixture {
   final ServiceContext context;
   final Credentials credentials;
   final Admission admission;
+  final MemberHealth health;
 
   ServiceFixture() {
     WatchHub watches =
@@ -69,6 +72,17 @@ final class ServiceFixture {
             new Admission.Load(() -> 0, watches::revision, _ -> {}),
             new Admission.Clock(machine.nanos::get, machine.timers::after));
     machine.timers.every(Admission.SWEEP_NANOS, admission::sweep);
+    // The other members respond as etcd does.
+    MemberCalls calls =
+        new MemberCalls(machine.membership, (_, _, _, _, answer) -> answer.done(404, new byte[0]));
+    health =
+        new MemberHealth(
+            machine.faults,
+            raft,
+            calls,
+            id -> machine.connections.activeSince(id),
+            machine.nanos::get);
+    health.start(machine.timers);
     context =
         new ServiceContext(
             new ServiceContext.Limits("3.7.1", 128, 1_572_864, -1, Machine.SECOND),
@@ -81,7 +95,8 @@ final class ServiceFixture {
                     machine.state.backend(),
                     Path.of("memory"),
                     machine.nanos::get,
-                    Defragmentation.Listener.NONE)),
+                    Defragmentation.Listener.NONE),
+                health),
             new ServiceContext.Consensus(
                 raft, machine.proposer, machine.reads, machine.ids, machine.memberChanges()),
             new LeaseRenewals(

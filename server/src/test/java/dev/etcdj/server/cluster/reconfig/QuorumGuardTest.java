@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.consensus.propose.Connections;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
 import java.util.ArrayList;
@@ -21,8 +22,8 @@ class QuorumGuardTest {
   private static final long NOW = 100 * SECOND;
 
   /// @param kinds `V` connected for 6 s, `n` connected for 5 s, `d` started and down, `u` never
-  ///     started, `L` a learner
-  private record Cluster(String kinds) implements Membership {
+  ///     started, `L` a learner, `f` as `V` but unable to serve
+  private record Cluster(String kinds) implements Membership, Connections {
     @Override
     public long self() {
       return 1;
@@ -65,11 +66,17 @@ class QuorumGuardTest {
       return "3.7.0";
     }
 
-    long activeSince(long id) {
+    @Override
+    public boolean canServe(long id) {
+      return id > kinds.length() || kinds.charAt((int) id - 1) != 'f';
+    }
+
+    @Override
+    public long activeSince(long id) {
       return id > kinds.length()
           ? 0
           : switch (kinds.charAt((int) id - 1)) {
-            case 'V', 'L' -> NOW - 6 * SECOND;
+            case 'V', 'L', 'f' -> NOW - 6 * SECOND;
             case 'n' -> NOW - 5 * SECOND;
             default -> 0;
           };
@@ -78,7 +85,7 @@ class QuorumGuardTest {
 
   private static QuorumGuard guard(String members, boolean strict) {
     Cluster cluster = new Cluster(members);
-    return new QuorumGuard(strict, cluster, cluster::activeSince, () -> NOW);
+    return new QuorumGuard(strict, cluster, cluster, () -> NOW);
   }
 
   private static void check(@Nullable String expected, @Nullable RpcError refusal) {
@@ -107,6 +114,10 @@ class QuorumGuardTest {
     "VVn, unhealthy, unhealthy",
     "VVd, unhealthy, unhealthy",
     "VVu, unstarted, unhealthy",
+    "VVf, unhealthy,",
+    "fVV, unhealthy,",
+    "fff, unhealthy,",
+    "VVVf, ,",
     "VVVd, ,",
     "VVVu, ,",
     "VVVdd, unhealthy, unhealthy",
@@ -132,6 +143,10 @@ class QuorumGuardTest {
     "VVd, , 3",
     "VVd, unhealthy, 2",
     "Vuu, unstarted, 2",
+    "VVf, unhealthy, 2",
+    "VVf, , 3",
+    "fff, , 3",
+    "Vfd, unhealthy, 2",
     "VVV, , 9",
     "VL, , 2",
     "VL, unstarted, 1",

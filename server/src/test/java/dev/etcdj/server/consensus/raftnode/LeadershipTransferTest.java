@@ -57,6 +57,16 @@ class LeadershipTransferTest {
   }
 
   @Test
+  void aFollowerThatCannotServeIsTheLastChoice() {
+    leadConnected();
+    acknowledge(2);
+    acknowledge(3);
+    node.unfit = 3;
+    transfer();
+    assertEquals(List.of(2L), toldToCampaign());
+  }
+
+  @Test
   void amongEqualsTheOldestConnectionIsChosen() {
     leadConnected();
     acknowledge(2);

@@ -54,6 +54,9 @@ final class LoopHarness {
   /// Since when each other member is connected.
   final Map<Long, Long> connected = new HashMap<>();
 
+  /// The member that cannot serve, or 0.
+  long unfit;
+
   LoopHarness(Long... voters) {
     this(1_000_000, List.of(voters));
   }
@@ -186,6 +189,11 @@ final class LoopHarness {
   private final class Events implements RaftEvents {
     @Override
     public void changed(RaftView before, RaftView now) {}
+
+    @Override
+    public boolean canServe(long id) {
+      return id != unfit;
+    }
 
     @Override
     public CompletableFuture<Void> steppedDownFor(long successor) {

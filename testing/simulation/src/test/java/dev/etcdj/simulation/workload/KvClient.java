@@ -245,6 +245,7 @@ final class KvClient extends Client {
 
   private static Reply refused(EtcdException why) {
     return why.text().equals(RpcError.REQUEST_TOO_MANY_REQUESTS.text())
+            || why.text().equals(RpcError.MEMBER_CANNOT_SERVE.text())
         ? Reply.REFUSED
         : Reply.FAILED;
   }

@@ -127,11 +127,7 @@ final class Replacement {
     var replica = at.replica();
     PromotionForwarder.Post nobody = (_, _, _, _, _) -> {};
     return new MemberChanges(
-        new QuorumGuard(
-            strict,
-            replica.machine().membership(),
-            world.network().transport(at)::activeSince,
-            at.clock()),
+        new QuorumGuard(strict, replica.machine().membership(), replica.health(), at.clock()),
         new Succession(
             replica.raft(),
             replica.machine().membership(),

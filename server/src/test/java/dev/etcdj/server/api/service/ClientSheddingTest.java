@@ -1,0 +1,96 @@
+package dev.etcdj.server.api.service;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import dev.etcdj.proto.etcdserverpb.AlarmRequest;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.proto.etcdserverpb.StatusRequest;
+import dev.etcdj.proto.etcdserverpb.StatusResponse;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.raft.log.EntryType;
+import dev.etcdj.server.cluster.health.MemberHealth;
+import dev.etcdj.server.statemachine.apply.Machine;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/// Guarantee: a member that sheds its clients refuses their calls before it proposes them, with the
+/// error on which etcd's Go client tries its next endpoint, and still serves the operator.
+/// Source: `isSafeRetryMutableRPC` in etcd's `client/v3/retry.go`.
+class ClientSheddingTest {
+  private static final String RETRY = "there is no connection available";
+  private static final ByteString KEY = ByteString.copyFromUtf8("k");
+  private static final PutRequest PUT = PutRequest.newBuilder().setKey(KEY).build();
+  private static final RangeRequest GET = RangeRequest.newBuilder().setKey(KEY).build();
+
+  private final ServiceFixture member = new ServiceFixture();
+  private final Pipeline pipeline = member.pipeline();
+
+  @SuppressWarnings("unchecked")
+  private <Q extends MessageLite> TestClient.Exchange call(String method, Q request) {
+    var operation = (UnaryOperation<Q>) pipeline.operations().named("etcdserverpb." + method);
+    TestClient.Exchange exchange = new TestClient(pipeline).call(operation, request);
+    member.machine.run();
+    return exchange;
+  }
+
+  private void addHealthyVoter() {
+    member.machine.memberChanges().add(List.of("http://other:2380"), false, _ -> {});
+    member.machine.run();
+    member.machine.connections = _ -> 1;
+  }
+
+  private void stall() {
+    member.raft.syncStallNanos = 60 * Machine.SECOND;
+    for (int check = 0; check < 5; check++) {
+      member.machine.advance(MemberHealth.PERIOD_NANOS);
+    }
+  }
+
+  @Test
+  void aSingleMemberServesWhatItCan() {
+    member.machine.logShortage = "full";
+    assertEquals(RpcError.NO_SPACE.text(), call("KV/Put", PUT).error);
+    assertNotNull(call("KV/Range", GET).response);
+  }
+
+  @Test
+  void theFirstCallOnAFullDiskIsSentElsewhere() {
+    addHealthyVoter();
+    int entries = member.raft.log.size();
+    member.machine.logShortage = "full";
+    assertEquals(RETRY, call("KV/Put", PUT).error);
+    assertEquals(RETRY, call("KV/Range", GET.toBuilder().setSerializable(true).build()).error);
+    assertEquals(entries, member.raft.log.size());
+    assertNotNull(call("Maintenance/Alarm", AlarmRequest.getDefaultInstance()).response);
+  }
+
+  @Test
+  void aWaitingReadIsSentElsewhereButAProposedWriteIsNot() {
+    addHealthyVoter();
+    member.raft.hold = true;
+    TestClient.Exchange read = call("KV/Range", GET);
+    TestClient.Exchange write = call("KV/Put", PUT);
+    stall();
+    assertEquals(RETRY, read.error);
+    member.raft.commit(EntryType.NORMAL, member.raft.held.getFirst());
+    member.machine.run();
+    assertNotNull(write.response);
+  }
+
+  @Test
+  void statusAndProbesOfABlockedMemberRespondAtOnce() throws Exception {
+    addHealthyVoter();
+    stall();
+    byte[] status = call("Maintenance/Status", StatusRequest.getDefaultInstance()).response;
+    assertEquals(
+        List.of("etcdserver: member cannot serve: the disk of the WAL does not respond"),
+        StatusResponse.parseFrom(status).getErrorsList());
+    assertTrue(new StatusReporter(member.context).linearizableRead().isCompletedExceptionally());
+    assertEquals(RETRY, call("Maintenance/Alarm", AlarmRequest.getDefaultInstance()).error);
+  }
+}
