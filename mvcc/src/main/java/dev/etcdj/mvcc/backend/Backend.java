@@ -50,6 +50,12 @@ public interface Backend extends AutoCloseable {
   /// For how long no write batch has fitted, 0 while one does. Any thread.
   long stallNanos();
 
+  /// How many rows the next write batch should remove at most, so that its commit fits on the disk.
+  /// It is 0 while earlier removals wait for theirs. Any thread; asks the disk.
+  default long removalsLeft() {
+    return Long.MAX_VALUE;
+  }
+
   /// A number that changes while a commit gets through its rows, however slowly. Any thread.
   default long commitProgress() {
     return 0;

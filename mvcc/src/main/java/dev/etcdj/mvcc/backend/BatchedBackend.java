@@ -57,6 +57,9 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   private MemtableBuilder filling = new MemtableBuilder();
 
   @GuardedBy("lock")
+  private DiskBudget budget;
+
+  @GuardedBy("lock")
   private long activeSinceNanos;
 
   @GuardedBy("lock")
@@ -98,6 +101,7 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
     this.options = options;
     this.pacer = new BackgroundPacer(options.nanoClock());
     engine.whenDamaged(options.listener()::failed);
+    this.budget = engine.budget();
     this.state = new State(Memtable.EMPTY, null, engine, engine.durableState());
   }
 
@@ -171,7 +175,9 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
 
   @GuardedBy("lock")
   private boolean isActiveFull() {
-    return filling.operations() >= options.batchOperations()
+    // While a commit waits for space, the member goes on applying for as long as memory allows.
+    return (noRoom == null && budget.isFull(filling))
+        || filling.operations() >= options.batchOperations()
         || Math.max(filling.bytes(), filling.entryBytes) >= options.batchBytes();
   }
 
@@ -183,6 +189,11 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
     } finally {
       lock.unlock();
     }
+  }
+
+  @Override
+  public final long removalsLeft() {
+    return state.engine.budget().removalsLeft(state.active);
   }
 
   @Override
@@ -331,7 +342,8 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   /// Writes the frozen memtable. Without `lock`, so that write batches are published meanwhile.
   private boolean commit(Memtable frozen) {
     try {
-      switch (state.engine.commit(frozen)) {
+      long reserveBytes = DiskBudget.reserveBytes(frozen, state.active, state.disk);
+      switch (state.engine.commitLeaving(frozen, reserveBytes)) {
         case Engine.Committed(Engine.DurableState disk, CommitTimes times) -> {
           if (rewrite != null) {
             rewrite.committed(frozen);
@@ -352,12 +364,14 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   }
 
   private void committed(Memtable frozen, Engine.DurableState disk) {
+    DiskBudget left = state.engine.budget();
     List<Waiter> reached = new ArrayList<>();
     boolean roomAgain;
     lock.lock();
     try {
       roomAgain = noRoom != null;
       noRoom = null;
+      budget = left;
       durable = frozen.position;
       state = new State(state.active, null, state.engine, disk);
       if (isActiveFull()) {

@@ -14,6 +14,16 @@ interface Engine {
   /// @throws dev.etcdj.proto.check.StorageException when it is unknown what is durable: fatal
   Outcome commit(Memtable memtable);
 
+  /// As [#commit], but finds no room unless `reserveBytes` of the disk stay free.
+  default Outcome commitLeaving(Memtable memtable, long reserveBytes) {
+    return commit(memtable);
+  }
+
+  /// Asks the disk for its free space. Any thread.
+  default DiskBudget budget() {
+    return DiskBudget.UNLIMITED;
+  }
+
   /// A snapshot, if it is of one of the given states, else null: the caller's memtables are of
   /// another moment, or this engine is closed. Any thread.
   @Nullable Snapshot read(long lowestId, long highestId);

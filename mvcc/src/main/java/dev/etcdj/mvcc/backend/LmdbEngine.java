@@ -17,9 +17,6 @@ import org.lmdbjava.LmdbNativeException;
 
 /// LMDB below the memtables. Commits on the backend's thread, reads on any.
 final class LmdbEngine implements Engine {
-  /// What a commit may need beyond what it writes: copied branch pages, the free list.
-  private static final long COMMIT_SLACK_BYTES = 1 << 20;
-
   /// The system's words for a full disk, and for a user's full share of it.
   private static final int ENOSPC = 28;
 
@@ -81,10 +78,19 @@ final class LmdbEngine implements Engine {
 
   @Override
   public Outcome commit(Memtable memtable) {
-    long editedPages = (long) memtable.editCount * writer.pagesPerEdit();
-    // A row of just over half a page takes a whole one.
-    long needed = 2 * memtable.bytes + editedPages * lmdb.pageBytes() + COMMIT_SLACK_BYTES;
-    long usable = usableBytes();
+    return commitLeaving(memtable, 0);
+  }
+
+  @Override
+  public DiskBudget budget() {
+    return new DiskBudget(usableBytes(), (long) writer.pagesPerEdit() * lmdb.pageBytes());
+  }
+
+  @Override
+  public Outcome commitLeaving(Memtable memtable, long reserveBytes) {
+    DiskBudget budget = budget();
+    long needed = budget.neededBytes(memtable, durableState) + reserveBytes;
+    long usable = budget.freeBytes();
     if (usable < needed) {
       // LMDB reports a short write as EIO, which cannot be told from a broken disk: do not try.
       return new NoRoom(
@@ -273,7 +279,7 @@ final class LmdbEngine implements Engine {
   public Engine successor() {
     lmdb.removeCopies();
     long grown = lmdb.compresses() ? 0 : durableState.savedBytes();
-    long needed = durableState.usedBytes() + grown + COMMIT_SLACK_BYTES;
+    long needed = durableState.usedBytes() + grown + DiskBudget.SLACK_BYTES;
     long usable = usableBytes();
     if (usable < needed) {
       throw new StorageException(

@@ -14,11 +14,8 @@ final class Memtable {
   /// Answer of [#lookup] for a deleted key; told from an empty value by identity.
   private static final byte[] DELETED = new byte[0];
 
-  private static final int BUCKETS = Bucket.values().length;
-
   /// Nothing at all.
-  static final Memtable EMPTY =
-      new Memtable(new byte[0][], 0, new @Nullable Tree[BUCKETS], 0, 0, 0);
+  static final Memtable EMPTY = new MemtableBuilder().view(0);
 
   private final byte[][] log;
   private final int logSize;
@@ -30,18 +27,26 @@ final class Memtable {
   /// Bytes of the keys and values inside.
   final long bytes;
 
-  /// Operations inside that are not in the log.
+  /// Rows that are changed outside the log.
   final int editCount;
+
+  /// Whether Raft entries have added revisions to it.
+  final boolean addsData;
+
+  /// Deletions from bucket `key`.
+  final int removals;
 
   /// @param logSize pairs in `log`; slots behind them belong to the future
   Memtable(
-      byte[][] log, int logSize, @Nullable Tree[] edits, int editCount, long position, long bytes) {
+      byte[][] log, int logSize, @Nullable Tree[] edits, long position, MemtableBuilder counts) {
     this.log = log;
     this.logSize = logSize;
     this.edits = edits;
-    this.editCount = editCount;
+    this.editCount = counts.edits();
     this.position = position;
-    this.bytes = bytes;
+    this.bytes = counts.bytes();
+    this.removals = counts.removals();
+    this.addsData = counts.entryBytes > 0 && logSize > 0;
   }
 
   int logSize() {

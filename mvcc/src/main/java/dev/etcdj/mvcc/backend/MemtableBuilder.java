@@ -20,6 +20,8 @@ final class MemtableBuilder implements WriteBatch.Changes {
   private int operations;
 
   private long bytes;
+  private int editCount;
+  private int removals;
 
   /// The size of the log entries that made the changes.
   long entryBytes;
@@ -28,9 +30,14 @@ final class MemtableBuilder implements WriteBatch.Changes {
     return operations;
   }
 
-  /// Operations that are not in the log.
+  /// Rows that are changed outside the log.
   int edits() {
-    return operations - logSize;
+    return editCount;
+  }
+
+  /// Deletions from bucket `key`.
+  int removals() {
+    return removals;
   }
 
   long bytes() {
@@ -49,6 +56,13 @@ final class MemtableBuilder implements WriteBatch.Changes {
       }
     }
     int at = bucket.ordinal();
+    if (bucket == Bucket.KEY && value == null) {
+      removals++;
+    }
+    // Every entry writes the same few rows of bucket `meta`.
+    if (bucket == Bucket.KEY || Tree.find(edits[at], key) == null) {
+      editCount++;
+    }
     edits[at] = Tree.put(edits[at], key, value);
   }
 
@@ -64,6 +78,6 @@ final class MemtableBuilder implements WriteBatch.Changes {
 
   /// What there is now, for readers.
   Memtable view(long position) {
-    return new Memtable(log, logSize, edits.clone(), edits(), position, bytes);
+    return new Memtable(log, logSize, edits.clone(), position, this);
   }
 }

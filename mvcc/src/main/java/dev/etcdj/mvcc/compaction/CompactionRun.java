@@ -68,7 +68,7 @@ final class CompactionRun {
   ///
   /// @param hasTime asked after each row; the slice ends when it says no
   /// @return whether there may be more
-  boolean slice(IndexView index, int limit, BooleanSupplier hasTime) {
+  boolean slice(IndexView index, int limit, long maxRemovals, BooleanSupplier hasTime) {
     List<byte[]> gone = new ArrayList<>();
     int[] rows = new int[1];
     boolean[] cutShort = new boolean[1];
@@ -89,7 +89,8 @@ final class CompactionRun {
               hash.add(key, head);
             }
             from = Arrays.copyOf(key, key.length + 1);
-            cutShort[0] = ++rows[0] >= limit || !hasTime.getAsBoolean();
+            cutShort[0] =
+                ++rows[0] >= limit || gone.size() >= maxRemovals || !hasTime.getAsBoolean();
             return !cutShort[0];
           });
     }

@@ -269,15 +269,21 @@ public final class Compactor {
     }
     boolean urgent = waiting.get() != null;
     boolean throttled = run.pace().hasWriters(began) && !urgent;
-    if (!backend.hasRoom()
-        || (throttled && run.pace().awaitsCommit())
-        || (backend.isCommitting() && began - commitWaitEndNanos < 0)
-        || (!urgent && !paced.tryBeginSlice())) {
+    boolean waits =
+        !backend.hasRoom()
+            || (throttled && run.pace().awaitsCommit())
+            || (backend.isCommitting() && began - commitWaitEndNanos < 0);
+    long maxRemovals = waits ? 0 : backend.removalsLeft();
+    if (maxRemovals == 0 || (!urgent && !paced.tryBeginSlice())) {
       dueNanos = began + POLL_NANOS;
       return false;
     }
     boolean more =
-        run.slice(index.get(), batchLimit, () -> nanoClock.getAsLong() - began < SLICE_NANOS);
+        run.slice(
+            index.get(),
+            batchLimit,
+            maxRemovals,
+            () -> nanoClock.getAsLong() - began < SLICE_NANOS);
     long now = nanoClock.getAsLong();
     listener.sliced(now - began, run.removed());
     if (throttled) {

@@ -24,7 +24,7 @@ import java.util.function.Predicate;
 /// On a full disk a running member waits for space. A tool or a member that starts fails.
 public final class StoreReplacement {
   private static final int UNIT_OPERATIONS = 1_000;
-  private static final int UNIT_BYTES = 1 << 20;
+  private static final int UNIT_BYTES = 256 << 10;
   private static final Path STORE = Path.of("the store");
 
   private final Backend backend;
@@ -119,11 +119,12 @@ public final class StoreReplacement {
   private void clear(Bucket bucket) {
     List<byte[]> keys = new ArrayList<>();
     do {
+      int most = Math.clamp(backend.removalsLeft(), 1, UNIT_OPERATIONS);
       // Goes on after the last key: the deletions that are not yet committed need no second look.
       byte[] from = keys.isEmpty() ? new byte[0] : keys.getLast();
       keys.clear();
       try (ReadView view = backend.read()) {
-        Predicate<byte[]> collect = key -> keys.add(key) && keys.size() < UNIT_OPERATIONS;
+        Predicate<byte[]> collect = key -> keys.add(key) && keys.size() < most;
         if (bucket == Bucket.KEY) {
           view.scanHeads(from, null, (key, _) -> collect.test(key));
         } else {
@@ -132,7 +133,7 @@ public final class StoreReplacement {
       }
       keys.forEach(key -> unit.delete(bucket, key));
       publish();
-    } while (keys.size() == UNIT_OPERATIONS);
+    } while (!keys.isEmpty());
   }
 
   private void copy(Bucket bucket) {
