@@ -8,7 +8,6 @@ import dev.etcdj.server.statemachine.state.LeaseListener;
 import dev.etcdj.server.statemachine.state.LeaseRecord;
 import dev.etcdj.server.statemachine.state.LeaseStore;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,10 +25,6 @@ import java.util.function.LongSupplier;
 /// Thread-safe: one lock, a leaf (nothing is called while it is held).
 public final class Lessor implements LeaseListener {
   private static final long NANOS = 1_000_000_000L;
-  // A new primary spreads expiries when there are this many leases (LEASE-76) …
-  private static final int SPREAD_FROM = 1_000;
-  // … so that no more than these fall due in a second.
-  private static final long SPREAD_PER_SECOND = 750;
 
   private final LeaseStore leases;
   private final LongSupplier appliedIndex;
@@ -201,7 +196,7 @@ public final class Lessor implements LeaseListener {
   }
 
   /// The first entry of `term` is applied. If this member leads in that term, it begins to expire
-  /// leases (LEASE-75): all restart, spread out when there are many, except those whose remaining
+  /// leases (LEASE-75): all restart, except those whose remaining
   /// time the previous leader has sent ([#inherit]). Apply loop only.
   ///
   /// @return whether this member leads in that term
@@ -228,19 +223,8 @@ public final class Lessor implements LeaseListener {
   private void promote(List<LeaseRecord> all) {
     long now = nanoClock.getAsLong();
     promotedNanos = now;
-    boolean spread = all.size() >= SPREAD_FROM;
-    List<LeaseRecord> inOrder = all;
-    if (spread) {
-      inOrder =
-          all.stream().sorted(Comparator.comparingLong(LeaseRecord::inheritedSeconds)).toList();
-    }
-    long previous = now;
-    for (LeaseRecord lease : inOrder) {
+    for (LeaseRecord lease : all) {
       long expiry = now + lease.inheritedSeconds() * NANOS + electionTimeoutNanos;
-      if (spread && expiry - previous < NANOS / SPREAD_PER_SECOND) {
-        expiry = previous + NANOS / SPREAD_PER_SECOND;
-      }
-      previous = expiry;
       schedule(lease, expiry).provisional = true;
     }
     for (RemainingTimes times : received) {
@@ -454,11 +438,7 @@ public final class Lessor implements LeaseListener {
         ttl = deadline.lease.ttlSeconds();
         // A deposed leader may renew the lease later than this, until its election timeout ends.
         // So a renewal does not take back the extra time that the promotion gave for that.
-        long graceNanos =
-            Math.min(
-                promotedNanos + electionTimeoutNanos - now,
-                deadline.expiryNanos - now - ttl * NANOS);
-        deadline.expiryNanos = now + ttl * NANOS + Math.max(0, graceNanos);
+        deadline.expiryNanos = now + Math.max(ttl * NANOS, deadline.expiryNanos - now);
         deadline.extended = false;
         deadline.provisional = false;
         checkpoints.put(deadline, now);

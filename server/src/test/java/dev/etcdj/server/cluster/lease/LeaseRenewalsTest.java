@@ -237,9 +237,8 @@ class LeaseRenewalsTest {
     machine.run();
     // No more than 1000 to an entry.
     assertEquals(before + 2, machine.raft.log.size());
-    // So many are spread over two seconds (LEASE-76).
     assertEquals(
-        Set.of(2_700L, 2_701L, 2_702L),
+        Set.of(2_700L),
         machine.leases.all().stream()
             .map(LeaseRecord::remainingTtlSeconds)
             .collect(Collectors.toSet()));

@@ -246,8 +246,7 @@ class LessorTest {
     lead(2);
     nanos.addAndGet(600 * SECOND);
     assertEquals(List.of(), lessor.takeOverdue(count, SECOND));
-    // Spread out, but far short of their whole time.
-    nanos.addAndGet(200 * SECOND);
+    nanos.addAndGet(SECOND);
     assertEquals(count, Set.copyOf(lessor.takeOverdue(count, SECOND)).size());
   }
 
@@ -312,7 +311,7 @@ class LessorTest {
   }
 
   @Test
-  void manyLeasesAreSpreadAtPromotion() {
+  void manyLeasesAreNotDelayedByAPromotion() {
     inUnit(
         unit -> {
           for (int id = 1; id <= 3_000; id++) {
@@ -320,12 +319,9 @@ class LessorTest {
           }
         });
     lead(1);
-    // LEASE-76
+    // etcd spreads them (LEASE-76).
     nanos.addAndGet(11 * SECOND);
-    assertTrue(lessor.takeOverdue(5_000, 100 * SECOND).size() <= 1);
-    nanos.addAndGet(SECOND);
-    int first = lessor.takeOverdue(5_000, 100 * SECOND).size();
-    assertTrue(first >= 740 && first <= 760, "fell due in a second: " + first);
+    assertEquals(3_000, lessor.takeOverdue(5_000, SECOND).size());
   }
 
   @Test
