@@ -45,7 +45,8 @@ public final class LeaseHandOver {
       Lessor lessor, Membership membership, PeerCalls peers, Timers timers, long electionNanos) {
     this.lessor = lessor;
     this.membership = membership;
-    this.calls = new MemberCalls(membership, peers);
+    // The receiver takes the time of each lease once, and only from the previous term.
+    this.calls = new MemberCalls(membership, peers).repeatable();
     this.timers = timers;
     this.electionNanos = electionNanos;
   }

@@ -39,9 +39,14 @@ public final class LeaseRenewals {
   /// The way to the leader.
   ///
   /// @param check makes sure that this member is it
-  /// @param forwarder reaches it when another member is
+  /// @param forwarder reaches it when another member is. Its calls are repeatable: a second renewal
+  ///     only lets a lease live longer, and a query changes nothing
   public record Leader(
-      RaftHandle raft, Membership membership, LeadershipCheck check, PeerCalls forwarder) {}
+      RaftHandle raft, Membership membership, LeadershipCheck check, PeerCalls forwarder) {
+    public Leader {
+      forwarder = forwarder.repeatable();
+    }
+  }
 
   private final Limits limits;
   private final Lessor lessor;
