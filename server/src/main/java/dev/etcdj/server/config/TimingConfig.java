@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 /// @param leaderFsyncLimitNanos a leader hands over when the p99 of its syncs stays above it; 0 for
 ///     never
 /// @param watchProgressNotifyNanos pause between progress notifications to quiet watchers
-/// @param leaseCheckpointNanos pause between two checkpoints of a lease, if there are any
+/// @param leaseCheckpointNanos longest pause between two checkpoints of a lease, if there are any
 ///     (LEASE-81)
 /// @param downgradeCheckNanos pause between looks whether a downgrade has ended
 /// @param peerReadNanos silence after which a connection of a peer's is closed, at least 5 s

@@ -150,6 +150,11 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
       }
 
       @Override
+      public void checkpointed(LeaseRecord lease) {
+        next.checkpointed(lease);
+      }
+
+      @Override
       public void removed(long id) {
         server.leaseRevoked.increment();
         next.removed(id);

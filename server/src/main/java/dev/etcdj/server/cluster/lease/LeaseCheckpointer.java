@@ -11,27 +11,48 @@ import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.server.statemachine.state.Command;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 
-/// Has the log keep how much time is left of long leases, so that a new leader does not give them
-/// their whole time again (LEASE-81). On the leader; one entry at a time.
+/// Proposes the checkpoints (LEASE-81) and resets (LEASE-54) that are due, on the leader. One entry
+/// is in flight at a time, and what falls due meanwhile shares the next.
 public final class LeaseCheckpointer {
   private static final long LOOK_NANOS = 500_000_000L;
   private static final int MOST_PER_ENTRY = 1_000;
+  private static final int MAX_CHECKPOINT_BYTES = 20;
+  private static final int MAX_HEADER_BYTES = 32;
 
   private final Lessor lessor;
   private final LeadershipCheck leadership;
   private final Proposer proposer;
+  private final BooleanSupplier shortLeases;
+  private final int maxPerEntry;
   private final AtomicBoolean underWay = new AtomicBoolean();
 
-  public LeaseCheckpointer(Lessor lessor, LeadershipCheck leadership, Proposer proposer) {
+  /// @param shortLeases whether all members accept checkpoints of short leases
+  /// @param maxEntryBytes the size above which the proposer refuses an entry
+  public LeaseCheckpointer(
+      Lessor lessor,
+      LeadershipCheck leadership,
+      Proposer proposer,
+      BooleanSupplier shortLeases,
+      int maxEntryBytes) {
     this.lessor = lessor;
     this.leadership = leadership;
     this.proposer = proposer;
+    this.shortLeases = shortLeases;
+    this.maxPerEntry =
+        Math.clamp((maxEntryBytes - MAX_HEADER_BYTES) / MAX_CHECKPOINT_BYTES, 1, MOST_PER_ENTRY);
   }
 
   /// Begins to look from `timers`.
   public void start(Timers timers) {
-    timers.every(LOOK_NANOS, this::look);
+    lessor.onResetDue(this::look);
+    timers.every(
+        LOOK_NANOS,
+        () -> {
+          lessor.checkpointShortLeases(shortLeases.getAsBoolean());
+          look();
+        });
   }
 
   void look() {
@@ -42,9 +63,12 @@ public final class LeaseCheckpointer {
 
   private void propose() {
     long term = leadership.term();
-    List<Lease> remaining = lessor.takeCheckpoints(MOST_PER_ENTRY);
+    List<Lease> remaining = lessor.takeCheckpoints(maxPerEntry);
     if (remaining.isEmpty()) {
       underWay.set(false);
+      if (lessor.hasResetsDue()) {
+        look();
+      }
       return;
     }
     LeaseCheckpointRequest.Builder request = LeaseCheckpointRequest.newBuilder();
@@ -62,9 +86,10 @@ public final class LeaseCheckpointer {
             AuthInfo.NONE,
             term,
             result -> {
-              lessor.checkpointed(remaining);
+              boolean applied = !(result instanceof ApplyResult.Refused);
+              lessor.checkpointsEnded(remaining, applied);
               underWay.set(false);
-              if (!(result instanceof ApplyResult.Refused)) {
+              if (applied && (remaining.size() == maxPerEntry || lessor.hasResetsDue())) {
                 look();
               }
             });

@@ -14,8 +14,8 @@ final class LeaseDeadline {
   long dueNanos;
   // Index in the queue, -1 when not queued.
   int position = -1;
-  // The time left is on its way into the log. What is renewed meanwhile would be cut short by it.
-  boolean checkpointing;
+  // Its key in the CheckpointSchedule, which alone changes it.
+  long checkpointDueNanos;
   // The expiry comes from the promotion and no client was told of it, so the previous leader's
   // remaining time may shorten it.
   boolean provisional;

@@ -1,9 +1,6 @@
 package dev.etcdj.server.cluster.lease;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
-import dev.etcdj.proto.etcdserverpb.LeaseCheckpoint;
-import dev.etcdj.proto.etcdserverpb.LeaseCheckpointRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.etcdj.proto.etcdserverpb.LeaseTimeToLiveRequest;
@@ -12,7 +9,6 @@ import dev.etcdj.proto.leasepb.LeaseInternalResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.propose.Proposer;
 import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.consensus.raftnode.RaftView;
@@ -52,7 +48,6 @@ public final class LeaseRenewals {
   private final Lessor lessor;
   private final Leader leader;
   private final CommittedWait committed;
-  private final Proposer proposer;
   private final Timers timers;
   private final LongSupplier nanoClock;
   private final LongAdder renewed = new LongAdder();
@@ -65,14 +60,12 @@ public final class LeaseRenewals {
       Lessor lessor,
       Leader leader,
       AppliedWaits appliedWaits,
-      Proposer proposer,
       Timers timers,
       LongSupplier nanoClock) {
     this.limits = limits;
     this.lessor = lessor;
     this.leader = leader;
     this.committed = new CommittedWait(leader.raft(), appliedWaits, timers);
-    this.proposer = proposer;
     this.timers = timers;
     this.nanoClock = nanoClock;
   }
@@ -153,17 +146,16 @@ public final class LeaseRenewals {
         .confirm(
             () -> {
               if (limits.fast()) {
-                renew(id, true, true, callback, demoted);
+                renew(id, true, callback, demoted);
               } else {
-                committed.await(() -> renew(id, false, true, callback, demoted), callback::failed);
+                committed.await(() -> renew(id, false, callback, demoted), callback::failed);
               }
             },
             // An error would end the streams of keepalives at each transfer of leadership.
             demoted);
   }
 
-  private void renew(
-      long id, boolean mayWait, boolean mayReset, KeepAliveCallback callback, Runnable demoted) {
+  private void renew(long id, boolean mayWait, KeepAliveCallback callback, Runnable demoted) {
     lessor.renew(
         id,
         (outcome, ttl) -> {
@@ -175,32 +167,13 @@ public final class LeaseRenewals {
             case NOT_PRIMARY -> demoted.run();
             case NOT_FOUND -> {
               if (mayWait) {
-                committed.await(
-                    () -> renew(id, false, mayReset, callback, demoted), callback::failed);
+                committed.await(() -> renew(id, false, callback, demoted), callback::failed);
               } else {
                 callback.renewed(0);
               }
             }
-            case CHECKPOINTED -> {
-              if (mayReset) {
-                resetCheckpoint(id, () -> renew(id, mayWait, false, callback, demoted));
-              } else {
-                demoted.run();
-              }
-            }
           }
         });
-  }
-
-  /// LEASE-54; whatever comes of it, the lease is looked up again.
-  private void resetCheckpoint(long id, Runnable then) {
-    var request =
-        LeaseCheckpointRequest.newBuilder()
-            .addCheckpoints(LeaseCheckpoint.newBuilder().setID(id).setRemainingTTL(0))
-            .build();
-    var _ =
-        proposer.propose(
-            InternalRaftRequest.LEASE_CHECKPOINT_FIELD_NUMBER, request, _ -> then.run());
   }
 
   private void lookHere(long id, boolean withKeys, TimeToLiveCallback callback) {

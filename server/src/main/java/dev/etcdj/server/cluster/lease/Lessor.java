@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// When each lease expires, known to the leader alone. Deadlines live in memory and move by
 /// keepalives; which leases there are, the log says ([LeaseStore]).
@@ -62,13 +63,20 @@ public final class Lessor implements LeaseListener {
   @GuardedBy("this")
   private long promotedNanos;
 
+  /// Since when this member has known no leader whose term has begun; null while it knows one.
+  @GuardedBy("this")
+  private @Nullable Long leaderlessSinceNanos;
+
+  /// Set at the start, and read by the threads that renew leases.
+  private volatile Runnable resetDue = () -> {};
+
   /// What a previous leader sent before this member was promoted.
   @GuardedBy("this")
   private final List<RemainingTimes> received = new ArrayList<>();
 
   /// @param leases which it follows once it listens to them ([LeaseStore#listen])
   /// @param appliedIndex reads this member's applied index without a lock
-  /// @param checkpointNanos between two checkpoints of a lease; [Long#MAX_VALUE] for none ever
+  /// @param checkpointNanos the longest time between two checkpoints; [Long#MAX_VALUE] for none
   public Lessor(
       LeaseStore leases,
       LongSupplier appliedIndex,
@@ -79,7 +87,7 @@ public final class Lessor implements LeaseListener {
     this.appliedIndex = appliedIndex;
     this.nanoClock = nanoClock;
     this.electionTimeoutNanos = electionTimeoutNanos;
-    this.checkpoints = new CheckpointSchedule(checkpointNanos);
+    this.checkpoints = new CheckpointSchedule(checkpointNanos, electionTimeoutNanos);
   }
 
   // ---- leadership -------------------------------------------------------------------------------
@@ -94,6 +102,11 @@ public final class Lessor implements LeaseListener {
       }
       if (view.isLeader()) {
         ledTerm = view.term();
+      }
+      if (view.hasLeader() && view.term() == begunTerm) {
+        leaderlessSinceNanos = null;
+      } else if (leaderlessSinceNanos == null) {
+        leaderlessSinceNanos = nanoClock.getAsLong();
       }
     }
     stranded.forEach(renewal -> renewal.done(Renewed.NOT_PRIMARY, 0));
@@ -179,6 +192,7 @@ public final class Lessor implements LeaseListener {
         deadline.expiryNanos = now + left;
         deadline.dueNanos = deadline.expiryNanos;
         queue.put(deadline);
+        checkpoints.shortened(deadline);
       }
     }
   }
@@ -196,8 +210,8 @@ public final class Lessor implements LeaseListener {
   }
 
   /// The first entry of `term` is applied. If this member leads in that term, it begins to expire
-  /// leases (LEASE-75): all restart, except those whose remaining
-  /// time the previous leader has sent ([#inherit]). Apply loop only.
+  /// leases (LEASE-75): all restart, except those that have a checkpoint or whose remaining time
+  /// the previous leader has sent ([#inherit]). Apply loop only.
   ///
   /// @return whether this member leads in that term
   public boolean termBegan(long term) {
@@ -215,6 +229,7 @@ public final class Lessor implements LeaseListener {
         promote(all);
       }
       received.removeIf(times -> times.term() < term);
+      leaderlessSinceNanos = null;
       return ledTerm == term;
     }
   }
@@ -223,9 +238,12 @@ public final class Lessor implements LeaseListener {
   private void promote(List<LeaseRecord> all) {
     long now = nanoClock.getAsLong();
     promotedNanos = now;
+    long leaderless = leaderlessSinceNanos == null ? 0 : now - leaderlessSinceNanos;
     for (LeaseRecord lease : all) {
-      long expiry = now + lease.inheritedSeconds() * NANOS + electionTimeoutNanos;
-      schedule(lease, expiry).provisional = true;
+      LeaseDeadline deadline =
+          schedule(lease, now + checkpoints.inheritedNanos(lease, now, leaderless));
+      deadline.provisional = true;
+      checkpoints.promoted(deadline, now);
     }
     for (RemainingTimes times : received) {
       if (times.term() == previousTerm) {
@@ -239,7 +257,6 @@ public final class Lessor implements LeaseListener {
     LeaseDeadline deadline = new LeaseDeadline(lease, expiryNanos);
     deadlines.put(lease.id(), deadline);
     queue.put(deadline);
-    checkpoints.put(deadline, nanoClock.getAsLong());
     return deadline;
   }
 
@@ -247,12 +264,19 @@ public final class Lessor implements LeaseListener {
 
   @Override
   public void granted(LeaseRecord lease) {
+    long now = nanoClock.getAsLong();
     lease.grantedBy(appliedIndex.getAsLong() + 1);
+    lease.grantedAt(now);
     synchronized (this) {
       if (primary) {
-        schedule(lease, nanoClock.getAsLong() + lease.ttlSeconds() * NANOS);
+        var _ = checkpoints.renewed(schedule(lease, now + lease.ttlSeconds() * NANOS), now);
       }
     }
+  }
+
+  @Override
+  public void checkpointed(LeaseRecord lease) {
+    lease.checkpointedAt(nanoClock.getAsLong());
   }
 
   @Override
@@ -332,49 +356,54 @@ public final class Lessor implements LeaseListener {
     return checkpoints.hasDue(nanoClock.getAsLong());
   }
 
-  /// Leases whose time left, in whole seconds and rounded up, the log should keep now. They wait
-  /// with renewals until [#checkpointed]. A lease that has all its time has 0 written down, or
-  /// nothing when that is what the log says (LEASE-81).
-  synchronized List<Lease> takeCheckpoints(int max) {
-    List<Lease> taken = new ArrayList<>();
-    long now = nanoClock.getAsLong();
-    for (LeaseDeadline next = checkpoints.takeDue(now);
-        next != null;
-        next = taken.size() < max ? checkpoints.takeDue(now) : null) {
-      long left = next.expiryNanos - now;
-      if (left <= 0) {
-        continue;
-      }
-      long seconds = (left + NANOS - 1) / NANOS;
-      long remaining = seconds < next.lease.ttlSeconds() ? seconds : 0;
-      if (remaining == next.lease.remainingTtlSeconds()) {
-        checkpoints.put(next, now);
-      } else {
-        next.checkpointing = true;
-        taken.add(Lease.newBuilder().setID(next.lease.id()).setRemainingTTL(remaining).build());
-      }
-    }
-    return taken;
+  /// Whether a checkpoint waits for its reset. Any thread.
+  synchronized boolean hasResetsDue() {
+    return checkpoints.hasResets();
   }
 
-  /// What came from [#takeCheckpoints] is applied, or will not be. Any thread.
-  void checkpointed(List<Lease> taken) {
-    Map<Long, List<Renewal>> held = new HashMap<>();
+  /// Runs `listener` whenever a renewal needs a reset, on the thread of that renewal.
+  void onResetDue(Runnable listener) {
+    resetDue = listener;
+  }
+
+  /// Sets whether short leases get checkpoints; see [CheckpointSupport]. Any thread.
+  synchronized void checkpointShortLeases(boolean allowed) {
+    checkpoints.includeShortLeases(allowed);
+  }
+
+  /// Takes the checkpoints and resets for one entry. Unless there are none, [#checkpointsEnded]
+  /// must follow before the next call. Any thread.
+  synchronized List<Lease> takeCheckpoints(int max) {
+    return checkpoints.take(max, nanoClock.getAsLong());
+  }
+
+  /// Resumes the renewals that have waited for an entry from [#takeCheckpoints]. Any thread.
+  ///
+  /// @param applied false if the proposal has failed, though its entry may still be applied
+  void checkpointsEnded(List<Lease> taken, boolean applied) {
+    List<Runnable> resumed = new ArrayList<>();
     synchronized (this) {
-      long now = nanoClock.getAsLong();
+      if (applied) {
+        checkpoints.settled();
+      }
       for (Lease lease : taken) {
         LeaseDeadline deadline = deadlines.get(lease.getID());
-        if (deadline != null && deadline.checkpointing) {
-          deadline.checkpointing = false;
-          checkpoints.put(deadline, now);
-          if (!deadline.waiting.isEmpty() && deadline.expiryNanos - now > 0) {
-            held.put(lease.getID(), List.copyOf(deadline.waiting));
-            deadline.waiting.clear();
-          }
+        if (deadline == null) {
+          continue;
         }
+        if (!applied && lease.getRemainingTTL() == 0) {
+          checkpoints.resetAgain(deadline);
+        }
+        for (Renewal renewal : deadline.waiting) {
+          resumed.add(
+              applied
+                  ? () -> renew(lease.getID(), renewal)
+                  : () -> renewal.done(Renewed.NOT_PRIMARY, 0));
+        }
+        deadline.waiting.clear();
       }
     }
-    held.forEach((id, renewals) -> renewals.forEach(renewal -> renew(id, renewal)));
+    resumed.forEach(Runnable::run);
   }
 
   // ---- clients ----------------------------------------------------------------------------------
@@ -383,9 +412,8 @@ public final class Lessor implements LeaseListener {
   public enum Renewed {
     RENEWED,
     NOT_FOUND,
-    NOT_PRIMARY,
-    /// A checkpointed remaining TTL must be reset first (LEASE-54).
-    CHECKPOINTED
+    /// This member cannot renew the lease now. The caller asks the leader again.
+    NOT_PRIMARY
   }
 
   /// Receives the outcome of a keepalive, at once or later, from any thread.
@@ -396,8 +424,8 @@ public final class Lessor implements LeaseListener {
   }
 
   /// Moves the expiry to now + TTL. An overdue lease is never resurrected: the renewal waits for
-  /// its revoke, or for the end of this leadership (LEASE-53). One whose time left is on its way
-  /// into the log waits for that. Any thread.
+  /// its revoke, or for the end of this leadership (LEASE-53). The renewal of a checkpointed lease
+  /// waits for the reset (LEASE-54). Any thread.
   public void renew(long id, Renewal renewal) {
     renew(id, true, renewal);
   }
@@ -414,19 +442,13 @@ public final class Lessor implements LeaseListener {
   private void renew(long id, boolean mayWait, Renewal renewal) {
     Renewed outcome;
     long ttl = 0;
+    boolean needsReset = false;
     synchronized (this) {
       LeaseDeadline deadline = deadlines.get(id);
       if (!primary) {
         outcome = Renewed.NOT_PRIMARY;
       } else if (deadline == null) {
         outcome = Renewed.NOT_FOUND;
-      } else if (deadline.checkpointing) {
-        if (mayWait) {
-          deadline.waiting.add(renewal);
-        }
-        return;
-      } else if (deadline.lease.remainingTtlSeconds() > 0) {
-        outcome = Renewed.CHECKPOINTED;
       } else {
         long now = nanoClock.getAsLong();
         if (deadline.expiryNanos - now <= 0) {
@@ -441,11 +463,19 @@ public final class Lessor implements LeaseListener {
         deadline.expiryNanos = now + Math.max(ttl * NANOS, deadline.expiryNanos - now);
         deadline.extended = false;
         deadline.provisional = false;
-        checkpoints.put(deadline, now);
+        // The expiry has moved already, so that the lease does not expire during the reset.
+        needsReset = checkpoints.renewed(deadline, now);
+        if (needsReset && mayWait) {
+          deadline.waiting.add(renewal);
+        }
         outcome = Renewed.RENEWED;
       }
     }
-    renewal.done(outcome, ttl);
+    if (needsReset) {
+      resetDue.run();
+    } else {
+      renewal.done(outcome, ttl);
+    }
   }
 
   /// A lease as its time-to-live is asked for.

@@ -3,7 +3,8 @@
 ///
 /// Read in this order: [Lessor] (the deadlines), [LeadershipCheck], [LeaseExpirer] (proposes an
 /// ordinary revoke), [LeaseRenewals], `RenewalBatches`, [LeaseHandOver] (sends the remaining
-/// times to the next leader).
+/// times to the next leader), `CheckpointSchedule` and [LeaseCheckpointer] (keep them in the log,
+/// for a leader that dies), [CheckpointSupport].
 ///
 /// Renewals run on the caller's event loop, and expiry starts on the `timers` thread. Nothing
 /// blocks.

@@ -26,6 +26,7 @@ import dev.etcdj.server.cluster.leadership.DiskHandOver;
 import dev.etcdj.server.cluster.leadership.DiskWatch;
 import dev.etcdj.server.cluster.leadership.LeaderPriority;
 import dev.etcdj.server.cluster.leadership.SlowSyncs;
+import dev.etcdj.server.cluster.lease.CheckpointSupport;
 import dev.etcdj.server.cluster.lease.LeadershipCheck;
 import dev.etcdj.server.cluster.lease.LeaseCheckpointer;
 import dev.etcdj.server.cluster.lease.LeaseExpirer;
@@ -106,6 +107,7 @@ public final class Replica implements AutoCloseable {
   private final EffectCheck effects;
   private final RollbackCheck rollbacks;
   private final IndexShares indexShares;
+  private final CheckpointSupport checkpointSupport;
   private final LeaseCheckpointer checkpointer;
 
   /// What a replica takes from outside instead of from the JVM.
@@ -251,7 +253,6 @@ public final class Replica implements AutoCloseable {
             machine.lessor(),
             new LeaseRenewals.Leader(raft, membership(), leadership, seams.calls()),
             machine.appliedWaits(),
-            machine.proposer(),
             machine.timers(),
             clock);
     this.leaseHandOver =
@@ -285,7 +286,19 @@ public final class Replica implements AutoCloseable {
             seams.calls(),
             clock);
     this.indexShares = new IndexShares(machine.space().index(), membership(), seams.calls());
-    this.checkpointer = new LeaseCheckpointer(machine.lessor(), leadership, machine.proposer());
+    this.checkpointSupport =
+        new CheckpointSupport(
+            config.features().has(Feature.LEASE_CHECKPOINT),
+            stores.leases(),
+            membership(),
+            seams.calls());
+    this.checkpointer =
+        new LeaseCheckpointer(
+            machine.lessor(),
+            leadership,
+            machine.proposer(),
+            checkpointSupport::isUnanimous,
+            config.limits().maxRequestBytes());
   }
 
   private WatchHub.Options watchOptions() {
@@ -422,6 +435,7 @@ public final class Replica implements AutoCloseable {
     effects.start(machine.timers());
     rollbacks.start(machine.timers(), listener::failed);
     indexShares.start(machine.timers());
+    checkpointSupport.start(machine.timers());
     checkpointer.start(machine.timers());
     machine.timers().every(DiskHandOver.LOOK_NANOS, diskHandOver::look);
     health.start(machine.timers());
@@ -466,6 +480,7 @@ public final class Replica implements AutoCloseable {
   public void addPeerRoutes(BiConsumer<String, PeerServer.Answering> routes) {
     LeaseRoutes.serve(routes, renewals);
     routes.accept(LeaseHandOver.PATH, leaseHandOver::serve);
+    routes.accept(CheckpointSupport.PATH, checkpointSupport::serve);
     routes.accept(EffectCheck.PATH, effects::serve);
     routes.accept(IndexShares.PATH, indexShares::serve);
     routes.accept(RollbackCheck.PATH, rollbacks::serve);

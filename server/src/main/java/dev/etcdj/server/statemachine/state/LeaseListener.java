@@ -10,6 +10,9 @@ public interface LeaseListener {
         public void granted(LeaseRecord lease) {}
 
         @Override
+        public void checkpointed(LeaseRecord lease) {}
+
+        @Override
         public void removed(long id) {}
 
         @Override
@@ -18,6 +21,9 @@ public interface LeaseListener {
 
   /// A lease was made.
   void granted(LeaseRecord lease);
+
+  /// The remaining TTL of a lease was set or reset.
+  void checkpointed(LeaseRecord lease);
 
   /// A lease is gone.
   void removed(long id);

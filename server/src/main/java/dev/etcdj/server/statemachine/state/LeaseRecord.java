@@ -2,12 +2,17 @@ package dev.etcdj.server.statemachine.state;
 
 /// One lease as the log has made it: the same on every member.
 public final class LeaseRecord {
+  private static final long UNKNOWN = Long.MIN_VALUE;
+
   private final long id;
   private final long ttlSeconds;
   // Written by the apply loop, read by whoever renews it.
   private volatile long remainingTtlSeconds;
   // Written by the apply loop, read by whoever receives the previous leader's remaining times.
   private volatile long grantIndex = Long.MAX_VALUE;
+  // When this member applied the grant and the last checkpoint. Not stored; apply loop only.
+  private long grantNanos = UNKNOWN;
+  private long checkpointNanos = UNKNOWN;
 
   LeaseRecord(long id, long ttlSeconds, long remainingTtlSeconds) {
     this.id = id;
@@ -40,11 +45,31 @@ public final class LeaseRecord {
     grantIndex = index;
   }
 
+  /// Records when this member applied the grant, by its monotonic clock.
+  public void grantedAt(long nanos) {
+    grantNanos = nanos;
+  }
+
+  /// Records when this member applied a checkpoint, by its monotonic clock.
+  public void checkpointedAt(long nanos) {
+    checkpointNanos = nanos;
+  }
+
+  /// Returns [Long#MAX_VALUE] if the lease was loaded from the store.
+  public long nanosSinceGrant(long now) {
+    return grantNanos == UNKNOWN ? Long.MAX_VALUE : now - grantNanos;
+  }
+
+  /// Returns [Long#MAX_VALUE] if no checkpoint was applied since the store was loaded.
+  public long nanosSinceCheckpoint(long now) {
+    return checkpointNanos == UNKNOWN ? Long.MAX_VALUE : now - checkpointNanos;
+  }
+
   void checkpoint(long remainingSeconds) {
     remainingTtlSeconds = remainingSeconds;
   }
 
-  /// What a new leader grants it (LEASE-75).
+  /// The checkpointed remaining TTL, or else the full TTL.
   public long inheritedSeconds() {
     long remaining = remainingTtlSeconds;
     return remaining > 0 ? remaining : ttlSeconds;

@@ -183,6 +183,7 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     if (lease != null) {
       lease.checkpoint(remainingTtlSeconds);
       writeRecord(lease, batch);
+      listener.checkpointed(lease);
     }
   }
 

@@ -108,7 +108,6 @@ final class ServiceFixture {
                     leadership,
                     (_, _, _, _, answer) -> answer.done(0, new byte[0])),
                 machine.appliedWaits,
-                machine.proposer,
                 machine.timers,
                 machine.nanos::get),
             watches,

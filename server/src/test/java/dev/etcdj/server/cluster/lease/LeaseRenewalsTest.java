@@ -26,6 +26,7 @@ import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -57,7 +58,6 @@ class LeaseRenewalsTest {
               forwarder.post(urls, path, body, nanos, answer);
             }),
         machine.appliedWaits,
-        machine.proposer,
         machine.timers,
         machine.nanos::get);
   }
@@ -196,7 +196,29 @@ class LeaseRenewalsTest {
   }
 
   @Test
+  void lateKeepAlivesShareTheirResets() {
+    new LeaseCheckpointer(machine.lessor, leadership, machine.proposer, () -> true, 1 << 20)
+        .start(machine.timers);
+    lead();
+    for (int id = 1; id <= 100; id++) {
+      grant(id, 60);
+    }
+    int before = machine.raft.log.size();
+    machine.advance(30 * Machine.SECOND);
+    machine.run();
+    assertEquals(before + 1, machine.raft.log.size());
+    for (int id = 1; id <= 100; id++) {
+      keepAlive(id);
+    }
+    machine.run();
+    assertEquals(Collections.nCopies(100, "ttl 60"), outcomes);
+    assertEquals(before + 3, machine.raft.log.size());
+  }
+
+  @Test
   void aCheckpointIsResetFirst() {
+    new LeaseCheckpointer(machine.lessor, leadership, machine.proposer, () -> true, 1 << 20)
+        .start(machine.timers);
     lead();
     grant(1, 1_000);
     var _ =
@@ -223,7 +245,8 @@ class LeaseRenewalsTest {
     Lessor lessor =
         new Lessor(machine.leases, () -> 0, machine.nanos::get, Machine.SECOND, 5 * MINUTE);
     machine.leases.listen(lessor);
-    new LeaseCheckpointer(lessor, leadership, machine.proposer).start(machine.timers);
+    new LeaseCheckpointer(lessor, leadership, machine.proposer, () -> true, 1 << 20)
+        .start(machine.timers);
     machine.raft.lead(2);
     lessor.leadershipChanged(machine.raft.view());
     for (int id = 1; id <= 1_500; id++) {

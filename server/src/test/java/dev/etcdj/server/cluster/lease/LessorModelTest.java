@@ -8,6 +8,7 @@ import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.mvcc.schema.Meta;
+import dev.etcdj.proto.leasepb.Lease;
 import dev.etcdj.raft.Role;
 import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.statemachine.state.LeaseStore;
@@ -41,6 +42,9 @@ class LessorModelTest {
   private long term;
   private long applied;
   private int expired;
+  private boolean checkpoints;
+  private List<Lease> proposed = List.of();
+  private boolean timedOut;
 
   /// A lease and its holder. All times are nanoseconds.
   private static final class Expected {
@@ -50,6 +54,7 @@ class LessorModelTest {
     long period;
     long nextRenewal;
     int renewalsLeft;
+    long silentSince;
   }
 
   private final class Node {
@@ -85,6 +90,7 @@ class LessorModelTest {
   @MethodSource("seeds")
   void everyLeaseEndsOnTime(long seed) {
     random.setSeed(seed);
+    checkpoints = seed % 4 != 0;
     elect(leader, 0);
     for (int change = 0; change < 12; change++) {
       for (int steps = 1 + random.nextInt(80); steps > 0; steps--) {
@@ -92,6 +98,7 @@ class LessorModelTest {
         expire();
         grant();
         renew();
+        checkpoint();
       }
       changeLeader();
     }
@@ -120,6 +127,7 @@ class LessorModelTest {
       lease.period = random.nextBoolean() ? lease.ttl / 3 : random.nextLong(lease.ttl - STEP);
       lease.nextRenewal = now + lease.period;
       lease.renewalsLeft = random.nextInt(4);
+      lease.silentSince = now;
       model.put(id, lease);
       ttls.put(id, lease.ttl / SECOND);
     }
@@ -139,6 +147,7 @@ class LessorModelTest {
 
   private void mayBeRenewed(Expected lease) {
     lease.latest = Math.max(lease.latest, now + lease.ttl);
+    lease.silentSince = now;
   }
 
   private void answered(Expected lease, Lessor.Renewed outcome) {
@@ -164,14 +173,45 @@ class LessorModelTest {
     }
   }
 
+  /// An entry takes a step to commit. Some proposals time out first, and commit all the same.
+  private void checkpoint() {
+    commitCheckpoints();
+    if (!timedOut && !proposed.isEmpty()) {
+      leader.lessor.checkpointsEnded(proposed, true);
+    }
+    leader.lessor.checkpointShortLeases(checkpoints);
+    proposed = leader.lessor.takeCheckpoints(LEASES);
+    for (Lease checkpoint : proposed) {
+      Expected lease = model.get(checkpoint.getID());
+      assertTrue(checkpoints, "a short lease was checkpointed in a mixed cluster");
+      assertTrue(lease.period > lease.ttl / 3 || lease.renewalsLeft <= 0, "a needless write");
+    }
+    timedOut = !proposed.isEmpty() && random.nextInt(8) == 0;
+    if (timedOut) {
+      leader.lessor.checkpointsEnded(proposed, false);
+    }
+  }
+
+  private void commitCheckpoints() {
+    apply(
+        (leases, batch) ->
+            proposed.forEach(
+                lease -> leases.checkpoint(lease.getID(), lease.getRemainingTTL(), batch)));
+  }
+
   private void changeLeader() {
     Node next = nodes.get((nodes.indexOf(leader) + 1 + random.nextInt(2)) % 3);
+    if (random.nextBoolean()) {
+      commitCheckpoints();
+    }
+    proposed = List.of();
     switch (random.nextInt(4)) {
       case 0 -> {
         assertTrue(next.lessor.inherit(leader.lessor.resign()));
         elect(next, STEP);
         for (Expected lease : model.values()) {
           lease.latest += STEP + ELECTION;
+          lease.silentSince = now;
         }
       }
       case 1 -> {
@@ -188,9 +228,16 @@ class LessorModelTest {
   }
 
   private void failOver(Node next, long downtime) {
+    long crash = now;
     elect(next, downtime);
     for (Expected lease : model.values()) {
       long latest = now + lease.ttl + ELECTION;
+      if (checkpoints && crash - lease.silentSince > lease.ttl * 0.37 + 3 * SECOND) {
+        // Only rounding, the time to commit, and the age of the last checkpoint are added.
+        long kept = lease.latest + downtime + lease.ttl / 10 + 3 * SECOND + ELECTION;
+        latest = Math.min(latest, Math.max(kept, now + 5 * ELECTION));
+      }
+      lease.silentSince = now;
       lease.latest = latest;
     }
   }

@@ -30,6 +30,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantees what a lease lives through, under a manual clock. Source: docs/rules/lease.md. Replay
 /// the random part with `-Dseed=`.
@@ -196,28 +198,13 @@ class LessorTest {
     assertFalse(lessor.isPrimary());
   }
 
-  @Test
-  void checkpointsCountAtThePromotionOnly() {
-    lead(1);
-    inUnit(unit -> leases.grant(1, 1_000, unit));
-    inUnit(unit -> leases.checkpoint(1, 300, unit));
-    inUnit(unit -> leases.checkpoint(99, 300, unit));
-    assertEquals(1_000, lessor.timeToLive(1, false).remainingSeconds());
-    // LEASE-54
-    assertEquals("CHECKPOINTED 0", renew(1));
-    lead(2);
-    assertEquals(301, lessor.timeToLive(1, false).remainingSeconds());
-    inUnit(unit -> leases.checkpoint(1, 0, unit));
-    assertEquals("RENEWED 1000", renew(1));
-  }
-
   private String takeCheckpoints(int max) {
     List<Lease> taken = lessor.takeCheckpoints(max);
     inUnit(
         unit ->
             taken.forEach(
                 lease -> leases.checkpoint(lease.getID(), lease.getRemainingTTL(), unit)));
-    lessor.checkpointed(taken);
+    lessor.checkpointsEnded(taken, true);
     return taken.stream()
         .map(lease -> lease.getID() + ":" + lease.getRemainingTTL())
         .collect(Collectors.joining(" "));
@@ -244,70 +231,151 @@ class LessorTest {
       backend.doWork();
     }
     lead(2);
-    nanos.addAndGet(600 * SECOND);
+    nanos.addAndGet(599 * SECOND);
     assertEquals(List.of(), lessor.takeOverdue(count, SECOND));
     nanos.addAndGet(SECOND);
     assertEquals(count, Set.copyOf(lessor.takeOverdue(count, SECOND)).size());
   }
 
+  private void leadWithLease(long ttlSeconds) {
+    lead(1);
+    lessor.checkpointShortLeases(true);
+    inUnit(unit -> leases.grant(1, ttlSeconds, unit));
+  }
+
+  /// Lets time pass, and returns the checkpoints that were written.
+  private String run(int seconds) {
+    List<String> written = new ArrayList<>();
+    for (int i = 0; i < 2 * seconds; i++) {
+      nanos.addAndGet(SECOND / 2);
+      written.add(takeCheckpoints(10));
+    }
+    written.removeIf(String::isEmpty);
+    return String.join(" ", written);
+  }
+
+  private void failOver(long term, long downSeconds) {
+    lessor.leadershipChanged(new RaftView(1, 0, Role.CANDIDATE, term, 0, 0));
+    nanos.addAndGet(downSeconds * SECOND);
+    lead(term);
+  }
+
+  private long secondsLeft() {
+    return lessor.timeToLive(1, false).remainingSeconds();
+  }
+
   /// LEASE-81
   @Test
-  void whatIsLeftOfLongLeasesIsWrittenDown() {
-    lead(1);
-    inUnit(unit -> leases.grant(1, 1_000, unit));
-    inUnit(unit -> leases.grant(2, 300, unit));
-    inUnit(unit -> leases.grant(3, 2_000, unit));
-    inUnit(unit -> leases.grant(4, 2_000, unit));
-    inUnit(unit -> leases.remove(4, unit));
-    nanos.addAndGet(300 * SECOND - 1);
-    assertFalse(lessor.hasCheckpointsDue());
-    assertEquals("", takeCheckpoints(10));
-    assertEquals("RENEWED 2000", renew(3));
-    nanos.addAndGet(2);
-    assertTrue(lessor.hasCheckpointsDue());
-    // Rounded up; nothing of what was just renewed.
-    assertEquals("1:700", takeCheckpoints(10));
-    assertEquals("", takeCheckpoints(10));
-    nanos.addAndGet(300 * SECOND);
-    assertEquals("3:1700", takeCheckpoints(1));
-    assertEquals("1:400", takeCheckpoints(1));
-    nanos.addAndGet(300 * SECOND);
-    assertEquals("3:1400 1:100", takeCheckpoints(10));
-    // With less than five minutes left it has seen its last one, and is overdue then.
-    nanos.addAndGet(300 * SECOND);
-    assertEquals("3:1100", takeCheckpoints(10));
-    lead(2);
-    assertEquals(1_101, lessor.timeToLive(3, false).remainingSeconds());
+  void onlyALeaseThatIsNotRenewedIsCheckpointed() {
+    leadWithLease(60);
+    for (int i = 0; i < 5; i++) {
+      assertEquals("", run(21));
+      assertEquals("RENEWED 60", renew(1));
+    }
+    assertEquals("1:38 1:32 1:26 1:20 1:14 1:8 1:2", run(100));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3})
+  void aLeaseOf60SecondsEndsWithin90WhenTheLeaderDiesEvery30(int electionSeconds) {
+    long term = 1;
+    lead(term);
+    lessor.checkpointShortLeases(true);
+    for (int firstCrash = 1; firstCrash <= 30; firstCrash++) {
+      inUnit(unit -> leases.grant(1, 60, unit));
+      int age = 0;
+      while (lessor.takeOverdue(1, SECOND).isEmpty() && age < 90) {
+        run(1);
+        if (++age % 30 == firstCrash % 30) {
+          failOver(++term, electionSeconds);
+          age += electionSeconds;
+        }
+      }
+      assertTrue(age >= 60 && age < 90, age + " s with the first crash at " + firstCrash);
+      inUnit(unit -> leases.remove(1, unit));
+    }
+  }
+
+  /// LEASE-75, LEASE-82
+  @Test
+  void aFailoverCountsAndAnOutageDoesNot() {
+    leadWithLease(60);
+    run(30);
+    failOver(2, 2);
+    assertEquals(28, secondsLeft());
+    assertEquals("1:28", run(1));
+    failOver(3, 5);
+    assertEquals(29, secondsLeft());
+    // All members were frozen, and none noticed that there was no leader.
+    nanos.addAndGet(500 * SECOND);
+    failOver(4, 0);
+    assertEquals(29, secondsLeft());
+    run(28);
+    failOver(5, 2);
+    assertEquals(4, secondsLeft());
   }
 
   @Test
-  void aRenewalIsNotCutShortByACheckpointUnderWay() {
-    lead(1);
-    inUnit(unit -> leases.grant(1, 1_000, unit));
-    nanos.addAndGet(400 * SECOND);
+  void aLongLeaseRunsDownUnderLeadersThatLastLessThanAThirdOfIt() {
+    leadWithLease(3_600);
+    assertEquals("", run(600));
+    failOver(2, 0);
+    assertEquals("1:3301 1:3001", run(600));
+  }
+
+  @Test
+  void aMixedClusterKeepsOnlyTheCheckpointsOfLongLeases() {
+    leadWithLease(300);
+    inUnit(unit -> leases.grant(2, 330, unit));
+    assertEquals("1:190 2:209", run(121));
+    lessor.checkpointShortLeases(false);
+    assertEquals("1:0", run(1));
+    assertEquals("2:176 2:143", run(70));
+  }
+
+  /// LEASE-54, LEASE-84
+  @Test
+  void aRenewalWaitsForTheResetAndTheLeaseLivesMeanwhile() {
+    leadWithLease(60);
+    run(59);
+    List<Renewed> outcomes = new ArrayList<>();
+    lessor.renew(1, (outcome, _) -> outcomes.add(outcome));
+    nanos.addAndGet(2 * SECOND);
+    assertEquals(List.of(), outcomes);
+    assertEquals(List.of(), lessor.takeOverdue(1, SECOND));
+    assertEquals("1:0", takeCheckpoints(10));
+    assertEquals(List.of(Renewed.RENEWED), outcomes);
+    failOver(2, 0);
+    assertEquals(61, secondsLeft());
+  }
+
+  @Test
+  void aCheckpointThatHasTimedOutMayStillCommit() {
+    leadWithLease(60);
+    nanos.addAndGet(30 * SECOND);
     List<Lease> taken = lessor.takeCheckpoints(10);
     List<Renewed> outcomes = new ArrayList<>();
     lessor.renew(1, (outcome, _) -> outcomes.add(outcome));
-    assertEquals(List.of(), outcomes);
-    inUnit(unit -> leases.checkpoint(1, 600, unit));
-    lessor.checkpointed(taken);
-    assertEquals(List.of(Renewed.CHECKPOINTED), outcomes);
-    // One that never got into the log.
-    inUnit(unit -> leases.checkpoint(1, 0, unit));
-    nanos.addAndGet(300 * SECOND);
-    taken = lessor.takeCheckpoints(10);
-    lessor.renew(1, (outcome, _) -> outcomes.add(outcome));
-    lessor.checkpointed(taken);
-    assertEquals(List.of(Renewed.CHECKPOINTED, Renewed.RENEWED), outcomes);
-    // The end of this leadership lets go of who waits.
-    nanos.addAndGet(400 * SECOND);
-    taken = lessor.takeCheckpoints(10);
-    assertEquals(1, taken.size());
-    lessor.renew(1, (outcome, _) -> outcomes.add(outcome));
-    lessor.leadershipChanged(view(false, 2));
-    lessor.checkpointed(taken);
-    assertEquals(List.of(Renewed.CHECKPOINTED, Renewed.RENEWED, Renewed.NOT_PRIMARY), outcomes);
-    assertFalse(lessor.hasCheckpointsDue());
+    lessor.checkpointsEnded(taken, false);
+    assertEquals(List.of(Renewed.NOT_PRIMARY), outcomes);
+    assertEquals("waits", renew(1));
+    assertEquals("1:0", takeCheckpoints(10));
+    assertEquals("RENEWED 60", renew(1));
+  }
+
+  @Test
+  void aCheckpointDoesNotShortenANewLeaseWithTheSameId() {
+    leadWithLease(60);
+    nanos.addAndGet(50 * SECOND);
+    assertEquals(1, lessor.takeCheckpoints(10).size());
+    inUnit(unit -> leases.remove(1, unit));
+    inUnit(unit -> leases.grant(1, 60, unit));
+    assertTrue(lessor.hasResetsDue());
+    assertEquals("waits", renew(1));
+    inUnit(unit -> leases.checkpoint(1, 10, unit));
+    inUnit(unit -> leases.checkpoint(99, 10, unit));
+    failOver(2, 1);
+    assertEquals(59, secondsLeft());
   }
 
   @Test

@@ -21,6 +21,7 @@ final class LeaseHolder extends Client {
   private long granted;
   private long id;
   private int renewalsLeft;
+  private boolean renewsLate;
 
   LeaseHolder(World world, Workload workload, SplittableRandom random, int number) {
     super(world, random, number);
@@ -58,8 +59,10 @@ final class LeaseHolder extends Client {
     }
     id = leaseId(++granted);
     long asked = world.time().now();
-    LeaseGrantRequest request =
-        LeaseGrantRequest.newBuilder().setID(id).setTTL(1 + random.nextInt(4)).build();
+    // Only a lease of more than four election timeouts gets checkpoints.
+    renewsLate = world.scenario().checkpoints() && random.nextInt(3) == 0;
+    int ttlSeconds = (renewsLate ? 7 : 1) + random.nextInt(4);
+    LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds).build();
     long lease = id;
     propose(
         world,
@@ -75,7 +78,7 @@ final class LeaseHolder extends Client {
             return;
           }
           world.checks().leases().promised(lease, asked, ttl);
-          renewalsLeft = random.nextInt(8);
+          renewalsLeft = random.nextInt(renewsLate ? 3 : 8);
           attach();
         });
   }
@@ -91,7 +94,10 @@ final class LeaseHolder extends Client {
             .setValue(ByteString.copyFromUtf8("by " + id))
             .setLease(id)
             .build();
-    ask(InternalRaftRequest.PUT_FIELD_NUMBER, request, () -> within(600 * MILLI, this::renew));
+    ask(
+        InternalRaftRequest.PUT_FIELD_NUMBER,
+        request,
+        () -> within((renewsLate ? 8_000 : 600) * MILLI, this::renew));
   }
 
   private void renew() {
@@ -132,7 +138,10 @@ final class LeaseHolder extends Client {
           if (ttl != null && ttl == 0) {
             later(300);
           } else {
-            world.time().after(200 * MILLI + random.nextLong(700 * MILLI), this::renew);
+            world
+                .time()
+                .after(
+                    200 * MILLI + random.nextLong((renewsLate ? 6_000 : 700) * MILLI), this::renew);
           }
         });
   }

@@ -89,8 +89,8 @@ public record Scenario(
         null);
   }
 
-  /// A healthy cluster whose limits `shared` reaches soon. Its checkpoints are off, as they are in
-  /// effect for a lease of less than five minutes.
+  /// A healthy cluster whose limits `shared` reaches soon. Its checkpoints are off, so that only
+  /// the hand-over keeps a lease's remaining time.
   static Scenario of(SharedCondition shared, RandomGenerator random) {
     SharedCondition.Kind kind = shared.kind();
     Limits drawn = limits(random, false, kind == SharedCondition.Kind.FULL_LOG_MEMORY);
