@@ -34,7 +34,7 @@ public final class Durations {
   /// @throws IllegalArgumentException when `text` is none, or beyond 292 years
   public static long parse(String text) {
     if (text.contains("d")) {
-      throw new IllegalArgumentException("time: invalid duration \"" + text + "\"");
+      throw new IllegalArgumentException(refusal("invalid", text));
     }
     return parseWithDays(text);
   }
@@ -62,13 +62,19 @@ public final class Durations {
     if (end == 0 || end != rest.length()) {
       String reason =
           rest.substring(end).matches("[0-9]+(\\.[0-9]*)?") ? "missing unit in" : "invalid";
-      throw new IllegalArgumentException("time: %s duration \"%s\"".formatted(reason, text));
+      throw new IllegalArgumentException(refusal(reason, text));
     }
     try {
       long value = nanos.setScale(0, RoundingMode.DOWN).longValueExact();
       return text.startsWith("-") ? -value : value;
     } catch (ArithmeticException e) {
-      throw new IllegalArgumentException("time: invalid duration \"" + text + "\"", e);
+      throw new IllegalArgumentException(refusal("invalid", text), e);
     }
+  }
+
+  /// Go's text, followed by a good value.
+  private static String refusal(String reason, String text) {
+    return "time: %s duration \"%s\"; expected a duration such as 30s or 1h30m"
+        .formatted(reason, text);
   }
 }

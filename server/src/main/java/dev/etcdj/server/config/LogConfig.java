@@ -3,10 +3,13 @@ package dev.etcdj.server.config;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// What the process logs. An embedded member logs by the settings of the program around it.
@@ -166,6 +169,17 @@ public record LogConfig(
       return parse(rotation, 0, "log");
     }
 
+    /// Replaces a text such as "1GiB" or "7d" with its count of `unit`, rounded up.
+    private static void convertUnit(
+        JsonObject json, String key, ToLongFunction<String> parser, long unit) {
+      if (json.get(key) instanceof JsonPrimitive value
+          && value.isString()
+          && !value.getAsString().matches("[+-]?[0-9]+")) {
+        long count = Math.ceilDiv(parser.applyAsLong(value.getAsString()), unit);
+        json.addProperty(key, Math.min(count, Integer.MAX_VALUE));
+      }
+    }
+
     private static Rotation parse(String rotation, int backups, String log) throws ConfigException {
       try {
         // Go's JSON decoder ignores the case of keys, and values that are null.
@@ -175,6 +189,8 @@ public record LogConfig(
             json.add(field.getKey().toLowerCase(Locale.ROOT), field.getValue());
           }
         }
+        convertUnit(json, "maxsize", ByteSizes::parse, 1 << 20);
+        convertUnit(json, "maxage", Durations::parseWithDays, TimeUnit.DAYS.toNanos(1));
         return new Rotation(
             number(json, "maxsize", 100),
             number(json, "maxage", 0),
@@ -184,7 +200,7 @@ public record LogConfig(
       } catch (JsonParseException
           | IllegalStateException
           | UnsupportedOperationException
-          | NumberFormatException e) {
+          | IllegalArgumentException e) {
         throw new ConfigException(
             ConfigException.Kind.CHECK,
             "improperly formatted " + log + " rotation config: " + e.getMessage());

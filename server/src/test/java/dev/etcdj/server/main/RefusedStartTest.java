@@ -27,7 +27,7 @@ class RefusedStartTest {
   void beforeTheLogSettingsAreRead() throws Exception {
     assertRefused(
         "for ETCD_QUOTA_BACKEND_BYTES: parse error",
-        Map.of("ETCD_QUOTA_BACKEND_BYTES", "8G"),
+        Map.of("ETCD_QUOTA_BACKEND_BYTES", "8 gigs"),
         GUARD);
     assertRefused("open absent.yml: no such file", Map.of(), "--config-file=absent.yml");
   }

@@ -214,7 +214,7 @@ record ConfigFile(List<Given<?>> given, List<String> warnings) {
           switch (reason) {
             case "parse error" -> "expected " + flag.type().form().example();
             case "invalid value" -> "expected " + flag.type().name().replace("|", " or ");
-            default -> reason;
+            default -> reason.replaceFirst("^parse error; ", "");
           };
       throw refused("invalid value \"%s\" for %s: %s".formatted(value, flag.key(), advice));
     }

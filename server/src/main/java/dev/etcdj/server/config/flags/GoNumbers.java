@@ -14,6 +14,10 @@ final class GoNumbers {
 
   private GoNumbers() {}
 
+  static boolean isNumber(String text) {
+    return NUMBER.matcher(text).matches();
+  }
+
   /// A number from `min` to `max`; without a sign when `min` is 0.
   ///
   /// @throws IllegalArgumentException `parse error` or `value out of range`

@@ -1,12 +1,14 @@
 package dev.etcdj.server.config.flags;
 
 import static dev.etcdj.server.config.flags.ValueType.BOOL;
+import static dev.etcdj.server.config.flags.ValueType.BYTES;
 import static dev.etcdj.server.config.flags.ValueType.COUNT;
 import static dev.etcdj.server.config.flags.ValueType.DURATION;
 import static dev.etcdj.server.config.flags.ValueType.FEATURES;
 import static dev.etcdj.server.config.flags.ValueType.INT;
-import static dev.etcdj.server.config.flags.ValueType.LONG;
+import static dev.etcdj.server.config.flags.ValueType.INT_BYTES;
 import static dev.etcdj.server.config.flags.ValueType.LONG_COUNT;
+import static dev.etcdj.server.config.flags.ValueType.MILLIS;
 import static dev.etcdj.server.config.flags.ValueType.SIZE;
 import static dev.etcdj.server.config.flags.ValueType.TEXT;
 import static dev.etcdj.server.config.flags.ValueType.UINT32;
@@ -52,15 +54,15 @@ final class MemberFlags {
               (all, v) -> all.storage(c -> c.snapshotCount(v))),
           Setting.of(
               "heartbeat-interval",
-              COUNT,
+              MILLIS,
               "100",
-              "Time between leader heartbeats, in milliseconds.",
+              "Time between leader heartbeats; a number is milliseconds.",
               (all, v) -> all.timing(c -> c.heartbeatMillis(v))),
           Setting.of(
               "election-timeout",
-              COUNT,
+              MILLIS,
               "1000",
-              "Time without a leader before a follower starts an election, in" + " milliseconds.",
+              "Time without a leader before a follower starts an election; a number is milliseconds.",
               (all, v) -> all.timing(c -> c.electionMillis(v))),
           Setting.of(
               "initial-election-tick-advance",
@@ -108,7 +110,7 @@ final class MemberFlags {
               "the memory of a JVM cannot be locked"),
           Setting.of(
               "quota-backend-bytes",
-              LONG,
+              BYTES,
               "0",
               "Backend size in bytes above which the member raises NOSPACE and refuses"
                   + " writes; 0: 2 GiB, negative: no quota.",
@@ -146,7 +148,7 @@ final class MemberFlags {
               (all, v) -> all.limits(c -> c.maxTxnOps(v))),
           Setting.of(
               "max-request-bytes",
-              COUNT,
+              INT_BYTES,
               "1572864",
               "Maximum size of a client request, in bytes.",
               (all, v) -> all.limits(c -> c.maxRequestBytes(v))),

@@ -6,6 +6,7 @@ import static dev.etcdj.server.config.flags.ValueType.DURATION;
 import static dev.etcdj.server.config.flags.ValueType.INT;
 import static dev.etcdj.server.config.flags.ValueType.LIST;
 import static dev.etcdj.server.config.flags.ValueType.LONG_COUNT;
+import static dev.etcdj.server.config.flags.ValueType.MEBIBYTES;
 import static dev.etcdj.server.config.flags.ValueType.TEXT;
 import static dev.etcdj.server.config.flags.ValueType.URLS;
 import static dev.etcdj.server.config.flags.ValueType.oneOf;
@@ -181,10 +182,10 @@ final class OperationFlags {
               (all, v) -> all.timing(c -> c.slowApplyNanos(v))),
           Setting.of(
               "bootstrap-defrag-threshold-megabytes",
-              COUNT,
+              MEBIBYTES,
               "0",
               "Defragment at startup if that frees at least this many MiB; 0: never.",
-              (all, v) -> all.storage(c -> c.defragThresholdBytes((long) v << 20))),
+              (all, v) -> all.storage(c -> c.defragThresholdBytes(v))),
           Setting.of(
               "backend-compression",
               oneOf("zstd", "none"),

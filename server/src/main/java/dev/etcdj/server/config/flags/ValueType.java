@@ -1,20 +1,17 @@
 package dev.etcdj.server.config.flags;
 
+import dev.etcdj.server.config.ByteSizes;
 import dev.etcdj.server.config.Durations;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.Urls;
-import java.math.BigDecimal;
-import java.math.BigInteger;
 import java.net.URI;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /// A kind of value that flags take.
 ///
@@ -22,10 +19,6 @@ import java.util.regex.Pattern;
 /// @param form what a configuration file holds it as
 /// @param parser takes it from text; throws [IllegalArgumentException] in Go's words
 record ValueType<T>(String name, FileForm form, Function<String, T> parser) {
-  private static final Pattern SIZE_TEXT =
-      Pattern.compile(
-          "(?<number>[0-9]{1,15}(\\.[0-9]{1,6}(?= ?[kmgt]))?) ?(b?|(?<prefix>[kmgt])(?<suffix>i?b?))");
-
   static final ValueType<String> TEXT = new ValueType<>("text", FileForm.TEXT, text -> text);
   static final ValueType<Boolean> BOOL = new ValueType<>("bool", FileForm.BOOL, ValueType::bool);
   static final ValueType<Integer> INT =
@@ -51,7 +44,38 @@ record ValueType<T>(String name, FileForm form, Function<String, T> parser) {
       new ValueType<>("duration", FileForm.NANOS, ValueType::durationWithDays);
 
   /// Bytes, with a unit or without; as `bin/lib/memory.sh` reads them.
-  static final ValueType<Long> SIZE = new ValueType<>("size", FileForm.TEXT, ValueType::size);
+  static final ValueType<Long> SIZE = new ValueType<>("size", FileForm.TEXT, ByteSizes::parse);
+
+  static final ValueType<Integer> MILLIS =
+      numberOr(
+          "duration",
+          "whole milliseconds such as 100, 100ms or 1.5s",
+          COUNT.parser,
+          text -> whole(text, Duration.ofMillis(1)));
+  static final ValueType<Integer> SECONDS =
+      numberOr(
+          "duration",
+          "whole seconds such as 300, 300s or 5m",
+          COUNT.parser,
+          text -> whole(text, Duration.ofSeconds(1)));
+  static final ValueType<Integer> YEARS =
+      numberOr("duration", "whole years such as 1, 2y or 365d", COUNT.parser, ValueType::years);
+  static final ValueType<Long> BYTES =
+      numberOr("size", "bytes, or a size such as 8GiB or 500MB", LONG.parser, ByteSizes::parse);
+  static final ValueType<Integer> INT_BYTES =
+      numberOr(
+          "size",
+          "bytes, or a size such as 1.5MiB, below 2GiB",
+          COUNT.parser,
+          text -> Math.toIntExact(ByteSizes.parse(text)));
+
+  /// The value is in bytes, though a bare number counts MiB.
+  static final ValueType<Long> MEBIBYTES =
+      numberOr(
+          "size",
+          "MiB, or a size such as 100MiB or 1GB",
+          text -> (long) COUNT.parser.apply(text) << 20,
+          ByteSizes::parse);
 
   static final ValueType<List<String>> LIST =
       new ValueType<>("list", FileForm.LIST, ValueType::list);
@@ -110,21 +134,41 @@ record ValueType<T>(String name, FileForm form, Function<String, T> parser) {
     };
   }
 
-  /// `kB`, `MB`, `GB` and `TB` are powers of 1000. `Mi` and `MiB` are powers of 1024, and so is a
-  /// bare `M`, as in the JVM's options.
-  private static long size(String text) {
-    Matcher parts = SIZE_TEXT.matcher(text.toLowerCase(Locale.ROOT));
-    if (parts.matches()) {
-      String prefix = parts.group("prefix");
-      BigDecimal unit =
-          BigDecimal.valueOf("b".equals(parts.group("suffix")) ? 1000 : 1024)
-              .pow(prefix == null ? 0 : "kmgt".indexOf(prefix) + 1);
-      BigInteger bytes = new BigDecimal(parts.group("number")).multiply(unit).toBigInteger();
-      if (bytes.bitLength() < Long.SIZE) {
-        return bytes.longValue();
-      }
+  /// A number in the unit that etcd's flag implies, or else a value that names its unit.
+  ///
+  /// @param kind what the documentation calls a value with a unit
+  /// @param expected describes a good value; it follows etcd's text in an error
+  private static <T> ValueType<T> numberOr(
+      String kind, String expected, Function<String, T> number, Function<String, T> withUnit) {
+    return new ValueType<>(
+        "number or " + kind,
+        FileForm.NUMBER,
+        text -> {
+          boolean bare = GoNumbers.isNumber(text);
+          try {
+            return (bare ? number : withUnit).apply(text);
+          } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                (bare ? e.getMessage() : "parse error") + "; expected " + expected, e);
+          } catch (ArithmeticException e) {
+            throw new IllegalArgumentException("value out of range; expected " + expected, e);
+          }
+        });
+  }
+
+  /// Converts a duration to a count of `unit`. It refuses a fraction instead of rounding it.
+  private static int whole(String duration, Duration unit) {
+    long nanos = Durations.parseWithDays(duration);
+    if (nanos < 0 || nanos % unit.toNanos() != 0) {
+      throw new ArithmeticException(duration + " is not a multiple of " + unit);
     }
-    throw new IllegalArgumentException("expected a size such as 512MiB, 1.5GiB or 2GB");
+    return Math.toIntExact(nanos / unit.toNanos());
+  }
+
+  private static int years(String text) {
+    return text.matches("[0-9]+y")
+        ? Integer.parseInt(text.substring(0, text.length() - 1))
+        : whole(text, Duration.ofDays(365));
   }
 
   private static long durationWithDays(String text) {
@@ -139,7 +183,7 @@ record ValueType<T>(String name, FileForm form, Function<String, T> parser) {
     try {
       return Durations.parse(text);
     } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException("parse error", e);
+      throw new IllegalArgumentException("parse error; expected " + FileForm.NANOS.example(), e);
     }
   }
 

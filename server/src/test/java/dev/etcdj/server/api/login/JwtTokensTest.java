@@ -188,7 +188,7 @@ class JwtTokensTest {
         "jwt,sign-method=RS256 | auth: missing key data",
         "jwt,sign-method=HS256 | auth: missing key data",
         "jwt,sign-method=RS256,priv-key=nosuch | open nosuch: no such file or directory",
-        "jwt,sign-method=RS256,ttl=abc | time: invalid duration \"abc\"",
+        "jwt,sign-method=RS256,ttl=abc | time: invalid duration \"abc\"; expected a duration such as 30s or 1h30m",
         "jwt,sign-method=ES256,priv-key=<rsa-pkcs1> | auth: key is not a valid private key for ES256",
         "jwt,sign-method=ES384,priv-key=<ec256-sec1> | auth: key is not a valid private key for ES384",
         "jwt,sign-method=EdDSA,pub-key=<ec256-public> | auth: key is not a valid public key for EdDSA",

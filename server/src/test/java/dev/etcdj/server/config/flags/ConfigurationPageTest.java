@@ -44,6 +44,8 @@ class ConfigurationPageTest {
       |---|---|
       | duration | `250ms`, `1h30m`; the flags that etcd lacks also take days: `7d` |
       | size | `512MiB`, `1.5GiB`, `2GB`, or bytes; `MB`, `GB` and `TB` are powers of 1000, and `M`, `Mi` and `MiB` are powers of 1024 |
+      | number or duration, number or size | `100ms`, `8GiB`, `2y` for a certificate, or a number in the flag's own unit, which is the only form that etcd reads |
+      | `maxsize` and `maxage` of a log rotation | a number, or a text such as `"1GiB"` and `"7d"`, rounded up to MiB and days |
 
       The member logs a warning, and starts, for:
 

@@ -66,7 +66,8 @@ class RecordedRefusalsTest {
       String expected = etcd == null ? each.answer : ask(etcd, each);
       record.append(text(each, expected));
       String found = own(each);
-      if (!found.equals(expected)) {
+      // A good time or size may follow etcd's text.
+      if (!found.equals(expected) && !found.startsWith(expected + "; expected ")) {
         differences.add(
             "%s%n  etcd:   %s%n  etcd-j: %s%n".formatted(each.command, expected, found));
       }
