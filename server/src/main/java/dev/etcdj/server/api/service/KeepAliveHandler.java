@@ -4,23 +4,33 @@ import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.cluster.lease.LeaseRenewals;
 import dev.etcdj.server.consensus.read.ReadCallback;
+import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.wire.KeepAliveReply;
+import java.util.ArrayDeque;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/// One `LeaseKeepAlive` stream: one request under way, the next is taken when it is answered and
-/// the client has room for the answer (LEASE-40).
-final class KeepAliveHandler
-    implements StreamHandler<LeaseKeepAliveRequest>, LeaseRenewals.KeepAliveCallback, ReadCallback {
+/// One `LeaseKeepAlive` stream. It renews many leases at a time, so that none expires behind
+/// another's round trip, and sends responses and errors in request order (LEASE-40).
+///
+/// It reads no further request while [#MAX_PENDING] are unanswered, while the pool has no memory
+/// for one, or while the client does not read.
+final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
+  static final int MAX_PENDING = 128;
+
+  /// The heap of one keepalive on its way to the leader. The stream's first one is not counted.
+  private static final int PENDING_BYTES = 384;
+
   private final LeaseOperations.KeepAlive operation;
   private final ServiceContext context;
   private final StreamCall call;
   private final Access access;
-  private boolean halfClosed;
-  private boolean wantsRequest;
+  private final Queue<Pending> pending = new ArrayDeque<>(2);
+  private int heldBytes;
+  private boolean requested;
 
-  // The request under way, and its header when its renewal has begun.
-  private @Nullable LeaseKeepAliveRequest request;
-  private byte[] header = {};
+  /// Whether the client has closed its side or a keepalive has failed.
+  private boolean draining;
 
   KeepAliveHandler(
       LeaseOperations.KeepAlive operation, ServiceContext context, StreamCall call, Access access) {
@@ -28,75 +38,135 @@ final class KeepAliveHandler
     this.context = context;
     this.call = call;
     this.access = access;
+    requested = true;
     call.request(1);
   }
 
   @Override
-  public void onRequest(LeaseKeepAliveRequest received) {
-    request = received;
-    renew(received);
-  }
-
-  private void renew(LeaseKeepAliveRequest received) {
-    if (access.permits(operation, received, call, this)) {
-      // Before the renewal: no client sees a lease renewed at a revision at which it was gone
-      // already (LEASE-44).
-      header = context.headers().encode(context.stores().kv().revision());
-      context.leases().keepAlive(received.getID(), this);
-    }
-  }
-
-  /// The caller can be recognised now.
-  @Override
-  public void ready() {
-    call.loop()
-        .execute(
-            () -> {
-              if (request != null && !call.hasEnded()) {
-                renew(request);
-              }
-            });
-  }
-
-  @Override
-  public void renewed(long ttlSeconds) {
-    call.loop().execute(() -> answer(ttlSeconds));
-  }
-
-  @Override
-  public void failed(EtcdException why) {
-    call.failed(why);
-  }
-
-  private void answer(long ttlSeconds) {
-    LeaseKeepAliveRequest answered = request;
-    if (call.hasEnded() || answered == null) {
-      return;
-    }
-    request = null;
-    call.send(new KeepAliveReply(header, answered.getID(), ttlSeconds));
-    if (halfClosed) {
-      call.complete();
-    } else if (call.isReady()) {
-      call.request(1);
-    } else {
-      wantsRequest = true;
+  public void onRequest(LeaseKeepAliveRequest request) {
+    requested = false;
+    if (!draining) {
+      Pending keepAlive = new Pending(request);
+      pending.add(keepAlive);
+      keepAlive.renew();
+      requestNext();
     }
   }
 
   @Override
   public void onReady() {
-    if (wantsRequest) {
-      wantsRequest = false;
-      call.request(1);
-    }
+    call.loop().enqueue(this::requestNext);
   }
 
   @Override
   public void onHalfClose() {
-    halfClosed = true;
-    if (request == null) {
+    draining = true;
+    respond();
+  }
+
+  private void requestNext() {
+    if (requested || draining || pending.size() >= MAX_PENDING || !call.isReady()) {
+      return;
+    }
+    if (heldBytes < pending.size() * PENDING_BYTES) {
+      if (!call.hold(PENDING_BYTES)) {
+        return;
+      }
+      heldBytes += PENDING_BYTES;
+    }
+    requested = true;
+    call.request(1);
+  }
+
+  /// Sends the outcomes that no earlier request holds up.
+  private void respond() {
+    while (!call.hasEnded() && !pending.isEmpty()) {
+      Runnable outcome = pending.element().outcome;
+      if (outcome == null) {
+        break;
+      }
+      pending.remove();
+      outcome.run();
+    }
+    if (call.hasEnded()) {
+      return;
+    }
+    int surplus = heldBytes - pending.size() * PENDING_BYTES;
+    if (surplus > 0) {
+      heldBytes -= surplus;
+      call.unhold(surplus);
+    }
+    if (draining && pending.isEmpty()) {
       call.complete();
+    } else {
+      requestNext();
+    }
+  }
+
+  /// A keepalive without a response. Its callbacks come on any thread.
+  private final class Pending implements LeaseRenewals.KeepAliveCallback, ReadCallback {
+    private final LeaseKeepAliveRequest request;
+    private byte[] header = {};
+
+    /// Sends the response or the error; null until that is known.
+    private @Nullable Runnable outcome;
+
+    Pending(LeaseKeepAliveRequest request) {
+      this.request = request;
+    }
+
+    void renew() {
+      if (!call.hasEnded() && isPermitted()) {
+        // Before the renewal: no client sees a lease renewed at a revision at which it was gone
+        // already (LEASE-44).
+        header = context.headers().encode(context.stores().kv().revision());
+        context.leases().keepAlive(request.getID(), this);
+      }
+    }
+
+    /// Unlike [Access#permits], this lets a refusal wait for the earlier responses.
+    private boolean isPermitted() {
+      EtcdException refusal;
+      try {
+        AuthInfo who = access.authenticate(call, this);
+        if (who == null) {
+          return false;
+        }
+        refusal = access.refusal(who, operation, request);
+      } catch (EtcdException e) {
+        refusal = e;
+      }
+      if (refusal != null) {
+        failed(refusal);
+      }
+      return refusal == null;
+    }
+
+    /// The caller can be authenticated now.
+    @Override
+    public void ready() {
+      call.loop().execute(this::renew);
+    }
+
+    @Override
+    public void renewed(long ttlSeconds) {
+      call.loop()
+          .execute(
+              () -> {
+                outcome = () -> call.send(new KeepAliveReply(header, request.getID(), ttlSeconds));
+                respond();
+              });
+    }
+
+    @Override
+    public void failed(EtcdException why) {
+      call.loop()
+          .execute(
+              () -> {
+                draining = true;
+                outcome = () -> call.fail(why);
+                respond();
+              });
     }
   }
 }

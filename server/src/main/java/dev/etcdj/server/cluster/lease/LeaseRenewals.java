@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Keepalives and time-to-live queries wherever they come in: done here by the leader, forwarded
 /// to it by everybody else. Any thread; nothing blocks. Pending work is bounded by its callers: a
-/// client stream has one keepalive under way.
+/// client stream limits its pending keepalives.
 public final class LeaseRenewals {
   private static final long ROUND_PAUSE_NANOS = 50_000_000L;
 
@@ -93,35 +93,20 @@ public final class LeaseRenewals {
 
   /// Renews a lease (LEASE-41..43).
   public void keepAlive(long id, KeepAliveCallback callback) {
-    KeepAlive alone = new KeepAlive(id, callback);
-    RenewalBatches shared = batchesToLeader();
-    if (shared == null) {
-      alone.round();
-      return;
-    }
-    shared.renew(
-        id,
-        ttlSeconds -> {
-          if (ttlSeconds == RenewalBatches.NOT_RENEWED) {
-            alone.round();
-          } else {
-            callback.renewed(ttlSeconds);
-          }
-        });
+    new KeepAlive(id, callback).round();
   }
 
-  /// Null unless another member is known to lead.
-  private @Nullable RenewalBatches batchesToLeader() {
-    RaftView view = leader.raft().view();
-    Member member = view.isLeader() ? null : leader.membership().member(view.leader());
-    if (member == null) {
-      return null;
-    }
+  private RenewalBatches batchesTo(Member member, long term) {
     List<String> urls = member.peerUrls();
     RenewalBatches known = batches;
-    if (known == null || !known.reaches(urls, view.term())) {
+    if (known == null || !known.reaches(urls, term)) {
       known =
-          new RenewalBatches(leader.forwarder(), urls, view.term(), limits.electionTimeoutNanos());
+          new RenewalBatches(
+              leader.forwarder(),
+              urls,
+              term,
+              limits.electionTimeoutNanos(),
+              limits.timeoutNanos() / 2);
       batches = known;
     }
     return known;
@@ -202,6 +187,8 @@ public final class LeaseRenewals {
 
     abstract void here();
 
+    abstract void forward(Member to, long term);
+
     abstract void fail(EtcdException why);
 
     abstract String path();
@@ -223,7 +210,7 @@ public final class LeaseRenewals {
           again(limits.electionTimeoutNanos());
         } else {
           sawLeader = true;
-          forward(member);
+          forward(member, view.term());
         }
       }
     }
@@ -233,14 +220,17 @@ public final class LeaseRenewals {
       again(ROUND_PAUSE_NANOS);
     }
 
-    private void again(long pauseNanos) {
+    final void again(long pauseNanos) {
       var _ = timers.after(pauseNanos, this::round);
     }
 
     /// A leader that hangs gets half of the time, so that its successor can still be asked.
-    private void forward(Member to) {
+    ///
+    /// @param ended runs when the request needs no connection any more
+    final void post(Member to, long term, Runnable ended) {
       long left = deadlineNanos - nanoClock.getAsLong();
-      if (left <= 0) {
+      if (left <= 0 || leader.raft().view().term() != term) {
+        ended.run();
         again(ROUND_PAUSE_NANOS);
         return;
       }
@@ -252,6 +242,7 @@ public final class LeaseRenewals {
               body(),
               Math.min(left, limits.timeoutNanos() / 2),
               (status, body) -> {
+                ended.run();
                 if (!settles(status, body)) {
                   again(ROUND_PAUSE_NANOS);
                 }
@@ -271,6 +262,23 @@ public final class LeaseRenewals {
     @Override
     void here() {
       renewHere(id, callback, this::demoted);
+    }
+
+    @Override
+    void forward(Member to, long term) {
+      RenewalBatches shared = batchesTo(to, term);
+      shared.renew(
+          id,
+          ttlSeconds -> {
+            if (ttlSeconds == RenewalBatches.FAILED) {
+              again(ROUND_PAUSE_NANOS);
+            } else if (ttlSeconds == RenewalBatches.NOT_RENEWED) {
+              Runnable ended = () -> shared.endAlone(next -> timers.after(0, next));
+              shared.beginAlone(() -> post(to, term, ended));
+            } else {
+              callback.renewed(ttlSeconds);
+            }
+          });
     }
 
     @Override
@@ -320,6 +328,11 @@ public final class LeaseRenewals {
     @Override
     void here() {
       lookHere(id, withKeys, callback);
+    }
+
+    @Override
+    void forward(Member to, long term) {
+      post(to, term, () -> {});
     }
 
     @Override
@@ -399,8 +412,15 @@ public final class LeaseRenewals {
       answer.done(400, PeerAnswers.text("error unmarshalling request"));
       return;
     }
-    Runnable renewAll = () -> answer.done(200, RenewalBatches.answer(body, this::renewAtOnce));
     Runnable refuse = () -> answer.done(400, PeerAnswers.text(RpcError.NOT_PRIMARY_LESSOR.text()));
+    Runnable renewAll =
+        () -> {
+          if (lessor.isPrimary()) {
+            answer.done(200, RenewalBatches.answer(body, this::renewAtOnce));
+          } else {
+            refuse.run();
+          }
+        };
     leader
         .check()
         .confirm(

@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.Executor;
 import java.util.function.LongConsumer;
 import java.util.function.LongUnaryOperator;
 
@@ -23,14 +24,20 @@ import java.util.function.LongUnaryOperator;
 /// answer    its TTL in seconds, or NOT_RENEWED, in the same form and order
 /// ```
 ///
-/// Any thread. Bounded by its callers: a client stream has one keepalive under way.
+/// Any thread. Bounded by its callers: a client stream limits its pending keepalives.
 final class RenewalBatches {
   /// In place of a TTL: nothing is known, ask for this lease alone.
   static final long NOT_RENEWED = 0;
 
+  /// In place of a TTL: the request has failed, so find the leader and ask again.
+  static final long FAILED = -1;
+
+  /// Keepalives that are forwarded in etcd's way at a time. Each takes a connection.
+  static final int MAX_ALONE = 256;
+
   static final int MAX_LEASES = 1_024;
 
-  /// More than one, since a stream's next keepalive waits for its last, and so for any delay here.
+  /// More than one, so that a keepalive seldom waits for another's round trip.
   static final int MAX_UNDER_WAY = 4;
 
   private record Waiter(long id, LongConsumer outcome) {}
@@ -39,6 +46,7 @@ final class RenewalBatches {
   private final List<String> leaderUrls;
   private final long term;
   private final long timeoutNanos;
+  private final long retryTimeoutNanos;
 
   @GuardedBy("this")
   private final Queue<Waiter> waiting = new ArrayDeque<>();
@@ -46,15 +54,31 @@ final class RenewalBatches {
   @GuardedBy("this")
   private int underWay;
 
+  @GuardedBy("this")
+  private final Queue<Runnable> waitingAlone = new ArrayDeque<>();
+
+  @GuardedBy("this")
+  private int alone;
+
+  /// Whether the last request has failed. Written by whoever gets the answer, read by senders.
+  private volatile boolean failing;
+
   /// Written by whoever gets the answer, read by callers.
   private volatile boolean unknownToLeader;
 
   /// @param timeoutNanos of one request
-  RenewalBatches(PeerCalls calls, List<String> leaderUrls, long term, long timeoutNanos) {
+  /// @param retryTimeoutNanos of a request after a failure, since the leader may only be slow
+  RenewalBatches(
+      PeerCalls calls,
+      List<String> leaderUrls,
+      long term,
+      long timeoutNanos,
+      long retryTimeoutNanos) {
     this.calls = calls;
     this.leaderUrls = leaderUrls;
     this.term = term;
     this.timeoutNanos = timeoutNanos;
+    this.retryTimeoutNanos = retryTimeoutNanos;
   }
 
   /// Whether this leads to that leader.
@@ -62,13 +86,40 @@ final class RenewalBatches {
     return term == inTerm && leaderUrls.equals(urls);
   }
 
-  /// @param outcome is given the TTL in seconds or [#NOT_RENEWED], once, on any thread
+  /// @param outcome is given the TTL in seconds, [#NOT_RENEWED] or [#FAILED], once, on any thread
   void renew(long id, LongConsumer outcome) {
     if (unknownToLeader) {
       outcome.accept(NOT_RENEWED);
     } else if (add(new Waiter(id, outcome))) {
       sendNext();
     }
+  }
+
+  /// Runs `forward` when fewer than [#MAX_ALONE] others run. [#endAlone] must follow it.
+  void beginAlone(Runnable forward) {
+    synchronized (this) {
+      if (alone == MAX_ALONE) {
+        waitingAlone.add(forward);
+        return;
+      }
+      alone++;
+    }
+    forward.run();
+  }
+
+  /// Passes the place on.
+  ///
+  /// @param later runs the next forward, on another stack because that may end at once
+  void endAlone(Executor later) {
+    Runnable next;
+    synchronized (this) {
+      next = waitingAlone.poll();
+      if (next == null) {
+        alone--;
+        return;
+      }
+    }
+    later.execute(next);
   }
 
   /// @return whether the caller has to send
@@ -106,12 +157,14 @@ final class RenewalBatches {
         leaderUrls,
         LeaseRoutes.BATCH,
         ids.array(),
-        timeoutNanos,
+        failing ? retryTimeoutNanos : timeoutNanos,
         (status, body) -> answered(batch, status, body));
   }
 
   private void answered(List<Waiter> batch, int status, byte[] body) {
-    if (status == 200 && body.length == batch.size() * Long.BYTES) {
+    boolean served = status == 200 && body.length == batch.size() * Long.BYTES;
+    failing = !served;
+    if (served) {
       sendNext();
       ByteBuffer ttls = ByteBuffer.wrap(body);
       for (Waiter waiter : batch) {
@@ -124,7 +177,7 @@ final class RenewalBatches {
     }
     // Those who wait would fare no better, and another member may lead by now.
     for (List<Waiter> failed = batch; !failed.isEmpty(); failed = take()) {
-      failed.forEach(waiter -> waiter.outcome().accept(NOT_RENEWED));
+      failed.forEach(waiter -> waiter.outcome().accept(status == 404 ? NOT_RENEWED : FAILED));
     }
   }
 

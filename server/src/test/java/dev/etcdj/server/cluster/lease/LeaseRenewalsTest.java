@@ -296,7 +296,7 @@ class LeaseRenewalsTest {
         (_, _, _, nanos, answer) -> machine.timers.after(nanos, () -> answer.done(0, new byte[0]));
     keepAlive(1);
     machine.advance(Machine.SECOND);
-    forwarder = (_, _, _, _, answer) -> answer.done(200, PeerAnswers.keepAlive(1, 30));
+    forwarder = (_, _, body, _, answer) -> answer.done(200, RenewalBatches.answer(body, _ -> 30));
     for (int i = 0; i < 150; i++) {
       machine.advance(Machine.SECOND / 20);
     }
@@ -309,13 +309,13 @@ class LeaseRenewalsTest {
     follow(2);
     keepAlive(1);
     String urls = "http://one:2380,http://two:2380";
-    assertEquals(List.of(urls + LeaseRoutes.BATCH, urls + "/leases"), posts);
-    forwarder = (_, _, _, _, answer) -> answer.done(200, PeerAnswers.keepAlive(1, 30));
+    assertEquals(List.of(urls + LeaseRoutes.BATCH), posts);
+    forwarder = (_, _, body, _, answer) -> answer.done(200, RenewalBatches.answer(body, _ -> 30));
     assertEquals(List.of(), outcomes);
     // LEASE-55: after a pause.
     machine.advance(Machine.SECOND / 20);
     assertEquals(List.of("ttl 30"), outcomes);
-    assertEquals(3, posts.size());
+    assertEquals(2, posts.size());
     // LEASE-92
     forwarder = (_, _, _, _, answer) -> answer.done(404, new byte[0]);
     keepAlive(1);
@@ -333,6 +333,30 @@ class LeaseRenewalsTest {
       machine.advance(Machine.SECOND);
     }
     assertEquals("etcdserver: no leader", outcomes.getLast());
+  }
+
+  @Test
+  void anEtcdLeaderGetsALimitedNumberOfRequestsAtATime() {
+    addLeaderTwo();
+    follow(2);
+    List<PeerCalls.Answer> open = new ArrayList<>();
+    forwarder =
+        (_, path, _, _, answer) -> {
+          if (path.equals(LeaseRoutes.BATCH)) {
+            answer.done(404, new byte[0]);
+          } else {
+            open.add(answer);
+          }
+        };
+    for (int i = 0; i < 1_000; i++) {
+      keepAlive(1);
+    }
+    for (int left = 1_000; left > 0; left--) {
+      assertEquals(Math.min(left, RenewalBatches.MAX_ALONE), open.size());
+      open.removeFirst().done(200, PeerAnswers.keepAlive(1, 30));
+      var _ = machine.timers.doWork();
+    }
+    assertEquals(Collections.nCopies(1_000, "ttl 30"), outcomes);
   }
 
   /// The two ends of a forward, joined without a network.

@@ -25,6 +25,7 @@ class RenewalBatchesTest {
           (_, _, body, _, answer) -> underWay.add(new Request(body, answer)),
           List.of("leader"),
           1,
+          1,
           1);
 
   private void renew(long... ids) {
@@ -81,7 +82,7 @@ class RenewalBatchesTest {
     fillAllPlaces();
     renew(2);
     underWay.remove().answer().done(status, new byte[0]);
-    assertEquals(List.of("0: 0", "2: 0"), outcomes);
+    assertEquals(List.of("0: -1", "2: -1"), outcomes);
     renew(3);
     assertEquals(RenewalBatches.MAX_UNDER_WAY, underWay.size());
   }
