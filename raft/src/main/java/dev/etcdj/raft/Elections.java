@@ -61,7 +61,8 @@ final class Elections {
 
   /// Campaigns, unless that is not possible now (RAFT-32, RAFT-33).
   void start(Campaign campaign) {
-    if (raft.role() == Role.LEADER || !isPromotable() || hasUnappliedConfChange()) {
+    boolean promised = campaign != Campaign.TRANSFER && raft.isBoundByPromise();
+    if (raft.role() == Role.LEADER || promised || !isPromotable() || hasUnappliedConfChange()) {
       raft.trace("cannot campaign at term %d", raft.term());
       return;
     }

@@ -50,7 +50,13 @@ final class FollowerLog {
   /// be in this log.
   void heartbeat(Message.Heartbeat beat) {
     log.commitTo(beat.commit());
-    raft.outbox.send(new Message.HeartbeatResponse(id, beat.from(), raft.term(), beat.context()));
+    // A commit index shows that this node has durably acknowledged entries. Before that, its owner
+    // could take a restart for the first start, and not wait for the promise to end.
+    long sentNanos = raft.config.lease().isEnabled() && beat.commit() > 0 ? beat.sentNanos() : 0;
+    long promiseNanos = sentNanos == 0 ? 0 : raft.promise.renew();
+    raft.outbox.send(
+        new Message.HeartbeatResponse(
+            id, beat.from(), raft.term(), beat.context(), sentNanos, promiseNanos));
   }
 
   /// Replaces the log by a snapshot, unless the log holds what the snapshot holds (RAFT-67).

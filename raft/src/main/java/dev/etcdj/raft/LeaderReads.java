@@ -1,9 +1,9 @@
 package dev.etcdj.raft;
 
-import dev.etcdj.raft.RaftConfig.ReadOnlyOption;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.RaftLog;
 import dev.etcdj.raft.message.Message;
+import dev.etcdj.raft.message.ReadConfirmation;
 import dev.etcdj.raft.readindex.PendingReads;
 import dev.etcdj.raft.tracker.ProgressTracker;
 import java.util.ArrayDeque;
@@ -18,16 +18,18 @@ final class LeaderReads {
   private final RaftLog log;
   private final long id;
   private final long term;
-  private final ReadOnlyOption option;
+  private final ProgressTracker tracker;
+  private final LeaderLease lease;
   private final PendingReads reads = new PendingReads();
   private final ArrayDeque<Message.ReadIndex> earlyReads = new ArrayDeque<>();
 
-  LeaderReads(Raft raft) {
+  LeaderReads(Raft raft, ProgressTracker tracker, LeaderLease lease) {
     this.raft = raft;
     this.log = raft.log;
     this.id = raft.id;
     this.term = raft.term();
-    this.option = raft.config.options().readOnly();
+    this.tracker = tracker;
+    this.lease = lease;
   }
 
   /// A read came in.
@@ -57,19 +59,22 @@ final class LeaderReads {
 
   private boolean confirm(Message.ReadIndex request) {
     if (raft.members().isOnlyVoter(id)) {
-      answer(request, log.committed());
-      return false;
-    }
-    switch (option) {
-      case LEASE_BASED -> answer(request, log.committed());
-      case SAFE -> {
-        if (!reads.isFull()) {
-          reads.add(request, log.committed(), id);
-          return true;
-        }
-      }
+      answer(request, log.committed(), ReadConfirmation.SINGLE_VOTER);
+    } else if (isQuorumWithSender(request)) {
+      answer(request, log.committed(), ReadConfirmation.FOLLOWER);
+    } else if (lease.holds()) {
+      answer(request, log.committed(), ReadConfirmation.LEASE);
+    } else if (!reads.isFull()) {
+      reads.add(request, log.committed(), id);
+      return true;
     }
     return false;
+  }
+
+  /// A request that states this term proves what its sender's heartbeat response would prove, but
+  /// only for its own read (ADR 35).
+  private boolean isQuorumWithSender(Message.ReadIndex request) {
+    return request.ackTerm() == term && tracker.isQuorum(id, request.from());
   }
 
   /// Context of the heartbeats that confirm every read that waits; empty when none does.
@@ -78,18 +83,22 @@ final class LeaderReads {
   }
 
   /// A member answered a heartbeat. Answers the reads that a quorum has confirmed by that.
-  void heartbeatAnswered(Message.HeartbeatResponse response, ProgressTracker tracker) {
-    if (option == ReadOnlyOption.SAFE && !response.context().isEmpty()) {
-      reads.confirm(response.from(), response.context(), tracker, this::answer);
+  void heartbeatAnswered(Message.HeartbeatResponse response) {
+    if (!response.context().isEmpty()) {
+      reads.confirm(response.from(), response.context(), tracker, this::answerByQuorum);
     }
   }
 
-  private void answer(Message.ReadIndex request, long index) {
+  private void answerByQuorum(Message.ReadIndex request, long index) {
+    answer(request, index, ReadConfirmation.QUORUM);
+  }
+
+  private void answer(Message.ReadIndex request, long index, ReadConfirmation how) {
     if (request.from() == 0 || request.from() == id) {
-      raft.outbox.add(new ReadState(index, request.context()));
+      raft.outbox.add(new ReadState(index, request.context(), how));
     } else {
       raft.outbox.send(
-          new Message.ReadIndexResponse(id, request.from(), term, index, request.context()));
+          new Message.ReadIndexResponse(id, request.from(), term, index, request.context(), how));
     }
   }
 }

@@ -36,6 +36,7 @@ final class Leadership {
   private final long id;
   private final long term;
   private final ProgressTracker tracker;
+  private final LeaderLease lease;
   private final LeaderReads reads;
 
   /// No configuration change may be proposed until this index is applied (RAFT-90).
@@ -62,10 +63,11 @@ final class Leadership {
     this.log = raft.log;
     this.id = raft.id;
     this.term = raft.term();
-    this.reads = new LeaderReads(raft);
     this.tracker =
         new ProgressTracker(
             config.limits().maxInflightMessages(), config.limits().maxInflightBytes());
+    this.lease = new LeaderLease(raft, tracker);
+    this.reads = new LeaderReads(raft, tracker, lease);
   }
 
   /// Starts the term: the leader knows nothing of the other logs, and appends an empty entry of the
@@ -81,11 +83,16 @@ final class Leadership {
     // Any entry of the log may be a configuration change that is not applied. Reading the log to
     // find out would take too long, so the leader assumes that the last one is.
     pendingConfIndex = log.lastIndex();
+    lease.suspendThrough(pendingConfIndex);
     append(EntryType.NORMAL, Bytes.EMPTY);
   }
 
   ProgressTracker tracker() {
     return tracker;
+  }
+
+  LeaderLease lease() {
+    return lease;
   }
 
   long transferee() {
@@ -177,6 +184,7 @@ final class Leadership {
     }
     if (pending != pendingConfIndex) {
       proposedConfIndex = pending;
+      lease.suspendThrough(pending);
     }
     pendingConfIndex = pending;
     for (Entry entry : admitted) {
@@ -329,6 +337,8 @@ final class Leadership {
     }
     // The target could commit its own removal and exit before the last voter knows of the commit.
     if (timeoutNowDue && !(raft.hasTwoVoters() && hasUncommittedConfChange())) {
+      // The message can start an election at any later time, even if the transfer is aborted.
+      lease.revoke();
       // After the appends, so that the target campaigns with the newest commit index.
       timeoutNowDue = false;
       raft.outbox.send(new Message.TimeoutNow(id, transferee, term));
@@ -440,12 +450,13 @@ final class Leadership {
 
   private void sendHeartbeats() {
     Bytes context = reads.heartbeatContext();
+    long sentNanos = lease.heartbeatNanos();
     for (int i = 0; i < tracker.size(); i++) {
       Progress to = tracker.at(i);
       if (to.id() != id) {
         // Above its match index a follower may hold entries that differ from the leader's.
         long commit = Math.min(to.match(), log.committed());
-        raft.outbox.send(new Message.Heartbeat(id, to.id(), term, commit, context));
+        raft.outbox.send(new Message.Heartbeat(id, to.id(), term, commit, context, sentNanos));
         to.sentCommit(commit);
       }
     }
@@ -457,7 +468,8 @@ final class Leadership {
     if (from.match() < log.lastIndex() || from.state() == ProgressState.PROBE) {
       appendDueTo(from);
     }
-    reads.heartbeatAnswered(response, tracker);
+    lease.heartbeatAnswered(response);
+    reads.heartbeatAnswered(response);
   }
 
   private void releaseEarlyReads() {

@@ -37,6 +37,7 @@ final class Raft {
   final RaftLog log;
   final Outbox outbox = new Outbox();
   final ElectionTimer timer;
+  final VotePromise promise;
   private final Elections elections;
   private final FollowerLog followerLog;
 
@@ -62,6 +63,7 @@ final class Raft {
     this.config = config;
     this.id = config.id();
     this.timer = new ElectionTimer(config);
+    this.promise = new VotePromise(config.lease());
     log = new RaftLog(config.environment().log(), config.limits().maxApplyingBytes());
     elections = new Elections(this);
     followerLog = new FollowerLog(this);
@@ -111,10 +113,17 @@ final class Raft {
 
   // Time.
 
+  /// Whether its promise keeps this node from campaigning. No lease rests on the promise of an only
+  /// voter (see [LeaderLease#suspendThrough]), so a cluster of one restarts without a wait.
+  boolean isBoundByPromise() {
+    return promise.isActive() && !members.isOnlyVoter(id);
+  }
+
   void tick() {
     timer.tick();
+    promise.takeDue().forEach(this::step);
     if (leadership == null) {
-      if (elections.isPromotable() && timer.electionDue()) {
+      if (elections.isPromotable() && !isBoundByPromise() && timer.electionDue()) {
         step(new Message.Hup(id, id, 0));
       }
       return;
@@ -211,6 +220,9 @@ final class Raft {
   // The step function.
 
   Outcome step(Message message) {
+    if (message.term() >= term && promise.defers(message)) {
+      return ACCEPTED;
+    }
     if (message.term() != 0 && message.term() != term && !admitOtherTerm(message)) {
       return ACCEPTED;
     }
@@ -337,12 +349,11 @@ final class Raft {
       }
       case Message.ReadIndex request -> {
         if (leader != 0 && role == Role.FOLLOWER) {
-          long from = request.from() == 0 ? id : request.from();
-          outbox.send(new Message.ReadIndex(from, leader, 0, request.context()));
+          forward(request);
         }
       }
       case Message.ReadIndexResponse answer ->
-          outbox.add(new ReadState(answer.index(), answer.context()));
+          outbox.add(new ReadState(answer.index(), answer.context(), answer.confirmation()));
       case Message.ForgetLeader _ -> forgetLeader();
       // Only a leader acts on these; they may arrive after it stepped down.
       case Message.AppendResponse _,
@@ -366,6 +377,14 @@ final class Raft {
     return ACCEPTED;
   }
 
+  /// Sends a read request to the leader. This node can state only its own term (ADR 35).
+  private void forward(Message.ReadIndex request) {
+    boolean own = request.from() == 0;
+    long ackTerm = own && config.options().readRequestAcks() ? term : 0;
+    outbox.send(
+        new Message.ReadIndex(own ? id : request.from(), leader, 0, request.context(), ackTerm));
+  }
+
   /// `from` leads this term: it sent what only a leader sends.
   private void follow(long from) {
     if (role != Role.FOLLOWER) {
@@ -376,9 +395,7 @@ final class Raft {
   }
 
   private void forgetLeader() {
-    if (role == Role.FOLLOWER
-        && config.options().readOnly() != RaftConfig.ReadOnlyOption.LEASE_BASED
-        && leader != 0) {
+    if (role == Role.FOLLOWER && leader != 0) {
       trace("forgetting leader %x at term %d", leader, term);
       leader = 0;
     }

@@ -5,6 +5,7 @@ import dev.etcdj.raft.log.LogReader;
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.raft.trace.TraceSink;
 import java.util.function.IntUnaryOperator;
+import java.util.function.LongSupplier;
 
 /// Settings of one node (RAFT-1, RAFT-2). Made by [#builder]; what is not set has the value that a
 /// member of a cluster uses. The constructor refuses settings that are not usable.
@@ -13,7 +14,13 @@ import java.util.function.IntUnaryOperator;
 /// @param applied index that the application has applied before this start, 0 for none
 /// @param environment what the node is connected to
 public record RaftConfig(
-    long id, long applied, Environment environment, Timing timing, Limits limits, Options options) {
+    long id,
+    long applied,
+    Environment environment,
+    Timing timing,
+    Limits limits,
+    Options options,
+    Lease lease) {
 
   /// What a node is connected to.
   ///
@@ -57,6 +64,8 @@ public record RaftConfig(
   /// @param checkQuorum a leader without an active quorum steps down, and a node that hears its
   ///     leader refuses to vote (RAFT-41, RAFT-43)
   /// @param preVote a node asks whether it could win before it raises its term
+  /// @param readRequestAcks a follower's read request is also its acknowledgement (ADR 35); not an
+  ///     option of etcd's
   /// @param disableProposalForwarding a follower drops proposals
   /// @param stepDownOnRemoval a leader that is removed or demoted becomes a follower
   /// @param unansweredCommits a leader sends a commit index that goes with no entries as
@@ -66,16 +75,25 @@ public record RaftConfig(
   public record Options(
       boolean checkQuorum,
       boolean preVote,
-      ReadOnlyOption readOnly,
+      boolean readRequestAcks,
       boolean disableProposalForwarding,
       boolean stepDownOnRemoval,
       boolean unansweredCommits,
       boolean runoff) {}
 
-  /// How linearizable reads are confirmed (RAFT-72, RAFT-74).
-  public enum ReadOnlyOption {
-    SAFE,
-    LEASE_BASED
+  /// Lease reads (ADR 36).
+  ///
+  /// @param nanoClock monotonic; it must keep running while the process is paused
+  /// @param promiseNanos for how long after a heartbeat this node elects nobody; with 0 it makes no
+  ///     promises and holds no lease
+  /// @param startWaitNanos the longest promise that this node can have made before this start
+  public record Lease(LongSupplier nanoClock, long promiseNanos, long startWaitNanos) {
+    /// For a node that has never taken part in a lease.
+    public static final Lease NONE = new Lease(() -> 0, 0, 0);
+
+    boolean isEnabled() {
+      return promiseNanos > 0;
+    }
   }
 
   /// @throws IllegalArgumentException when the settings are not usable (RAFT-1)
@@ -93,8 +111,7 @@ public record RaftConfig(
         limits.maxInflightBytes() == 0 || limits.maxInflightBytes() >= limits.maxSizePerMessage(),
         "max inflight bytes must be >= max message size");
     require(
-        options.readOnly() != ReadOnlyOption.LEASE_BASED || options.checkQuorum(),
-        "CheckQuorum must be enabled when ReadOnlyOption is ReadOnlyLeaseBased");
+        !lease.isEnabled() || options.checkQuorum(), "CheckQuorum must be enabled for lease reads");
   }
 
   private static void require(boolean usable, String otherwise) {
@@ -123,7 +140,8 @@ public record RaftConfig(
     private long maxInflightBytes;
     private boolean checkQuorum = true;
     private boolean preVote = true;
-    private ReadOnlyOption readOnly = ReadOnlyOption.SAFE;
+    private boolean readRequestAcks = true;
+    private Lease lease = Lease.NONE;
     private boolean disableProposalForwarding;
     private boolean stepDownOnRemoval;
     private boolean unansweredCommits = true;
@@ -190,9 +208,15 @@ public record RaftConfig(
       return this;
     }
 
-    /// See [Options#readOnly].
-    public Builder readOnly(ReadOnlyOption option) {
-      readOnly = option;
+    /// See [Options#readRequestAcks].
+    public Builder readRequestAcks(boolean on) {
+      readRequestAcks = on;
+      return this;
+    }
+
+    /// See [Lease]; without it, lease reads are off.
+    public Builder lease(Lease settings) {
+      lease = settings;
       return this;
     }
 
@@ -236,11 +260,12 @@ public record RaftConfig(
           new Options(
               checkQuorum,
               preVote,
-              readOnly,
+              readRequestAcks,
               disableProposalForwarding,
               stepDownOnRemoval,
               unansweredCommits,
-              runoff));
+              runoff),
+          lease);
     }
   }
 }

@@ -339,6 +339,12 @@ public final class RawNode {
     stepInside(new Message.ForgetLeader(config.id(), config.id(), 0));
   }
 
+  /// Whether this node cannot campaign yet, because a leader's lease may rest on it (ADR 36).
+  /// [#forgetLeader] does not change that.
+  public boolean isBoundByPromise() {
+    return raft.isBoundByPromise();
+  }
+
   /// The present term.
   public long term() {
     return raft.term();
@@ -358,7 +364,8 @@ public final class RawNode {
   }
 
   /// Asks for a [ReadState] with `context`. Without a leader, or when messages are lost, there is
-  /// no answer and the caller must ask again (RAFT-76).
+  /// no answer and the caller must ask again (RAFT-76). The answer is valid only for reads that
+  /// began before this call, so a context must never be used again for later ones.
   public void readIndex(Bytes context) {
     stepInside(new Message.ReadIndex(0, config.id(), 0, context));
   }

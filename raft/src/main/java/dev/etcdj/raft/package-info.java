@@ -4,9 +4,9 @@
 /// Read in this order: `RaftConfig` and `RawNode` (what an owner sets and calls), `Ready`, `Raft`
 /// (the step function, terms and roles), `Elections` (campaigns and votes), `FollowerLog` (how a
 /// follower takes over its leader's log), `Leadership` (one term of a leader: proposals,
-/// replication, transfer, configuration changes), `LeaderReads` (linearizable reads), then the
-/// packages below: `log`, `quorum`, `confchange`, `tracker`, `readindex`. `Outbox`, `ElectionTimer`
-/// and `VoteTally` are small parts.
+/// replication, transfer, configuration changes), `LeaderReads` (linearizable reads), `LeaderLease`
+/// and `VotePromise` (lease reads), then the packages below: `log`, `quorum`, `confchange`,
+/// `tracker`, `readindex`. `Outbox`, `ElectionTimer` and `VoteTally` are small parts.
 ///
 /// Packages depend on each other in one direction: this one on all others; `readindex` on `tracker`
 /// and `message`; `tracker` on `confchange`; `confchange` on `quorum` and `log`; `message` on

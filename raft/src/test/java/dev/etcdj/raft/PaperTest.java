@@ -10,6 +10,7 @@ import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.message.Message;
+import dev.etcdj.raft.message.ReadConfirmation;
 import dev.etcdj.raft.script.TextCodec;
 import java.util.Arrays;
 import java.util.List;
@@ -345,7 +346,8 @@ class PaperTest {
     net.log(1).append(early.entries());
     net.synchronous(1).advance();
     assertEquals(
-        List.of(new ReadState(3, TextCodec.bytes("r"))), net.synchronous(1).ready().readStates());
+        List.of(new ReadState(3, TextCodec.bytes("r"), ReadConfirmation.SINGLE_VOTER)),
+        net.synchronous(1).ready().readStates());
   }
 
   /// A leader that is no voter any more cannot speak for the one voter that is left.

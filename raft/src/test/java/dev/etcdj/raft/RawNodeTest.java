@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.etcdj.raft.RaftConfig.ReadOnlyOption;
 import dev.etcdj.raft.RawNode.Dropped;
 import dev.etcdj.raft.RawNode.Peer;
 import dev.etcdj.raft.check.RaftInvariantViolation;
@@ -34,14 +33,14 @@ class RawNodeTest {
 
   @ParameterizedTest
   @CsvSource({
-    "0, 10, 1, 256, 0, true, SAFE", // none
-    "-1, 10, 1, 256, 0, true, SAFE", // the append thread
-    "-2, 10, 1, 256, 0, true, SAFE", // the apply thread
-    "1, 10, 0, 256, 0, true, SAFE",
-    "1, 1, 1, 256, 0, true, SAFE",
-    "1, 10, 1, 0, 0, true, SAFE",
-    "1, 10, 1, 256, 99, true, SAFE",
-    "1, 10, 1, 256, 0, false, LEASE_BASED"
+    "0, 10, 1, 256, 0, true, 0", // none
+    "-1, 10, 1, 256, 0, true, 0", // the append thread
+    "-2, 10, 1, 256, 0, true, 0", // the apply thread
+    "1, 10, 0, 256, 0, true, 0",
+    "1, 1, 1, 256, 0, true, 0",
+    "1, 10, 1, 0, 0, true, 0",
+    "1, 10, 1, 256, 99, true, 0",
+    "1, 10, 1, 256, 0, false, 300"
   })
   void unusableSettingsAreRejected_RAFT_1(
       long id,
@@ -50,14 +49,14 @@ class RawNodeTest {
       int inflight,
       long inflightBytes,
       boolean checkQuorum,
-      ReadOnlyOption readOnly) {
+      long promiseNanos) {
     RaftConfig.Builder settings =
         RaftConfig.builder(id, new MemoryLog(), new TextCodec(), n -> 0)
             .timing(election, heartbeat)
             .maxSizePerMessage(100)
             .maxInflight(inflight, inflightBytes)
             .checkQuorum(checkQuorum)
-            .readOnly(readOnly);
+            .lease(new RaftConfig.Lease(() -> 0, promiseNanos, 0));
     assertThrows(IllegalArgumentException.class, settings::build);
   }
 

@@ -24,6 +24,11 @@ public final class TestHooks {
     return leadership == null ? null : leadership.tracker();
   }
 
+  public static boolean holdsLease(RawNode node) {
+    Leadership leadership = node.raft().leadership();
+    return leadership != null && leadership.lease().holds();
+  }
+
   public static HardState hardState(RawNode node) {
     return node.raft().hardState();
   }

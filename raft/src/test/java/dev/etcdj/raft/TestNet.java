@@ -7,6 +7,7 @@ import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.HardState;
 import dev.etcdj.raft.log.MemoryLog;
 import dev.etcdj.raft.message.Message;
+import dev.etcdj.raft.message.ReadConfirmation;
 import dev.etcdj.raft.script.TextCodec;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ final class TestNet {
   final List<List<Entry>> applied = new ArrayList<>();
   private final Set<Long> cut = new HashSet<>();
   private final ArrayDeque<Message> inFlight = new ArrayDeque<>();
+  private final List<ReadState> readStates = new ArrayList<>();
 
   /// Nodes 1..n with empty logs.
   static TestNet of(int n) {
@@ -117,6 +119,7 @@ final class TestNet {
           }
           log.append(ready.entries());
           inFlight.addAll(ready.messages());
+          readStates.addAll(ready.readStates());
           applied.get(i).addAll(ready.committedEntries());
           node.advance();
         }
@@ -129,6 +132,21 @@ final class TestNet {
         }
       }
     }
+  }
+
+  /// Reads on a node and settles. Returns how the read was confirmed; empty if it was not.
+  List<ReadConfirmation> read(int id) {
+    readStates.clear();
+    node(id).readIndex(Bytes.EMPTY);
+    settle();
+    return readStates.stream().map(ReadState::confirmation).toList();
+  }
+
+  /// Takes the messages of a node that has nothing to store, without delivering them.
+  List<Message> takeMessages(int id) {
+    List<Message> messages = synchronous(id).ready().messages();
+    synchronous(id).advance();
+    return messages;
   }
 
   Role role(int id) {

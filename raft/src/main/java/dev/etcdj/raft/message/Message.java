@@ -85,11 +85,28 @@ public sealed interface Message {
   record InstallSnapshot(long from, long to, long term, Snapshot snapshot) implements FromLeader {}
 
   /// MsgHeartbeat. `context` is opaque and comes back in the response.
-  record Heartbeat(long from, long to, long term, long commit, Bytes context)
-      implements FromLeader {}
+  ///
+  /// @param sentNanos the leader's time, if it asks for a promise (ADR 36); otherwise 0
+  record Heartbeat(long from, long to, long term, long commit, Bytes context, long sentNanos)
+      implements FromLeader {
+    /// A heartbeat that asks for no promise.
+    public Heartbeat(long from, long to, long term, long commit, Bytes context) {
+      this(from, to, term, commit, context, 0);
+    }
+  }
 
   /// MsgHeartbeatResp.
-  record HeartbeatResponse(long from, long to, long term, Bytes context) implements Response {}
+  ///
+  /// @param sentNanos copied from the heartbeat; 0 without a promise
+  /// @param promiseNanos for how long after the heartbeat's arrival the sender elects nobody
+  record HeartbeatResponse(
+      long from, long to, long term, Bytes context, long sentNanos, long promiseNanos)
+      implements Response {
+    /// A response that promises nothing.
+    public HeartbeatResponse(long from, long to, long term, Bytes context) {
+      this(from, to, term, context, 0, 0);
+    }
+  }
 
   /// MsgTransferLeader: `from` is the transferee.
   record TransferLeader(long from, long to, long term) implements Remote, RoleDependent {}
@@ -98,11 +115,25 @@ public sealed interface Message {
   record TimeoutNow(long from, long to, long term) implements Remote, RoleDependent {}
 
   /// MsgReadIndex: `context` names the request and comes back with the answer.
-  record ReadIndex(long from, long to, long term, Bytes context) implements Remote, RoleDependent {}
+  ///
+  /// @param ackTerm the term of `from` after the read began (ADR 35); 0 if it is not stated
+  record ReadIndex(long from, long to, long term, Bytes context, long ackTerm)
+      implements Remote, RoleDependent {
+    /// A request that is no acknowledgement.
+    public ReadIndex(long from, long to, long term, Bytes context) {
+      this(from, to, term, context, 0);
+    }
+  }
 
-  /// MsgReadIndexResp.
-  record ReadIndexResponse(long from, long to, long term, long index, Bytes context)
-      implements Response {}
+  /// MsgReadIndexResp. `confirmation` serves only metrics.
+  record ReadIndexResponse(
+      long from, long to, long term, long index, Bytes context, ReadConfirmation confirmation)
+      implements Response {
+    /// The response to a read that a quorum has confirmed.
+    public ReadIndexResponse(long from, long to, long term, long index, Bytes context) {
+      this(from, to, term, index, context, ReadConfirmation.QUORUM);
+    }
+  }
 
   /// MsgForgetLeader: a follower behaves as if the leader were unknown until it hears it again
   /// (RAFT-49).

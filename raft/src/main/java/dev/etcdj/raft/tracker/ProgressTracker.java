@@ -77,6 +77,12 @@ public final class ProgressTracker {
     return quorum.committed(acked);
   }
 
+  /// Whether these two members alone are a quorum. One that is no voter does not count.
+  public boolean isQuorum(long one, long other) {
+    return quorum.result(voter -> voter == one || voter == other ? Vote.GRANTED : Vote.REJECTED)
+        == VoteResult.WON;
+  }
+
   /// Whether a quorum of voters was active since the last call, which starts the next period.
   /// `self` is always active.
   public boolean checkQuorumActive(long self) {

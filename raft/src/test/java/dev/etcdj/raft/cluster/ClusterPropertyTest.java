@@ -2,6 +2,9 @@ package dev.etcdj.raft.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.raft.message.ReadConfirmation;
+import java.util.EnumSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -28,10 +31,12 @@ class ClusterPropertyTest {
     int leaders = 0;
     int reads = 0;
     long applied = 0;
+    Set<ReadConfirmation> confirmations = EnumSet.noneOf(ReadConfirmation.class);
     for (long seed = 1; seed <= seeds; seed++) {
       SimCluster cluster = run(seed);
       leaders += cluster.truth.leadersSeen();
       reads += cluster.readsAnswered();
+      confirmations.addAll(cluster.truth.confirmations);
       applied += cluster.truth.highestApplied();
     }
     System.out.printf("%d leaders, %d reads, %d entries%n", leaders, reads, applied);
@@ -39,6 +44,8 @@ class ClusterPropertyTest {
     assertTrue(leaders > 5 * seeds, "leaders: " + leaders);
     assertTrue(reads > 5 * seeds, "reads: " + reads);
     assertTrue(applied > 50L * seeds, "applied: " + applied);
+    assertTrue(confirmations.contains(ReadConfirmation.FOLLOWER), confirmations::toString);
+    assertTrue(confirmations.contains(ReadConfirmation.LEASE), confirmations::toString);
   }
 
   /// For the simulation's `MutantTest`, which calls it in a class loader that has a faulty raft.

@@ -1,6 +1,7 @@
 package dev.etcdj.raft.cluster;
 
 import dev.etcdj.raft.RaftConfig;
+import dev.etcdj.raft.TestHooks;
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.confchange.ConfChange.Kind;
 import dev.etcdj.raft.confchange.ConfChange.Single;
@@ -20,6 +21,7 @@ import java.util.stream.LongStream;
 /// Everything follows from the seed.
 final class SimCluster {
   private static final int MAX_IN_FLIGHT = 200;
+  private static final long STEP_NANOS = 1_000;
 
   final Truth truth = new Truth();
   private final Random random;
@@ -30,6 +32,7 @@ final class SimCluster {
   private boolean calm;
   private long isolated;
   private int proposals;
+  private long nanos;
 
   SimCluster(long seed) {
     random = new Random(seed);
@@ -56,10 +59,17 @@ final class SimCluster {
         .maxInflight(
             1 + random.nextInt(6), random.nextBoolean() ? 0 : messageBytes + random.nextInt(100))
         .checkQuorum(checkQuorum)
+        .lease(checkQuorum && random.nextBoolean() ? longestLease() : RaftConfig.Lease.NONE)
         .preVote(random.nextBoolean())
         .stepDownOnRemoval(random.nextBoolean())
         .unansweredCommits(random.nextBoolean())
         .build();
+  }
+
+  /// Some promises outlast the election timeout, which is about 250 steps.
+  private RaftConfig.Lease longestLease() {
+    long promiseNanos = (50L << random.nextInt(4)) * STEP_NANOS;
+    return new RaftConfig.Lease(() -> nanos, promiseNanos, promiseNanos);
   }
 
   /// A full network drops the oldest message.
@@ -72,6 +82,7 @@ final class SimCluster {
 
   /// Something happens to somebody.
   void step() {
+    nanos += STEP_NANOS;
     SimNode node = nodes.get(random.nextInt(nodes.size()));
     int dice = random.nextInt(100);
     int times = 1 + random.nextInt(4);
@@ -93,6 +104,11 @@ final class SimCluster {
     // Several things may happen between two Readys.
     if (random.nextInt(3) > 0) {
       node.work();
+    }
+    for (SimNode each : nodes) {
+      if (each.isUp() && TestHooks.holdsLease(each.raft())) {
+        truth.holdsLease(each.raft().term());
+      }
     }
   }
 
@@ -185,6 +201,12 @@ final class SimCluster {
       case 2 -> isolated = calm ? 0 : randomId();
       case 3 -> isolated = 0;
       case 4 -> node.compact();
+      case 5 -> {
+        if (!calm && random.nextBoolean()) {
+          node.raft().forgetLeader();
+        }
+        node.flushApplication();
+      }
       default -> node.flushApplication();
     }
   }

@@ -121,11 +121,31 @@ final class SimNode {
         new RaftConfig.Environment(log, CODEC, random::nextInt, template.environment().trace());
     RaftConfig config =
         new RaftConfig(
-            id, applied, environment, template.timing(), template.limits(), template.options());
+            id,
+            applied,
+            environment,
+            template.timing(),
+            template.limits(),
+            template.options(),
+            drawLease());
     raft = new RawNode(config);
     storage = synchronous ? new SynchronousNode(raft) : null;
     lastSeen = disk.hardState();
     led = false;
+  }
+
+  /// Each start has a clock with another origin and rate, and promises of another length or none.
+  private RaftConfig.Lease drawLease() {
+    RaftConfig.Lease longest = template.lease();
+    if (longest.promiseNanos() == 0) {
+      return longest;
+    }
+    long origin = random.nextLong();
+    long ratePercent = random.nextBoolean() ? 90 : 110;
+    return new RaftConfig.Lease(
+        () -> origin + longest.nanoClock().getAsLong() * ratePercent / 100,
+        longest.promiseNanos() * random.nextInt(6) / 5,
+        longest.startWaitNanos());
   }
 
   private MemoryLog copyOfDisk() {
@@ -207,6 +227,7 @@ final class SimNode {
             "a read sees what was applied before it began: read at %d after %d"
                 .formatted(state.index(), before));
         readsAnswered++;
+        truth.confirmations.add(state.confirmation());
       }
     }
   }

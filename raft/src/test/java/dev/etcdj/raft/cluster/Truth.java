@@ -3,6 +3,8 @@ package dev.etcdj.raft.cluster;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
+import dev.etcdj.raft.message.ReadConfirmation;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -23,9 +25,18 @@ final class Truth {
   private record Candidacy(long term, long candidate) {}
 
   private final Map<Candidacy, Set<Long>> votes = new HashMap<>();
-  private final Map<Long, Long> leaders = new HashMap<>();
+  private final TreeMap<Long, Long> leaders = new TreeMap<>();
   private final Map<EntryId, Content> written = new HashMap<>();
   private final TreeMap<Long, Applied> applied = new TreeMap<>();
+
+  /// The ways in which reads were confirmed.
+  final Set<ReadConfirmation> confirmations = EnumSet.noneOf(ReadConfirmation.class);
+
+  /// The leader of `term` would confirm a read by its lease now (ADR 36).
+  void holdsLease(long term) {
+    require(
+        leaders.higherKey(term) == null, "a leader with a lease has no successor: term " + term);
+  }
 
   /// A vote was given to another node.
   void voted(long voter, long candidate, long term) {

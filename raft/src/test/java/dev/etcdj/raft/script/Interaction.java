@@ -3,7 +3,6 @@ package dev.etcdj.raft.script;
 import static java.util.Objects.requireNonNull;
 
 import dev.etcdj.raft.RaftConfig;
-import dev.etcdj.raft.RaftConfig.ReadOnlyOption;
 import dev.etcdj.raft.RawNode.Dropped;
 import dev.etcdj.raft.RawNode.Outcome;
 import dev.etcdj.raft.Status;
@@ -148,7 +147,6 @@ final class Interaction {
   }
 
   private static RaftConfig template(Map<String, List<String>> options) {
-    boolean lease = options.getOrDefault("read-only", List.of("safe")).contains("lease-based");
     return RaftConfig.builder(1, new MemoryLog(), new TextCodec(), n -> 0)
         .timing(3, 1)
         .maxSizePerMessage(number(options, "max-size-per-msg", Long.MAX_VALUE))
@@ -159,7 +157,7 @@ final class Interaction {
             number(options, "inflight-bytes", 0))
         .checkQuorum(flag(options, "checkquorum"))
         .preVote(flag(options, "prevote"))
-        .readOnly(lease ? ReadOnlyOption.LEASE_BASED : ReadOnlyOption.SAFE)
+        .readRequestAcks(false)
         .disableProposalForwarding(flag(options, "disable-proposal-forwarding"))
         .stepDownOnRemoval(flag(options, "step-down-on-removal"))
         .runoff(false)

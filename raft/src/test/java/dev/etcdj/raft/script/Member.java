@@ -56,7 +56,8 @@ final class Member {
             environment,
             template.timing(),
             template.limits(),
-            template.options());
+            template.options(),
+            template.lease());
     node = new RawNode(config);
     synchronous = async ? null : new SynchronousNode(node);
   }

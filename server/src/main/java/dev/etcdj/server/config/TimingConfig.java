@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 /// @param peerWriteNanos how long a peer may take nothing, at least 5 s
 /// @param slowApplyNanos an entry that takes longer to apply is logged
 /// @param slowRequestNanos a request that takes longer is logged
+/// @param leaseRead the member takes part in lease reads, as the leader and as a voter
 public record TimingConfig(
     int heartbeatMillis,
     int electionMillis,
@@ -30,9 +31,42 @@ public record TimingConfig(
     long peerReadNanos,
     long peerWriteNanos,
     long slowApplyNanos,
-    long slowRequestNanos) {
+    long slowRequestNanos,
+    boolean leaseRead) {
   /// Of a member that was given none, and of each member of etcd.
   public static final int DEFAULT_LEADER_PRIORITY = 50;
+
+  /// Settings without lease reads.
+  public TimingConfig(
+      int heartbeatMillis,
+      int electionMillis,
+      boolean preVote,
+      boolean initialElectionTickAdvance,
+      int leaderPriority,
+      long leaderFsyncLimitNanos,
+      long watchProgressNotifyNanos,
+      long leaseCheckpointNanos,
+      long downgradeCheckNanos,
+      long peerReadNanos,
+      long peerWriteNanos,
+      long slowApplyNanos,
+      long slowRequestNanos) {
+    this(
+        heartbeatMillis,
+        electionMillis,
+        preVote,
+        initialElectionTickAdvance,
+        leaderPriority,
+        leaderFsyncLimitNanos,
+        watchProgressNotifyNanos,
+        leaseCheckpointNanos,
+        downgradeCheckNanos,
+        peerReadNanos,
+        peerWriteNanos,
+        slowApplyNanos,
+        slowRequestNanos,
+        false);
+  }
 
   /// Ticks of an election timeout; a tick is one heartbeat interval (RAFT-110).
   public int electionTicks() {
@@ -60,6 +94,7 @@ public record TimingConfig(
     private int heartbeatMillis = 100;
     private int electionMillis = 1_000;
     private boolean preVote = true;
+    private boolean leaseRead;
     private boolean initialElectionTickAdvance = true;
     private int leaderPriority = DEFAULT_LEADER_PRIORITY;
     private long leaderFsyncLimitNanos = TimeUnit.MILLISECONDS.toNanos(250);
@@ -86,6 +121,12 @@ public record TimingConfig(
 
     public Builder preVote(boolean value) {
       preVote = value;
+      return this;
+    }
+
+    /// As `--enable-lease-read`; off by default.
+    public Builder leaseRead(boolean value) {
+      leaseRead = value;
       return this;
     }
 
@@ -179,7 +220,8 @@ public record TimingConfig(
           peerReadNanos,
           peerWriteNanos,
           slowApplyNanos,
-          slowRequestNanos);
+          slowRequestNanos,
+          leaseRead);
     }
   }
 }

@@ -66,6 +66,7 @@ final class MemberDescription {
     flags.put("heartbeat-interval", config.timing().heartbeatMillis());
     flags.put("election-timeout", config.timing().electionMillis());
     flags.put("pre-vote", config.timing().preVote());
+    flags.put("enable-lease-read", config.timing().leaseRead());
     flags.put(
         "watch-progress-notify-interval", duration(config.timing().watchProgressNotifyNanos()));
     flags.put("quota-backend-bytes", config.limits().quotaBackendBytes());

@@ -5,6 +5,7 @@ import dev.etcdj.mvcc.StoreEvent;
 import dev.etcdj.mvcc.StoreMetrics;
 import dev.etcdj.mvcc.backend.CommitTimes;
 import dev.etcdj.proto.etcdserverpb.AlarmMember;
+import dev.etcdj.raft.message.ReadConfirmation;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.memory.MemoryBudget;
@@ -26,6 +27,7 @@ import dev.etcdj.server.statemachine.state.LeaseRecord;
 import dev.etcdj.server.statemachine.state.ReplicatedState;
 import dev.etcdj.wal.WalWriter;
 import java.time.InstantSource;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -89,6 +91,10 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
     server.leaderChangesSeen.bind(() -> raft.view().leaderChanges());
     server.slowReadIndexes.bind(machine.reads()::slowTotal);
     server.readIndexesFailed.bind(machine.reads()::failedTotal);
+    for (ReadConfirmation how : ReadConfirmation.values()) {
+      String label = how.name().toLowerCase(Locale.ROOT);
+      server.linearizableReads.with(label).bind(() -> machine.reads().confirmedTotal(how));
+    }
     server.quotaBackendBytes.bind(machine.space()::quotaBytes);
     server.isLearner.bind(() -> machine.membership().isLearner() ? 1 : 0);
     server.heartbeatSendFailures.bind(raft::lateHeartbeats);

@@ -85,6 +85,13 @@ final class ClusteringFlags {
                   + " the leader.",
               (all, v) -> all.timing(c -> c.preVote(v))),
           Setting.of(
+              "enable-lease-read",
+              BOOL,
+              "false",
+              "Let the leader confirm linearizable reads by a lease, without a round trip. Unsafe on"
+                  + " machines that can be suspended. Also named --experimental-enable-lease-read.",
+              (all, v) -> all.timing(c -> c.leaseRead(v))),
+          Setting.of(
               "leader-priority",
               INT,
               "50",

@@ -9,6 +9,7 @@ import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.Snapshot;
 import dev.etcdj.raft.message.Message;
+import dev.etcdj.raft.message.ReadConfirmation;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.CorruptedFrameException;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +19,8 @@ import java.util.List;
 /// raftpb.Message and raftpb.Entry, read and written by hand: they are what members spend most of
 /// their traffic on. Fields are written in ascending number and only when not zero, the type
 /// always (peer protocol, zero values in proto2 messages); absent is read as zero.
+///
+/// Heartbeats and read messages also use fields that etcd ignores in them (ADR 35, ADR 36).
 public final class RaftCodec {
   static final int MSG_PROP = 2;
   static final int MSG_APP = 3;
@@ -38,6 +41,14 @@ public final class RaftCodec {
   /// Context of an append that is a [Message.CommitIndex]; etcd's members do not look at it.
   private static final Bytes UNANSWERED =
       Bytes.wrap("unanswered".getBytes(StandardCharsets.US_ASCII));
+
+  /// In the order of their numbers on the wire. etcd's members send none, which reads as 0.
+  private static final List<ReadConfirmation> CONFIRMATIONS =
+      List.of(
+          ReadConfirmation.QUORUM,
+          ReadConfirmation.FOLLOWER,
+          ReadConfirmation.LEASE,
+          ReadConfirmation.SINGLE_VOTER);
 
   private static final int VARINT = 0;
   private static final int FIXED64 = 1;
@@ -102,21 +113,26 @@ public final class RaftCodec {
       }
       case Message.Heartbeat m -> {
         head(out, MSG_HEARTBEAT, m);
+        number(out, 6, m.sentNanos());
         number(out, 8, m.commit());
         bytes(out, 12, m.context());
       }
       case Message.HeartbeatResponse m -> {
         head(out, MSG_HEARTBEAT_RESP, m);
+        number(out, 6, m.sentNanos());
+        number(out, 11, m.promiseNanos());
         bytes(out, 12, m.context());
       }
       case Message.TransferLeader m -> head(out, MSG_TRANSFER_LEADER, m);
       case Message.TimeoutNow m -> head(out, MSG_TIMEOUT_NOW, m);
       case Message.ReadIndex m -> {
         head(out, MSG_READ_INDEX, m);
+        number(out, 5, m.ackTerm());
         requestContext(out, m.context());
       }
       case Message.ReadIndexResponse m -> {
         head(out, MSG_READ_INDEX_RESP, m);
+        number(out, 5, CONFIRMATIONS.indexOf(m.confirmation()));
         number(out, 6, m.index());
         requestContext(out, m.context());
       }
@@ -410,18 +426,24 @@ public final class RaftCodec {
         case MSG_VOTE -> new Message.Vote(from, to, term, logTerm, index, context);
         case MSG_VOTE_RESP -> new Message.VoteResponse(from, to, term, reject);
         case MSG_SNAP -> new Message.InstallSnapshot(from, to, term, snapshot);
-        case MSG_HEARTBEAT -> new Message.Heartbeat(from, to, term, commit, context);
-        case MSG_HEARTBEAT_RESP -> new Message.HeartbeatResponse(from, to, term, context);
+        case MSG_HEARTBEAT -> new Message.Heartbeat(from, to, term, commit, context, index);
+        case MSG_HEARTBEAT_RESP ->
+            new Message.HeartbeatResponse(from, to, term, context, index, rejectHint);
         case MSG_TRANSFER_LEADER -> new Message.TransferLeader(from, to, term);
         case MSG_TIMEOUT_NOW -> new Message.TimeoutNow(from, to, term);
-        case MSG_READ_INDEX -> new Message.ReadIndex(from, to, term, requestContext());
+        case MSG_READ_INDEX -> new Message.ReadIndex(from, to, term, requestContext(), logTerm);
         case MSG_READ_INDEX_RESP ->
-            new Message.ReadIndexResponse(from, to, term, index, requestContext());
+            new Message.ReadIndexResponse(from, to, term, index, requestContext(), confirmation());
         case MSG_PRE_VOTE -> new Message.PreVote(from, to, term, logTerm, index, context);
         case MSG_PRE_VOTE_RESP -> new Message.PreVoteResponse(from, to, term, reject);
         case MSG_FORGET_LEADER -> new Message.ForgetLeader(from, to, term);
         default -> throw new CorruptedFrameException("raft message of type " + type);
       };
+    }
+
+    private ReadConfirmation confirmation() {
+      boolean known = logTerm >= 0 && logTerm < CONFIRMATIONS.size();
+      return known ? CONFIRMATIONS.get((int) logTerm) : ReadConfirmation.QUORUM;
     }
 
     private Bytes requestContext() {

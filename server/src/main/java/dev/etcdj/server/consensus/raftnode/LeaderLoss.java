@@ -113,6 +113,10 @@ final class LeaderLoss {
       return;
     }
     Status status = node.status();
+    if (status.softState().leader() == 0 && node.isBoundByPromise()) {
+      // The turns begin when the lost leader's lease has ended.
+      return;
+    }
     int turn = ticks % (TICKS_PER_CANDIDACY * candidates.size());
     boolean isOver = status.softState().leader() != 0 || ticks++ >= electionTicks;
     if (isOver) {

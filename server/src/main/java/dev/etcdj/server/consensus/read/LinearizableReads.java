@@ -4,6 +4,7 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.raft.ReadState;
 import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.raft.message.ReadConfirmation;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.consensus.propose.RequestIds;
 import dev.etcdj.server.consensus.propose.Timers;
@@ -12,8 +13,11 @@ import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
@@ -45,6 +49,7 @@ public final class LinearizableReads {
   private final LongSupplier nanoClock;
   private final LongAdder failed = new LongAdder();
   private final LongAdder slow = new LongAdder();
+  private final Map<ReadConfirmation, LongAdder> confirmed = new EnumMap<>(ReadConfirmation.class);
 
   // All guarded by this.
   private List<ReadCallback> waiting = new ArrayList<>();
@@ -84,6 +89,9 @@ public final class LinearizableReads {
     this.appliedWaits = appliedWaits;
     this.appliedTerm = appliedTerm;
     this.nanoClock = nanoClock;
+    for (ReadConfirmation how : ReadConfirmation.values()) {
+      confirmed.put(how, new LongAdder());
+    }
   }
 
   /// Begins to retry and expire rounds from `timers`.
@@ -113,6 +121,7 @@ public final class LinearizableReads {
   /// the call. Any thread.
   public void await(ReadCallback read) {
     if (isOnlyVoter()) {
+      counter(ReadConfirmation.SINGLE_VOTER).increment();
       read.ready();
       return;
     }
@@ -179,6 +188,7 @@ public final class LinearizableReads {
     if (ask != null) {
       var _ = raft.readIndex(ask);
     }
+    counter(state.confirmation()).add(answered.reads.size());
     List<ReadCallback> storeless = takeStoreless(answered.reads);
     if (!storeless.isEmpty()) {
       release(storeless);
@@ -290,6 +300,15 @@ public final class LinearizableReads {
     }
     EtcdException error = RpcError.STOPPED.exception();
     all.forEach(read -> read.failed(error));
+  }
+
+  /// Reads that were confirmed in this way, for metrics.
+  public long confirmedTotal(ReadConfirmation how) {
+    return counter(how).sum();
+  }
+
+  private LongAdder counter(ReadConfirmation how) {
+    return Objects.requireNonNull(confirmed.get(how));
   }
 
   /// Rounds that failed, for metrics.

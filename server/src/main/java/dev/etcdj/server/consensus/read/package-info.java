@@ -1,7 +1,7 @@
 /// Makes reads linearizable with Raft's ReadIndex.
 ///
 /// Read in this order: [LinearizableReads] (one ReadIndex round serves many reads), [AppliedWaits]
-/// (waits until an index is applied), [CommittedWait].
+/// (waits until an index is applied), [CommittedWait], [ReadLeases] (the times of lease reads).
 ///
 /// | thread | does |
 /// |---|---|

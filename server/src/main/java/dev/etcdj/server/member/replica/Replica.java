@@ -43,6 +43,7 @@ import dev.etcdj.server.consensus.raftnode.CatchUpLog;
 import dev.etcdj.server.consensus.raftnode.LogCompactor;
 import dev.etcdj.server.consensus.raftnode.RaftLoop;
 import dev.etcdj.server.consensus.raftnode.ReadyPump;
+import dev.etcdj.server.consensus.read.ReadLeases;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.snapshot.EntryFile;
@@ -375,6 +376,7 @@ public final class Replica implements AutoCloseable {
         .maxSizePerMessage(limits.raft().messageBytes())
         .maxInflight(limits.raft().inflightMessages(), limits.raft().inflightBytes())
         .preVote(config.timing().preVote())
+        .lease(ReadLeases.of(config.timing(), seams.nanoClock(), storage.bootstrap() != null))
         .build();
   }
 

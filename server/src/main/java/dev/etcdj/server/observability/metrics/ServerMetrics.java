@@ -43,6 +43,8 @@ public final class ServerMetrics {
   public final Counter auditDroppedLines;
   /// Linearizable reads whose read index was late.
   public final Counter slowReadIndexes;
+  /// Linearizable reads; confirmed_by quorum, follower, lease or single_voter.
+  public final Vec<Counter> linearizableReads;
   /// Failed read-index rounds.
   public final Counter readIndexesFailed;
   /// Nanoseconds. Time of one apply; version v3; op Put, DeleteRange, Txn, …; success true|false.
@@ -194,6 +196,11 @@ public final class ServerMetrics {
         registry.counter(
             "etcd_server_slow_read_indexes_total",
             "The total number of pending read indexes not in sync with leader's or timed out read index requests.");
+    linearizableReads =
+        registry.counters(
+            "etcdj_server_linearizable_reads_total",
+            "The number of linearizable reads on this member, by how the leader confirmed them.",
+            "confirmed_by");
     readIndexesFailed =
         registry.counter(
             "etcd_server_read_indexes_failed_total",

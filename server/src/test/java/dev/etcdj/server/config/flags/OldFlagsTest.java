@@ -1,6 +1,7 @@
 package dev.etcdj.server.config.flags;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -55,6 +56,19 @@ class OldFlagsTest {
             "--v2-deprecation is deprecated and scheduled for removal in v3.8. The default value is"
                 + " enforced, ignoring user input."),
         warnings());
+  }
+
+  @Test
+  void leaseReadsHaveBothNamesEverywhere(@TempDir Path folder) throws Exception {
+    assertFalse(load(Map.of()).timing().leaseRead());
+    for (String name : List.of("enable-lease-read", "experimental-enable-lease-read")) {
+      Path file = Files.writeString(folder.resolve("etcd.yml"), name + ": true\n");
+      assertTrue(load(Map.of(), "--" + name).timing().leaseRead());
+      assertTrue(load(Map.of(), "--config-file=" + file).timing().leaseRead());
+    }
+    for (String name : List.of("ETCD_ENABLE_LEASE_READ", "ETCD_EXPERIMENTAL_ENABLE_LEASE_READ")) {
+      assertTrue(load(Map.of(name, "true")).timing().leaseRead());
+    }
   }
 
   @Test

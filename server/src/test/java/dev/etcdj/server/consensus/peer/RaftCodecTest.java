@@ -13,6 +13,7 @@ import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.Snapshot;
 import dev.etcdj.raft.message.Message;
+import dev.etcdj.raft.message.ReadConfirmation;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.CorruptedFrameException;
@@ -163,12 +164,19 @@ class RaftCodecTest {
           p.type(5).logTerm(m.lastTerm()).index(m.lastIndex()).context(m.context()).build();
       case Message.VoteResponse m -> p.type(6).reject(m.reject()).build();
       case Message.InstallSnapshot m -> p.type(7).snapshot(m.snapshot()).build();
-      case Message.Heartbeat m -> p.type(8).commit(m.commit()).context(m.context()).build();
-      case Message.HeartbeatResponse m -> p.type(9).context(m.context()).build();
+      case Message.Heartbeat m ->
+          p.type(8).index(m.sentNanos()).commit(m.commit()).context(m.context()).build();
+      case Message.HeartbeatResponse m ->
+          p.type(9).index(m.sentNanos()).hint(m.promiseNanos()).context(m.context()).build();
       case Message.TransferLeader m -> p.type(13).build();
       case Message.TimeoutNow m -> p.type(14).build();
-      case Message.ReadIndex m -> p.type(15).request(m.context()).build();
-      case Message.ReadIndexResponse m -> p.type(16).index(m.index()).request(m.context()).build();
+      case Message.ReadIndex m -> p.type(15).logTerm(m.ackTerm()).request(m.context()).build();
+      case Message.ReadIndexResponse m ->
+          p.type(16)
+              .logTerm(m.confirmation().ordinal())
+              .index(m.index())
+              .request(m.context())
+              .build();
       case Message.PreVote m ->
           p.type(17).logTerm(m.lastTerm()).index(m.lastIndex()).context(m.context()).build();
       case Message.PreVoteResponse m -> p.type(18).reject(m.reject()).build();
@@ -316,12 +324,14 @@ class RaftCodecTest {
         case 3 -> new Message.Vote(from, to, term, number(r), number(r), bytes(r));
         case 4 -> new Message.VoteResponse(from, to, term, r.nextBoolean());
         case 5 -> new Message.InstallSnapshot(from, to, term, snapshot(r));
-        case 6 -> new Message.Heartbeat(from, to, term, number(r), bytes(r));
-        case 7 -> new Message.HeartbeatResponse(from, to, term, bytes(r));
+        case 6 -> new Message.Heartbeat(from, to, term, number(r), bytes(r), number(r));
+        case 7 -> new Message.HeartbeatResponse(from, to, term, bytes(r), number(r), number(r));
         case 8 -> new Message.TransferLeader(from, to, term);
         case 9 -> new Message.TimeoutNow(from, to, term);
-        case 10 -> new Message.ReadIndex(from, to, term, bytes(r));
-        case 11 -> new Message.ReadIndexResponse(from, to, term, number(r), bytes(r));
+        case 10 -> new Message.ReadIndex(from, to, term, bytes(r), number(r));
+        case 11 ->
+            new Message.ReadIndexResponse(
+                from, to, term, number(r), bytes(r), ReadConfirmation.values()[r.nextInt(4)]);
         case 12 -> new Message.PreVote(from, to, term, number(r), number(r), bytes(r));
         case 13 -> new Message.PreVoteResponse(from, to, term, r.nextBoolean());
         case 14 -> new Message.CommitIndex(from, to, term, number(r), number(r), number(r));

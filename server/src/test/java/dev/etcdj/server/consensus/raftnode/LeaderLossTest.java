@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.raft.log.Entry;
+import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.message.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -49,6 +51,19 @@ class LeaderLossTest {
     LoopHarness node = follow(3, 1L, 2L, 3L);
     gone(node, 3);
     node.tick(2);
+    assertEquals(List.of(), askedForVotes(node));
+    node.tick(1);
+    assertEquals(List.of(2L, 3L), askedForVotes(node));
+  }
+
+  @Test
+  void theTurnsBeginWhenThePromiseToTheLeaderHasEnded() {
+    LoopHarness node = follow(3, 1L, 2L, 3L);
+    Entry entry = new Entry(5, 1, EntryType.NORMAL, Bytes.EMPTY);
+    node.loop.step(new Message.Append(3, 1, 5, 0, 0, List.of(entry), 0));
+    node.loop.step(new Message.Heartbeat(3, 1, 5, 1, Bytes.EMPTY, 1));
+    gone(node, 3);
+    node.tick(4);
     assertEquals(List.of(), askedForVotes(node));
     node.tick(1);
     assertEquals(List.of(2L, 3L), askedForVotes(node));

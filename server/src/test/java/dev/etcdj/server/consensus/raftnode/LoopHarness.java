@@ -121,8 +121,10 @@ final class LoopHarness {
             new RaftLoop.Capacity(64, 100_000));
   }
 
-  private static RaftConfig config(LogReader log) {
-    return RaftConfig.builder(1, log, new RaftpbConfChangeCodec(), _ -> 0).build();
+  private RaftConfig config(LogReader log) {
+    return RaftConfig.builder(1, log, new RaftpbConfChangeCodec(), _ -> 0)
+        .lease(new RaftConfig.Lease(() -> nanos, 3 * TICK, 0))
+        .build();
   }
 
   /// Runs the loop until it has nothing to do.

@@ -7,6 +7,7 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.raft.ReadState;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.EntryType;
+import dev.etcdj.raft.message.ReadConfirmation;
 import dev.etcdj.server.statemachine.apply.Machine;
 import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
 import java.util.ArrayList;
@@ -72,6 +73,18 @@ class LinearizableReadsTest {
     answer(1, 3);
     assertEquals(List.of("a ready", "b ready", "c ready"), outcomes);
     assertEquals(2, machine.raft.readIndexes.size());
+  }
+
+  @Test
+  void eachReadOfARoundIsCountedByItsConfirmation() {
+    read("a");
+    read("b");
+    read("c");
+    answer(0, 3);
+    machine.reads.onReadState(
+        new ReadState(3, machine.raft.readIndexes.get(1), ReadConfirmation.LEASE));
+    assertEquals(1, machine.reads.confirmedTotal(ReadConfirmation.QUORUM));
+    assertEquals(2, machine.reads.confirmedTotal(ReadConfirmation.LEASE));
   }
 
   @Test

@@ -62,7 +62,7 @@ final class Mutants {
               "serve a linearizable read without quorum",
               RAFT + "LeaderReads.java",
               "reads.add(request, log.committed(), id);",
-              "answer(request, log.committed());"),
+              "answerByQuorum(request, log.committed());"),
           Mutant.of(
               "read before applied ≥ read index",
               SERVER + "consensus/read/LinearizableReads.java",
