@@ -13,6 +13,7 @@ public final class Checks {
   private final Durability durability;
   private final Truth truth;
   private final Leases leases;
+  private final StaleReads staleReads;
 
   /// @param members at the beginning
   /// @param places members that there ever are
@@ -21,6 +22,7 @@ public final class Checks {
     this.elections = new Elections(world, places);
     this.durability = new Durability(world, members, places);
     this.leases = new Leases(world);
+    this.staleReads = new StaleReads(world);
     this.truth = new Truth(world, places, leases);
   }
 
@@ -42,6 +44,7 @@ public final class Checks {
   /// A member has ended.
   public void ended(Member member) {
     durability.ended(member);
+    staleReads.ended(member);
   }
 
   /// Whether what is on a member's disk is checked; if not, it is taken to hold everything.
@@ -72,6 +75,7 @@ public final class Checks {
     switch (agent) {
       case "raft-loop" -> {
         elections.stepped(member);
+        staleReads.stepped(member);
         durability.stepped(member, elections.committed());
       }
       case "apply-loop" -> truth.applied(member);

@@ -58,6 +58,7 @@ class MutantTest {
               Mutants.ALL,
               ClusterMutants.ALL,
               ClusterMutants.OF_ETCDS_HISTORY,
+              ReadMutants.ALL,
               ReactionMutants.ALL,
               OverloadMutants.ALL,
               DisasterMutants.ALL)

@@ -29,6 +29,10 @@ final class Configs {
   }
 
   static ServerConfig of(Scenario scenario, int number) {
+    return of(scenario, number, scenario.leaseReads() == Scenario.LeaseReads.ALL);
+  }
+
+  static ServerConfig of(Scenario scenario, int number, boolean leaseRead) {
     SharedCondition shared = scenario.shared();
     boolean smallQuota = shared != null && shared.kind() == SharedCondition.Kind.FULL_QUOTA;
     boolean joins = number > scenario.members();
@@ -55,6 +59,7 @@ final class Configs {
                       .heartbeatMillis(HEARTBEAT_MILLIS)
                       .electionMillis(ELECTION_MILLIS)
                       .preVote(scenario.preVote())
+                      .leaseRead(leaseRead)
                       .leaderPriority(shared != null && shared.priorities() ? 10 * number : 50)
                       .leaseCheckpointNanos(1_000 * MILLI)
                       .watchProgressNotifyNanos(2_000 * MILLI))

@@ -47,7 +47,7 @@ public final class Member {
 
   private final World world;
   private final int number;
-  private final ServerConfig config;
+  private ServerConfig config;
   private final WalConfig walConfig;
   private final SplittableRandom random;
   private final LocalClock clock;
@@ -89,11 +89,12 @@ public final class Member {
     this.random = random;
     this.config = Configs.of(scenario, number);
     this.walConfig = new WalConfig(scenario.segmentBytes(), false, scenario.maxSegments());
+    // Half of the clocks have the greatest drift, which tests the margin of lease reads.
     this.clock =
         new LocalClock(
             world.time(),
             random.nextLong(-(1L << 50), 1L << 50),
-            1 + (2 * random.nextDouble() - 1) * scenario.clockSkew());
+            1 + Math.clamp(4 * random.nextDouble() - 2, -1, 1) * scenario.clockSkew());
     this.disk = new Disk(random.split());
     this.cluster = cluster;
     this.id = cluster.self();
@@ -121,6 +122,9 @@ public final class Member {
     pausedUntil = 0;
     upSince = world.time().now();
     world.trace().note("start", number, life, 0);
+    if (world.scenario().leaseReads() == Scenario.LeaseReads.SOME) {
+      config = Configs.of(world.scenario(), number, random.nextInt(3) > 0);
+    }
     Wakeups wakeups = new Wakeups();
     try {
       storage = open(wakeups);

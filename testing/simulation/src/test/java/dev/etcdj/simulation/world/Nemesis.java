@@ -100,7 +100,8 @@ final class Nemesis {
     }
   }
 
-  private void cut(int members, boolean bothWays) {
+  /// Separates the members whose bit is set from the others, for a while.
+  void cut(int members, boolean bothWays) {
     world.stats().cuts++;
     world.stats().oneWayCuts += bothWays ? 0 : 1;
     world.trace().note("cut", 0, members, bothWays ? 2 : 1);
@@ -148,7 +149,16 @@ final class Nemesis {
     }
   }
 
+  /// A jump ends a voter's promise early, which lease reads do not tolerate. On a leader it only
+  /// shortens the lease.
   private void jumpClocks(Member victim) {
+    boolean mayHavePromised =
+        world.scenario().leaseReads() != Scenario.LeaseReads.NONE
+            && victim.isUp()
+            && !victim.isLeader();
+    if (mayHavePromised) {
+      return;
+    }
     world.stats().clockJumps++;
     victim.jumpClocks(random.nextInt(4) == 0 ? random.nextLong(3_600_000 * MILLI) : aWhile());
   }

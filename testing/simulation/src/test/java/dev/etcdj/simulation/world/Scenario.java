@@ -22,6 +22,7 @@ import java.util.random.RandomGenerator;
 /// @param checkpoints whether the log keeps how much time is left of leases, every second
 /// @param replaces whether a member is replaced by a new one
 /// @param losesData whether a member loses data that were durable
+/// @param leaseReads which members have lease reads enabled
 /// @param shared what happens in place of the faults; null in the main simulation
 public record Scenario(
     int members,
@@ -51,8 +52,16 @@ public record Scenario(
     boolean replaces,
     boolean losesData,
     boolean checkpoints,
+    LeaseReads leaseReads,
     SharedCondition shared) {
   private static final long SECOND = 1_000_000_000L;
+
+  /// With `SOME`, a member draws its setting at each start.
+  public enum LeaseReads {
+    NONE,
+    SOME,
+    ALL
+  }
 
   static Scenario of(RandomGenerator random) {
     int members = new int[] {1, 2, 3, 3, 3, 3, 3, 3, 4, 5}[random.nextInt(10)];
@@ -86,6 +95,7 @@ public record Scenario(
         members >= 3 && incident < 2,
         members >= 3 && incident == 2,
         random.nextBoolean(),
+        LeaseReads.values()[random.nextInt(3)],
         null);
   }
 
@@ -133,6 +143,7 @@ public record Scenario(
         false,
         false,
         false,
+        LeaseReads.NONE,
         shared);
   }
 

@@ -37,6 +37,8 @@ public final class Stats {
   public long removalsFirst;
   public long conversions;
   public long compressedStarts;
+  public long leaseReads;
+  public long followerReads;
 
   /// Adds the counts of another run.
   public synchronized void add(Stats other) {
@@ -75,6 +77,8 @@ public final class Stats {
     removalsFirst += other.removalsFirst;
     conversions += other.conversions;
     compressedStarts += other.compressedStarts;
+    leaseReads += other.leaseReads;
+    followerReads += other.followerReads;
   }
 
   @Override
@@ -88,7 +92,7 @@ public final class Stats {
             + " one-way cuts %d, transfers %d, clock jumps %d, installs cut %d, bits flipped %d,"
             + " disks that lied %d, starts from older data %d, refetches %d, streams ended %d,"
             + " members removed before another was added %d, stores converted %d,"
-            + " starts with compressed values %d")
+            + " starts with compressed values %d, reads by lease %d and by a follower's request %d")
         .formatted(
             steps,
             crashes,
@@ -124,6 +128,8 @@ public final class Stats {
             endedStreams,
             removalsFirst,
             conversions,
-            compressedStarts);
+            compressedStarts,
+            leaseReads,
+            followerReads);
   }
 }

@@ -92,12 +92,16 @@ public final class World {
     }
     this.workload = new Workload(this, random.split());
     this.fullLeader = new FullLeader(this, () -> workload.probe(members));
-    new Nemesis(this, random.split()).begin();
+    Nemesis nemesis = new Nemesis(this, random.split());
+    nemesis.begin();
     this.replacement = new Replacement(this, random.split(), scenario.places());
     this.joins = random.split();
     this.dataLoss = new DataLoss(this, random.split());
     this.sharedRun = shared ? new SharedConditionRun(this, scenario.shared(), random) : null;
     this.phase = shared ? Phase.SHARED_CONDITION : Phase.FAULTS;
+    if (!shared && scenario.members() >= 3) {
+      new UnawareLeader(this, nemesis, random.split()).begin();
+    }
   }
 
   /// Runs to the end.
