@@ -35,6 +35,9 @@ auth:
 # Adding the first entry or removing the last one restarts the pods. Other changes do not.
 quotas: []
 
+# Lets the leader serve linearizable reads without a round trip. Unsafe on nodes that can be suspended or live-migrated.
+leaseRead: false
+
 backup:
   # s3://bucket/prefix, gs://bucket/prefix, or file:///dir on a volume that all members share. Empty: no backup.
   url: ""

@@ -43,6 +43,9 @@ etcd-j
 {{- if .Values.auth.enabled }}
 --auth-file=/etc/etcd-j/auth/auth.yaml
 {{- end }}
+{{- if .Values.leaseRead }}
+--enable-lease-read
+{{- end }}
 {{- if .Values.quotas }}
 --prefix-quota-file=/etc/etcd-j/quotas/quotas.yaml
 {{- end }}
