@@ -112,13 +112,8 @@ func failover(b *Bench) (Sample, error) {
 	if len(b.Cluster.Members) < 3 {
 		return Sample{}, errors.New("failover needs three members: --members 3")
 	}
-	acks := &acknowledged{last: time.Now(), terms: &terms{}}
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	for _, m := range b.Cluster.Members {
-		go acks.putTo(ctx, m)
-	}
-	time.Sleep(failoverPutFor) // the first puts of new connections belong to no round
+	acks, stop := b.startProbes()
+	defer stop()
 	var extras []Extra
 	for _, way := range append(slices.Clone(failures), noFailure) {
 		var gaps, waits, successions []time.Duration
@@ -142,6 +137,17 @@ func failover(b *Bench) (Sample, error) {
 			Extra{failedPuts + way.name, "a round", float64(acks.failed.Load()-failedBefore) / float64(len(gaps))})
 	}
 	return Sample{Extras: extras}, nil
+}
+
+// startProbes sends puts to every member until stop is called.
+func (b *Bench) startProbes() (acks *acknowledged, stop func()) {
+	acks = &acknowledged{last: time.Now(), terms: &terms{}}
+	ctx, cancel := context.WithCancel(context.Background())
+	for _, m := range b.Cluster.Members {
+		go acks.putTo(ctx, m)
+	}
+	time.Sleep(failoverPutFor) // the first puts of new connections belong to no round
+	return acks, cancel
 }
 
 func medianAndWorst(name string, times []time.Duration) []Extra {

@@ -82,6 +82,8 @@ func run(args []string) error {
 			return culpritsCommand(args[1:])
 		case "ordinary":
 			return ordinaryCommand(args[1:])
+		case "reads":
+			return readsCommand(args[1:])
 		case "large":
 			return largeCommand(args[1:])
 		case "swap":
@@ -108,6 +110,7 @@ const usage = `usage: testing/bench/run replay [flags]       the load of a Kuber
        testing/bench/run culprits [short] [flags]
                                               plants five culprits under the replay, which etcdctl-j must name
        testing/bench/run ordinary [flags]     generated work that etcd serves, under a memory limit
+       testing/bench/run reads [flags]        round trips of linearizable reads, and failover with lease reads
        testing/bench/run large [flags]        the replay and maintenance on a store of many gigabytes
        testing/bench/run swap [flags]         swaps the members of an etcd cluster for etcd-j, and back
        testing/bench/run disaster [flags]     kills all members, and restores them from the continuous backup

@@ -30,6 +30,8 @@ type Side struct {
 	PKI     *launch.Certificate // with Secure: clients and peers use mutual TLS; nil for self-signed certificates
 	Flags   []string            // further flags of each member
 	Quota   int64               // --quota-backend-bytes; 0 for 8 GiB
+	// PeerRoundTrip, if it is not 0, is added between members by a proxy at each peer URL.
+	PeerRoundTrip time.Duration
 	// portOffset is added to --base-port, for sides that run at the same time.
 	portOffset int
 }
@@ -43,14 +45,16 @@ type Cluster struct {
 	Keep    bool // leave the data when stopped, to look at
 	Members []*Member
 	Startup time.Duration // until all members were healthy
+	proxies []io.Closer
 }
 
 // Member is one server process.
 type Member struct {
 	launch.Member
-	SecureURL string // the client URL with TLS, when the side is secure
-	cluster   *Cluster
-	process   *launch.Process // nil until the first start
+	SecureURL  string // the client URL with TLS, when the side is secure
+	proxiedURL string // where the member listens for peers, if a proxy has its peer URL
+	cluster    *Cluster
+	process    *launch.Process // nil until the first start
 }
 
 // newCertificate makes the one that members and clients share. An API server gives its group every right.
@@ -82,6 +86,15 @@ func StartCluster(side Side, members, basePort int, dir string) (*Cluster, error
 			ClientURL: fmt.Sprintf("http://127.0.0.1:%d", basePort+2*i),
 			PeerURL:   fmt.Sprintf("%s://127.0.0.1:%d", peerScheme, basePort+2*i+1)})
 		m.SecureURL = fmt.Sprintf("https://127.0.0.1:%d", basePort+2*members+i)
+		if side.PeerRoundTrip > 0 {
+			target := fmt.Sprintf("127.0.0.1:%d", basePort+3*members+i)
+			proxy, err := startDelayProxy(strings.TrimPrefix(m.PeerURL, peerScheme+"://"), target, side.PeerRoundTrip/2)
+			if err != nil {
+				c.Stop()
+				return nil, err
+			}
+			c.proxies, m.proxiedURL = append(c.proxies, proxy), peerScheme+"://"+target
+		}
 	}
 	began := time.Now()
 	for _, m := range c.Members {
@@ -132,6 +145,9 @@ func (m *Member) Start() error {
 		if side.PKI == nil {
 			o.Flags = append(o.Flags, "--auto-tls")
 		}
+	}
+	if m.proxiedURL != "" {
+		o.Flags = append(o.Flags, "--listen-peer-urls="+m.proxiedURL)
 	}
 	o.Flags = append(o.Flags, side.Flags...)
 	process, err := m.Member.Start(o)
@@ -190,6 +206,9 @@ func (c *Cluster) Stop() {
 		stopping.Wait()
 	}
 	c.kill()
+	for _, proxy := range c.proxies {
+		proxy.Close()
+	}
 	if !c.Keep {
 		os.RemoveAll(c.Dir)
 	}
