@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -19,6 +20,8 @@ import (
 const (
 	withLeaseReads = "etcd-j with lease reads"
 	readsMembers   = 3
+	// warmupReaders is high, because one client sends too few reads to get the JVM's code compiled.
+	warmupReaders = 32
 	// readGap keeps fast reads from outnumbering slow ones by thousands.
 	readGap = 10 * time.Millisecond
 )
@@ -70,7 +73,7 @@ func readsCommand(args []string) error {
 }
 
 func parseReads(args []string) (*readsOptions, error) {
-	o := &readsOptions{setup: setup{rounds: startRounds, warmup: time.Second, seconds: 2 * time.Second, section: "reads"}}
+	o := &readsOptions{setup: setup{rounds: startRounds, warmup: 2 * time.Second, seconds: 2 * time.Second, section: "reads"}}
 	flags := flag.NewFlagSet("reads", flag.ExitOnError)
 	finish := o.register(flags)
 	flags.Lookup("members").DefValue = fmt.Sprint(readsMembers)
@@ -125,15 +128,23 @@ func (o *readsOptions) medianRead(endpoint string) (float64, error) {
 	if _, err := kv.Put(ctx, &pb.PutRequest{Key: name, Value: value(valueBytes, seeded(0))}); err != nil {
 		return 0, err
 	}
+	get := &pb.RangeRequest{Key: name}
+	var warming sync.WaitGroup
+	for range warmupReaders {
+		warming.Go(func() {
+			for start := time.Now(); time.Since(start) < o.warmup; time.Sleep(readGap) {
+				_, _ = kv.Range(ctx, get) // the measured reads report a failure
+			}
+		})
+	}
+	warming.Wait()
 	var latencies []time.Duration
-	for warm := time.Now().Add(o.warmup); len(latencies) == 0 || time.Since(warm) < o.seconds; time.Sleep(readGap) {
+	for start := time.Now(); len(latencies) == 0 || time.Since(start) < o.seconds; time.Sleep(readGap) {
 		began := time.Now()
-		if _, err := kv.Range(ctx, &pb.RangeRequest{Key: name}); err != nil {
+		if _, err := kv.Range(ctx, get); err != nil {
 			return 0, err
 		}
-		if began.After(warm) {
-			latencies = append(latencies, time.Since(began))
-		}
+		latencies = append(latencies, time.Since(began))
 	}
 	return medianOf(latencies, inMillis), nil
 }
