@@ -34,21 +34,26 @@ class MutantTest {
   /// its fault, the search begins at 1.
   private static final Map<String, Integer> KNOWN_SEEDS =
       Map.ofEntries(
-          entry("vote before fsync", 49),
+          entry("vote before fsync", 28),
           entry("consistent_index in another transaction than its data", 128),
+          entry("commit an entry of an earlier term by counting", 179),
           entry("serve a linearizable read without quorum", 135),
-          entry("let a deposed leader expire a lease", 60),
+          entry("let a deposed leader expire a lease", 39),
           entry("release a WAL segment too early", 415),
-          entry("propose again what an earlier leader decided", 50),
-          entry("let a learner stand for election", 70),
+          entry("let a learner stand for election", 168),
           entry("let a removed member stay", 20),
-          entry("auto-join gives an empty member its former ID", 60),
+          entry("auto-join gives an empty member its former ID", 95),
+          entry("joint quorum counted as simple", 117),
+          entry("a removed member elects", 150),
           entry("a snapshot installed without its membership", 24),
-          entry("a transfer without an up-to-date log", 147),
-          entry("a stale read after a transfer", 135),
+          entry("a learner that campaigns", 25),
+          entry("reads: a restarted voter votes at once", 42),
+          entry("reads: a learner's request counts", 70),
+          entry("reaction: pass on too little of a lease's time", 28),
           entry("disaster: a waiting founder clears its data directory without looking", 37),
-          entry("disaster: recover-quorum is advised although members do not respond", 29),
+          entry("disaster: nobody checks the objects after their upload", 99),
           entry("disaster: a restore by time ignores that the clock has jumped", 83),
+          entry("disaster: recover-quorum is advised although members do not respond", 29),
           entry("disaster: members bootstrap beside a recovered one", 22));
 
   private static final String WANTED = System.getProperty("mutants", "all");
