@@ -26,13 +26,7 @@ import dev.etcdj.server.cluster.leadership.DiskHandOver;
 import dev.etcdj.server.cluster.leadership.DiskWatch;
 import dev.etcdj.server.cluster.leadership.LeaderPriority;
 import dev.etcdj.server.cluster.leadership.SlowSyncs;
-import dev.etcdj.server.cluster.lease.CheckpointSupport;
-import dev.etcdj.server.cluster.lease.LeadershipCheck;
-import dev.etcdj.server.cluster.lease.LeaseCheckpointer;
-import dev.etcdj.server.cluster.lease.LeaseExpirer;
 import dev.etcdj.server.cluster.lease.LeaseHandOver;
-import dev.etcdj.server.cluster.lease.LeaseRenewals;
-import dev.etcdj.server.cluster.lease.LeaseRoutes;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.consensus.peer.MemberCalls;
@@ -102,14 +96,10 @@ public final class Replica implements AutoCloseable {
   private final DiskWatch diskWatch;
   private final DiskHandOver diskHandOver;
   private final LeaderPriority leaderPriority;
-  private final LeaseRenewals renewals;
-  private final LeaseHandOver leaseHandOver;
-  private final LeaseExpirer expirer;
+  private final LeaseTasks leaseTasks;
   private final EffectCheck effects;
   private final RollbackCheck rollbacks;
   private final IndexShares indexShares;
-  private final CheckpointSupport checkpointSupport;
-  private final LeaseCheckpointer checkpointer;
 
   /// What a replica takes from outside instead of from the JVM.
   ///
@@ -244,28 +234,7 @@ public final class Replica implements AutoCloseable {
             clock);
 
     // What only a leader does, or a member that lives.
-    LeadershipCheck leadership = new LeadershipCheck(raft, machine.reads(), clock, tickNanos);
-    this.renewals =
-        new LeaseRenewals(
-            new LeaseRenewals.Limits(
-                config.timing().requestTimeoutNanos(),
-                electionNanos,
-                config.features().has(Feature.FAST_LEASE_KEEP_ALIVE)),
-            machine.lessor(),
-            new LeaseRenewals.Leader(raft, membership(), leadership, seams.calls()),
-            machine.appliedWaits(),
-            machine.timers(),
-            clock);
-    this.leaseHandOver =
-        new LeaseHandOver(
-            machine.lessor(), membership(), seams.calls(), machine.timers(), electionNanos);
-    this.expirer =
-        new LeaseExpirer(
-            machine.lessor(),
-            leadership,
-            machine.proposer(),
-            () -> machine.state().auth().current().member(),
-            config.timing().requestTimeoutNanos());
+    this.leaseTasks = new LeaseTasks(config, raft, machine, seams.calls(), clock);
     this.effects =
         new EffectCheck(
             applyLoop(),
@@ -287,19 +256,6 @@ public final class Replica implements AutoCloseable {
             seams.calls(),
             clock);
     this.indexShares = new IndexShares(machine.space().index(), membership(), seams.calls());
-    this.checkpointSupport =
-        new CheckpointSupport(
-            config.features().has(Feature.LEASE_CHECKPOINT),
-            stores.leases(),
-            membership(),
-            seams.calls());
-    this.checkpointer =
-        new LeaseCheckpointer(
-            machine.lessor(),
-            leadership,
-            machine.proposer(),
-            checkpointSupport::isUnanimous,
-            config.limits().maxRequestBytes());
   }
 
   private WatchHub.Options watchOptions() {
@@ -433,12 +389,10 @@ public final class Replica implements AutoCloseable {
     directory.open();
     machine.start();
     machine.timers().every(Admission.SWEEP_NANOS, admission::sweep);
-    expirer.start(machine.timers());
+    leaseTasks.start(machine.timers());
     effects.start(machine.timers());
     rollbacks.start(machine.timers(), listener::failed);
     indexShares.start(machine.timers());
-    checkpointSupport.start(machine.timers());
-    checkpointer.start(machine.timers());
     machine.timers().every(DiskHandOver.LOOK_NANOS, diskHandOver::look);
     health.start(machine.timers());
     leaderPriority.start(machine.timers());
@@ -480,9 +434,7 @@ public final class Replica implements AutoCloseable {
 
   /// Passes the path and the handler of each request that replicas post to each other.
   public void addPeerRoutes(BiConsumer<String, PeerServer.Answering> routes) {
-    LeaseRoutes.serve(routes, renewals);
-    routes.accept(LeaseHandOver.PATH, leaseHandOver::serve);
-    routes.accept(CheckpointSupport.PATH, checkpointSupport::serve);
+    leaseTasks.addPeerRoutes(routes);
     routes.accept(EffectCheck.PATH, effects::serve);
     routes.accept(IndexShares.PATH, indexShares::serve);
     routes.accept(RollbackCheck.PATH, rollbacks::serve);
@@ -506,7 +458,7 @@ public final class Replica implements AutoCloseable {
             health),
         new ServiceContext.Consensus(
             raft, machine.proposer(), machine.reads(), machine.ids(), outside.changes()),
-        renewals,
+        leaseTasks.renewals,
         watches,
         machine.timers(),
         new ResponseHeaders(
@@ -539,7 +491,7 @@ public final class Replica implements AutoCloseable {
         effects::comparedTotal,
         effects::differencesTotal,
         events::transfers,
-        expirer::expiredTotal);
+        leaseTasks.expirer::expiredTotal);
   }
 
   /// The consensus half of the replica.
@@ -570,7 +522,7 @@ public final class Replica implements AutoCloseable {
   }
 
   private LeaseHandOver leaseHandOver() {
-    return leaseHandOver;
+    return leaseTasks.handOver;
   }
 
   private ClusterMembership membership() {

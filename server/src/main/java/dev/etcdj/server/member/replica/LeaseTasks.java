@@ -1,0 +1,83 @@
+package dev.etcdj.server.member.replica;
+
+import dev.etcdj.server.cluster.lease.CheckpointSupport;
+import dev.etcdj.server.cluster.lease.LeadershipCheck;
+import dev.etcdj.server.cluster.lease.LeaseCheckpointer;
+import dev.etcdj.server.cluster.lease.LeaseExpirer;
+import dev.etcdj.server.cluster.lease.LeaseHandOver;
+import dev.etcdj.server.cluster.lease.LeaseRenewals;
+import dev.etcdj.server.cluster.lease.LeaseRoutes;
+import dev.etcdj.server.config.Feature;
+import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.peer.PeerServer;
+import dev.etcdj.server.consensus.propose.Timers;
+import dev.etcdj.server.consensus.raftnode.RaftLoop;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+
+/// Assembles the parts of a replica that renew, expire, checkpoint and hand over leases.
+final class LeaseTasks {
+  final LeaseRenewals renewals;
+  final LeaseHandOver handOver;
+  final LeaseExpirer expirer;
+  private final CheckpointSupport checkpointSupport;
+  private final LeaseCheckpointer checkpointer;
+
+  LeaseTasks(
+      ServerConfig config,
+      RaftLoop raft,
+      StateMachine machine,
+      PeerCalls calls,
+      LongSupplier clock) {
+    long electionNanos = config.timing().electionNanos();
+    LeadershipCheck leadership =
+        new LeadershipCheck(raft, machine.reads(), clock, config.timing().heartbeatNanos());
+    this.renewals =
+        new LeaseRenewals(
+            new LeaseRenewals.Limits(
+                config.timing().requestTimeoutNanos(),
+                electionNanos,
+                config.features().has(Feature.FAST_LEASE_KEEP_ALIVE)),
+            machine.lessor(),
+            new LeaseRenewals.Leader(raft, machine.membership(), leadership, calls),
+            machine.appliedWaits(),
+            machine.timers(),
+            clock);
+    this.handOver =
+        new LeaseHandOver(
+            machine.lessor(), machine.membership(), calls, machine.timers(), electionNanos);
+    this.expirer =
+        new LeaseExpirer(
+            machine.lessor(),
+            leadership,
+            machine.proposer(),
+            () -> machine.state().auth().current().member(),
+            config.timing().requestTimeoutNanos());
+    this.checkpointSupport =
+        new CheckpointSupport(
+            config.features().has(Feature.LEASE_CHECKPOINT),
+            machine.state().leases(),
+            machine.membership(),
+            calls);
+    this.checkpointer =
+        new LeaseCheckpointer(
+            machine.lessor(),
+            leadership,
+            machine.proposer(),
+            checkpointSupport::isUnanimous,
+            config.limits().maxRequestBytes());
+  }
+
+  void start(Timers timers) {
+    expirer.start(timers);
+    checkpointSupport.start(timers);
+    checkpointer.start(timers);
+  }
+
+  void addPeerRoutes(BiConsumer<String, PeerServer.Answering> routes) {
+    LeaseRoutes.serve(routes, renewals);
+    routes.accept(LeaseHandOver.PATH, handOver::serve);
+    routes.accept(CheckpointSupport.PATH, checkpointSupport::serve);
+  }
+}
