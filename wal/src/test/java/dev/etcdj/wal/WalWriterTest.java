@@ -19,6 +19,7 @@ import dev.etcdj.wal.io.FullDisk;
 import dev.etcdj.wal.io.RealFileStore;
 import dev.etcdj.wal.record.WalMetadata;
 import dev.etcdj.wal.record.WalSnapshot;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -305,7 +306,7 @@ class WalWriterTest {
   /// A member that has lost the end of its log may have lost a vote. Whoever asks must learn that
   /// even if the member was started in between.
   @Test
-  void aRepairIsRememberedAsLongAsItsSegment() {
+  void aRepairIsRememberedAsLongAsItsSegment() throws IOException {
     writer.submit(append(1, 10));
     writer.doWork();
     files.failWriteAfter(30);
@@ -416,7 +417,7 @@ class WalWriterTest {
   }
 
   @Test
-  void appendsAreToldBeforeTheCutTheyCause() {
+  void appendsAreToldBeforeTheCutTheyCause() throws IOException {
     List<String> order = new ArrayList<>();
     files.beforeSync(path -> order.add("sync " + path.getFileName()));
     writer.submit(
@@ -437,7 +438,7 @@ class WalWriterTest {
   }
 
   @Test
-  void aPreparedSegmentIsTakenAndTheNextIsAskedFor() {
+  void aPreparedSegmentIsTakenAndTheNextIsAskedFor() throws IOException {
     AtomicLong asked = new AtomicLong();
     wal.preparer().wakeWith(asked::incrementAndGet);
     assertTrue(wal.preparer().doWork());
@@ -473,7 +474,7 @@ class WalWriterTest {
   }
 
   @Test
-  void releasedSegmentsGoButNeverWhatARestartNeeds() {
+  void releasedSegmentsGoButNeverWhatARestartNeeds() throws IOException {
     long index = 0;
     for (int segment = 0; segment < 6; segment++) {
       for (int at = 0; at < 4; at++) {
@@ -503,7 +504,7 @@ class WalWriterTest {
   /// Clients that never pause must not keep the log growing: there is no turn here after which
   /// nothing waits.
   @Test
-  void segmentsAreReleasedWhileAppendsGoOn() {
+  void segmentsAreReleasedWhileAppendsGoOn() throws IOException {
     int most = 0;
     for (long index = 1; index <= 100; index++) {
       // One round takes less than two such appends, so one is always left.
@@ -524,7 +525,7 @@ class WalWriterTest {
   }
 
   @Test
-  void asManySegmentsStayAsConfigured() {
+  void asManySegmentsStayAsConfigured() throws IOException {
     writer.close();
     Path dir = Path.of("/other");
     Wal keeping = Wal.create(files, dir, new WalMetadata(1, 2), new WalConfig(4_096, false, 5));

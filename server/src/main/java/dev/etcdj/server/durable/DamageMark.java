@@ -7,6 +7,7 @@ import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.CommitTimes;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,7 +63,7 @@ final class DamageMark {
   ///
   /// @throws StorageException when a value is damaged; the mark stays
   void verifyIfMarked(Backend backend) {
-    if (!Files.exists(file)) {
+    if (!new RealFileStore().exists(file)) {
       return;
     }
     LOG.atInfo()

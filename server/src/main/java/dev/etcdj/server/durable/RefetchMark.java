@@ -2,6 +2,7 @@ package dev.etcdj.server.durable;
 
 import dev.etcdj.raft.log.HardState;
 import dev.etcdj.server.membership.MemberIds;
+import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -23,7 +24,7 @@ public record RefetchMark(long member, long cluster, HardState promised, List<St
 
   /// Whether there is one in the data directory `root`.
   public static boolean exists(Path root) {
-    return Files.exists(root.resolve(NAME));
+    return new RealFileStore().exists(root.resolve(NAME));
   }
 
   /// Where it lies in the data directory `root`.

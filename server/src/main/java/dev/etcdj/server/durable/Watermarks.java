@@ -2,6 +2,7 @@ package dev.etcdj.server.durable;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.io.StoredFile;
 import java.io.IOException;
@@ -111,7 +112,7 @@ public final class Watermarks {
       var _ = file.write(contents, 0);
       file.truncate(contents.limit());
       failing = false;
-    } catch (IOException e) {
+    } catch (IOException | StorageException e) {
       if (!failing) {
         warn(e, "cannot write down how far the other members are");
       }
@@ -154,7 +155,7 @@ public final class Watermarks {
     return (int) crc.getValue();
   }
 
-  private void warn(IOException cause, String message) {
+  private void warn(Exception cause, String message) {
     LOG.atWarn().addKeyValue("path", path).addKeyValue("error", cause.getMessage()).log(message);
   }
 }

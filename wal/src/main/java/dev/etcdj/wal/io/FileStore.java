@@ -8,7 +8,8 @@ import java.util.List;
 /// fails writes. What a directory holds (a creation, a rename, a deletion) survives a crash only
 /// once [#syncDirectory] has returned, what a file holds only once [StoredFile#sync] has.
 ///
-/// Every method throws `IOException` when the disk refuses. Thread-safe.
+/// Every method throws `IOException` when the disk refuses, and may have taken effect all the
+/// same. An interrupted system call (EINTR) is repeated. Thread-safe.
 public interface FileStore {
 
   /// What [#open] expects of the file and allows on it.
@@ -27,6 +28,9 @@ public interface FileStore {
     return List.of("lost+found", ".snapshot", ".snapshots", ".zfs", ".trashcan").contains(name);
   }
 
+  /// Whether `path` exists and this user may reach it.
+  ///
+  /// @throws dev.etcdj.proto.check.StorageException if the disk fails, so that it is unknown
   boolean exists(Path path);
 
   /// Names in `directory`, ascending; empty when there is no such directory.

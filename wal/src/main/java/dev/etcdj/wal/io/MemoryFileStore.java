@@ -65,6 +65,7 @@ public final class MemoryFileStore implements FileStore {
   @Override
   public synchronized void rename(Path from, Path to) throws IOException {
     require(from);
+    require(to.getParent());
     delete(to);
     for (Path path : List.copyOf(nodes.keySet())) {
       if (path.startsWith(from)) {

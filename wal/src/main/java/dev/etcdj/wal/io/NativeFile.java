@@ -23,6 +23,8 @@ final class NativeFile implements AutoCloseable {
   private static final int O_CLOEXEC = 0x80000;
   private static final int F_OFD_SETLK = 37;
   private static final short F_WRLCK = 1;
+  private static final int POSIX_FADV_DONTNEED = 4;
+  private static final int EINTR = 4;
   private static final int EAGAIN = 11;
   private static final int EACCES = 13;
   private static final int EINVAL = 22;
@@ -48,8 +50,11 @@ final class NativeFile implements AutoCloseable {
     }
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment state = arena.allocate(CLibrary.STATE);
-      int descriptor =
-          (int) C.open.invokeExact(state, arena.allocateFrom(path.toString()), O_RDWR | O_CLOEXEC);
+      MemorySegment name = arena.allocateFrom(path.toString());
+      int descriptor;
+      do {
+        descriptor = (int) C.open.invokeExact(state, name, O_RDWR | O_CLOEXEC);
+      } while (descriptor < 0 && CLibrary.errno(state) == EINTR);
       if (descriptor < 0) {
         throw new IOException("open " + path + ": errno " + CLibrary.errno(state));
       }
@@ -65,7 +70,10 @@ final class NativeFile implements AutoCloseable {
       MemorySegment state = arena.allocate(CLibrary.STATE);
       MemorySegment wholeFile = arena.allocate(CLibrary.FLOCK);
       wholeFile.set(ValueLayout.JAVA_SHORT, 0, F_WRLCK);
-      int result = (int) c.fcntl.invokeExact(state, descriptor, F_OFD_SETLK, wholeFile);
+      int result;
+      do {
+        result = (int) c.fcntl.invokeExact(state, descriptor, F_OFD_SETLK, wholeFile);
+      } while (result != 0 && CLibrary.errno(state) == EINTR);
       if (result == 0) {
         return true;
       }
@@ -82,7 +90,10 @@ final class NativeFile implements AutoCloseable {
   /// @return false when the file system cannot allocate without writing
   boolean allocate(long offset, long bytes) throws IOException {
     try {
-      int errno = (int) c.allocate.invokeExact(descriptor, offset, bytes);
+      int errno;
+      do {
+        errno = (int) c.allocate.invokeExact(descriptor, offset, bytes);
+      } while (errno == EINTR);
       if (errno == 0) {
         return true;
       }
@@ -97,6 +108,16 @@ final class NativeFile implements AutoCloseable {
     }
   }
 
+  /// Asks the kernel to drop the file's clean pages, so that the next read goes to the disk.
+  void dropCachedPages() throws IOException {
+    try {
+      int ignored = (int) c.advise.invokeExact(descriptor, 0L, 0L, POSIX_FADV_DONTNEED);
+    } catch (Throwable failure) {
+      throw rethrow(failure);
+    }
+  }
+
+  /// Call it once: Linux frees the descriptor even if close(2) fails, and reuses its number.
   @Override
   public void close() throws IOException {
     try {
@@ -117,7 +138,11 @@ final class NativeFile implements AutoCloseable {
   }
 
   private record CLibrary(
-      MethodHandle open, MethodHandle fcntl, MethodHandle allocate, MethodHandle close) {
+      MethodHandle open,
+      MethodHandle fcntl,
+      MethodHandle allocate,
+      MethodHandle advise,
+      MethodHandle close) {
     static final MemoryLayout STATE = Linker.Option.captureStateLayout();
 
     /// struct flock of 64-bit Linux: type, whence, start, length, process; zeros mean all of it.
@@ -160,6 +185,10 @@ final class NativeFile implements AutoCloseable {
           linker.downcallHandle(
               symbols.findOrThrow("posix_fallocate"),
               FunctionDescriptor.of(number, number, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG)),
+          linker.downcallHandle(
+              symbols.findOrThrow("posix_fadvise"),
+              FunctionDescriptor.of(
+                  number, number, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, number)),
           linker.downcallHandle(
               symbols.findOrThrow("close"), FunctionDescriptor.of(number, number)));
     }

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
-import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /// A file of this machine behind a `FileChannel`, with a second, native descriptor where the
@@ -12,13 +11,16 @@ import org.jspecify.annotations.Nullable;
 final class RealFile implements StoredFile {
   private static final int ZEROS_BYTES = 1 << 20;
 
-  private final Path path;
   private final FileChannel channel;
-  private @Nullable NativeFile lock;
 
-  RealFile(Path path, FileChannel channel) {
-    this.path = path;
+  /// Null if the file is only read, after [#close], and on other systems than Linux.
+  private @Nullable NativeFile descriptor;
+
+  private boolean isLocked;
+
+  RealFile(FileChannel channel, @Nullable NativeFile descriptor) {
     this.channel = channel;
+    this.descriptor = descriptor;
   }
 
   @Override
@@ -57,12 +59,8 @@ final class RealFile implements StoredFile {
     if (present >= size) {
       return;
     }
-    // A locked file may have been renamed, and `path` may name another one.
-    try (NativeFile opened = lock == null ? NativeFile.open(path) : null) {
-      NativeFile file = lock == null ? opened : lock;
-      if (file != null && file.allocate(present, size - present)) {
-        return;
-      }
+    if (descriptor != null && descriptor.allocate(present, size - present)) {
+      return;
     }
     ByteBuffer zeros = ByteBuffer.allocateDirect((int) Math.min(ZEROS_BYTES, size - present));
     for (long at = present; at < size; at += zeros.limit()) {
@@ -73,37 +71,36 @@ final class RealFile implements StoredFile {
   @Override
   public long sync() throws IOException {
     long start = System.nanoTime();
-    channel.force(false);
+    try {
+      channel.force(false);
+    } catch (IOException failure) {
+      // Linux marks pages as clean although it could not write them. After a restart, the member
+      // would
+      // read them from the cache and take them for durable.
+      if (descriptor != null) {
+        descriptor.dropCachedPages();
+      }
+      throw failure;
+    }
     return System.nanoTime() - start;
   }
 
   @Override
   public boolean tryLock() throws IOException {
-    if (lock != null) {
-      return true;
-    }
-    NativeFile file = NativeFile.open(path);
-    if (file == null) {
-      try {
-        return channel.tryLock() != null;
-      } catch (OverlappingFileLockException heldByThisProcess) {
-        return false;
-      }
-    }
-    if (!file.tryLock()) {
-      file.close();
+    try {
+      isLocked =
+          isLocked || (descriptor != null ? descriptor.tryLock() : channel.tryLock() != null);
+      return isLocked;
+    } catch (OverlappingFileLockException heldByThisProcess) {
       return false;
     }
-    lock = file;
-    return true;
   }
 
   @Override
   public void close() throws IOException {
-    try (channel) {
-      if (lock != null) {
-        lock.close();
-      }
+    try (channel;
+        NativeFile _ = descriptor) {
+      descriptor = null;
     }
   }
 }

@@ -1,8 +1,11 @@
 package dev.etcdj.wal.io;
 
+import dev.etcdj.proto.check.StorageException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -24,7 +27,19 @@ public final class RealFileStore implements FileStore {
 
   @Override
   public boolean exists(Path path) {
-    return Files.exists(path);
+    try {
+      path.getFileSystem().provider().checkAccess(path);
+      return true;
+    } catch (NoSuchFileException | AccessDeniedException absent) {
+      return false;
+    } catch (IOException e) {
+      // The JDK has no exception type for ENOTDIR.
+      Path parent = path.getParent();
+      if (parent != null && (!exists(parent) || Files.isRegularFile(parent))) {
+        return false;
+      }
+      throw new StorageException(path, -1, "cannot be examined", e);
+    }
   }
 
   @Override
@@ -33,6 +48,8 @@ public final class RealFileStore implements FileStore {
       return paths.map(path -> path.getFileName().toString()).sorted().toList();
     } catch (NoSuchFileException absent) {
       return List.of();
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     }
   }
 
@@ -56,7 +73,13 @@ public final class RealFileStore implements FileStore {
                       StandardOpenOption.CREATE_NEW),
                   OWNER_FILE);
         };
-    return new RealFile(file, channel);
+    try {
+      // Later, the path may name another file.
+      return new RealFile(channel, access == Access.READ ? null : NativeFile.open(file));
+    } catch (IOException e) {
+      channel.close();
+      throw e;
+    }
   }
 
   @Override

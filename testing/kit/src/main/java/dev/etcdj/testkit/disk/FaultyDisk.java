@@ -5,7 +5,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +24,7 @@ public abstract class FaultyDisk {
     /// Nothing.
     record Nothing() implements Survival {}
 
-    /// Everything, as after a kill of the process.
+    /// Everything, as after a kill of the process. A later crash can still lose it.
     record Everything() implements Survival {}
 
     /// Of each file any set of sectors, of each directory any prefix of its changes.
@@ -31,6 +33,26 @@ public abstract class FaultyDisk {
     /// Of each file the first bytes that were written, counted over all its writes; all names.
     record FirstBytes(long bytes) implements Survival {}
   }
+
+  /// The calls that [#failNext] can fail.
+  public enum Call {
+    LIST,
+    OPEN,
+    READ,
+    WRITE,
+    TRUNCATE,
+    PREALLOCATE,
+    LOCK,
+    SYNC,
+    RENAME,
+    DELETE,
+    SYNC_DIRECTORY
+  }
+
+  private static final String IO_ERROR = "Input/output error";
+
+  /// For each call that is to fail, whether it takes effect first.
+  private final Map<Call, Boolean> failures = new EnumMap<>(Call.class);
 
   private final MemoryDirectory root = new MemoryDirectory();
   private long freeBytes = Long.MAX_VALUE;
@@ -48,8 +70,11 @@ public abstract class FaultyDisk {
   /// Loses what `survival` does not keep; open files and locks are gone.
   public synchronized void crash(Survival survival) {
     epoch++;
+    // No later sync would write what a disk that ignores syncs has in its cache.
+    boolean flushes = ignoresSyncs && survival instanceof Survival.Everything;
+    root.crash(flushes ? new Survival.FirstBytes(Long.MAX_VALUE) : survival);
     ignoresSyncs = false;
-    root.crash(survival);
+    failures.clear();
     syncsUntilFailure = -1;
     bytesUntilWriteFailure = -1;
     beforeSync = path -> {};
@@ -66,6 +91,25 @@ public abstract class FaultyDisk {
   /// durable will not become so, even if a later one succeeds.
   public synchronized void failSync(int n) {
     syncsUntilFailure = n;
+  }
+
+  /// Makes the next `call` fail with an I/O error.
+  ///
+  /// @param takesEffect whether it first changes the disk as if it succeeded
+  public synchronized void failNext(Call call, boolean takesEffect) {
+    failures.put(call, takesEffect);
+  }
+
+  private void begin(Call call) throws IOException {
+    if (failures.remove(call, false)) {
+      throw new IOException(IO_ERROR);
+    }
+  }
+
+  private void end(Call call) throws IOException {
+    if (failures.remove(call) != null) {
+      throw new IOException(IO_ERROR);
+    }
   }
 
   /// Until the next crash, syncs of file contents report success and make nothing durable.
@@ -124,7 +168,8 @@ public abstract class FaultyDisk {
     return above == null || (parent != null && parent.get(name(path)) != null);
   }
 
-  public synchronized List<String> list(Path directory) {
+  public synchronized List<String> list(Path directory) throws IOException {
+    end(Call.LIST);
     MemoryDirectory node = directoryOrNull(directory);
     return node == null ? List.of() : node.names();
   }
@@ -150,18 +195,28 @@ public abstract class FaultyDisk {
   }
 
   public synchronized void rename(Path from, Path to) throws IOException {
+    begin(Call.RENAME);
     MemoryDirectory parent = directory(from.getParent());
-    if (parent != directory(to.getParent())) {
-      throw new IOException("only within one directory: " + from + " to " + to);
-    }
+    MemoryDirectory newParent = directory(to.getParent());
     MemoryNode node = parent.get(name(from));
     if (node == null) {
       throw new NoSuchFileException(from.toString());
     }
-    parent.move(name(from), name(to));
+    if (newParent.get(name(to)) instanceof MemoryDirectory old && !old.names().isEmpty()) {
+      throw new IOException("not empty: " + to);
+    }
+    if (parent == newParent) {
+      parent.move(name(from), name(to));
+    } else {
+      // Until both directories are synced, a crash may leave both names or neither.
+      newParent.put(name(to), node);
+      parent.remove(name(from));
+    }
+    end(Call.RENAME);
   }
 
   public synchronized void delete(Path path) throws IOException {
+    begin(Call.DELETE);
     MemoryDirectory parent = directoryOrNull(path.getParent());
     MemoryNode node = parent == null ? null : parent.get(name(path));
     if (parent == null || node == null) {
@@ -174,6 +229,7 @@ public abstract class FaultyDisk {
       freeBytes += freeBytes == Long.MAX_VALUE ? 0 : file.size();
     }
     parent.remove(name(path));
+    end(Call.DELETE);
   }
 
   public synchronized long usableBytes(Path directory) {
@@ -187,7 +243,9 @@ public abstract class FaultyDisk {
   public void syncDirectory(Path directory) throws IOException {
     hook().accept(directory);
     synchronized (this) {
+      begin(Call.SYNC_DIRECTORY);
       directory(directory).sync();
+      end(Call.SYNC_DIRECTORY);
     }
   }
 
@@ -237,11 +295,13 @@ public abstract class FaultyDisk {
       this.path = path;
       this.writable = writable;
       synchronized (FaultyDisk.this) {
+        begin(Call.OPEN);
         if (creates) {
           create(path);
         }
         node = file(path);
         openedIn = epoch;
+        end(Call.OPEN);
       }
     }
 
@@ -255,6 +315,7 @@ public abstract class FaultyDisk {
     public int read(ByteBuffer into, long position) throws IOException {
       synchronized (FaultyDisk.this) {
         check(false);
+        end(Call.READ);
         int bytes = (int) Math.min(into.remaining(), node.size() - position);
         if (bytes <= 0) {
           return into.hasRemaining() ? -1 : 0;
@@ -268,6 +329,7 @@ public abstract class FaultyDisk {
       synchronized (FaultyDisk.this) {
         check(true);
         writes++;
+        begin(Call.WRITE);
         long room = Long.MAX_VALUE;
         if (bytesUntilWriteFailure >= 0) {
           room = bytesUntilWriteFailure;
@@ -280,6 +342,7 @@ public abstract class FaultyDisk {
         from.get(bytes);
         allocate(position + bytes.length);
         node.write(position, bytes);
+        end(Call.WRITE);
         if (from.hasRemaining()) {
           throw new IOException("No space left on device");
         }
@@ -290,23 +353,29 @@ public abstract class FaultyDisk {
     public void truncate(long size) throws IOException {
       synchronized (FaultyDisk.this) {
         check(true);
+        begin(Call.TRUNCATE);
         if (size < node.size()) {
           freeBytes += freeBytes == Long.MAX_VALUE ? 0 : node.size() - size;
           node.resize(size);
         }
+        end(Call.TRUNCATE);
       }
     }
 
     public void preallocate(long size) throws IOException {
       synchronized (FaultyDisk.this) {
         check(true);
+        begin(Call.PREALLOCATE);
         if (size > node.size()) {
-          if (size - node.size() > freeBytes) {
+          // As on ext4, an allocation that fails keeps the space that it found.
+          long reached = node.size() + Math.min(size - node.size(), freeBytes);
+          allocate(reached);
+          node.resize(reached);
+          if (reached < size) {
             throw new IOException("No space left on device");
           }
-          allocate(size);
-          node.resize(size);
         }
+        end(Call.PREALLOCATE);
       }
     }
 
@@ -321,15 +390,16 @@ public abstract class FaultyDisk {
       synchronized (FaultyDisk.this) {
         check(true);
         syncs++;
-        if (syncsUntilFailure == 0) {
+        if (syncsUntilFailure == 0 || failures.remove(Call.SYNC, false)) {
           syncsUntilFailure = -1;
           node.forgetUnsynced();
-          throw new IOException("Input/output error");
+          throw new IOException(IO_ERROR);
         }
         syncsUntilFailure -= syncsUntilFailure > 0 ? 1 : 0;
         if (!ignoresSyncs) {
           node.sync();
         }
+        end(Call.SYNC);
         return syncNanos;
       }
     }
@@ -337,6 +407,7 @@ public abstract class FaultyDisk {
     public boolean tryLock() throws IOException {
       synchronized (FaultyDisk.this) {
         check(true);
+        end(Call.LOCK);
         if (node.lockHolder != null && !equals(node.lockHolder)) {
           return false;
         }

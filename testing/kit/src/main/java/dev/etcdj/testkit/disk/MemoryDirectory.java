@@ -72,16 +72,19 @@ final class MemoryDirectory implements MemoryNode {
 
   @Override
   public void crash(Survival survival) {
-    int kept =
-        switch (survival) {
-          case Survival.Nothing() -> 0;
-          case Survival.Everything() -> unsynced.size();
-          case Survival.FirstBytes(long bytes) -> unsynced.size();
-          case Survival.Sectors(RandomGenerator random) -> random.nextInt(unsynced.size() + 1);
-        };
-    unsynced.subList(0, kept).forEach(change -> change.accept(durable));
+    switch (survival) {
+      case Survival.Nothing() -> keepFirst(0);
+      case Survival.Everything() -> {}
+      case Survival.FirstBytes _ -> keepFirst(unsynced.size());
+      case Survival.Sectors(RandomGenerator random) ->
+          keepFirst(random.nextInt(unsynced.size() + 1));
+    }
+    live.values().forEach(node -> node.crash(survival));
+  }
+
+  private void keepFirst(int changes) {
+    unsynced.subList(0, changes).forEach(change -> change.accept(durable));
     unsynced.clear();
     live = new TreeMap<>(durable);
-    live.values().forEach(node -> node.crash(survival));
   }
 }

@@ -51,9 +51,11 @@ final class MemoryFile implements MemoryNode {
     unsynced.clear();
   }
 
-  /// What a failed sync leaves: readers still see the changes, but no later sync writes them.
+  /// Shows readers what is durable. After a failed sync, the real store drops the cached pages.
   void forgetUnsynced() {
     unsynced.clear();
+    live = new Image();
+    live.apply(new Change(0, durable.contents()));
   }
 
   /// Another file that holds, durably, what is durable here.
@@ -66,17 +68,17 @@ final class MemoryFile implements MemoryNode {
 
   @Override
   public void crash(Survival survival) {
+    lockHolder = null;
     switch (survival) {
       case Survival.Nothing() -> unsynced.clear();
-      case Survival.Everything() -> sync();
+      case Survival.Everything() -> {
+        return;
+      }
       case Survival.FirstBytes(long bytes) -> keepFirst(bytes);
       case Survival.Sectors(RandomGenerator random) ->
           unsynced.forEach(change -> keepSectors(change, random));
     }
-    unsynced.clear();
-    live = new Image();
-    live.apply(new Change(0, durable.contents()));
-    lockHolder = null;
+    forgetUnsynced();
   }
 
   private void keepFirst(long bytes) {

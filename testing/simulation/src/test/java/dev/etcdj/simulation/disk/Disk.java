@@ -36,10 +36,10 @@ public final class Disk {
 
   /// Flips one bit of what was written to a segment of the log.
   public void flipBit(Path walFolder) {
-    List<String> names =
-        files.list(walFolder).stream().filter(name -> name.endsWith(".wal")).toList();
-    Path segment = walFolder.resolve(names.get(random.nextInt(names.size())));
     try {
+      List<String> names =
+          files.list(walFolder).stream().filter(name -> name.endsWith(".wal")).toList();
+      Path segment = walFolder.resolve(names.get(random.nextInt(names.size())));
       byte[] contents = files.contents(segment);
       int written = contents.length;
       while (written > 1 && contents[written - 1] == 0) {
