@@ -100,7 +100,7 @@ final class LmdbEngine implements Engine {
 
     CommitTimes times;
     try {
-      times = writer.commit(memtable);
+      times = LmdbFile.repeatIfInterrupted(() -> writer.commit(memtable));
     } catch (LmdbException | IllegalArgumentException e) { // the latter: a code it has no name for
       BackendSpace.Kind full = whatIsFull(e);
       if (full != null) {

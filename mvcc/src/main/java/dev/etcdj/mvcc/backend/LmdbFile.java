@@ -26,12 +26,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.DbiFlags;
 import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 import org.lmdbjava.LmdbException;
+import org.lmdbjava.LmdbNativeException;
 import org.lmdbjava.PutFlags;
 import org.lmdbjava.Stat;
 import org.lmdbjava.Txn;
@@ -64,6 +66,7 @@ final class LmdbFile {
   /// By how many bytes compression has made the values smaller: 8 bytes, big-endian.
   private static final byte[] SAVED = {'s', 'a', 'v', 'e', 'd'};
 
+  private static final int EINTR = 4;
   private static final int MODE = 0600;
   private static final FileAttribute<?> OWNER_ONLY =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
@@ -149,14 +152,20 @@ final class LmdbFile {
     DirectoryLock lock = DirectoryLock.take(directory);
     try {
       removeCopies(directory, COPY + "*");
-      boolean created = !Files.exists(file);
+      boolean created = Files.notExists(file);
       if (!created) {
         LmdbFileCheck.check(file, options.mapBytes());
       }
       LmdbLibrary.load(directory);
       ZstdLibrary.load(directory);
       LmdbFile lmdb = open(new Names(file, file), lock, options, created);
-      sync(directory);
+      try {
+        sync(directory);
+      } catch (StorageException e) {
+        lmdb.env.close();
+        lmdb.dictionaries.close();
+        throw e;
+      }
       return lmdb;
     } catch (RuntimeException e) { // LMDB may give a code that the library has no name for
       lock.release();
@@ -187,12 +196,31 @@ final class LmdbFile {
   private static LmdbFile open(
       Names names, DirectoryLock lock, LmdbOptions options, boolean created) {
     allocateReaders(names.readers(), options.maxReaders());
-    Env<ByteBuffer> env = openEnvironment(names.opened(), options);
-    try {
-      return new LmdbFile(names, lock, env, options, created);
-    } catch (RuntimeException e) {
-      env.close();
-      throw e;
+    return repeatIfInterrupted(
+        () -> {
+          Env<ByteBuffer> env = openEnvironment(names.opened(), options);
+          try {
+            return new LmdbFile(names, lock, env, options, created);
+          } catch (RuntimeException e) {
+            env.close();
+            throw e;
+          }
+        });
+  }
+
+  /// Repeats `work` after EINTR, which LMDB passes on from open(2), pread(2) and fdatasync(2). LMDB
+  // has
+  /// then aborted the transaction, so the next attempt writes all its pages again.
+  static <T> T repeatIfInterrupted(Supplier<T> work) {
+    while (true) {
+      try {
+        return work.get();
+      } catch (LmdbNativeException | StorageException e) {
+        Throwable cause = e instanceof StorageException ? e.getCause() : e;
+        if (!(cause instanceof LmdbNativeException failed && failed.getResultCode() == EINTR)) {
+          throw e;
+        }
+      }
     }
   }
 

@@ -16,9 +16,12 @@ import java.util.Locale;
 /// again, which takes milliseconds.
 @SuppressWarnings("restricted")
 final class Libc {
+  private static final int EINTR = 4;
+
   private Libc() {}
 
-  /// Calls a function that returns an integer, and -1 when it fails.
+  /// Calls a function that returns an integer, and -1 when it fails. It repeats a call that a
+  /// signal interrupted, except for `close`, which has then freed the descriptor.
   ///
   /// @throws IOException with the function's name and the text of `errno`
   static long call(String name, FunctionDescriptor type, Object... arguments) throws IOException {
@@ -26,12 +29,17 @@ final class Libc {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment state = arena.allocate(layout);
       MethodHandle function = link(name, type, Linker.Option.captureCallState("errno"));
-      long result = ((Number) invoke(function.bindTo(state), arguments)).longValue();
-      if (result == -1) {
-        long offset = layout.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
-        throw new IOException(name + ": " + errorText(state.get(JAVA_INT, offset)));
+      long offset = layout.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
+      while (true) {
+        long result = ((Number) invoke(function.bindTo(state), arguments)).longValue();
+        if (result != -1) {
+          return result;
+        }
+        int errno = state.get(JAVA_INT, offset);
+        if (errno != EINTR || name.equals("close")) {
+          throw new IOException(name + ": " + errorText(errno));
+        }
       }
-      return result;
     }
   }
 

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class BboltLock implements AutoCloseable {
   private static final int O_CLOEXEC = 0x80000;
   private static final int LOCK_SHARED_NOW = 1 | 4;
+  private static final int EINTR = 4;
   private static final int EAGAIN = 11;
   private static final int NONE = -1;
 
@@ -43,7 +44,13 @@ public final class BboltLock implements AutoCloseable {
 
   private static int open(Path file) {
     try (Arena arena = Arena.ofConfined()) {
-      return (int) C.OPEN.invokeExact(arena.allocateFrom(file.toString()), O_CLOEXEC);
+      MemorySegment state = arena.allocate(Linker.Option.captureStateLayout());
+      MemorySegment name = arena.allocateFrom(file.toString());
+      int result;
+      do {
+        result = (int) C.OPEN.invokeExact(state, name, O_CLOEXEC);
+      } while (result < 0 && errno(state) == EINTR);
+      return result;
     } catch (Throwable failure) {
       throw new IllegalStateException(failure);
     }
@@ -52,11 +59,18 @@ public final class BboltLock implements AutoCloseable {
   private boolean tryShared() {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment state = arena.allocate(Linker.Option.captureStateLayout());
-      int result = (int) C.FLOCK.invokeExact(state, descriptor, LOCK_SHARED_NOW);
-      return result == 0 || state.get(ValueLayout.JAVA_INT, 0) != EAGAIN;
+      int result;
+      do {
+        result = (int) C.FLOCK.invokeExact(state, descriptor, LOCK_SHARED_NOW);
+      } while (result < 0 && errno(state) == EINTR);
+      return result == 0 || errno(state) != EAGAIN;
     } catch (Throwable failure) {
       throw new IllegalStateException(failure);
     }
+  }
+
+  private static int errno(MemorySegment state) {
+    return state.get(ValueLayout.JAVA_INT, 0);
   }
 
   @Override
@@ -80,6 +94,7 @@ public final class BboltLock implements AutoCloseable {
         LINKER.downcallHandle(
             SYMBOLS.findOrThrow("open"),
             FunctionDescriptor.of(INT, ValueLayout.ADDRESS, INT),
+            Linker.Option.captureCallState("errno"),
             Linker.Option.firstVariadicArg(2));
 
     static final MethodHandle FLOCK =
