@@ -2,7 +2,6 @@ package dev.etcdj.mvcc.backend;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.proto.check.StorageException;
-import java.nio.channels.FileChannel;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -450,7 +449,7 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   @Override
   public final void defragment() {
     Engine before;
-    FileChannel old;
+    HeldFile old;
     committing.lock();
     try {
       checkUsable();
@@ -466,24 +465,24 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
       for (int i = 0; i < READER_POLLS && !before.isReleased(); i++) {
         LockSupport.parkNanos(READER_POLL_NANOS);
       }
-      BulkIo.free(old, before.isReleased());
+      old.free();
     }
     options.wake().run();
     options.listener().spaceChanged(space());
   }
 
   /// @return the file that was replaced, where it is worth freeing step by step
-  private @Nullable FileChannel replace(Engine before) {
+  private @Nullable HeldFile replace(Engine before) {
     Engine compact = before.successor();
     if (compact.equals(before)) {
       use(compact);
       return null;
     }
-    FileChannel old = null;
+    HeldFile old = null;
     defragmenting = true;
     try {
       copy(new Rewrite(before, compact));
-      old = BulkIo.hold(before.file());
+      old = HeldFile.open(before.file());
       compact.takePlace();
       rewrite = null;
     } catch (StorageException broken) {
@@ -491,7 +490,7 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
         fail(broken);
       }
       if (old != null) {
-        BulkIo.free(old, false);
+        old.close();
       }
       throw broken;
     } finally {

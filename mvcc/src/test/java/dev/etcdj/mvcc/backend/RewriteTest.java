@@ -1,8 +1,11 @@
 package dev.etcdj.mvcc.backend;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.testkit.SystemCallFault;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -116,6 +119,35 @@ class RewriteTest {
       try (ReadView view = backend.read()) {
         backend.defragment();
         assertRows(view);
+      }
+    }
+  }
+
+  /// The second slice fails, which does no harm.
+  @Test
+  void anOldFileThatNobodyReadsIsFreedInSlices() {
+    try (Backend backend = open()) {
+      commit(backend, 4_000);
+      SystemCallFault fault = SystemCallFault.inject("ftruncate", "EIO", 2);
+      try (fault) {
+        backend.defragment();
+      }
+      assertTrue(fault.wasInjected());
+      try (ReadView view = backend.read()) {
+        assertRows(view);
+      }
+    }
+  }
+
+  /// The stream stands for a `cp` or a file backup, of which the backend knows nothing.
+  @Test
+  void theOldFileStaysWholeWhileItIsOpenElsewhere() throws Exception {
+    try (Backend backend = open()) {
+      commit(backend, 4_000);
+      byte[] whole = Files.readAllBytes(folder.resolve("db"));
+      try (InputStream reader = Files.newInputStream(folder.resolve("db"))) {
+        backend.defragment();
+        assertArrayEquals(whole, reader.readAllBytes());
       }
     }
   }

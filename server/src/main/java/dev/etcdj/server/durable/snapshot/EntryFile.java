@@ -65,7 +65,7 @@ public final class EntryFile {
         enqueue(
             () -> {
               if (channel != null) {
-                BulkIo.free(channel, true);
+                BulkIo.free(channel);
               }
               return true;
             });

@@ -182,7 +182,7 @@ public final class ListSpool {
 
     private void deleteFile() {
       if (opened != null) {
-        BulkIo.free(opened, true);
+        BulkIo.free(opened);
         opened = null;
         files--;
         fileBytes -= serializedSize();

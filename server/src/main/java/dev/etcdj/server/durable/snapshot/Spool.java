@@ -239,6 +239,6 @@ final class Spool {
     } finally {
       lock.unlock();
     }
-    BulkIo.free(held, true);
+    BulkIo.free(held);
   }
 }

@@ -3,6 +3,7 @@ package dev.etcdj.server.durable.snapshot;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.BulkIo;
+import dev.etcdj.mvcc.backend.HeldFile;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.bbolt.BboltWriter;
 import dev.etcdj.mvcc.schema.Meta;
@@ -178,12 +179,12 @@ public final class StoreSnapshot implements SnapshotSource {
 
   @Override
   public void close() {
-    FileChannel held = BulkIo.hold(file);
+    HeldFile held = HeldFile.open(file);
     try {
       delete(file);
     } finally {
       if (held != null) {
-        Thread.ofPlatform().daemon().name("snapshot-free").start(() -> BulkIo.free(held, true));
+        Thread.ofPlatform().daemon().name("snapshot-free").start(held::free);
       }
     }
   }
