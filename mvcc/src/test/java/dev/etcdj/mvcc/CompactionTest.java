@@ -403,7 +403,6 @@ class CompactionTest {
     overwrite(30);
     fixture.sync();
     fixture.compact(31);
-    fixture.backend.stall(true);
     while (fixture.backend.hasRoom()) {
       WriteBatch batch = fixture.backend.begin();
       for (int i = 0; i < 10_000; i++) {
@@ -413,7 +412,6 @@ class CompactionTest {
     }
     assertFalse(fixture.store.doWork());
     assertTrue(fixture.store.nanosUntilDue() > 0, "asks again without a pause");
-    fixture.backend.stall(false);
     fixture.finishCompaction();
     assertEquals(1, rows());
   }

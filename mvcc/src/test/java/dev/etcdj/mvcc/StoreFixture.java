@@ -74,14 +74,18 @@ final class StoreFixture {
 
   /// Ends without a commit and opens what was durable; with `random` maybe more than that.
   void crash(@Nullable RandomGenerator random) {
-    backend = backend.crash(backendOptions(), random);
+    backend =
+        backend.reopen(
+            backendOptions(),
+            MemoryBackend.Device.UNLIMITED,
+            pending -> random == null ? 0 : random.nextInt(pending + 1));
     reopenWithLeases();
   }
 
   /// Commits everything, then opens it again.
   void restart() {
     sync();
-    backend = backend.crash(backendOptions(), null);
+    backend = backend.reopen(backendOptions());
     reopenWithLeases();
   }
 

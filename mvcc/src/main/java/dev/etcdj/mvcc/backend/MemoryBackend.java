@@ -1,28 +1,45 @@
 package dev.etcdj.mvcc.backend;
 
-import dev.etcdj.proto.check.StorageException;
-import java.nio.file.Path;
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
+import java.util.function.IntUnaryOperator;
 
-/// The in-memory twin of [LmdbBackend] for simulations and unit tests: the same memtables, the same
-/// commits, the same losses, and faults on demand.
+/// The in-memory twin of [LmdbBackend], with the same memtables and commits. Members in memory, the
+/// simulation and unit tests use it.
 ///
 /// A publish that finds both memtables full commits the frozen one itself, because a simulation has
-/// one thread only and no other would do it. While the backend is stalled or full that cannot
+/// one thread only and no other would do it. While the backend is full that cannot
 /// succeed, so the publish fails: the caller should have asked [#hasRoom].
 public final class MemoryBackend extends BatchedBackend {
-  private final MemoryEngine engine;
+  /// Stands for the disk below the backend. The thread that commits calls it.
+  @FunctionalInterface
+  public interface Device {
+    Device UNLIMITED = () -> Long.MAX_VALUE;
 
-  /// Set by the test; read by the thread of doWork.
-  private volatile boolean stalled;
+    /// The size to which the store can grow. Any thread may ask.
+    long capacityBytes();
+
+    /// Runs `write`, which makes a commit durable.
+    ///
+    /// @return false if it was not run, because the disk is full
+    /// @throws IOException if it is unknown whether it was run
+    default boolean commit(Runnable write) throws IOException {
+      write.run();
+      return true;
+    }
+  }
+
+  private final MemoryEngine engine;
 
   /// An empty backend that stores values as they are, as format 2 does.
   public MemoryBackend(BackendOptions options) {
-    this(new MemoryEngine(), options);
+    this(options, Device.UNLIMITED);
+  }
+
+  public MemoryBackend(BackendOptions options, Device device) {
+    this(new MemoryEngine(device), options);
   }
 
   MemoryBackend(MemoryEngine engine, BackendOptions options) {
@@ -36,38 +53,22 @@ public final class MemoryBackend extends BatchedBackend {
     engine.convertOnDefragmentation();
   }
 
-  /// While true, no commit makes progress: a disk that hangs.
-  public void stall(boolean hang) {
-    stalled = hang;
+  /// Closes this backend without a commit, and returns a new one with its durable contents.
+  public MemoryBackend reopen(BackendOptions options) {
+    return reopen(options, Device.UNLIMITED, _ -> 0);
   }
 
-  /// Commits that would need more than this find no room; [Long#MAX_VALUE] at first.
-  public void capacityBytes(long bytes) {
-    engine.capacityBytes(bytes);
-  }
-
-  /// Makes the next commit fail for good, as a failed sync does.
-  public void failNextCommit() {
-    engine.fault(new StorageException(Path.of("memory"), -1, "injected fault"));
-  }
-
-  /// Ends this backend without committing; what had been durable is in the one returned. With
-  /// `random`, so may be what was frozen, and all of it and what was published since: a commit in
-  /// flight happened or did not.
-  public MemoryBackend crash(BackendOptions options, @Nullable RandomGenerator random) {
+  /// Does the same, and first completes commits that were pending.
+  ///
+  /// @param completed gets the number of pending memtables, and returns how many of them to commit
+  public MemoryBackend reopen(BackendOptions options, Device device, IntUnaryOperator completed) {
     List<Memtable> memtables = uncommitted();
     abandon();
-    MemoryEngine left = engine.copy();
-    int survivors = random == null ? 0 : random.nextInt(memtables.size() + 1);
-    for (Memtable memtable : memtables.subList(0, survivors)) {
+    MemoryEngine left = engine.copy(device);
+    for (Memtable memtable : memtables.subList(0, completed.applyAsInt(memtables.size()))) {
       left.commit(memtable);
     }
     return new MemoryBackend(left, options);
-  }
-
-  @Override
-  public boolean doWork() {
-    return !stalled && super.doWork();
   }
 
   @Override

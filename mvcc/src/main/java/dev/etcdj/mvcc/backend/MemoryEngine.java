@@ -1,6 +1,7 @@
 package dev.etcdj.mvcc.backend;
 
 import dev.etcdj.proto.check.StorageException;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -30,21 +31,19 @@ class MemoryEngine implements Engine {
   /// Written by the committer; read by any reader.
   private volatile Content content;
 
-  /// Set by the test; read by the committer.
-  private volatile long capacityBytes = Long.MAX_VALUE;
-
-  private volatile @Nullable StorageException fault;
+  private final MemoryBackend.Device device;
 
   private final AtomicInteger open = new AtomicInteger();
 
-  MemoryEngine() {
+  MemoryEngine(MemoryBackend.Device device) {
+    this.device = device;
     content =
         new Content(new @Nullable Tree[Bucket.values().length], new DurableState(0, 0, 0, 0), null);
   }
 
-  /// An engine with the same durable content and no faults.
-  MemoryEngine copy() {
-    MemoryEngine copy = new MemoryEngine();
+  /// An engine with the same durable content.
+  MemoryEngine copy(MemoryBackend.Device onto) {
+    MemoryEngine copy = new MemoryEngine(onto);
     copy.content = content;
     copy.converts = converts;
     Dictionaries dictionaries = content.dictionaries;
@@ -56,22 +55,8 @@ class MemoryEngine implements Engine {
     converts = true;
   }
 
-  void capacityBytes(long bytes) {
-    capacityBytes = bytes;
-  }
-
-  /// The next commit throws it and changes nothing.
-  void fault(StorageException next) {
-    fault = next;
-  }
-
   @Override
   public Outcome commit(Memtable memtable) {
-    StorageException broken = fault;
-    if (broken != null) {
-      fault = null;
-      throw broken;
-    }
     Content before = content;
     @Nullable Tree[] trees = before.trees.clone();
     long used = before.state.usedBytes();
@@ -86,6 +71,7 @@ class MemoryEngine implements Engine {
         walk.next();
       }
     }
+    long capacityBytes = device.capacityBytes();
     if (used > capacityBytes && used > before.state.usedBytes()) {
       return new NoRoom(
           BackendSpace.Kind.DISK_FULL, used + " bytes needed, " + capacityBytes + " there");
@@ -97,8 +83,17 @@ class MemoryEngine implements Engine {
             Math.max(before.state.fileBytes(), pages * PAGE_BYTES),
             used,
             saved[0]);
-    content = new Content(trees, state, before.dictionaries);
-    return new Committed(state, CommitTimes.NONE);
+    return write(() -> content = new Content(trees, state, before.dictionaries))
+        ? new Committed(state, CommitTimes.NONE)
+        : new NoRoom(BackendSpace.Kind.DISK_FULL, "its disk is full");
+  }
+
+  private boolean write(Runnable change) {
+    try {
+      return device.commit(change);
+    } catch (IOException e) {
+      throw new StorageException(NOWHERE, -1, "cannot commit", e);
+    }
   }
 
   /// @param saved holds the bytes that compression saves, and is updated
@@ -156,12 +151,12 @@ class MemoryEngine implements Engine {
 
   @Override
   public long capacityBytes() {
-    return capacityBytes;
+    return device.capacityBytes();
   }
 
   @Override
   public long comfortableBytes() {
-    return capacityBytes;
+    return device.capacityBytes();
   }
 
   @Override
@@ -176,6 +171,13 @@ class MemoryEngine implements Engine {
 
   @Override
   public Engine successor() {
+    if (!write(this::compact)) {
+      throw new StorageException(NOWHERE, -1, "cannot be defragmented: its disk is full");
+    }
+    return this;
+  }
+
+  private void compact() {
     Content now = converts ? repacked(content) : content;
     DurableState state = now.state;
     long fileBytes = Math.ceilDiv(state.usedBytes(), PAGE_BYTES) * PAGE_BYTES;
@@ -184,7 +186,6 @@ class MemoryEngine implements Engine {
             now.trees,
             new DurableState(state.id(), fileBytes, state.usedBytes(), state.savedBytes()),
             now.dictionaries);
-    return this;
   }
 
   /// The same rows in format 3, with new dictionaries.

@@ -11,6 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.mvcc.schema.RevisionKey;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.testkit.SystemCallFault;
+import dev.etcdj.testkit.disk.FaultyDevice.Fault;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -27,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The contract on disk.
 @NullUnmarked
-final class LmdbBackendTest extends BackendContractTest {
+final class LmdbBackendTest extends BackendFaultsContractTest {
   private static final int ROUNDS = 5;
   private static final int READERS = 4;
 
@@ -54,6 +56,22 @@ final class LmdbBackendTest extends BackendContractTest {
   BatchedBackend crashAndReopen(BackendOptions options) {
     ((LmdbBackend) backend).abandon();
     return reopen(options);
+  }
+
+  /// strace cannot fail a call after its effect, so here both errors are a failed sync of the
+  // pages.
+  @Override
+  void withFault(Fault fault, Runnable work) {
+    Path db = directory.resolve("db");
+    Path copy = directory.resolve("db.tmp1");
+    SystemCallFault injected =
+        fault == Fault.NO_SPACE
+            ? SystemCallFault.inject("pwrite64,writev", "ENOSPC", 1, db, copy)
+            : SystemCallFault.inject("fdatasync", "EIO", 1, db, copy);
+    try (injected) {
+      work.run();
+    }
+    assertTrue(injected.wasInjected());
   }
 
   @Test

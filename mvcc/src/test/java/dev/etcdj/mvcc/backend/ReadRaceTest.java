@@ -14,6 +14,10 @@ final class ReadRaceTest {
   private static final class SlowEngine extends MemoryEngine {
     private @Nullable Runnable meanwhile;
 
+    SlowEngine() {
+      super(MemoryBackend.Device.UNLIMITED);
+    }
+
     @Override
     public @Nullable Snapshot read(long lowestId, long highestId) {
       Runnable now = meanwhile;

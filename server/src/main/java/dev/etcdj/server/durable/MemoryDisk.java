@@ -58,7 +58,7 @@ public final class MemoryDisk implements AutoCloseable {
     boolean known = Wal.exists(files, dir.wal());
     InitialCluster cluster = known ? null : MemberStorage.initialCluster(config, joining);
     MemoryBackend opened =
-        backend == null ? new MemoryBackend(backendOptions) : backend.crash(backendOptions, null);
+        backend == null ? new MemoryBackend(backendOptions) : backend.reopen(backendOptions);
     backend = opened;
     return MemberStorage.open(
         config,

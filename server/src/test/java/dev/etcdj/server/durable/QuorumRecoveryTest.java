@@ -109,7 +109,7 @@ class QuorumRecoveryTest {
 
   private void crash() {
     files.crash(new FaultyFileStore.Survival.Nothing());
-    backend = backend.crash(OPTIONS, null);
+    backend = backend.reopen(OPTIONS);
   }
 
   private long assertRecovered(MemberLog log) {

@@ -33,8 +33,10 @@ class DiskWatchTest {
 
   private final AtomicLong nanos = new AtomicLong(-5 * SECOND);
   private final ScriptedRaft raft = new ScriptedRaft();
+  private final AtomicLong capacityBytes = new AtomicLong(Long.MAX_VALUE);
   private final MemoryBackend backend =
-      new MemoryBackend(BackendOptions.of(nanos::get, () -> {}).withCadence(1, 1));
+      new MemoryBackend(
+          BackendOptions.of(nanos::get, () -> {}).withCadence(1, 1), capacityBytes::get);
   private final Machine machine =
       new Machine(backend, raft, (_, _) -> {}, -1, () -> {}, () -> {}).bootstrap();
   private final SlowSyncs syncs =
@@ -143,7 +145,7 @@ class DiskWatchTest {
   @Test
   void aLeaderWhoseStoreStandsStillGoes() {
     while (backend.doWork()) {}
-    backend.capacityBytes(1);
+    capacityBytes.set(1);
     WriteBatch more = backend.begin();
     more.put(Bucket.META, new byte[1], new byte[100]);
     more.publish();

@@ -8,6 +8,7 @@ import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.proto.check.StorageException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -16,15 +17,17 @@ import org.junit.jupiter.api.Timeout;
 class DemandingCommitTest {
   @Test
   void failsWhereABackendWaitsForRoom() {
-    try (MemoryBackend backend = new MemoryBackend(BackendOptions.of(System::nanoTime, () -> {}))) {
+    AtomicLong capacityBytes = new AtomicLong(Long.MAX_VALUE);
+    try (MemoryBackend backend =
+        new MemoryBackend(BackendOptions.of(System::nanoTime, () -> {}), capacityBytes::get)) {
       WriteBatch batch = backend.begin();
       batch.put(Bucket.KEY, new byte[] {1}, new byte[1_000]);
       batch.publish();
-      backend.capacityBytes(10);
+      capacityBytes.set(10);
       DemandingCommit commit = new DemandingCommit(backend, backend::doWork);
       StorageException full = assertThrows(StorageException.class, commit::run);
       assertTrue(full.getMessage().contains("cannot be written: "), full.getMessage());
-      backend.capacityBytes(Long.MAX_VALUE);
+      capacityBytes.set(Long.MAX_VALUE);
     }
   }
 }

@@ -100,7 +100,7 @@ class SnapshotInstallTest {
   void theStoreEndsWhereRaftKnowsTheSnapshotToEnd() throws IOException {
     receive(50, contents);
     install.install(50, 3);
-    MemoryBackend restarted = backend.crash(options(), null);
+    MemoryBackend restarted = backend.reopen(options());
     requireEnd(restarted, 50, 3);
     SnapshotInstall after = new SnapshotInstall(restarted, files, () -> {});
     assertTrue(after.finish(50, 3), "the log begins where the store ends");

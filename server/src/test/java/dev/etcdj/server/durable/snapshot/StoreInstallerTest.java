@@ -127,7 +127,7 @@ class StoreInstallerTest {
         });
     assertNull(failure.get());
 
-    MemoryBackend restarted = backend.crash(Machine.options(), null);
+    MemoryBackend restarted = backend.reopen(Machine.options());
     assertEquals(0, consistentIndex(restarted), "what is there is no whole store");
     Keys whole = new Keys(20_000);
     assertTrue(new SnapshotInstall(restarted, whole, restarted::doWork).finish(INDEX, 3));
@@ -136,16 +136,17 @@ class StoreInstallerTest {
 
   /// Installs on a full disk, and runs `whileFull` once the install has waited for a while.
   private static long installOnFullDisk(
-      SnapshotStore snapshot, BiConsumer<MemoryBackend, SnapshotInstall> whileFull) {
+      SnapshotStore snapshot, BiConsumer<AtomicLong, SnapshotInstall> whileFull) {
     AtomicLong nanos = new AtomicLong();
     AtomicLong waits = new AtomicLong();
     AtomicReference<SnapshotInstall> install = new AtomicReference<>();
-    try (MemoryBackend store = new MemoryBackend(BackendOptions.of(nanos::get, () -> {}))) {
-      store.capacityBytes(10_000);
+    AtomicLong capacityBytes = new AtomicLong(10_000);
+    try (MemoryBackend store =
+        new MemoryBackend(BackendOptions.of(nanos::get, () -> {}), capacityBytes::get)) {
       Runnable drive =
           () -> {
             if (store.space().shortage() != null && waits.incrementAndGet() == 2) {
-              whileFull.accept(store, install.get());
+              whileFull.accept(capacityBytes, install.get());
             }
             nanos.addAndGet(10 * Machine.SECOND);
             store.doWork();
@@ -161,7 +162,8 @@ class StoreInstallerTest {
   void anInstallWaitsForDiskSpace() {
     assertEquals(
         INDEX,
-        installOnFullDisk(new Keys(5_000), (store, _) -> store.capacityBytes(Long.MAX_VALUE)));
+        installOnFullDisk(
+            new Keys(5_000), (capacityBytes, _) -> capacityBytes.set(Long.MAX_VALUE)));
   }
 
   @Test

@@ -128,7 +128,7 @@ class StoreReplacementTest {
     try (var reader = new SnapshotFiles.FileContents(BboltReader.open(file))) {
       new StoreReplacement(follower, reader, follower::doWork).run();
     }
-    MemoryBackend after = follower.crash(options(), null);
+    MemoryBackend after = follower.reopen(options());
     assertEquals(5_000, applied(after));
     assertEquals(leaderHash, open(after).hash(0).hash());
     assertEquals(KEYS + 1, open(after).revision());
@@ -184,7 +184,10 @@ class StoreReplacementTest {
       } catch (Cut cut) {
         whole = false;
       }
-      MemoryBackend after = follower.crash(options(), new Random(steps));
+      Random random = new Random(steps);
+      MemoryBackend after =
+          follower.reopen(
+              options(), MemoryBackend.Device.UNLIMITED, pending -> random.nextInt(pending + 1));
       long index = applied(after);
       assertTrue(index == 0 || index == 40 || index == 5_000, "index " + index);
       if (index == 5_000) {

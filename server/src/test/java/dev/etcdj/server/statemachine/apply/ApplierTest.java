@@ -288,7 +288,11 @@ class ApplierTest {
           var _ = backend.commit();
           while (backend.doWork()) {}
         }
-        backend = backend.crash(Machine.options(), random);
+        backend =
+            backend.reopen(
+                Machine.options(),
+                MemoryBackend.Device.UNLIMITED,
+                pending -> random.nextInt(pending + 1));
       }
       assertEquals(expected, contents(restart(backend, log)), "seed " + seed + " round " + round);
     }

@@ -39,8 +39,10 @@ class StoreSpaceTest {
 
   private final AtomicLong nanos = new AtomicLong();
   private final AtomicInteger applyWakes = new AtomicInteger();
+  private final AtomicLong capacityBytes = new AtomicLong(Long.MAX_VALUE);
   private final MemoryBackend backend =
-      new MemoryBackend(BackendOptions.of(nanos::get, () -> {}).withCadence(BATCH, 1));
+      new MemoryBackend(
+          BackendOptions.of(nanos::get, () -> {}).withCadence(BATCH, 1), capacityBytes::get);
   private final Machine machine =
       new Machine(
               backend, new ScriptedRaft(), (_, _) -> {}, -1, applyWakes::incrementAndGet, () -> {})
@@ -102,7 +104,7 @@ class StoreSpaceTest {
 
   private void fill() {
     commit();
-    backend.capacityBytes(backend.sizeInUseBytes() + 100);
+    capacityBytes.set(backend.sizeInUseBytes() + 100);
     put("over");
     machine.run();
     commit();
@@ -182,7 +184,7 @@ class StoreSpaceTest {
     fill();
     space.look();
     machine.run();
-    backend.capacityBytes(Long.MAX_VALUE);
+    capacityBytes.set(Long.MAX_VALUE);
     commit();
     assertFalse(space.isFull());
     assertTrue(space.allows(1));
@@ -199,7 +201,7 @@ class StoreSpaceTest {
       put("until both are full " + i);
     }
     machine.run();
-    backend.capacityBytes(backend.sizeInUseBytes());
+    capacityBytes.set(backend.sizeInUseBytes());
     assertTrue(space.isFull());
     assertFalse(space.isStuck());
     while (backend.hasRoom()) {
@@ -223,7 +225,7 @@ class StoreSpaceTest {
     assertTrue(applied < 10 * BATCH, "applied " + applied);
 
     space.look();
-    backend.capacityBytes(Long.MAX_VALUE);
+    capacityBytes.set(Long.MAX_VALUE);
     commit();
     int wakes = applyWakes.get();
     space.look();

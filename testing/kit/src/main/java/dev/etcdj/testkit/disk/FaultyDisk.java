@@ -74,9 +74,7 @@ public abstract class FaultyDisk {
     boolean flushes = ignoresSyncs && survival instanceof Survival.Everything;
     root.crash(flushes ? new Survival.FirstBytes(Long.MAX_VALUE) : survival);
     ignoresSyncs = false;
-    failures.clear();
-    syncsUntilFailure = -1;
-    bytesUntilWriteFailure = -1;
+    cancelFailures();
     beforeSync = path -> {};
   }
 
@@ -98,6 +96,18 @@ public abstract class FaultyDisk {
   /// @param takesEffect whether it first changes the disk as if it succeeded
   public synchronized void failNext(Call call, boolean takesEffect) {
     failures.put(call, takesEffect);
+  }
+
+  /// Gives the disk unlimited space, and cancels the failures that have not happened yet.
+  public synchronized void heal() {
+    freeBytes = Long.MAX_VALUE;
+    cancelFailures();
+  }
+
+  private void cancelFailures() {
+    failures.clear();
+    syncsUntilFailure = -1;
+    bytesUntilWriteFailure = -1;
   }
 
   private void begin(Call call) throws IOException {

@@ -3,6 +3,7 @@ package dev.etcdj.simulation.disk;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.BackendSpace;
 import dev.etcdj.mvcc.backend.MemoryBackend;
+import dev.etcdj.testkit.disk.FaultyDevice;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -11,6 +12,9 @@ import java.util.random.RandomGenerator;
 
 /// Everything a member keeps: its log files, its store and the snapshots it received.
 public final class Disk {
+  private static final class StoreDevice extends FaultyDevice implements MemoryBackend.Device {}
+
+  private final StoreDevice device = new StoreDevice();
   private final FaultyFileStore files;
   private final MemorySnapshotStore snapshots = new MemorySnapshotStore();
   private final RandomGenerator random;
@@ -54,7 +58,11 @@ public final class Disk {
 
   /// Opens the store again. It has what was committed, and possibly what was being committed.
   public MemoryBackend open(BackendOptions options) {
-    backend = backend == null ? new MemoryBackend(options) : backend.crash(options, random);
+    freeStore();
+    backend =
+        backend == null
+            ? new MemoryBackend(options, device)
+            : backend.reopen(options, device, pending -> random.nextInt(pending + 1));
     return backend;
   }
 
@@ -79,16 +87,18 @@ public final class Disk {
 
   /// Ends all faults of the disk.
   public void heal() {
-    files.leaveFree(Long.MAX_VALUE);
-    files.failSync(-1);
+    files.heal();
+    device.failNextCommit(FaultyDevice.Fault.NONE);
     freeStore();
   }
 
   /// The store has room again.
   public void freeStore() {
-    if (backend != null) {
-      backend.capacityBytes(Long.MAX_VALUE);
-    }
+    device.limitTo(Long.MAX_VALUE);
+  }
+
+  public FaultyDevice storeDevice() {
+    return device;
   }
 
   public FaultyFileStore files() {

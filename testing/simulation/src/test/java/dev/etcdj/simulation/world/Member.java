@@ -420,7 +420,7 @@ public final class Member {
   void fillStoreDisk(long bytes) {
     world.trace().note("fills-store", number, bytes, 0);
     world.stats().fullStores++;
-    disk.backend().capacityBytes(disk.backend().sizeInUseBytes() + bytes);
+    disk.storeDevice().limitTo(disk.backend().sizeInUseBytes() + bytes);
   }
 
   void stepped(String agent, boolean worked) {

@@ -1,5 +1,7 @@
 package dev.etcdj.simulation.world;
 
+import dev.etcdj.testkit.disk.FaultyDevice.Fault;
+import dev.etcdj.testkit.disk.FaultyDisk.Call;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -172,7 +174,7 @@ final class Nemesis {
     if (!world.scenario().diskFaults() || !victim.isUp()) {
       return;
     }
-    int kind = random.nextInt(5);
+    int kind = random.nextInt(7);
     world.trace().note("breaks-disk", victim.number(), kind, 0);
     if (kind == 4) {
       fillStoreDisk(victim);
@@ -182,11 +184,25 @@ final class Nemesis {
       fillWalDisk(victim);
       return;
     }
+    if (kind == 5) {
+      victim.disk().storeDevice().failNextCommit(Fault.NO_SPACE);
+      return;
+    }
     victim.expectFailure();
     switch (kind) {
       case 0 -> victim.disk().files().failSync(random.nextInt(4));
       case 1 -> victim.disk().files().failWriteAfter(random.nextInt(2_000));
-      default -> victim.disk().backend().failNextCommit();
+      case 3 ->
+          victim
+              .disk()
+              .storeDevice()
+              .failNextCommit(
+                  random.nextBoolean() ? Fault.ERROR_BEFORE_WRITE : Fault.ERROR_AFTER_WRITE);
+      default ->
+          victim
+              .disk()
+              .files()
+              .failNext(Call.values()[random.nextInt(Call.values().length)], random.nextBoolean());
     }
   }
 
