@@ -61,18 +61,20 @@ public final class DirectoryStore implements ObjectStore {
 
   private boolean link(Path target, byte[] contents) throws IOException {
     Path written = writeBeside(target, contents);
+    boolean created = true;
     try {
       Files.createLink(target, written);
     } catch (FileAlreadyExistsException e) {
-      return false;
+      created = false;
     } catch (FileSystemException | UnsupportedOperationException e) {
       requireMounted();
       throw new IOException("cannot make a hard link, which a backup directory needs: " + e, e);
     } finally {
       Files.deleteIfExists(written);
     }
+    // An earlier attempt may have linked the object and ended before this sync.
     files.syncDirectory(parent(target));
-    return true;
+    return created;
   }
 
   @Override
@@ -81,7 +83,12 @@ public final class DirectoryStore implements ObjectStore {
         "write",
         name,
         target -> {
-          Files.move(writeBeside(target, contents), target, StandardCopyOption.ATOMIC_MOVE);
+          Path written = writeBeside(target, contents);
+          try {
+            Files.move(written, target, StandardCopyOption.ATOMIC_MOVE);
+          } finally {
+            Files.deleteIfExists(written);
+          }
           files.syncDirectory(parent(target));
           return target;
         });
@@ -115,7 +122,14 @@ public final class DirectoryStore implements ObjectStore {
     if (!Files.isDirectory(folder)) {
       createFolder(parent(folder));
       Files.createDirectories(folder);
-      files.syncDirectory(parent(folder));
+      try {
+        files.syncDirectory(parent(folder));
+      } catch (IOException e) {
+        // The next write would take the folder for durable. This deletes it only if it is still
+        // empty.
+        var _ = folder.toFile().delete();
+        throw e;
+      }
       if (folder.equals(root)) {
         // A new member cannot tell a new backup from a share that is not mounted.
         LOG.atInfo().addKeyValue("path", root).log("created the backup directory");

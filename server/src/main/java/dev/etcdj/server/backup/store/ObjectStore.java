@@ -5,11 +5,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Holds objects under names of the form `folder/name`. An object appears whole or not at all, and
-/// is durable when the write returns. A write that throws may have happened. Thread-safe.
+/// is durable when the write returns. A write that throws may have happened, or may still happen.
+/// Thread-safe.
+///
+/// Every call is repeatable, and the AWS SDK and NFS do repeat calls whose response was lost. Reads
+/// change nothing, [#create] never replaces an object, and a second [#put] or [#delete] leaves what
+/// the first left. A repeat can overtake another writer, so use [#create] where writers compete.
 public interface ObjectStore extends AutoCloseable {
   /// Writes the object unless the name is taken. Of two concurrent calls at most one succeeds.
   ///
-  /// @return false if the name is taken
+  /// @return false if the name is taken, possibly by an earlier attempt of this very call. To find
+  ///     out whose object it is, write unique contents and read them back
   boolean create(String name, byte[] contents) throws IOException;
 
   /// Writes or replaces the object.
@@ -19,7 +25,7 @@ public interface ObjectStore extends AutoCloseable {
   byte @Nullable [] get(String name, int maxBytes) throws IOException;
 
   /// Returns the first `limit` names in `folder` that sort after `after`, ascending and without
-  /// the folder.
+  /// the folder. Unfinished writes may appear, under names that end with `.tmp`.
   List<String> list(String folder, String after, int limit) throws IOException;
 
   /// Deletes the object if it exists.

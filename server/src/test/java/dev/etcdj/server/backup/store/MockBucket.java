@@ -86,7 +86,11 @@ final class MockBucket implements AutoCloseable {
       } else if (headers.containsKey("Range")) {
         int last = Integer.parseInt(headers.getFirst("Range").replace("bytes=0-", ""));
         byte[] object = objects.get(key);
-        respond(call, 206, Arrays.copyOf(object, Math.min(object.length, last + 1)));
+        if (object.length == 0) {
+          refuse(call, 416, "InvalidRange");
+        } else {
+          respond(call, 206, Arrays.copyOf(object, Math.min(object.length, last + 1)));
+        }
       } else {
         respond(call, 200, objects.get(key));
       }

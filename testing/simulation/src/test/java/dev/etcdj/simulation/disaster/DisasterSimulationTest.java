@@ -25,6 +25,7 @@ class DisasterSimulationTest {
           "commands that no log advised",
           "crashes",
           "empty clusters beside a backup",
+          "faulty uploads",
           "healthy backups restored",
           "late answers",
           "losses of all volumes",

@@ -4,13 +4,17 @@ import static dev.etcdj.simulation.disaster.PodWorld.SECOND;
 
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.store.ObjectStore;
+import dev.etcdj.testkit.ObjectStoreContract.WriteFault;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// The objects under one backup URL, and what is wrong with their store.
 final class Share {
@@ -24,6 +28,7 @@ final class Share {
     DOWN,
     READ_ONLY,
     /// Some requests take seconds, and some writes take effect after their caller has given up.
+    /// Other writes meet a [WriteFault].
     SLOW,
     /// It looks empty, as a share that is not mounted. What is written meanwhile is lost.
     VANISHED
@@ -41,6 +46,9 @@ final class Share {
   private NavigableMap<String, Stored> objects = new TreeMap<>();
   private NavigableMap<String, Stored> hidden;
   private Fault fault = Fault.NONE;
+
+  /// The temporary files of writes that were cut off. Only lists and deletions see them.
+  private final NavigableSet<String> leftovers = new TreeSet<>();
 
   /// When an object was last lost or replaced behind the members' backs, or [#INTACT].
   long damagedNanos = INTACT;
@@ -120,10 +128,25 @@ final class Share {
   /// @param caller null for the operator and the checks, whose requests meet no fault
   Backup open(PodProcess caller) {
     try {
-      return new Backup(new Requests(caller), null, Runnable::run);
+      return new Backup(
+          new Requests(caller, caller == null ? null : this::drawWriteFault), null, Runnable::run);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /// Opens the store for no process. Each write meets the fault that `writeFaults` gives, if any.
+  ObjectStore openWith(Supplier<WriteFault> writeFaults) {
+    return new Requests(null, writeFaults);
+  }
+
+  private WriteFault drawWriteFault() {
+    if (fault != Fault.SLOW || world.random.nextInt(4) > 0) {
+      return null;
+    }
+    WriteFault drawn = WriteFault.values()[world.random.nextInt(WriteFault.values().length)];
+    world.happened("faulty uploads", drawn);
+    return drawn;
   }
 
   @Override
@@ -131,19 +154,29 @@ final class Share {
     return name;
   }
 
+  private interface Upload<T> {
+    T send() throws IOException;
+  }
+
   private final class Requests implements ObjectStore {
     private final PodProcess caller;
 
-    Requests(PodProcess caller) {
+    /// Null if requests meet no fault at all.
+    private final Supplier<WriteFault> writeFaults;
+
+    Requests(PodProcess caller, Supplier<WriteFault> writeFaults) {
+      this.writeFaults = writeFaults;
       this.caller = caller;
     }
 
     /// Has `effect` happen at some moment of the request.
     private <T> T request(boolean writes, Supplier<T> effect) throws IOException {
-      if (caller == null) {
+      if (writeFaults == null) {
         return effect.get();
       }
-      caller.requireAlive();
+      if (caller != null) {
+        caller.requireAlive();
+      }
       if (fault == Fault.DOWN || (writes && fault == Fault.READ_ONLY)) {
         throw new IOException(name + " is " + fault);
       }
@@ -163,6 +196,19 @@ final class Share {
       return answer;
     }
 
+    private <T> T write(String object, Upload<T> upload) throws IOException {
+      WriteFault met = writeFaults == null ? null : writeFaults.get();
+      if (met == WriteFault.CUT_OFF) {
+        var _ = request(true, () -> leftovers.add(object + ".1.tmp"));
+        throw new IOException("an upload to " + name + " was cut off");
+      }
+      T result = upload.send();
+      if (met == WriteFault.RESPONSE_LOST) {
+        throw new IOException("a response of " + name + " was lost");
+      }
+      return met == WriteFault.REPEATED ? upload.send() : result;
+    }
+
     private Stored store(String object, byte[] contents) {
       Stored logObject = objects.get(logObjectOf(object));
       long sinceNanos = logObject == null ? world.time.now() : logObject.sinceNanos;
@@ -171,6 +217,10 @@ final class Share {
 
     @Override
     public boolean create(String object, byte[] contents) throws IOException {
+      return write(object, () -> sendCreate(object, contents));
+    }
+
+    private boolean sendCreate(String object, byte[] contents) throws IOException {
       boolean wasFree = !objects.containsKey(object);
       return request(
           true,
@@ -186,7 +236,7 @@ final class Share {
 
     @Override
     public void put(String object, byte[] contents) throws IOException {
-      var _ = request(true, () -> store(object, contents));
+      var _ = write(object, () -> request(true, () -> store(object, contents)));
     }
 
     @Override
@@ -202,7 +252,10 @@ final class Share {
       return request(
           false,
           () ->
-              folder(folder, after).keySet().stream()
+              Stream.concat(
+                      folder(folder, after).keySet().stream().limit(limit),
+                      leftovers.subSet(folder + "/" + after, false, folder + "0", false).stream())
+                  .sorted()
                   .limit(limit)
                   .map(object -> object.substring(folder.length() + 1))
                   .toList());
@@ -214,8 +267,9 @@ final class Share {
           request(
               true,
               () -> {
+                leftovers.remove(object);
                 Stored deleted = objects.remove(object);
-                if (deleted != null) {
+                if (deleted != null && caller != null) {
                   world.backupChecks.deleted(caller, object, deleted);
                 }
                 return deleted;
