@@ -83,6 +83,7 @@ public final class AgentRunner implements AutoCloseable {
       return;
     }
     boolean more = true;
+    Throwable failed = null;
     try {
       for (int turn = 0;
           more && !closing && turn < MAX_INVOKER_TURNS && !agent.isNextTurnLong();
@@ -90,15 +91,20 @@ public final class AgentRunner implements AutoCloseable {
         // What another thread has brought meanwhile is done here too.
         more = agent.doShortWork() || state.compareAndSet(INVOKED_AND_WOKEN, INVOKED);
       }
+      more = more || closing || isDueSooner();
     } catch (Throwable failure) {
       closing = true;
-      onFailure.accept(failure);
+      failed = failure;
     }
-    if (more || closing || isDueSooner() || !state.compareAndSet(INVOKED, PARKED)) {
+    if (more || closing || !state.compareAndSet(INVOKED, PARKED)) {
       state.set(WOKEN);
       LockSupport.unpark(thread);
     } else if (waitsForInvoker) {
       LockSupport.unpark(thread);
+    }
+    // The listener may call close(), which waits until this invoker has left.
+    if (failed != null) {
+      onFailure.accept(failed);
     }
   }
 
@@ -111,8 +117,7 @@ public final class AgentRunner implements AutoCloseable {
 
   private void run() {
     try {
-      while (!closing) {
-        enter();
+      for (enter(); !closing; enter()) {
         if (!agent.doWork()) {
           sleep();
         }
@@ -158,7 +163,7 @@ public final class AgentRunner implements AutoCloseable {
     }
   }
 
-  /// Ends the thread after the work in hand and waits for it.
+  /// Ends the thread after the work in hand, also an invoker's, and waits for it.
   @Override
   public void close() {
     closing = true;

@@ -21,14 +21,18 @@ public final class Wakeup implements Runnable {
 
   /// Passes wake-ups on to a runner from now on.
   public void connect(AgentRunner runner) {
-    target = runner::wake;
-    invoke = runner::invoke;
+    connect(runner::wake, runner::invoke);
   }
 
   /// Passes wake-ups on to whatever drives the agent, which no other thread may invoke.
   public void connect(Runnable driver) {
-    target = driver;
-    invoke = driver;
+    connect(driver, driver);
+  }
+
+  /// Passes wake-ups and invocations on to a driver that stands for a runner.
+  public void connect(Runnable onWake, Runnable onInvoke) {
+    target = onWake;
+    invoke = onInvoke;
   }
 
   @Override

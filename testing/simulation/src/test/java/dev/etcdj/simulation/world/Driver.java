@@ -1,20 +1,65 @@
 package dev.etcdj.simulation.world;
 
 import dev.etcdj.server.agent.Agent;
+import java.util.function.BooleanSupplier;
 
 /// Stands for the thread of one agent: runs it some time after it is woken, again while it works,
 /// and when it said it would be due. How long each of these takes is the scheduler's choice, so
-/// agents of one member overtake each other in any order.
+/// agents of one member overtake each other in any order. `SchedulerContractTest` holds it to
+/// `AgentRunner`.
 final class Driver {
-  private final Member member;
+  private static final int MAX_INVOKER_TURNS = 4;
+
+  /// The process in which an agent runs.
+  interface Host {
+    /// How long the agent's thread is still paused or blocked; 0 if it can run.
+    long blockedNanos();
+
+    void failed(Throwable cause);
+
+    void stepped(boolean worked);
+  }
+
+  private record MemberHost(Member member, String agent) implements Host {
+    @Override
+    public long blockedNanos() {
+      return Math.max(member.pauseLeftNanos(), member.mayRun(agent) ? 0 : 1_000_000);
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+      member.failed(cause);
+    }
+
+    @Override
+    public void stepped(boolean worked) {
+      member.stepped(agent, worked);
+    }
+  }
+
+  private final Timeline time;
+  private final LocalClock clock;
+  private final Host host;
   private final Agent agent;
   private final Pace pace;
   private Timeline.Moment next;
   private long nextAt = Long.MAX_VALUE;
   private boolean ended;
 
+  /// Whether the thread is parked, so that another one may do its work.
+  private boolean sleeps;
+
+  /// Whether a wake-up has come since the last turn began.
+  private boolean woken;
+
   Driver(Member member, Agent agent, Pace pace) {
-    this.member = member;
+    this(member.world().time(), member.clock(), new MemberHost(member, agent.name()), agent, pace);
+  }
+
+  Driver(Timeline time, LocalClock clock, Host host, Agent agent, Pace pace) {
+    this.time = time;
+    this.clock = clock;
+    this.host = host;
     this.agent = agent;
     this.pace = pace;
   }
@@ -25,11 +70,34 @@ final class Driver {
 
   /// Wakes the agent: it has work.
   void wake() {
+    sleeps = false;
+    woken = true;
     schedule(pace.wakeNanos());
   }
 
+  /// Does a few short turns inside the caller if the agent sleeps, and wakes it otherwise.
+  void invoke() {
+    if (!sleeps) {
+      wake();
+      return;
+    }
+    boolean more = true;
+    for (int turn = 0; more && turn < MAX_INVOKER_TURNS && mayBorrow(); turn++) {
+      more = turn(agent::doShortWork) || woken;
+    }
+    if (more) {
+      wake();
+    } else {
+      sleep();
+    }
+  }
+
+  private boolean mayBorrow() {
+    return !ended && host.blockedNanos() == 0 && !agent.isNextTurnLong();
+  }
+
   private void schedule(long delayNanos) {
-    long at = member.world().time().now() + delayNanos;
+    long at = time.now() + delayNanos;
     if (ended || at >= nextAt) {
       return;
     }
@@ -37,7 +105,7 @@ final class Driver {
       next.cancel();
     }
     nextAt = at;
-    next = member.world().time().after(delayNanos, this::run);
+    next = time.after(delayNanos, this::run);
   }
 
   /// Stops the agent for good.
@@ -51,31 +119,45 @@ final class Driver {
   private void run() {
     next = null;
     nextAt = Long.MAX_VALUE;
-    long wait = member.pauseLeftNanos();
-    if (wait > 0 || !member.mayRun(agent.name())) {
-      schedule(wait > 0 ? wait + pace.wakeNanos() : 1_000_000);
-      return;
+    long blocked = host.blockedNanos();
+    if (blocked > 0) {
+      schedule(blocked + pace.wakeNanos());
+    } else if (turn(agent::doWork)) {
+      schedule(pace.stepNanos());
+    } else {
+      sleep();
     }
-    boolean worked;
+  }
+
+  private boolean turn(BooleanSupplier work) {
+    sleeps = false;
+    woken = false;
+    boolean worked = false;
+    boolean threw = false;
     try {
-      worked = agent.doWork();
-    } catch (CrashNow crash) {
-      worked = false;
+      worked = work.getAsBoolean();
     } catch (RuntimeException | Error failure) {
-      worked = false;
-      member.failed(failure);
+      threw = true;
+      host.failed(failure);
     }
-    member.stepped(agent.name(), worked);
+    // An agent that this one invoked may have ended the process.
+    if (!ended) {
+      host.stepped(worked);
+    }
+    if (threw) {
+      end();
+    }
+    return worked;
+  }
+
+  private void sleep() {
     if (ended) {
       return;
     }
-    if (worked) {
-      schedule(pace.stepNanos());
-    } else {
-      long due = agent.nanosUntilDue();
-      if (due != Long.MAX_VALUE) {
-        schedule(Math.max(1, member.clock().toWorld(due)) + pace.wakeNanos());
-      }
+    long due = agent.nanosUntilDue();
+    sleeps = !woken && due > 0;
+    if (due != Long.MAX_VALUE) {
+      schedule(Math.max(1, clock.toWorld(due)) + pace.wakeNanos());
     }
   }
 }

@@ -152,7 +152,7 @@ public final class Member {
     drivers.clear();
     for (Replica.Driven driven : replica.agents()) {
       Driver driver = new Driver(this, driven.agent(), pace(driven.agent().name()));
-      driven.wakeup().connect(driver::wake);
+      driven.wakeup().connect(driver::wake, driver::invoke);
       drivers.add(driver);
     }
     pipeline = newPipeline();
