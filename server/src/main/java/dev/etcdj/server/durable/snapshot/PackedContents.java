@@ -12,6 +12,8 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,12 +27,21 @@ final class PackedContents implements SnapshotStore.Contents {
   private static final int BUFFER_BYTES = 64 << 10;
 
   private final Path file;
+
+  /// Stays open, because a snapshot that is sent again replaces the file during its install.
+  private final FileChannel channel;
+
   private @Nullable RecordReader reading;
 
   /// @param folder where zstd's native code may be unpacked
   PackedContents(Path file, Path folder) {
     this.file = file;
     ZstdLibrary.load(folder);
+    try {
+      channel = FileChannel.open(file);
+    } catch (IOException e) {
+      throw new StorageException(file, -1, "cannot be read", e);
+    }
   }
 
   static boolean isPacked(Path file) {
@@ -43,7 +54,7 @@ final class PackedContents implements SnapshotStore.Contents {
 
   @Override
   public SnapshotStore.Rows rows(Bucket bucket) {
-    close();
+    closeRows();
     try {
       RecordReader records = new RecordReader(bucket == Bucket.KEY);
       reading = records;
@@ -56,16 +67,25 @@ final class PackedContents implements SnapshotStore.Contents {
 
   @Override
   public void close() {
+    try (channel) {
+      closeRows();
+    } catch (IOException e) {
+      throw new StorageException(file, -1, "cannot be closed", e);
+    }
+  }
+
+  private void closeRows() {
     if (reading != null) {
-      reading.close();
+      reading.unpacker.close();
       reading = null;
     }
   }
 
   private final class RecordReader implements SnapshotStore.Rows {
-    private final long fileBytes = Files.size(file);
+    private final long fileBytes = channel.size();
     private final DataInputStream in =
-        new DataInputStream(new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES));
+        new DataInputStream(
+            new BufferedInputStream(Channels.newInputStream(channel.position(0)), BUFFER_BYTES));
     private final boolean packed;
     private final ByteBuffer head = ByteBuffer.allocate(PackedFormat.HEAD_BYTES);
     private final List<byte[]> dictionaries = new ArrayList<>();
@@ -150,15 +170,6 @@ final class PackedContents implements SnapshotStore.Contents {
     @Override
     public byte[] value() {
       return value;
-    }
-
-    void close() {
-      unpacker.close();
-      try {
-        in.close();
-      } catch (IOException e) {
-        throw new StorageException(file, -1, "cannot be closed", e);
-      }
     }
   }
 }

@@ -132,7 +132,7 @@ public final class StoreSnapshot implements SnapshotSource {
   }
 
   /// The rows of a bucket as etcd stores them, in key order.
-  static void forEachRow(ReadView view, Bucket bucket, BiConsumer<byte[], byte[]> row) {
+  public static void forEachRow(ReadView view, Bucket bucket, BiConsumer<byte[], byte[]> row) {
     if (bucket == Bucket.AUTH_USERS || bucket == Bucket.AUTH_ROLES) {
       NamedRows.forEach(view, bucket, (name, value) -> row.accept(name.toByteArray(), value));
     } else if (bucket == Bucket.META) {

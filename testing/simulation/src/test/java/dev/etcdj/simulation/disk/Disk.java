@@ -88,6 +88,7 @@ public final class Disk {
   /// Ends all faults of the disk.
   public void heal() {
     files.heal();
+    snapshots.failNextCall(false);
     device.failNextCommit(FaultyDevice.Fault.NONE);
     freeStore();
   }

@@ -2,7 +2,9 @@ package dev.etcdj.simulation.disk;
 
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
+import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.durable.snapshot.SnapshotStore;
+import dev.etcdj.server.durable.snapshot.StoreSnapshot;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -16,6 +18,8 @@ public final class MemorySnapshotStore implements SnapshotStore {
 
   private final TreeMap<Long, Snapshot> snapshots = new TreeMap<>();
 
+  private boolean failsNextCall;
+
   /// All rows of a store.
   public static final class Snapshot {
     private final Map<Bucket, List<Row>> rows = new EnumMap<>(Bucket.class);
@@ -26,7 +30,7 @@ public final class MemorySnapshotStore implements SnapshotStore {
       try (view) {
         for (Bucket bucket : Bucket.values()) {
           List<Row> all = new ArrayList<>();
-          view.scan(bucket, new byte[0], null, (key, value) -> all.add(new Row(key, value)));
+          StoreSnapshot.forEachRow(view, bucket, (key, value) -> all.add(new Row(key, value)));
           snapshot.rows.put(bucket, all);
         }
       }
@@ -44,6 +48,18 @@ public final class MemorySnapshotStore implements SnapshotStore {
     snapshots.put(index, snapshot);
   }
 
+  /// Sets whether the next opening or removal fails with an I/O error.
+  public void failNextCall(boolean fails) {
+    failsNextCall = fails;
+  }
+
+  private void throwIfFailing() {
+    if (failsNextCall) {
+      failsNextCall = false;
+      throw new StorageException(Path.of("snap"), -1, "Input/output error");
+    }
+  }
+
   @Override
   public boolean has(long index) {
     return snapshots.containsKey(index);
@@ -53,8 +69,10 @@ public final class MemorySnapshotStore implements SnapshotStore {
   public Contents open(long index, Runnable step) {
     Snapshot snapshot = snapshots.get(index);
     if (snapshot == null) {
-      throw new dev.etcdj.proto.check.StorageException(Path.of("shelf"), index, "no snapshot");
+      throw new StorageException(Path.of("snap"), index, "no snapshot");
     }
+    throwIfFailing();
+    step.run();
     return new Contents() {
       @Override
       public Rows rows(Bucket bucket) {
@@ -68,6 +86,7 @@ public final class MemorySnapshotStore implements SnapshotStore {
 
   @Override
   public void removeUpTo(long index) {
+    throwIfFailing();
     snapshots.headMap(index, true).clear();
   }
 

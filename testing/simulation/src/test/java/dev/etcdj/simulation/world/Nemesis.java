@@ -174,7 +174,7 @@ final class Nemesis {
     if (!world.scenario().diskFaults() || !victim.isUp()) {
       return;
     }
-    int kind = random.nextInt(7);
+    int kind = random.nextInt(8);
     world.trace().note("breaks-disk", victim.number(), kind, 0);
     if (kind == 4) {
       fillStoreDisk(victim);
@@ -192,6 +192,7 @@ final class Nemesis {
     switch (kind) {
       case 0 -> victim.disk().files().failSync(random.nextInt(4));
       case 1 -> victim.disk().files().failWriteAfter(random.nextInt(2_000));
+      case 6 -> victim.disk().snapshots().failNextCall(true);
       case 3 ->
           victim
               .disk()
