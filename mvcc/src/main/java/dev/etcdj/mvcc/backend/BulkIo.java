@@ -15,8 +15,7 @@ public final class BulkIo {
   private BulkIo() {}
 
   /// Truncates a file in slices and closes it, which blocks in proportion to its size. The file
-  // must have
-  /// no name and no reader. Use [HeldFile] for a file that somebody else may have opened.
+  /// must have no name and no reader. Use [HeldFile] for a file that somebody else may have opened.
   public static void free(FileChannel held) {
     try (held) {
       for (long size = held.size() - FREED_BYTES; size > 0; size -= FREED_BYTES) {

@@ -209,8 +209,7 @@ final class LmdbFile {
   }
 
   /// Repeats `work` after EINTR, which LMDB passes on from open(2), pread(2) and fdatasync(2). LMDB
-  // has
-  /// then aborted the transaction, so the next attempt writes all its pages again.
+  /// has then aborted the transaction, so the next attempt writes all its pages again.
   static <T> T repeatIfInterrupted(Supplier<T> work) {
     while (true) {
       try {

@@ -59,7 +59,7 @@ final class LmdbBackendTest extends BackendFaultsContractTest {
   }
 
   /// strace cannot fail a call after its effect, so here both errors are a failed sync of the
-  // pages.
+  /// pages.
   @Override
   void withFault(Fault fault, Runnable work) {
     Path db = directory.resolve("db");

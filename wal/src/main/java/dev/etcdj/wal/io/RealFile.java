@@ -75,8 +75,7 @@ final class RealFile implements StoredFile {
       channel.force(false);
     } catch (IOException failure) {
       // Linux marks pages as clean although it could not write them. After a restart, the member
-      // would
-      // read them from the cache and take them for durable.
+      // would read them from the cache and take them for durable.
       if (descriptor != null) {
         descriptor.dropCachedPages();
       }

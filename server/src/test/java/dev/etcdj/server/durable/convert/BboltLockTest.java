@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: the lock keeps etcd out although a system call was interrupted. `flock` stands for
-// etcd.
+/// etcd.
 class BboltLockTest {
   @ParameterizedTest
   @ValueSource(strings = {"openat", "flock"})

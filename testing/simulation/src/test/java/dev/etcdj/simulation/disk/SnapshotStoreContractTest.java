@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Guarantee: the simulation's snapshots behave as files of both formats do, also when the disk
-// fails.
+/// fails.
 class SnapshotStoreContractTest {
   /// It is too long for a key of LMDB, so the store keeps it under a digest.
   private static final ByteString USER = ByteString.copyFromUtf8("u".repeat(600));

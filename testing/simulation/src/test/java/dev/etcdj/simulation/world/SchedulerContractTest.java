@@ -221,7 +221,7 @@ class SchedulerContractTest {
   }
 
   /// The simulation closes a member's files between two turns. So the runner must not close during
-  // one.
+  /// one.
   @Test
   void closingWaitsForABorrowedTurn() throws InterruptedException {
     Real agent = new Real();
