@@ -51,9 +51,9 @@ class MutantTest {
           entry("reads: a learner's request counts", 70),
           entry("reaction: pass on too little of a lease's time", 28),
           entry("disaster: a waiting founder clears its data directory without looking", 37),
-          entry("disaster: nobody checks the objects after their upload", 99),
-          entry("disaster: a restore by time ignores that the clock has jumped", 83),
-          entry("disaster: recover-quorum is advised although members do not respond", 29),
+          entry("disaster: recover-quorum is advised although members do not respond", 48),
+          entry("disaster: a restore by time ignores that the clock has jumped", 418),
+          entry("disaster: nobody checks the objects after their upload", 38),
           entry("disaster: members bootstrap beside a recovered one", 22));
 
   private static final String WANTED = System.getProperty("mutants", "all");
