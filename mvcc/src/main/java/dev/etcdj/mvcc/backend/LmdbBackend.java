@@ -19,7 +19,13 @@ public final class LmdbBackend extends BatchedBackend {
   ///   is in use, or cannot be written
   public static LmdbBackend open(Path directory, LmdbOptions lmdb, BackendOptions options) {
     LmdbOptions sized = lmdb.withRecentValueBytes(options.recentValueBytes());
-    return new LmdbBackend(LmdbEngine.open(directory, sized, options.nanoClock()), options);
+    LmdbEngine engine = LmdbEngine.open(directory, sized, options.nanoClock());
+    try {
+      return new LmdbBackend(engine, options);
+    } catch (RuntimeException e) {
+      engine.close();
+      throw e;
+    }
   }
 
   /// Loads the native code, which the first [#open] would do otherwise: a fifth of a member's
