@@ -36,9 +36,9 @@ import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.doctor.DoctorCommand;
 import dev.etcdj.etcdctl.du.DuCommand;
 import dev.etcdj.etcdctl.flags.CommandWords;
+import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
 import dev.etcdj.etcdctl.slow.SlowCommand;
-import dev.etcdj.etcdctl.text.GoText;
 import dev.etcdj.etcdctl.ui.UiCommand;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -46,6 +46,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Every command, and how a command line names one. Commands are made when they are called.
@@ -121,6 +122,12 @@ final class CommandTree {
   /// Not a command: lists the flags of all of them.
   static final String OPTIONS = "options";
 
+  private static final String HELP = "help";
+
+  /// The flags that every command and group takes.
+  static final List<Flag> COMMON_FLAGS =
+      Stream.concat(GlobalFlags.ALL.stream(), Stream.of(Flag.helpFor(""))).toList();
+
   /// A group of commands, such as `lease`, with what its help says.
   private static final Map<String, String> GROUPS =
       Map.ofEntries(
@@ -174,28 +181,26 @@ final class CommandTree {
   /// @throws Failure when there is no such command
   static Call find(List<String> args) {
     List<String> rest = new ArrayList<>(args);
-    CommandWords words = new CommandWords(ALL.keySet(), OWN, GlobalFlags.ALL);
-    int at = words.nextWord(rest);
-    if (at < 0) {
-      return new Call("", null, rest);
-    }
-    if (rest.get(at).equals(OPTIONS)) {
-      return new Call(OPTIONS, null, rest);
-    }
-    if (rest.get(at).equals("help")) {
-      List<String> asked = new ArrayList<>(rest.subList(at + 1, rest.size()));
-      asked.add("--help");
-      return find(asked);
-    }
+    List<String> names = new ArrayList<>(ALL.keySet());
+    names.addAll(List.of(HELP, OPTIONS));
+    CommandWords words = new CommandWords(names, OWN, COMMON_FLAGS, CommandTree::ownFlags);
     String name = words.take(rest);
-    if (name.isEmpty()) {
+    if (name.equals(HELP)) {
+      rest.addFirst("--help");
+      return find(rest);
+    }
+    int at = name.isEmpty() || GROUPS.containsKey(name) ? words.nextWord(rest) : -1;
+    MovedCommands.refuse(at < 0 ? name : (name + " " + rest.get(at)).strip(), rest);
+    if (at >= 0) {
       throw new Failure(
           Failure.ERROR,
-          "unknown command "
-              + GoText.quote(rest.get(at))
-              + " for \"etcdctl\"\n"
-              + "Run 'etcdctl --help' for usage.");
+          "%s\nRun '%s --help' for usage."
+              .formatted(words.unknown(Help.program(), name, rest.get(at)), Help.path(name)));
     }
-    return new Call(name, GROUPS.containsKey(name) ? null : command(name), rest);
+    return new Call(name, ALL.containsKey(name) ? command(name) : null, rest);
+  }
+
+  private static List<Flag> ownFlags(String name) {
+    return ALL.containsKey(name) ? command(name).flags() : List.of();
   }
 }

@@ -37,7 +37,8 @@ final class CompletionCommand implements CtlCommand {
           etcdctl completion fish > ~/.config/fish/completions/etcdctl.fish
 
         PowerShell, in the file that $PROFILE names:
-          etcdctl completion powershell | Out-String | Invoke-Expression""";
+          etcdctl completion powershell | Out-String | Invoke-Expression"""
+        .replace("etcdctl", Help.program());
   }
 
   @Override

@@ -9,7 +9,6 @@ import dev.etcdj.etcdctl.console.ProcessInput;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.flags.FlagParser;
-import dev.etcdj.etcdctl.flags.GlobalFlags;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.util.ArrayList;
@@ -76,15 +75,7 @@ public final class Etcdctl {
     try {
       CommandTree.Call call = CommandTree.find(args);
       CtlCommand command = call.command();
-      if (call.words().equals(CommandTree.OPTIONS)) {
-        Help.options(console);
-        return 0;
-      }
-      if (command == null) {
-        Help.print(call, console);
-        return 0;
-      }
-      int exit = run(command, call.rest(), console);
+      int exit = command == null ? help(call, console) : run(command, call.rest(), console);
       if (exit == 0) {
         console.requireWritten();
       }
@@ -102,6 +93,20 @@ public final class Etcdctl {
     }
   }
 
+  /// A group's name alone asks for its help. With other arguments, a command was meant to run.
+  private static int help(CommandTree.Call call, Console console) {
+    Arguments arguments = new FlagParser(CommandTree.COMMON_FLAGS).parse(call.rest());
+    if (call.words().equals(CommandTree.OPTIONS)) {
+      Help.options(console);
+      return 0;
+    }
+    Help.print(call, console);
+    if (!call.rest().isEmpty() && !arguments.is("help")) {
+      throw new Failure(Failure.ERROR, "no command was given");
+    }
+    return 0;
+  }
+
   private static int run(CtlCommand command, List<String> args, Console console) {
     List<String> own = args;
     List<String> executed = List.of();
@@ -111,8 +116,7 @@ public final class Etcdctl {
       executed = args.subList(dashes + 1, args.size());
     }
     List<Flag> flags = new ArrayList<>(command.flags());
-    flags.addAll(GlobalFlags.ALL);
-    flags.add(Flag.bool("help", "").withLetter('h'));
+    flags.addAll(CommandTree.COMMON_FLAGS);
     Arguments arguments = new FlagParser(flags).parse(own);
     if (arguments.is("help")) {
       Help.print(command, console);

@@ -2,6 +2,7 @@ package dev.etcdj.etcdctl;
 
 import dev.etcdj.etcdctl.command.CtlCommand;
 import dev.etcdj.etcdctl.console.Console;
+import dev.etcdj.etcdctl.console.ProgramName;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.flags.FlagHelp;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
@@ -13,13 +14,22 @@ import java.util.TreeMap;
 /// Help texts, in the form of etcdctl's.
 final class Help {
   private static final String MORE =
-      "Use \"etcdctl options\" for a list of global command-line options (applies to all"
-          + " commands).";
+      "Use \"%s\" for a list of global command-line options (applies to all commands)."
+          .formatted(path(CommandTree.OPTIONS));
 
   /// Names of commands have at least so many places.
   private static final int MIN_WIDTH = 11;
 
   private Help() {}
+
+  static String program() {
+    return ProgramName.or("etcdctl");
+  }
+
+  /// Returns what the user types to call a command or group.
+  static String path(String words) {
+    return (program() + " " + words).strip();
+  }
 
   /// Help of one command.
   static void print(CtlCommand command, Console console) {
@@ -28,7 +38,7 @@ final class Help {
     console.line("");
     console.line("Usage:");
     String synopsis = command.synopsis().isEmpty() ? "" : " " + command.synopsis();
-    console.line("  etcdctl " + name + synopsis + " [flags]");
+    console.line("  " + path(name) + synopsis + " [flags]");
     console.line("");
     console.line("Flags:");
     List<Flag> flags = new ArrayList<>(command.flags());
@@ -46,7 +56,7 @@ final class Help {
             : CommandTree.groups().getOrDefault(group, ""));
     console.line("");
     console.line("Usage:");
-    console.line("  etcdctl " + (group.isEmpty() ? "" : group + " ") + "[command]");
+    console.line("  " + path(group) + " [command]");
     console.line("");
     console.line("Available Commands:");
     Map<String, String> lines = lines(group);
@@ -61,9 +71,7 @@ final class Help {
       console.line("");
     }
     console.line(
-        "Use \"etcdctl "
-            + (group.isEmpty() ? "" : group + " ")
-            + "[command] --help\" for more information about a command.");
+        "Use \"" + path(group) + " [command] --help\" for more information about a command.");
     console.line(MORE);
   }
 
@@ -83,8 +91,8 @@ final class Help {
             first,
             CommandTree.groups().containsKey(first)
                 ? CommandTree.groups().get(first)
-                    + ". Use `etcdctl "
-                    + first
+                    + ". Use `"
+                    + path(first)
                     + " --help` to see subcommands"
                 : CommandTree.summary(name));
       } else if (name.startsWith(group + " ")) {

@@ -1,6 +1,7 @@
 package dev.etcdj.etcdctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.etcdctl.console.Console;
 import java.io.ByteArrayInputStream;
@@ -57,6 +58,13 @@ class EtcdctlTest {
         "lease revoke zz | 128 | bad lease ID arg (strconv.ParseInt: parsing \"zz\": invalid"
             + " syntax), expecting ID in Hex",
         "txn extra | 128 | txn command does not accept argument",
+        "--ca-file ca.pem get k | 1 | unknown flag: --ca-file",
+        "snapshot restore f --data-dir d | 1 | etcdctl has no \"snapshot restore\": use"
+            + " \"etcdutl snapshot restore\"",
+        "defrag --data-dir=d | 1 | etcdctl has no \"defrag --data-dir\": use"
+            + " \"etcdutl defrag --data-dir\"",
+        "backup --data-dir a --backup-dir b | 1 | etcdctl has no \"backup --data-dir\": use"
+            + " \"etcdctl snapshot save\"",
         "txn | 3 | EOF",
         "watch | 128 | bad number of arguments",
       })
@@ -67,5 +75,34 @@ class EtcdctlTest {
     assertEquals(exit, Etcdctl.run(List.of(line.strip().split(" ")), console));
     assertEquals("Error: " + message + "\n", err.toString(StandardCharsets.UTF_8));
     assertEquals(0, out.size());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "lease garnt 5, '\tgrant'",
+    "gte k, '\tget'",
+    "help lease bogus, unknown command",
+    "member --bogus, unknown flag",
+    "--hex member, no command",
+    "-- get k, no command"
+  })
+  void aLineThatRunsNoCommandFails(String line, String message) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    Console console = new Console(new ByteArrayInputStream(new byte[0]), out, out, Map.of());
+    assertEquals(1, Etcdctl.run(List.of(line.split(" ")), console));
+    assertTrue(out.toString(StandardCharsets.UTF_8).contains(message));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--consistency s get k, get",
+    "--prefix get del, get",
+    "--prefix k get, get",
+    "--prefix /a make-mirror b, make-mirror",
+    "endpoint --cluster health, endpoint health",
+    "user --new-user-password list add app, user add"
+  })
+  void aFlagMayStandBeforeItsCommand(String line, String command) {
+    assertEquals(command, CommandTree.find(List.of(line.split(" "))).words());
   }
 }

@@ -66,12 +66,16 @@ public final class Etcdutl {
     UtlCommand command;
     try {
       int word = UtlCommandTree.WORDS.nextWord(line);
-      if (spec.equals(UtlCommandTree.ROOT) && word >= 0) {
-        var _ = parser.parse(line.subList(0, word)); // The first error is reported.
-        String unknown = "unknown command \"%s\" for \"etcdutl\"".formatted(line.get(word));
-        return refuse(unknown, "Run 'etcdutl --help' for usage.");
+      boolean isGroup = spec.factory() == null;
+      if (isGroup && word >= 0) {
+        return refuse(
+            UtlCommandTree.WORDS.unknown(UtlUsage.program(), spec.name(), line.get(word)),
+            "Run '" + UtlUsage.path(spec) + " --help' for usage.");
       }
       arguments = parser.parse(line);
+      if (isGroup && !line.isEmpty() && !arguments.is("help")) {
+        return refuse("no command was given", UtlUsage.of(spec));
+      }
       command = spec.command(arguments);
     } catch (Failure failure) {
       return refuse(failure.text(), UtlUsage.of(spec));

@@ -1,5 +1,6 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.CommandWords;
 import dev.etcdj.etcdctl.flags.CompletionScripts;
@@ -49,15 +50,17 @@ final class UtlCommandTree {
       new CommandWords(
           ALL.stream().map(UtlSpec::name).toList(),
           Set.of(),
-          Stream.concat(Stream.of(ROOT), ALL.stream())
-              .flatMap(each -> each.flags().stream())
-              .toList());
+          ROOT.flags(),
+          name -> named(name).flags());
 
   private UtlCommandTree() {}
 
   /// Finds the command that `arguments` call, and removes its name from them.
   static UtlSpec take(List<String> arguments) {
-    String name = WORDS.take(arguments);
+    return named(WORDS.take(arguments));
+  }
+
+  private static UtlSpec named(String name) {
     return ALL.stream().filter(command -> command.name().equals(name)).findAny().orElse(ROOT);
   }
 
@@ -69,8 +72,7 @@ final class UtlCommandTree {
   private static UtlCommand help(Arguments line) {
     UtlSpec topic = take(new ArrayList<>(line.positional()));
     if (topic.equals(ROOT) && line.size() > 0) {
-      String unknown = "Unknown help topic [`" + String.join("` `", line.positional()) + "`]\n";
-      return root -> root.err.print(unknown + UtlUsage.of(topic));
+      throw new Failure(Failure.ERROR, WORDS.unknown(UtlUsage.program(), "", line.at(0)));
     }
     return root -> root.out.print(UtlUsage.of(topic));
   }

@@ -28,7 +28,7 @@ record UtlSpec(
   }
 
   static UtlSpec group(String name, String description) {
-    Flag help = Flag.helpFor(name.isEmpty() ? "etcdutl" : name);
+    Flag help = Flag.helpFor(name.isEmpty() ? UtlUsage.program() : name);
     return new UtlSpec(name, "[command]", description, List.of(help), List.of(), null);
   }
 

@@ -1,5 +1,6 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.etcdctl.console.ProgramName;
 import dev.etcdj.etcdctl.flags.FlagHelp;
 import java.util.List;
 import java.util.function.Predicate;
@@ -13,8 +14,17 @@ final class UtlUsage {
 
   private UtlUsage() {}
 
+  static String program() {
+    return ProgramName.or("etcdutl");
+  }
+
+  /// Returns what the user types to call a command or group.
+  static String path(UtlSpec spec) {
+    return (program() + " " + spec.name()).strip();
+  }
+
   static String of(UtlSpec spec) {
-    String name = ("etcdutl " + spec.name()).strip();
+    String name = path(spec);
     boolean group = spec.factory() == null;
     Predicate<UtlSpec> additional = child -> ADDITIONAL.contains(child.name());
     return "Usage:\n  %s %s\n".formatted(name, spec.synopsis())

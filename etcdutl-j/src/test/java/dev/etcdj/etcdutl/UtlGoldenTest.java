@@ -69,12 +69,14 @@ class UtlGoldenTest {
     assertTrue(help.contains("> Additional Commands:\n>   refetch "), help);
   }
 
-  /// etcdutl's usage lacks `--help` in this one place, so the session cannot have the call.
+  /// etcdutl exits with 0 here, so the session cannot have these calls.
   @Test
-  void anUnknownHelpTopicIsNamed() {
-    String answer = run(List.of("help", "foo"));
-    assertTrue(answer.startsWith("! Unknown help topic [`foo`]\n! Usage:"), answer);
-    assertTrue(answer.endsWith("= 0"), answer);
+  void aLineThatRunsNoCommandFails() {
+    for (String line : List.of("help foo", "snapshot restroe f", "-- version", "backup -w json")) {
+      String answer = run(List.of(line.split(" ")));
+      assertTrue(answer.startsWith("! Error: ") && answer.endsWith("= 1"), answer);
+    }
+    assertTrue(run(List.of("snapshot", "restroe")).contains("Did you mean this?\n! \trestore\n"));
   }
 
   @Test

@@ -1,30 +1,77 @@
 package dev.etcdj.etcdctl.flags;
 
+import dev.etcdj.etcdctl.text.GoText;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 
 /// Finds the command in a command line. Its words are the first arguments that are neither flags
 /// nor the values of flags, and may be cut to what still tells them apart.
 ///
-/// @param names the full names of the commands, of one or two words
+/// @param names the full names of the commands and groups, of one or two words
 /// @param whole the names that cannot be cut
-/// @param flags the flags that may stand in front of a word
-public record CommandWords(Collection<String> names, Set<String> whole, List<Flag> flags) {
+/// @param flags the flags of all commands
+/// @param ownFlags returns the further flags of the command with a name
+public record CommandWords(
+    Collection<String> names,
+    Set<String> whole,
+    List<Flag> flags,
+    Function<String, List<Flag>> ownFlags) {
+
+  /// One way to read a command line.
+  ///
+  /// @param guessed whether the argument after an unknown flag was taken for its value
+  private record Reading(String name, List<String> rest, boolean guessed) {}
+
   /// Removes the words from `args`, and returns the full name of the command or group. It is empty
   /// if there is no word, or the first is unknown.
+  ///
+  /// A command's own flags may stand before its words. If no command has the flags that stand
+  /// there, each is assumed to take a value, as in Cobra.
   public String take(List<String> args) {
+    Reading reading = read(args, flags);
+    if (reading.guessed) {
+      for (String name : names) {
+        List<Flag> known = new ArrayList<>(flags);
+        known.addAll(ownFlags.apply(name));
+        Reading other = read(args, known);
+        if (!other.guessed && other.name.equals(name)) {
+          reading = other;
+          break;
+        }
+      }
+    }
+    args.clear();
+    args.addAll(reading.rest);
+    return reading.name;
+  }
+
+  private Reading read(List<String> args, List<Flag> known) {
+    List<String> rest = new ArrayList<>(args);
+    List<String> unknown = new ArrayList<>();
     String found = "";
-    for (int at = nextWord(args); at >= 0; at = nextWord(args)) {
-      String longer = complete(found.isEmpty() ? "" : found + " ", args.get(at));
+    while (isGroup(found)) {
+      int at = nextWord(rest, known, unknown);
+      String longer = at < 0 ? "" : complete(prefix(found), rest.get(at));
       if (longer.isEmpty()) {
         break;
       }
-      args.remove(at);
+      rest.remove(at);
       found = longer;
     }
-    return found;
+    return new Reading(found, rest, !unknown.isEmpty());
+  }
+
+  private static String prefix(String group) {
+    return group.isEmpty() ? "" : group + " ";
+  }
+
+  private boolean isGroup(String words) {
+    String prefix = prefix(words);
+    return names.stream().anyMatch(name -> name.startsWith(prefix));
   }
 
   /// The full name that `word` behind `parent` is the beginning of; empty when none or several are.
@@ -44,19 +91,42 @@ public record CommandWords(Collection<String> names, Set<String> whole, List<Fla
 
   /// Where the next argument stands that is no flag and no flag's value; -1: nowhere.
   public int nextWord(List<String> args) {
-    for (int i = 0; i < args.size(); i++) {
+    return nextWord(args, flags, new ArrayList<>());
+  }
+
+  private static int nextWord(List<String> args, List<Flag> known, List<String> unknown) {
+    for (int i = 0; i < args.size() && !args.get(i).equals("--"); i++) {
       String arg = args.get(i);
-      if (arg.equals("--")) {
-        return -1;
-      }
-      if (!arg.startsWith("-") || arg.length() == 1) {
+      if (!arg.startsWith("-") && !arg.isEmpty()) {
         return i;
       }
-      Flag flag = Flag.find(flags, arg);
-      if (flag != null && flag.kind() != Flag.Kind.BOOL) {
-        i++;
+      if ((arg.startsWith("--") || arg.length() == 2) && !arg.contains("=")) {
+        Flag flag = Flag.find(known, arg);
+        if (flag == null) {
+          unknown.add(arg);
+        }
+        if (flag == null || flag.kind() != Flag.Kind.BOOL) {
+          i++;
+        }
       }
     }
     return -1;
+  }
+
+  /// Returns Cobra's error for a `word` that is no command of `group`, with similar commands.
+  public String unknown(String program, String group, String word) {
+    String prefix = prefix(group);
+    List<String> similar =
+        names.stream()
+            .filter(name -> name.startsWith(prefix) && !name.equals("help"))
+            .map(name -> name.substring(prefix.length()).split(" ", 2)[0])
+            .distinct()
+            .filter(name -> Typos.mayMean(word, name))
+            .toList();
+    return "unknown command %s for %s%s"
+        .formatted(
+            GoText.quote(word),
+            GoText.quote((program + " " + group).strip()),
+            Typos.suggestion(similar));
   }
 }
