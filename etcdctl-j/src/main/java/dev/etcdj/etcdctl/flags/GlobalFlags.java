@@ -135,7 +135,10 @@ public record GlobalFlags(Arguments arguments) {
     variables.forEach(
         (name, value) ->
             console.errorLine(
-                logLine("warn", "unrecognized environment variable", PREFIX + name + "=" + value)));
+                logLine(
+                    "warn",
+                    "unrecognized environment variable",
+                    PREFIX + name + "=" + redacted(name, value))));
     Arguments resolved =
         new Arguments(
             Map.copyOf(values), arguments.flags(), arguments.positional(), arguments.executed());
@@ -146,6 +149,14 @@ public record GlobalFlags(Arguments arguments) {
     return flag.name().toUpperCase(Locale.ROOT).replace('-', '_');
   }
 
+  /// Hides the value of a variable whose name, even if it is misspelled, suggests a secret.
+  private static String redacted(String variable, String value) {
+    if (variable.matches(".*(PAS|PW|SECRET|TOKEN).*") && !value.isEmpty()) {
+      return "REDACTED";
+    }
+    return variable.contains("USER") ? value.replaceFirst("(?s):.*", ":REDACTED") : value;
+  }
+
   private static String logLine(String level, String message, String variable) {
     return LogLine.of(level, message, List.of(Map.entry("environment-variable", variable)));
   }
@@ -154,7 +165,7 @@ public record GlobalFlags(Arguments arguments) {
   public List<String> dump() {
     List<String> lines = new ArrayList<>();
     for (Flag flag : ALL) {
-      String value = arguments.text(flag.name());
+      String value = redacted(variable(flag), arguments.text(flag.name()));
       lines.add(
           PREFIX
               + variable(flag)

@@ -14,6 +14,7 @@ import dev.etcdj.server.durable.convert.DirectoryImport;
 import dev.etcdj.server.member.MemberEnd;
 import dev.etcdj.server.member.RunningMember;
 import dev.etcdj.server.membership.MemberRemovedException;
+import dev.etcdj.server.observability.debug.SecretArguments;
 import dev.etcdj.server.observability.logging.ExitLog;
 import dev.etcdj.server.observability.logging.JavaUtilLogging;
 import dev.etcdj.server.observability.logging.Markers;
@@ -99,7 +100,7 @@ public final class Main {
   private static Next run(ServerConfig config, List<String> arguments) {
     RunningMember server;
     try {
-      LOG.atInfo().addKeyValue("args", arguments).log("Running: ");
+      LOG.atInfo().addKeyValue("args", SecretArguments.redact(arguments)).log("Running: ");
       server = RunningMember.start(config, RunningMember.SYSTEM_CLOCK, DirectoryImport::open);
     } catch (StartException e) {
       LOG.atError()

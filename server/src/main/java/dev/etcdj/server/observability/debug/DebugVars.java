@@ -10,6 +10,8 @@ import java.io.IOException;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -38,7 +40,10 @@ public final class DebugVars {
     json.beginObject().name("cmdline").beginArray();
     ProcessHandle.Info process = ProcessHandle.current().info();
     json.value(process.command().orElse(""));
-    for (String argument : process.arguments().orElse(new String[0])) {
+    List<String> arguments = new ArrayList<>(List.of(process.arguments().orElse(new String[0])));
+    // The JVM's options may hold credentials, as in -Daws.secretAccessKey.
+    arguments.removeAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
+    for (String argument : SecretArguments.redact(arguments)) {
       json.value(argument);
     }
     json.endArray();

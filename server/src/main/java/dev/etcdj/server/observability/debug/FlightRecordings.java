@@ -103,11 +103,12 @@ public final class FlightRecordings {
     private void run() {
       try (Recording recording = new Recording(Configuration.getConfiguration("profile"))) {
         recording.setMaxSize(MAX_BYTES);
+        SecretEvents secrets = new SecretEvents(recording);
         recording.start();
         boolean wanted = !gone.await(seconds, TimeUnit.SECONDS);
         recording.stop();
         if (wanted) {
-          send(recording);
+          send(secrets);
         }
       } catch (IOException | ParseException | IllegalStateException e) {
         LOG.warn("no recording: {}", e.toString());
@@ -119,8 +120,8 @@ public final class FlightRecordings {
       }
     }
 
-    private void send(Recording recording) throws IOException, InterruptedException {
-      try (InputStream in = recording.getStream(null, null)) {
+    private void send(SecretEvents secrets) throws IOException, InterruptedException {
+      try (InputStream in = secrets.openWithoutSecrets()) {
         if (in == null) {
           throw new IOException("it is empty");
         }

@@ -1,0 +1,62 @@
+package dev.etcdj.server.observability.debug;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+import jdk.jfr.FlightRecorder;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps variables, properties, command lines and the messages of exceptions out of a recording,
+/// which anybody may request.
+final class SecretEvents {
+  private static final Set<String> NAMES =
+      Set.of(
+          "jdk.InitialEnvironmentVariable",
+          "jdk.InitialSecurityProperty",
+          "jdk.InitialSystemProperty",
+          "jdk.JVMInformation",
+          "jdk.JavaAgent",
+          "jdk.JavaErrorThrow",
+          "jdk.JavaExceptionThrow",
+          "jdk.NativeAgent",
+          "jdk.ProcessStart",
+          "jdk.StringFlag",
+          "jdk.SystemProcess");
+
+  private final Recording recording;
+  private final boolean wasAlone = isAlone();
+
+  /// Disables the events in a recording that has not started.
+  SecretEvents(Recording recording) {
+    this.recording = recording;
+    NAMES.forEach(recording::disable);
+  }
+
+  private static boolean isAlone() {
+    return FlightRecorder.getFlightRecorder().getRecordings().size() == 1;
+  }
+
+  /// Opens the stopped recording; null if it is empty. A recording also gets the events that
+  /// another one enables. Only then is it filtered, because that takes heap.
+  @Nullable InputStream openWithoutSecrets() throws IOException {
+    if (wasAlone && isAlone()) {
+      return recording.getStream(null, null);
+    }
+    Path whole = Files.createTempFile("etcd-j", ".jfr");
+    Path filtered = Files.createTempFile("etcd-j", ".jfr");
+    try {
+      recording.dump(whole);
+      try (RecordingFile events = new RecordingFile(whole)) {
+        events.write(filtered, event -> !NAMES.contains(event.getEventType().getName()));
+      }
+      return Files.newInputStream(filtered);
+    } finally {
+      Files.deleteIfExists(whole);
+      Files.deleteIfExists(filtered);
+    }
+  }
+}
