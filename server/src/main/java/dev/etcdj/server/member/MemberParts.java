@@ -19,6 +19,7 @@ import dev.etcdj.server.backup.BackupControl;
 import dev.etcdj.server.backup.ContinuousBackup;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.cluster.join.RemoteCluster;
+import dev.etcdj.server.cluster.join.StoreAccess;
 import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.cluster.version.VersionMonitor;
 import dev.etcdj.server.config.Feature;
@@ -261,7 +262,9 @@ final class MemberParts {
             machine.membership(),
             versions);
     replica.addPeerRoutes(peerServer::answer);
-    PeerRoutes.serve(peerServer, raft, machine, taker, pipeline, snapshotFolder);
+    StoreAccess access =
+        new StoreAccess(machine.membership(), transport::activeSince, observers::peerRequest);
+    PeerRoutes.serve(peerServer, raft, machine, taker, pipeline, snapshotFolder, access);
     memberMetrics.bind(raft, machine, context, replica.counters(), memory);
     certificates.bind(metrics);
     this.clients =

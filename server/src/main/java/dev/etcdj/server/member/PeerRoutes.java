@@ -3,6 +3,7 @@ package dev.etcdj.server.member;
 import dev.etcdj.server.api.promotion.PromotionRoute;
 import dev.etcdj.server.api.service.Pipeline;
 import dev.etcdj.server.cluster.corruption.PeerHashes;
+import dev.etcdj.server.cluster.join.StoreAccess;
 import dev.etcdj.server.cluster.join.StoreRoute;
 import dev.etcdj.server.cluster.version.DowngradeRoute;
 import dev.etcdj.server.consensus.peer.PeerServer;
@@ -23,7 +24,8 @@ final class PeerRoutes {
       StateMachine machine,
       SnapshotTaker snapshots,
       Pipeline pipeline,
-      Path copies) {
+      Path copies,
+      StoreAccess access) {
     new PromotionRoute(pipeline, machine.membership()).addTo(server);
     PeerHashes.serve(server, machine.membership(), machine.state()::kv);
     StoreRoute store =
@@ -35,7 +37,7 @@ final class PeerRoutes {
             machine.ids(),
             machine.timers(),
             copies);
-    server.answer(StoreRoute.PATH, store::serve);
+    store.addTo(server, access);
     DowngradeRoute.serve(
         server, machine.membership(), machine.reads(), machine.state().downgrade());
   }

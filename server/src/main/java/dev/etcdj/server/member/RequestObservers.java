@@ -21,6 +21,7 @@ import dev.etcdj.server.statemachine.apply.AppliedEntry;
 import dev.etcdj.server.statemachine.auth.AuthState;
 import dev.etcdj.server.statemachine.state.AuthStore;
 import java.time.InstantSource;
+import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -111,6 +112,13 @@ final class RequestObservers implements RequestObserver, AutoCloseable {
   @Override
   public void eventsSent(CallLifecycle stream, long bytes) {
     traffic.eventsSent(stream, bytes, nanos());
+  }
+
+  /// See [AuditLog#peerRequest].
+  void peerRequest(String address, String path, OptionalLong bytes) {
+    if (audit != null) {
+      audit.peerRequest(address, path, bytes);
+    }
   }
 
   /// See [AuditLog#ownEntryApplied].

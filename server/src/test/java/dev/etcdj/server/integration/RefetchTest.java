@@ -2,6 +2,7 @@ package dev.etcdj.server.integration;
 
 import static dev.etcdj.server.integration.DiskCluster.put;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -166,6 +167,9 @@ class RefetchTest {
     assertEquals(
         "rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(member())));
     expectEverything();
+    // With all members connected, a caller that names no cluster cannot be one of them.
+    TestMember.await(() -> !admitsUnnamedCaller());
+    assertEquals(409, askForStore(1, 0).statusCode());
   }
 
   @Test
@@ -201,7 +205,13 @@ class RefetchTest {
     }
   }
 
+  private boolean admitsUnnamedCaller() {
+    return assertDoesNotThrow(() -> askForStore(0, 0)).statusCode() == 200;
+  }
+
+  /// Names no cluster, like a member of release 0.3 that has lost its WAL.
   private long openCopy() throws Exception {
+    TestMember.await(this::admitsUnnamedCaller);
     HttpResponse<byte[]> answer = askForStore(1, 0);
     assertEquals(200, answer.statusCode(), new String(answer.body(), UTF_8));
     return ByteBuffer.wrap(answer.body()).getLong();
@@ -235,6 +245,7 @@ class RefetchTest {
                     .setAlarm(AlarmType.CORRUPT)
                     .build());
     channel.shutdownNow();
+    TestMember.await(this::admitsUnnamedCaller);
     assertEquals("it is corrupt itself", new String(askForStore(1, 0).body(), UTF_8).strip());
   }
 

@@ -189,6 +189,12 @@ public record RemoteCluster(PeerClient client) implements MemberStorage.Joining 
     }
   }
 
+  /// Returns the ID of the cluster that the member at `url` is in, or 0 if it does not respond.
+  long clusterIdAt(String url) {
+    Answer answer = firstAnswer(List.of(URI.create(url)), JOIN_NANOS, false);
+    return answer == null ? 0 : answer.clusterId();
+  }
+
   boolean runsTooOld(Member member) {
     PeerVersions versions = versions(member, JOIN_NANOS);
     return versions != null && isTooOld(versions.server());

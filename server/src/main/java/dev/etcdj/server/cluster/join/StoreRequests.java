@@ -58,7 +58,8 @@ record StoreRequests(PeerClient client) implements RunningCluster {
 
   private Copy copyFrom(String url, long clusterId, OutputStream out)
       throws RequestFailed, IOException, StartException {
-    ByteBuffer copy = ask(url, COPY_NANOS, StoreRoute.OPEN, clusterId, StoreRoute.PACKED);
+    long named = clusterId == 0 ? new RemoteCluster(client).clusterIdAt(url) : clusterId;
+    ByteBuffer copy = ask(url, COPY_NANOS, StoreRoute.OPEN, named, StoreRoute.PACKED);
     long id = copy.getLong();
     long bytes = copy.getLong();
     long cluster = copy.getLong();

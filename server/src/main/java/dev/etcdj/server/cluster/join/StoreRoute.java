@@ -6,15 +6,17 @@ import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.consensus.propose.Proposer;
 import dev.etcdj.server.consensus.propose.RequestIds;
 import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
 import dev.etcdj.server.durable.snapshot.StoreSnapshot;
-import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.server.statemachine.state.ReplicatedState;
+import dev.etcdj.server.transport.http.HttpCall;
+import dev.etcdj.server.transport.http.HttpReply;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -22,6 +24,8 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
 
 /// Serves a copy of this member's store, and its current term, to a member that replaces its data
 /// (`Refetch`). Each field is a big-endian number of 8 bytes:
@@ -31,6 +35,9 @@ import java.util.SequencedMap;
 ///          1, cluster or 0, optionally 1  → copy, its bytes, cluster, index, term
 ///          2, cluster, copy, offset       → contents from there on, 1 MiB at most
 /// ```
+///
+/// [StoreAccess] says when the cluster may be 0. Requests 0 and 2 only read, so they are
+// repeatable.
 ///
 /// A copy is a bbolt file, or has the packed format if the request ends with that 1. Release 0.1.0
 /// ignores the 1, so the receiver tells the format by the first bytes.
@@ -90,22 +97,41 @@ public final class StoreRoute {
     this.folder = folder;
   }
 
+  /// Serves the route to those whom `access` admits.
+  public void addTo(PeerServer server, StoreAccess access) {
+    server.addHandler(
+        "POST",
+        PATH,
+        call -> {
+          CompletableFuture<HttpReply> reply = new CompletableFuture<>();
+          serve(call, access, (status, body) -> reply.complete(reply(status, body)));
+          return reply;
+        });
+  }
+
+  private static HttpReply reply(int status, byte[] body) {
+    return HttpReply.of(
+        status, status == 200 ? "application/octet-stream" : "text/plain; charset=utf-8", body);
+  }
+
   /// Handles one request. Never blocks.
-  public void serve(byte[] body, PeerCalls.Answer answer) {
-    ByteBuffer request = ByteBuffer.wrap(body);
-    Membership membership = state.membership();
+  private void serve(HttpCall call, StoreAccess access, PeerCalls.Answer answer) {
+    ByteBuffer request = ByteBuffer.wrap(call.body());
     if (request.remaining() < 2 * Long.BYTES) {
       refuse(answer, "error unmarshalling request");
       return;
     }
     long kind = request.getLong();
     long cluster = request.getLong();
-    if (cluster != 0 && cluster != membership.clusterId()) {
+    if (!access.admits(call.remote(), cluster)) {
       refuse(answer, "cluster ID mismatch");
     } else if (kind == TERM) {
       answer.done(200, numbers(raft.view().term()));
     } else if (kind == OPEN) {
-      open(request.remaining() >= Long.BYTES && request.getLong() == PACKED, answer);
+      open(
+          request.remaining() >= Long.BYTES && request.getLong() == PACKED,
+          bytes -> access.copied(call.remote(), bytes),
+          answer);
     } else if (request.remaining() == 2 * Long.BYTES) {
       long id = request.getLong();
       long offset = request.getLong();
@@ -121,7 +147,7 @@ public final class StoreRoute {
 
   /// Proposes a request without effect first. Once it is applied, this member has applied all
   /// earlier entries, including any CORRUPT alarm for itself.
-  private void open(boolean packed, PeerCalls.Answer answer) {
+  private void open(boolean packed, LongConsumer onCopied, PeerCalls.Answer answer) {
     var _ =
         proposer.propose(
             InternalRaftRequest.ALARM_FIELD_NUMBER,
@@ -132,7 +158,7 @@ public final class StoreRoute {
               } else if (isCorrupt()) {
                 refuse(answer, "it is corrupt itself");
               } else {
-                copy(packed, answer);
+                copy(packed, onCopied, answer);
               }
             });
   }
@@ -141,7 +167,7 @@ public final class StoreRoute {
     return state.alarms().isActive(state.membership().self(), AlarmType.CORRUPT);
   }
 
-  private void copy(boolean packed, PeerCalls.Answer answer) {
+  private void copy(boolean packed, LongConsumer onCopied, PeerCalls.Answer answer) {
     var _ =
         snapshots
             .take()
@@ -157,6 +183,7 @@ public final class StoreRoute {
                     refuse(answer, String.valueOf(failure));
                     return;
                   }
+                  onCopied.accept(written.bytes());
                   answer.done(
                       200,
                       numbers(

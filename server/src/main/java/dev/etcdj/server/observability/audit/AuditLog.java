@@ -17,6 +17,7 @@ import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.server.statemachine.wire.RequestNames;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -120,6 +121,19 @@ public final class AuditLog implements AutoCloseable {
     }
     // Anybody can cause denials, and must not push the changes out of the queue with them.
     writer.add(line.toBytes(), denied);
+  }
+
+  /// Logs a request for a copy of the store on the peer port.
+  ///
+  /// @param bytes the size of the copy; empty if the request was denied
+  public void peerRequest(String address, String path, OptionalLong bytes) {
+    AuditLine line =
+        new AuditLine(clock.instant(), member)
+            .text("user", "")
+            .text("address", address)
+            .text("method", path);
+    bytes.ifPresent(size -> line.number("response_size", size));
+    writer.add(line.text("result", bytes.isEmpty() ? "denied" : "ok").toBytes(), bytes.isEmpty());
   }
 
   /// The reason of a refused watcher ends with the text of the error.
