@@ -66,6 +66,10 @@ final class CheckupReader {
               start(Detail.KEYS_BY_REQUESTS, () -> top(Group.KEY, Order.REQUESTS)),
               start(Detail.PREFIXES_BY_BYTES, () -> top(Group.PREFIX, Order.BYTES)))
           .forEach(CompletableFuture::join);
+      // The request goes through the Raft log, so it would wait where nothing commits.
+      if (probes.committed() > 0 && probes.timedOut() == 0) {
+        fetch(Detail.AUTH, member::authStatus);
+      }
       if (!details.containsKey(Detail.DESCRIPTION)) {
         member.serverCertificate().ifPresent(this::addCertificate);
       }

@@ -81,7 +81,8 @@ public record Finding(
     NETWORK,
     ERRORS,
     AUDIT,
-    FRAGMENTATION;
+    FRAGMENTATION,
+    SECURITY;
 
     /// Returns the name in JSON, such as `slow-disk`.
     public String word() {
@@ -132,7 +133,8 @@ public record Finding(
     SLOW_LINK(Check.NETWORK),
     FAILED_REQUESTS(Check.ERRORS),
     AUDIT_DROPPED(Check.AUDIT),
-    FRAGMENTATION(Check.FRAGMENTATION);
+    FRAGMENTATION(Check.FRAGMENTATION),
+    OPEN_PEER_PORT(Check.SECURITY);
 
     private final Check check;
 

@@ -13,6 +13,7 @@ import dev.etcdj.proto.etcdjpb.QuotasResponse;
 import dev.etcdj.proto.etcdjpb.TopResponse;
 import dev.etcdj.proto.etcdjpb.UsageResponse;
 import dev.etcdj.proto.etcdjpb.WatchStreamsResponse;
+import dev.etcdj.proto.etcdserverpb.AuthStatusResponse;
 import dev.etcdj.proto.etcdserverpb.MemberListResponse;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -94,6 +95,9 @@ record MemberCheckup(
     /// Its time lies within the `last` sample.
     static final Detail<DescribeResponse> DESCRIPTION =
         new Detail<>("settings", DescribeResponse.class, DescribeResponse.getDefaultInstance());
+
+    static final Detail<AuthStatusResponse> AUTH =
+        new Detail<>("auth", AuthStatusResponse.class, AuthStatusResponse.getDefaultInstance());
 
     /// From a TLS handshake, for a member that does not describe itself.
     static final Detail<CertificateInfo> SERVER_CERTIFICATE =

@@ -7,6 +7,7 @@ import dev.etcdj.etcdctl.inspect.MetricsPage;
 import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.proto.etcdjpb.CertificateInfo;
+import dev.etcdj.proto.etcdjpb.DescribeResponse;
 import dev.etcdj.proto.etcdjpb.QuotaUsage;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,8 +22,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/// Finds certificates that expire, members with different settings or clocks, and a revision
-/// that some clients round.
+/// Finds certificates that expire, members with different settings or clocks, open peer ports, and
+/// a revision that some clients round.
 final class SetupRules {
   private static final Duration CERTIFICATE_WARNING = Duration.ofDays(14);
   private static final Duration CERTIFICATE_CRITICAL = Duration.ofHours(12);
@@ -48,7 +49,32 @@ final class SetupRules {
     members.forEach(member -> certificates(member, now).ifPresent(findings::add));
     settings(members).ifPresent(findings::add);
     clocks(members).ifPresent(findings::add);
+    openPeerPorts(members).ifPresent(findings::add);
     return findings;
+  }
+
+  private Optional<Finding> openPeerPorts(List<MemberCheckup> members) {
+    return Finding.ifAny(
+        Severity.WARNING,
+        Kind.OPEN_PEER_PORT,
+        "",
+        "Users are enabled, but whoever reaches a peer port can read and change all keys.",
+        members.stream()
+            .filter(member -> member.get(Detail.AUTH).getEnabled() && trustsAnyPeer(member))
+            .map(member -> member.name() + " asks its peers for no certificate.")
+            .toList(),
+        next.after(
+            "you have given the members https peer URLs, --peer-client-cert-auth and"
+                + " --peer-trusted-ca-file"));
+  }
+
+  /// A CA file alone also makes a member require certificates.
+  private static boolean trustsAnyPeer(MemberCheckup member) {
+    DescribeResponse described = member.get(Detail.DESCRIPTION);
+    return member.member().peerUrls().stream().anyMatch(url -> url.startsWith("http:"))
+        || (described.getSettingsOrDefault("peer-client-cert-auth", "").equals("false")
+            && described.getCertificatesList().stream()
+                .noneMatch(file -> file.getFlag().equals("peer-trusted-ca-file")));
   }
 
   private record Expiry(String certificate, Instant time) {}

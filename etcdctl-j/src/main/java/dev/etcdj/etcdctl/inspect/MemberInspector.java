@@ -27,6 +27,9 @@ import dev.etcdj.proto.etcdjpb.UsageRequest;
 import dev.etcdj.proto.etcdjpb.UsageResponse;
 import dev.etcdj.proto.etcdjpb.WatchStreamsRequest;
 import dev.etcdj.proto.etcdjpb.WatchStreamsResponse;
+import dev.etcdj.proto.etcdserverpb.AuthGrpc;
+import dev.etcdj.proto.etcdserverpb.AuthStatusRequest;
+import dev.etcdj.proto.etcdserverpb.AuthStatusResponse;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.ResponseHeader;
 import dev.etcdj.proto.etcdserverpb.StatusRequest;
@@ -126,6 +129,14 @@ public final class MemberInspector {
   /// Returns the member's metrics.
   public MetricsPage metrics() {
     return MetricsPage.parse(metricsText(Reply.of(this, MemberInspector::describe)));
+  }
+
+  /// Calls `Auth.AuthStatus`.
+  public AuthStatusResponse authStatus() {
+    return inspect(
+        AuthGrpc.getAuthStatusMethod(),
+        AuthStatusRequest.getDefaultInstance(),
+        AuthStatusResponse::getHeader);
   }
 
   /// Calls `Inspect.Describe`.

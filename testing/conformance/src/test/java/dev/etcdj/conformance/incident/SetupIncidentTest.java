@@ -125,6 +125,36 @@ class SetupIncidentTest extends IncidentFixture {
   }
 
   @Test
+  @Ends(Kind.OPEN_PEER_PORT)
+  void thePeerPortTrustsAnybody() throws Exception {
+    IncidentMember member = member("m1").set("bcrypt-cost", 4).start();
+    for (String line :
+        List.of("user add root:secret", "user grant-role root root", "auth enable")) {
+      ctl(line);
+    }
+    connection += " --user root:secret";
+    shell.input = "secret\n";
+    follow(Kind.OPEN_PEER_PORT, "--peer-client-cert-auth");
+
+    TestAuthority authority = new TestAuthority("ca");
+    Path ca = folder.resolve("ca.pem");
+    Path cert = folder.resolve("cert.pem");
+    Path key = folder.resolve("key.pem");
+    authority.write(ca);
+    authority.issue("m1", "127.0.0.1").write(cert, key);
+    String url = member.peerUrl().replace("http:", "https:");
+    String id = run("etcdctl-j " + connection + " member list").split(",", 2)[0];
+    ctl("member update " + id + " --peer-urls " + url);
+    member
+        .set("listen-peer-urls", url)
+        .set("peer-cert-file", cert)
+        .set("peer-key-file", key)
+        .launch();
+    follow(Kind.OPEN_PEER_PORT, "m1 asks its peers for no certificate");
+    member.set("peer-trusted-ca-file", ca).launch();
+  }
+
+  @Test
   @Ends(Kind.CLOCKS)
   void aClockIsWrong() throws Exception {
     IncidentMember m1 = member("m1");
