@@ -201,6 +201,9 @@ final class CommandTree {
   }
 
   private static List<Flag> ownFlags(String name) {
+    if (name.equals("endpoint")) {
+      return List.of(Flag.bool("cluster", ""));
+    }
     return ALL.containsKey(name) ? command(name).flags() : List.of();
   }
 }

@@ -6,14 +6,15 @@ import dev.etcdj.etcdctl.command.Session;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.console.ProcessInput;
+import dev.etcdj.etcdctl.console.StandardStream;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.flags.FlagParser;
 import java.io.FileDescriptor;
-import java.io.FileOutputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /// The command line client.
 public final class Etcdctl {
@@ -31,17 +32,26 @@ public final class Etcdctl {
       System.exit(failure.exitCode());
       return;
     }
+    CompletableFuture<Void> brokenPipe = new CompletableFuture<>();
     Console console =
         new Console(
             System.in,
-            new FileOutputStream(FileDescriptor.out),
-            new FileOutputStream(FileDescriptor.err),
+            new StandardStream(FileDescriptor.out, () -> brokenPipe.complete(null)),
+            new StandardStream(FileDescriptor.err, () -> brokenPipe.complete(null)),
             environment);
+    var _ = brokenPipe.thenRun(() -> endWithoutReader(console));
     Runtime.getRuntime().addShutdownHook(new Interruption(console, Thread.currentThread()));
     int exit = run(arguments, console);
     SharedEventLoops.stopBeforeExit();
     // Nothing is left to tidy that the end of the process does not.
-    Runtime.getRuntime().halt(exit);
+    Runtime.getRuntime().halt(brokenPipe.isDone() ? Failure.BROKEN_PIPE : exit);
+  }
+
+  /// A command that holds something, such as a lock, releases it first.
+  private static void endWithoutReader(Console console) {
+    if (!console.interruption().raise()) {
+      System.exit(Failure.BROKEN_PIPE);
+    }
   }
 
   /// Lets a command that a signal ends say its last word: the process lives until it has.

@@ -22,7 +22,7 @@ class ArgumentBytesTest {
   @ValueSource(strings = {"C", "C.UTF-8"})
   void argumentsAndVariablesArriveAsGiven(String locale) throws Exception {
     String printed =
-        shell(locale, "ETCDCTL_X=$w ctl get k --dial-timeout=1$'\\xc2\\xb5's --cert $w");
+        shell(locale, "ETCDCTL_X=$w ctl get k --dial-timeout=1$'\\xc2\\xb5's --cacert $w");
     assertTrue(printed.contains("\"ETCDCTL_X=gr\u00c3\u00bcn\\xff\""), printed);
     assertTrue(printed.contains("Error: open " + WORD + ": "), printed);
   }

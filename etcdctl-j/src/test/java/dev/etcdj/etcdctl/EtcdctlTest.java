@@ -81,6 +81,7 @@ class EtcdctlTest {
   @CsvSource({
     "lease garnt 5, '\tgrant'",
     "gte k, '\tget'",
+    "get k --perfix, '\t--prefix'",
     "help lease bogus, unknown command",
     "member --bogus, unknown flag",
     "--hex member, no command",

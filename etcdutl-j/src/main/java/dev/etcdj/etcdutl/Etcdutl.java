@@ -1,6 +1,7 @@
 package dev.etcdj.etcdutl;
 
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.console.StandardStream;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.FlagParser;
 import dev.etcdj.proto.check.StorageException;
@@ -8,12 +9,14 @@ import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ProcessText;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.observability.logging.ProcessLog;
+import java.io.FileDescriptor;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// The offline tool as a process. Exit status, as etcdutl's: 0; 1 when something is refused or
 /// failed; 4 for an output format that does not exist; 128 for arguments that make no sense.
@@ -29,9 +32,15 @@ public final class Etcdutl {
 
   public static void main(String[] line) throws ConfigException {
     ProcessLog.use(ServerConfig.builder().logs(logs -> logs.format("console")).buildLogs());
-    PrintStream out = new PrintStream(System.out, false, StandardCharsets.UTF_8);
-    int exit = new Etcdutl(out, System.err).run(List.of(line));
-    out.flush();
+    // A command finishes its work on the data, even if nobody reads its output.
+    AtomicBoolean brokenPipe = new AtomicBoolean();
+    var stream = new StandardStream(FileDescriptor.out, () -> brokenPipe.set(true));
+    PrintStream out = new PrintStream(stream, false, StandardCharsets.UTF_8);
+    Etcdutl tool = new Etcdutl(out, System.err);
+    int exit = tool.run(List.of(line));
+    if (out.checkError() && exit == 0) {
+      exit = brokenPipe.get() ? Failure.BROKEN_PIPE : tool.fail("cannot write the output");
+    }
     System.exit(exit);
   }
 

@@ -25,7 +25,8 @@ public record Endpoint(String text, String host, int port, Tls tls) {
 
   private static final int DEFAULT_PORT = 2379;
 
-  /// Parses `host:port`, `http://…`, `https://…`, `unix://file` or `unixs://file` (the last two
+  /// Parses `host:port`, `:port`, `http://…`, `https://…`, `unix://file` or `unixs://file` (the
+  // last two
   /// also without the slashes); leading and trailing whitespace is ignored.
   ///
   /// @throws IllegalArgumentException with one line that names the endpoint
@@ -57,7 +58,9 @@ public record Endpoint(String text, String host, int port, Tls tls) {
     if (host.startsWith("[") && host.endsWith("]")) {
       host = host.substring(1, host.length() - 1);
     }
-    if (host.isEmpty()) {
+    if (colon == 0) {
+      host = "127.0.0.1"; // as in Go, a port alone is on this machine
+    } else if (host.isEmpty()) {
       throw new IllegalArgumentException("no host in endpoint \"" + text + "\"");
     }
     return new Endpoint(text, host, bare ? DEFAULT_PORT : port(rest, colon, text), tls);

@@ -33,10 +33,15 @@ class EndpointTest {
 
   @Test
   void namesABadOne() {
-    for (String bad : new String[] {"h:port", "h:70000", "ftp://h:1", "", ":1", "unix://"}) {
+    for (String bad : new String[] {"h:port", "h:70000", "ftp://h:1", "", ":", "unix://"}) {
       IllegalArgumentException error =
           assertThrows(IllegalArgumentException.class, () -> Endpoint.parse(bad));
       assertEquals(-1, String.valueOf(error.getMessage()).indexOf('\n'));
     }
+  }
+
+  @Test
+  void aPortAloneIsOnThisMachine() {
+    assertEquals("127.0.0.1:1", Endpoint.parse(":1").authority());
   }
 }

@@ -1,5 +1,7 @@
 package dev.etcdj.etcdctl.command;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import dev.etcdj.client.Client;
 import dev.etcdj.client.ClientConfig;
 import dev.etcdj.client.transport.TlsOptions;
@@ -18,6 +20,8 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.x509.LenientCertificateProvider;
 import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -202,10 +206,12 @@ public final class Session implements AutoCloseable {
   /// How to talk TLS; null: plain text, unless an endpoint asks for TLS.
   @Nullable TlsOptions tls() {
     Arguments values = globals().arguments();
-    File caFile = file(values, "cacert");
-    File certFile = file(values, "cert");
-    File keyFile = file(values, "key");
-    if ((certFile == null) != (keyFile == null)) {
+    for (String name : List.of("cert", "key", "cacert")) {
+      if (values.has(name) && values.text(name).isEmpty()) {
+        throw new Failure(Failure.BAD_ARGS, "empty string is passed to --" + name + " option");
+      }
+    }
+    if (values.has("cert") != values.has("key")) {
       throw new Failure(
           Failure.BAD_ARGS,
           "KeyFile and CertFile must both be present[key: "
@@ -214,6 +220,9 @@ public final class Session implements AutoCloseable {
               + values.text("cert")
               + "]");
     }
+    File certFile = file(values, "cert");
+    File keyFile = file(values, "key");
+    File caFile = file(values, "cacert");
     boolean skipVerify = values.is("insecure-skip-tls-verify");
     if (caFile == null
         && certFile == null
@@ -231,9 +240,6 @@ public final class Session implements AutoCloseable {
       return null;
     }
     String path = values.text(name);
-    if (path.isEmpty()) {
-      throw new Failure(Failure.BAD_ARGS, "empty string is passed to --" + name + " option");
-    }
     if (!RawText.isNative(path)) {
       throw new Failure(
           Failure.BAD_ARGS,
@@ -246,7 +252,24 @@ public final class Session implements AutoCloseable {
     if (!file.canRead()) {
       throw new Failure(Failure.BAD_ARGS, "open " + path + ": permission denied");
     }
+    if (file.isDirectory()) {
+      throw new Failure(Failure.BAD_ARGS, "read " + path + ": is a directory");
+    }
+    if (!name.equals("cacert") && lacksPem(file)) {
+      String input = name.equals("cert") ? "certificate" : "key";
+      throw new Failure(
+          Failure.BAD_ARGS, "tls: failed to find any PEM data in " + input + " input");
+    }
     return file;
+  }
+
+  /// A pipe can be read only once, so it is left to the client.
+  private static boolean lacksPem(File file) {
+    try {
+      return file.isFile() && !Files.readString(file.toPath(), ISO_8859_1).contains("-----BEGIN ");
+    } catch (IOException e) {
+      throw new Failure(Failure.BAD_ARGS, "read " + file + ": " + e.getMessage());
+    }
   }
 
   /// Waits for an answer.

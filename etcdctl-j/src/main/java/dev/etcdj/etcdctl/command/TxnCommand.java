@@ -9,6 +9,7 @@ import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /// `txn`: reads a transaction from standard input: conditions, what to do when they hold, what to
 /// do when they do not; each block ends with an empty line.
@@ -52,12 +53,10 @@ public final class TxnCommand implements CtlCommand {
       throw new Failure(Failure.BAD_ARGS, "txn command does not accept argument");
     }
     boolean interactive = arguments.is("interactive");
+    var _ = session.client(); // A password precedes the transaction on standard input.
     LineReader lines = new LineReader(session.console().in());
     prompt("compares:", interactive, session);
-    List<Compare> compares = new ArrayList<>();
-    for (String line : block(lines)) {
-      compares.add(TxnText.compare(line));
-    }
+    List<Compare> compares = block(lines, TxnText::compare);
     prompt("success requests (get, put, del):", interactive, session);
     List<Op> success = ops(lines, session);
     prompt("failure requests (get, put, del):", interactive, session);
@@ -68,15 +67,11 @@ public final class TxnCommand implements CtlCommand {
   }
 
   private static List<Op> ops(LineReader lines, Session session) {
-    List<Op> ops = new ArrayList<>();
-    for (String line : block(lines)) {
-      ops.add(TxnText.op(line, session.console()));
-    }
-    return ops;
+    return block(lines, line -> TxnText.op(line, session.console()));
   }
 
-  private static Iterable<String> block(LineReader lines) {
-    List<String> block = new ArrayList<>();
+  private static <T> List<T> block(LineReader lines, Function<String, T> parser) {
+    List<T> block = new ArrayList<>();
     while (true) {
       String line = lines.next();
       if (line == null) {
@@ -86,7 +81,7 @@ public final class TxnCommand implements CtlCommand {
       if (stripped.isEmpty()) {
         return block;
       }
-      block.add(stripped);
+      block.add(parser.apply(stripped));
     }
   }
 

@@ -101,7 +101,7 @@ public final class Console {
   public void requireWritten() {
     flush();
     IOException failure = checked.failure();
-    if (failure != null && !"Broken pipe".equals(failure.getMessage())) {
+    if (failure != null && !StandardStream.isBrokenPipe(failure)) {
       throw new Failure(Failure.ERROR, "cannot write the output: " + failure.getMessage());
     }
   }

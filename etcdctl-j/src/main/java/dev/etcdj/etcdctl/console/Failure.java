@@ -23,6 +23,9 @@ public final class Failure extends RuntimeException {
   /// The arguments make no sense.
   public static final int BAD_ARGS = 128;
 
+  /// What a shell reports for a program that SIGPIPE has ended.
+  public static final int BROKEN_PIPE = 141;
+
   private final int exitCode;
 
   /// Prints `Error: text`.

@@ -20,14 +20,25 @@ public final class LineReader {
   /// @throws Failure when it cannot be read
   public @Nullable String next() {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
+    return readInto(line) ? RawText.decode(line.toByteArray()) : null;
+  }
+
+  /// The next line, or all that is left if no line ends.
+  public String nextOrRest() {
+    ByteArrayOutputStream line = new ByteArrayOutputStream();
+    var _ = readInto(line);
+    return RawText.decode(line.toByteArray());
+  }
+
+  private boolean readInto(ByteArrayOutputStream line) {
     try {
       for (int b = in.read(); b >= 0; b = in.read()) {
         if (b == '\n') {
-          return RawText.decode(line.toByteArray());
+          return true;
         }
         line.write(b);
       }
-      return null;
+      return false;
     } catch (IOException e) {
       throw new Failure(Failure.INVALID_INPUT, String.valueOf(e.getMessage()));
     }

@@ -3,7 +3,6 @@ package dev.etcdj.etcdctl.flags;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.text.GoText;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 
@@ -90,6 +89,6 @@ public record Arguments(
 
   /// Comma-separated texts.
   public List<String> list(String name) {
-    return Arrays.stream(text(name).split(",", -1)).map(String::strip).toList();
+    return CommaList.parse(text(name));
   }
 }

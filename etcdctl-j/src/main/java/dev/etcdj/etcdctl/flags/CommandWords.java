@@ -14,7 +14,7 @@ import java.util.function.Function;
 /// @param names the full names of the commands and groups, of one or two words
 /// @param whole the names that cannot be cut
 /// @param flags the flags of all commands
-/// @param ownFlags returns the further flags of the command with a name
+/// @param ownFlags returns the further flags of the command or group with a name
 public record CommandWords(
     Collection<String> names,
     Set<String> whole,
@@ -32,12 +32,10 @@ public record CommandWords(
   /// A command's own flags may stand before its words. If no command has the flags that stand
   /// there, each is assumed to take a value, as in Cobra.
   public String take(List<String> args) {
-    Reading reading = read(args, flags);
+    Reading reading = read(args, List.of());
     if (reading.guessed) {
       for (String name : names) {
-        List<Flag> known = new ArrayList<>(flags);
-        known.addAll(ownFlags.apply(name));
-        Reading other = read(args, known);
+        Reading other = read(args, ownFlags.apply(name));
         if (!other.guessed && other.name.equals(name)) {
           reading = other;
           break;
@@ -49,11 +47,14 @@ public record CommandWords(
     return reading.name;
   }
 
-  private Reading read(List<String> args, List<Flag> known) {
+  private Reading read(List<String> args, List<Flag> assumed) {
+    List<Flag> known = new ArrayList<>(flags);
+    known.addAll(assumed);
     List<String> rest = new ArrayList<>(args);
     List<String> unknown = new ArrayList<>();
     String found = "";
     while (isGroup(found)) {
+      known.addAll(ownFlags.apply(found));
       int at = nextWord(rest, known, unknown);
       String longer = at < 0 ? "" : complete(prefix(found), rest.get(at));
       if (longer.isEmpty()) {

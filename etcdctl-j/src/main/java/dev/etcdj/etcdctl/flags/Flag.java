@@ -26,10 +26,11 @@ public record Flag(String name, char letter, Kind kind, String fallback, String 
     INT,
     UINT,
     STRING,
+    /// Separated by commas. Each repetition of the flag adds to the list.
     STRINGS,
     DURATION,
     REGEXP,
-    /// As [#STRINGS], but each repetition of the flag adds to the list.
+    /// As [#STRINGS], but the help shows the default without brackets.
     LIST;
 
     /// The word that help texts use for it; empty where no value is needed.

@@ -108,7 +108,8 @@ public final class FlagParser {
         check(name, each);
       }
       Object last = option.getValue();
-      boolean isList = requireNonNull(flags.get(name)).kind() == Flag.Kind.LIST;
+      Flag.Kind kind = requireNonNull(flags.get(name)).kind();
+      boolean isList = kind == Flag.Kind.LIST || kind == Flag.Kind.STRINGS;
       String value = isList ? String.join(",", values) : String.valueOf(last);
       given.putIfAbsent(name, value);
     }
@@ -146,7 +147,7 @@ public final class FlagParser {
   }
 
   /// To picocli `-1` is an argument, to pflag an unknown flag unless it stands behind `--`.
-  private static void refuseFlagsAmong(List<String> positional, List<String> args) {
+  private void refuseFlagsAmong(List<String> positional, List<String> args) {
     int dashes = args.indexOf("--");
     int behind = dashes < 0 ? 0 : args.size() - dashes - 1;
     for (String arg : positional.subList(0, Math.max(0, positional.size() - behind))) {
@@ -171,7 +172,8 @@ public final class FlagParser {
         case UINT -> GoText.parseNonNegative(value);
         case REGEXP -> Pattern.compile(value);
         case DURATION -> GoDuration.parse(value);
-        case STRING, STRINGS, LIST -> {}
+        case STRINGS, LIST -> CommaList.parse(value);
+        case STRING -> {}
       }
     } catch (IllegalArgumentException e) {
       throw badValue(flag, value, e);
@@ -190,11 +192,19 @@ public final class FlagParser {
             + cause.getMessage());
   }
 
-  private static Failure unknown(String argument) {
+  private Failure unknown(String argument) {
+    if (argument.startsWith("---") || argument.startsWith("--=")) {
+      return new Failure(Failure.ERROR, "bad flag syntax: " + argument);
+    }
     if (argument.startsWith("--")) {
       int equals = argument.indexOf('=');
       String name = equals < 0 ? argument : argument.substring(0, equals);
-      return new Failure(Failure.ERROR, "unknown flag: " + name);
+      List<String> similar =
+          flags.values().stream()
+              .map(Flag::dashed)
+              .filter(own -> Typos.mayMean(name, own))
+              .toList();
+      return new Failure(Failure.ERROR, "unknown flag: " + name + Typos.suggestion(similar));
     }
     return new Failure(
         Failure.ERROR, "unknown shorthand flag: '" + argument.substring(1, 2) + "' in " + argument);

@@ -188,10 +188,10 @@ public record GlobalFlags(Arguments arguments) {
             new MessageLimits(
                 requestBytes == 0
                     ? MessageLimits.DEFAULT.requestBytes()
-                    : Math.toIntExact(requestBytes),
+                    : Math.clamp(requestBytes, -1, Integer.MAX_VALUE),
                 responseBytes == 0
                     ? MessageLimits.DEFAULT.responseBytes()
-                    : Math.toIntExact(responseBytes)));
+                    : Math.clamp(responseBytes, -1, Integer.MAX_VALUE)));
   }
 
   /// The name of the variable that may replace `flag`.

@@ -34,7 +34,7 @@ public final class GoDuration {
       at = 0;
     }
     if (rest.isEmpty() || at < rest.length()) {
-      boolean number = rest.substring(at).matches("\\d+\\.?\\d*|\\.\\d+");
+      boolean number = rest.substring(at).matches("\\d{1,19}(\\.\\d*)?|\\.\\d+");
       throw new IllegalArgumentException(
           "time: " + (number ? "missing unit in" : "invalid") + " duration " + GoText.quote(text));
     }
