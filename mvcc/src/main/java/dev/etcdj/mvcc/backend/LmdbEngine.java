@@ -1,10 +1,7 @@
 package dev.etcdj.mvcc.backend;
 
 import dev.etcdj.proto.check.StorageException;
-import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -28,7 +25,6 @@ final class LmdbEngine implements Engine {
   private final LmdbWriter writer;
 
   private final LongSupplier nanoClock;
-  private final FileStore disk;
 
   /// One for the engine, one for each view that is open; the environment goes with the last.
   private final AtomicInteger pins = new AtomicInteger(1);
@@ -44,10 +40,9 @@ final class LmdbEngine implements Engine {
   /// Read by the thread that defragments.
   private volatile boolean released;
 
-  private LmdbEngine(LmdbFile lmdb, LongSupplier nanoClock) throws IOException {
+  private LmdbEngine(LmdbFile lmdb, LongSupplier nanoClock) {
     this.file = lmdb.file();
     this.lmdb = lmdb;
-    this.disk = Files.getFileStore(file);
     this.readers = new ReaderPool();
     this.nanoClock = nanoClock;
     this.writer = new LmdbWriter(lmdb, nanoClock);
@@ -62,9 +57,6 @@ final class LmdbEngine implements Engine {
   private static LmdbEngine over(LmdbFile lmdb, LongSupplier nanoClock) {
     try {
       return new LmdbEngine(lmdb, nanoClock);
-    } catch (IOException e) {
-      lmdb.close();
-      throw new StorageException(lmdb.file(), -1, "cannot be measured: " + e.getMessage(), e);
     } catch (RuntimeException e) {
       lmdb.close();
       throw e;
@@ -127,13 +119,13 @@ final class LmdbEngine implements Engine {
   }
 
   private long usableBytes() {
-    try {
-      long usable = disk.getUsableSpace();
-      // A file system without a size, such as ramfs, reports 0 free bytes but is never full.
-      return usable == 0 && disk.getTotalSpace() == 0 ? Long.MAX_VALUE : usable;
-    } catch (IOException e) {
-      throw new StorageException(file, -1, "cannot ask the disk for its room", e);
+    var disk = file.toFile(); // Files.getFileStore needs /proc/mounts
+    long usable = disk.getUsableSpace();
+    if (usable == 0 && !disk.exists()) {
+      throw new StorageException(file, -1, "cannot ask the disk for its room");
     }
+    // A file system without a size, such as ramfs, reports 0 free bytes but is never full.
+    return usable == 0 && disk.getTotalSpace() == 0 ? Long.MAX_VALUE : usable;
   }
 
   /// Reads the newest state and what it takes: all pages but the free ones.

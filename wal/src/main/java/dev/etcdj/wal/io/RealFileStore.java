@@ -98,7 +98,7 @@ public final class RealFileStore implements FileStore {
     while (!Files.exists(present)) {
       present = present.resolveSibling(".").normalize();
     }
-    var disk = Files.getFileStore(present);
+    var disk = present.toFile(); // Files.getFileStore needs /proc/mounts
     long usable = disk.getUsableSpace();
     return usable == 0 && disk.getTotalSpace() == 0 ? Long.MAX_VALUE : usable;
   }
