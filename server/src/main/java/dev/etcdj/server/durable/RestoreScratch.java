@@ -3,6 +3,7 @@ package dev.etcdj.server.durable;
 import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.io.StoredFile;
 import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Path;
 
 /// The directory `restoring`, in which one process at a time builds a data directory. That process
@@ -34,11 +35,7 @@ public final class RestoreScratch implements AutoCloseable {
       if (!lock.tryLock()) {
         throw new IOException("another restore is running in " + path);
       }
-      for (String name : files.list(path)) {
-        if (!name.equals(LOCK)) {
-          Folders.delete(files, path.resolve(name));
-        }
-      }
+      deleteAllButLock(files, path);
       return new RestoreScratch(files, path, lock);
     } catch (IOException | RuntimeException e) {
       lock.close();
@@ -46,11 +43,26 @@ public final class RestoreScratch implements AutoCloseable {
     }
   }
 
-  /// Removes the directory.
+  private static void deleteAllButLock(FileStore files, Path path) throws IOException {
+    for (String name : files.list(path)) {
+      if (!name.equals(LOCK)) {
+        Folders.delete(files, path.resolve(name));
+      }
+    }
+  }
+
+  /// Removes the directory. The lock is closed first, because FUSE and NFS keep an open file under
+  /// another name when it is deleted.
   @Override
   public void close() throws IOException {
     try (lock) {
-      Folders.delete(files, path);
+      deleteAllButLock(files, path);
+    }
+    files.delete(path.resolve(LOCK));
+    try {
+      files.delete(path);
+    } catch (DirectoryNotEmptyException _) {
+      // Another restore has taken it, or FUSE has not seen the close yet.
     }
   }
 }
