@@ -96,8 +96,28 @@ public final class ConfigLoader {
     return value;
   }
 
+  /// The variables of older versions apply where they can, but never stop a start.
   private ServerConfig fromFlags(List<Given<?>> flags) throws ConfigException {
-    Environment variables = Environment.read(environment, flags);
+    try {
+      return fromFlags(flags, Environment.read(environment, flags));
+    } catch (ConfigException refused) {
+      List<String> old = environment.keySet().stream().filter(Environment::isOld).sorted().toList();
+      if (old.isEmpty()) {
+        throw refused;
+      }
+      Map<String, String> current = new LinkedHashMap<>(environment);
+      old.forEach(current::remove);
+      ServerConfig config = fromFlags(flags, Environment.read(current, flags));
+      LOG.atWarn()
+          .addKeyValue("environment-variables", old)
+          .addKeyValue("error", refused.getMessage())
+          .log("ignoring the variables that etcd 3.7 does not read");
+      return config;
+    }
+  }
+
+  private ServerConfig fromFlags(List<Given<?>> flags, Environment variables)
+      throws ConfigException {
     List<Given<?>> given = new ArrayList<>(flags);
     given.addAll(variables.given());
     ServerConfig.Builder settings = ServerConfig.builder();

@@ -61,6 +61,13 @@ record Environment(List<Given<?>> given, List<String> unknown) {
     return new Environment(given, unknown);
   }
 
+  /// Whether etcd 3.7 ignores this variable, which may name a flag here.
+  static boolean isOld(String name) {
+    return name.startsWith(PREFIX + "EXPERIMENTAL_")
+        || (name.startsWith(PREFIX) && !name.matches("[A-Z0-9_]+"))
+        || RemovedFlags.ALL.stream().anyMatch(flag -> flag.variable().equals(name));
+  }
+
   /// The variable that an unknown one probably stands for.
   static Optional<String> nearest(String unknown) {
     List<String> names =

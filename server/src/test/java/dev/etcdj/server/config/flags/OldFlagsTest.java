@@ -89,7 +89,22 @@ class OldFlagsTest {
   void theV2FlagsOfEtcd35AreAcceptedWhereTheyDoNoHarm() throws Exception {
     var _ = load(Map.of("ETCD_PROXY", "off"), "--enable-v2", "--proxy-dial-timeout=1000");
     assertEquals(List.of("flag has no effect"), warnings());
-    assertThrows(ConfigException.class, () -> load(Map.of("ETCD_PROXY", "on")));
+    assertThrows(ConfigException.class, () -> load(Map.of(), "--proxy=on"));
+  }
+
+  @Test
+  void aVariableThatEtcdIgnoresNeverStopsAStart() throws Exception {
+    for (Map<String, String> leftover :
+        List.of(
+            Map.of("ETCD_PROXY", "on"),
+            Map.of("ETCD_ENABLE_V2", "no"),
+            Map.of("ETCD_DISCOVERY", "token"),
+            Map.of("ETCD_name", "other"),
+            Map.of("ETCD_EXPERIMENTAL_MAX_LEARNERS", "3"))) {
+      lines.list.clear();
+      assertEquals(2, load(leftover, "--name=m", "--max-learners=2").cluster().maxLearners());
+      assertTrue(warnings().contains("ignoring the variables that etcd 3.7 does not read"));
+    }
   }
 
   @Test
