@@ -6,6 +6,7 @@ import dev.etcdj.etcdctl.command.Session;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.console.ProcessInput;
+import dev.etcdj.etcdctl.console.ProgramName;
 import dev.etcdj.etcdctl.console.StandardStream;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
@@ -22,6 +23,7 @@ public final class Etcdctl {
 
   /// Runs one command and ends the process with its exit code.
   public static void main(String[] args) {
+    ProgramName.nameProcess();
     List<String> arguments;
     Map<String, String> environment;
     try {

@@ -1,13 +1,14 @@
 package dev.etcdj.etcdutl;
 
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.console.ProgramName;
 import dev.etcdj.etcdctl.console.StandardStream;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.FlagParser;
-import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ProcessText;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.FileErrors;
 import dev.etcdj.server.observability.logging.ProcessLog;
 import java.io.FileDescriptor;
 import java.io.PrintStream;
@@ -31,6 +32,7 @@ public final class Etcdutl {
   }
 
   public static void main(String[] line) throws ConfigException {
+    ProgramName.nameProcess();
     ProcessLog.use(ServerConfig.builder().logs(logs -> logs.format("console")).buildLogs());
     // A command finishes its work on the data, even if nobody reads its output.
     AtomicBoolean brokenPipe = new AtomicBoolean();
@@ -53,15 +55,13 @@ public final class Etcdutl {
       Optional<String> undecoded = ProcessText.problem(line, Map.of());
       return undecoded.isPresent() ? fail(undecoded.get()) : execute(new ArrayList<>(line));
     } catch (Failure failure) {
-      err.print("Error: " + failure.text() + "\n");
+      err.print("Error: " + FileErrors.describe(failure) + "\n");
       return failure.exitCode();
-    } catch (StorageException damage) {
-      return fail(String.valueOf(damage.getMessage()));
     } catch (OutOfMemoryError e) {
       return fail("not enough memory: give the JVM more (JAVA_TOOL_OPTIONS=-Xmx4g)");
     } catch (Exception failure) {
       // What is read was written by others; whatever is wrong with it is one line.
-      return fail(failure.getMessage() == null ? failure.toString() : failure.getMessage());
+      return fail(FileErrors.describe(failure));
     }
   }
 

@@ -1,5 +1,10 @@
 package dev.etcdj.etcdctl.console;
 
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+
 /// The name by which the user called this program.
 public final class ProgramName {
   /// The launcher sets it to its own path.
@@ -11,5 +16,17 @@ public final class ProgramName {
   public static String or(String fallback) {
     String path = System.getProperty(PROPERTY, fallback);
     return path.substring(path.lastIndexOf('/') + 1);
+  }
+
+  /// Gives the process this name, by which `pgrep` and `ps -C` look it up.
+  public static void nameProcess() {
+    String name = or("");
+    if (!name.isEmpty()) {
+      try (OutputStream comm = new FileOutputStream("/proc/self/comm")) {
+        comm.write(name.getBytes(StandardCharsets.UTF_8));
+      } catch (IOException _) {
+        // The system has no /proc, or it is read-only.
+      }
+    }
   }
 }

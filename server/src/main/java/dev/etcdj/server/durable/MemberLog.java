@@ -45,13 +45,19 @@ public record MemberLog(
   public static final String REPAIR_MEMBER =
       "run `etcdutl-j refetch` on its data directory and start it again, or " + REPLACE_MEMBER;
 
+  private static final String LIVE_COPY =
+      "; a file copy of a running member is not consistent, so copy with `etcdctl snapshot save`";
+
   /// How a [StorageException] says that what lies there is not what was written.
   private static final Pattern DAMAGE = Pattern.compile("expected .*, found |damaged");
 
   /// What to do about `failed`: for damaged data only, else nothing.
   public static String remedy(StorageException failed) {
     return DAMAGE.matcher(String.valueOf(failed.getMessage())).find()
-        ? "; to repair it, " + REPAIR_MEMBER + "; where there are no others, restore a backup"
+        ? LIVE_COPY
+            + "; to repair it, "
+            + REPAIR_MEMBER
+            + "; where there are no others, restore a backup"
         : "";
   }
 
@@ -70,8 +76,8 @@ public record MemberLog(
     WalSnapshot mark = recovery.snapshot();
     if (consistentIndex < mark.index()) {
       throw new StartException(
-          "failed to find database snapshot file: the WAL in %s begins after index %d, the store ends at %d; %s"
-              .formatted(dir, mark.index(), consistentIndex, REPAIR_MEMBER));
+          "failed to find database snapshot file: the WAL in %s begins after index %d, the store ends at %d%s; %s"
+              .formatted(dir, mark.index(), consistentIndex, LIVE_COPY, REPAIR_MEMBER));
     }
     MemoryLog memory = new MemoryLog();
     if (mark.index() > 0) {
@@ -80,8 +86,8 @@ public record MemberLog(
     memory.append(recovery.entries());
     if (consistentIndex > memory.lastIndex()) {
       throw new StartException(
-          "the WAL in %s ends at index %d, the store holds the effects of index %d: entries were lost; %s"
-              .formatted(dir, memory.lastIndex(), consistentIndex, REPAIR_MEMBER));
+          "the WAL in %s ends at index %d, the store holds the effects of index %d: entries were lost%s; %s"
+              .formatted(dir, memory.lastIndex(), consistentIndex, LIVE_COPY, REPAIR_MEMBER));
     }
     if (consistentIndex > 0) {
       memory.setConfState(confState);

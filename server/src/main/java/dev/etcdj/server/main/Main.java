@@ -8,6 +8,7 @@ import dev.etcdj.server.config.ProcessText;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.flags.ConfigLoader;
 import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.FileErrors;
 import dev.etcdj.server.durable.RefetchRequest;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.convert.DirectoryImport;
@@ -30,6 +31,7 @@ import org.slf4j.LoggerFactory;
 /// container).
 public final class Main {
   static {
+    ProcessName.set();
     Preloading.begin(); // before the logger, which takes as long
   }
 
@@ -86,7 +88,7 @@ public final class Main {
         System.err.print(ConfigLoader.usage());
       }
       case CHECK ->
-          ExitLog.atWarn(LOG).addKeyValue("error", e.getMessage()).log(e.kind().logLine());
+          ExitLog.atWarn(LOG).addKeyValue("error", FileErrors.describe(e)).log(e.kind().logLine());
       case START -> fatal("error", e);
       case SHADOWED -> fatal("environment-variable", e);
     }
@@ -94,7 +96,10 @@ public final class Main {
   }
 
   private static void fatal(String key, ConfigException e) {
-    LOG.atError().addMarker(Markers.FATAL).addKeyValue(key, e.getMessage()).log(e.kind().logLine());
+    LOG.atError()
+        .addMarker(Markers.FATAL)
+        .addKeyValue(key, FileErrors.describe(e))
+        .log(e.kind().logLine());
   }
 
   private static Next run(ServerConfig config, List<String> arguments) {
@@ -105,7 +110,7 @@ public final class Main {
     } catch (StartException e) {
       LOG.atError()
           .addMarker(Markers.FATAL)
-          .addKeyValue("error", e.getMessage())
+          .addKeyValue("error", FileErrors.describe(e))
           .log(ConfigException.Kind.START.logLine());
       return new Next.Exit(1);
     } catch (RuntimeException | Error e) {
@@ -140,7 +145,7 @@ public final class Main {
     } catch (StartException | StorageException e) {
       LOG.atError()
           .addMarker(Markers.FATAL)
-          .addKeyValue("error", e.getMessage())
+          .addKeyValue("error", FileErrors.describe(e))
           .log("cannot request a refetch of all data");
       return false;
     }
