@@ -57,10 +57,13 @@ jobs:
         run: |
           version=${GITHUB_REF_NAME#v}
           docker login --username "$IMAGE_USER" --password-stdin "${IMAGE%%/*}" <<<"$IMAGE_PASSWORD"
-          for arch in aarch64 x86_64; do
-            skopeo copy "oci-archive:files/etcd-j-$version-linux-$arch.image.tar" "docker://$IMAGE:$version-$arch"
+          for suffix in '' -root; do
+            tag=$IMAGE:$version$suffix
+            for arch in aarch64 x86_64; do
+              skopeo copy "oci-archive:files/etcd-j-$version-linux-$arch.image$suffix.tar" "docker://$tag-$arch"
+            done
+            docker buildx imagetools create --tag "$tag" "$tag-aarch64" "$tag-x86_64"
           done
-          docker buildx imagetools create --tag "$IMAGE:$version" "$IMAGE:$version-aarch64" "$IMAGE:$version-x86_64"
       - name: Upload the Maven artifacts
         if: vars.MAVEN_REPOSITORY_URL != ''
         working-directory: x86_64/maven

@@ -194,8 +194,15 @@ pending_training=()
 make_cache_afterwards() { ETCDJ_START_CACHE=${ETCDJ_START_CACHE:-afterwards}; }
 
 # run_java ARGUMENT…: becomes the JVM, or runs it and then the training that make_cache_afterwards asked for.
+# The process keeps the name by which the launcher was called.
 run_java() {
-  [ ${#pending_training[@]} != 0 ] || exec "$JDK/bin/java" "$@"
+  # The JVM would give the number of a closed stream to a file of its own.
+  true 9>&2 || exec 2>/dev/null
+  { true 9<&0; } 2>/dev/null || exec </dev/null
+  { true 9>&1; } 2>/dev/null || exec >/dev/null
+  if [ -d "${TMPDIR:-}" ] && [ -w "$TMPDIR" ]; then set -- "-Djava.io.tmpdir=$TMPDIR" "$@"; fi
+  set -- "-Detcdj.program=$0" "$@"
+  [ ${#pending_training[@]} != 0 ] || exec -a "${0##*/}" "$JDK/bin/java" "$@"
   "$JDK/bin/java" "$@" || exit
   ETCDJ_START_CACHE="wait" exec "${pending_training[@]}" >/dev/null
 }
@@ -252,7 +259,11 @@ aot_cache_is_current() {
 # be JSON has no room for that. What holds quotes is left to the JVM.
 take_jvm_environment() {
   environment_options=()
-  local name value
+  local name value collector='.*(-XX:[+]Use(Serial|Parallel|G1|Z|Shenandoah)GC)'
+  # The JVM refuses two collectors, so the user's replaces the launcher's. The argument has further options of the user.
+  if [[ "${JDK_JAVA_OPTIONS:-} ${JAVA_TOOL_OPTIONS:-} ${1:-} ${_JAVA_OPTIONS:-}" =~ $collector ]]; then
+    environment_options=(-XX:-UseG1GC -XX:-UseSerialGC "${BASH_REMATCH[1]}")
+  fi
   for name in JDK_JAVA_OPTIONS JAVA_TOOL_OPTIONS; do
     value=${!name:-}
     # shellcheck disable=SC2206

@@ -53,12 +53,13 @@ add_layer() {
 }
 
 # write_image TREE ARCHITECTURE VERSION DEBIAN_FILES FILE: FILE is an OCI archive that `docker load` also reads.
+# Beside NAME.image.tar it writes NAME.image-root.tar, which has the settings of etcd's image.
 # The installation with its start caches stays in TREE.image/programs/opt/etcd-j.
 write_image() {
-  local work=$1.image architecture config manifest
+  local work=$1.image architecture
   local installed=$work/programs/opt/etcd-j layout=$work/layout
   architecture=$(debian_name "$2")
-  mkdir -p "$work"/{programs/{opt,usr/local/bin},data/var/lib/etcd-j} "$layout/blobs/sha256"
+  mkdir -p "$work"/{programs/{opt,usr/local/bin,var/lib/etcd},data/var/lib/{etcd,etcd-j}} "$layout/blobs/sha256"
   make_base "$4" "$work/base"
   cp -al "$1" "$installed"
   link_programs "$work/programs/usr/local/bin"
@@ -66,25 +67,35 @@ write_image() {
   fix_times "$work/data"
   add_layer "$work" "$work/base" .
   add_layer "$work" "$work/programs" .
+  write_archive "$work" "$architecture" "$3" -root "${5%.tar}-root.tar"
+  add_layer "$work" "$work/data" var/lib/etcd 65532
   add_layer "$work" "$work/data" var/lib/etcd-j 65532
+  write_archive "$work" "$architecture" "$3" '' "$5"
+  rm -rf "$layout" "$work/base"
+}
 
+# write_archive WORK ARCHITECTURE VERSION SUFFIX FILE: packs the layers so far, with the settings in
+# docker/configSUFFIX.json and the tag VERSIONSUFFIX.
+write_archive() {
+  local work=$1 architecture=$2 layout=$1/archive config manifest
+  cp -al "$work/layout" "$layout"
   config=$(jq -c --arg architecture "$architecture" --arg version "$3" --arg time "$RELEASE_TIME" \
     --slurpfile layers "$work/diff-ids" '{created: $time, os: "linux", architecture: $architecture,
       config: (. + {Labels: {"org.opencontainers.image.version": $version}}),
-      rootfs: {type: "layers", diff_ids: $layers}}' "$ROOT/docker/config.json" | add_blob "$layout" config.v1+json)
+      rootfs: {type: "layers", diff_ids: $layers}}' "$ROOT/docker/config$4.json" | add_blob "$layout" config.v1+json)
   manifest=$(jq -cs --argjson config "$config" \
     '{schemaVersion: 2, mediaType: "application/vnd.oci.image.manifest.v1+json", config: $config, layers: .}' \
     "$work/layers" | add_blob "$layout" manifest.v1+json)
   # containerd takes a name as it stands, and the kubelet asks for the full form of etcd-j:VERSION.
-  jq -c --arg version "$3" --arg architecture "$architecture" '{schemaVersion: 2, manifests: [. + {
+  jq -c --arg version "$3$4" --arg architecture "$architecture" '{schemaVersion: 2, manifests: [. + {
     platform: {os: "linux", architecture: $architecture},
     annotations: {"org.opencontainers.image.ref.name": "etcd-j:\($version)",
       "io.containerd.image.name": "docker.io/library/etcd-j:\($version)"}}]}' <<<"$manifest" >"$layout/index.json"
   echo '{"imageLayoutVersion":"1.0.0"}' >"$layout/oci-layout"
-  jq -cs --argjson config "$config" --arg version "$3" 'def path: "blobs/" + (.digest | sub(":"; "/"));
+  jq -cs --argjson config "$config" --arg version "$3$4" 'def path: "blobs/" + (.digest | sub(":"; "/"));
     [{Config: ($config | path), RepoTags: ["etcd-j:\($version)"], Layers: map(path)}]' \
     "$work/layers" >"$layout/manifest.json"
   fix_times "$layout"
   pack "$layout" . >"$5"
-  rm -rf "$layout" "$work/base"
+  rm -rf "$layout"
 }
