@@ -1,4 +1,4 @@
-# Three members on one network; clients reach them at 2379, 2389 and 2399 of this host, or at
+# Three members on one network; clients reach them at 2379, 2389 and 2399 of 127.0.0.1, or at
 # ETCDJ_M1_PORT, ETCDJ_M2_PORT and ETCDJ_M3_PORT. ETCDJ_IMAGE is an image that bin/image has built.
 #
 #   bin/image && docker compose -f docker/compose.yaml up
@@ -22,21 +22,21 @@ services:
     hostname: m1
     command: ["etcd-j", "--name", "m1", "--advertise-client-urls", "http://m1:2379", "--initial-advertise-peer-urls", "http://m1:2380"]
     environment: *cluster
-    ports: ["${ETCDJ_M1_PORT:-2379}:2379"]
+    ports: ["127.0.0.1:${ETCDJ_M1_PORT:-2379}:2379"]
     volumes: ["m1:/var/lib/etcd-j"]
   m2:
     <<: *member
     hostname: m2
     command: ["etcd-j", "--name", "m2", "--advertise-client-urls", "http://m2:2379", "--initial-advertise-peer-urls", "http://m2:2380"]
     environment: *cluster
-    ports: ["${ETCDJ_M2_PORT:-2389}:2379"]
+    ports: ["127.0.0.1:${ETCDJ_M2_PORT:-2389}:2379"]
     volumes: ["m2:/var/lib/etcd-j"]
   m3:
     <<: *member
     hostname: m3
     command: ["etcd-j", "--name", "m3", "--advertise-client-urls", "http://m3:2379", "--initial-advertise-peer-urls", "http://m3:2380"]
     environment: *cluster
-    ports: ["${ETCDJ_M3_PORT:-2399}:2379"]
+    ports: ["127.0.0.1:${ETCDJ_M3_PORT:-2399}:2379"]
     volumes: ["m3:/var/lib/etcd-j"]
 
   prometheus:
@@ -50,7 +50,7 @@ services:
     image: grafana/grafana:12.1.0
     environment:
       GF_AUTH_ANONYMOUS_ENABLED: "true"
-    ports: ["3000:3000"]
+    ports: ["127.0.0.1:3000:3000"]
     volumes:
       - ./monitoring/grafana-datasource.yaml:/etc/grafana/provisioning/datasources/etcd-j.yaml:ro
       - ./monitoring/grafana-dashboards.yaml:/etc/grafana/provisioning/dashboards/etcd-j.yaml:ro
