@@ -244,6 +244,6 @@ public final class Auth {
       MethodDescriptor<Q, R> method,
       Q request,
       Function<R, dev.etcdj.proto.etcdserverpb.ResponseHeader> header) {
-    return calls.unary(method, request, Retry.WRITE, wire -> ResponseHeader.of(header.apply(wire)));
+    return calls.unary(method, request, wire -> ResponseHeader.of(header.apply(wire)));
   }
 }

@@ -56,7 +56,6 @@ public final class Cluster {
     return calls.unary(
         ClusterGrpc.getMemberAddMethod(),
         MemberAddRequest.newBuilder().addAllPeerURLs(peerUrls).setIsLearner(learner).build(),
-        Retry.WRITE,
         wire ->
             new MemberAddResponse(
                 ResponseHeader.of(wire.getHeader()),
@@ -71,7 +70,6 @@ public final class Cluster {
     return calls.unary(
         ClusterGrpc.getMemberRemoveMethod(),
         MemberRemoveRequest.newBuilder().setID(id).build(),
-        Retry.WRITE,
         wire -> members(wire.getHeader(), wire.getMembersList()));
   }
 
@@ -80,7 +78,6 @@ public final class Cluster {
     return calls.unary(
         ClusterGrpc.getMemberUpdateMethod(),
         MemberUpdateRequest.newBuilder().setID(id).addAllPeerURLs(peerUrls).build(),
-        Retry.WRITE,
         wire -> members(wire.getHeader(), wire.getMembersList()));
   }
 
@@ -89,7 +86,6 @@ public final class Cluster {
     return calls.unary(
         ClusterGrpc.getMemberPromoteMethod(),
         MemberPromoteRequest.newBuilder().setID(id).build(),
-        Retry.WRITE,
         wire -> members(wire.getHeader(), wire.getMembersList()));
   }
 

@@ -60,7 +60,7 @@ public final class Kv {
 
   /// Sets a key.
   public CompletableFuture<PutResponse> put(PutRequest request) {
-    return calls.unary(KVGrpc.getPutMethod(), KvCodec.put(request), Retry.WRITE, KvCodec::put);
+    return calls.unary(KVGrpc.getPutMethod(), KvCodec.put(request), KvCodec::put);
   }
 
   /// Sets a key.
@@ -70,8 +70,7 @@ public final class Kv {
 
   /// Deletes a range.
   public CompletableFuture<DeleteResponse> delete(DeleteRequest request) {
-    return calls.unary(
-        KVGrpc.getDeleteRangeMethod(), KvCodec.delete(request), Retry.WRITE, KvCodec::deleted);
+    return calls.unary(KVGrpc.getDeleteRangeMethod(), KvCodec.delete(request), KvCodec::deleted);
   }
 
   /// Runs a transaction.
@@ -87,7 +86,6 @@ public final class Kv {
     return calls.unary(
         KVGrpc.getCompactMethod(),
         CompactionRequest.newBuilder().setRevision(revision).setPhysical(physical).build(),
-        Retry.WRITE,
         wire -> new CompactResponse(ResponseHeader.of(wire.getHeader())));
   }
 }

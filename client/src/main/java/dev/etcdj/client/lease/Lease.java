@@ -49,7 +49,6 @@ public final class Lease {
     return calls.unary(
         LeaseGrpc.getLeaseGrantMethod(),
         LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).setID(id).build(),
-        Retry.WRITE,
         wire ->
             new LeaseGrantResponse(
                 ResponseHeader.of(wire.getHeader()), wire.getID(), wire.getTTL(), wire.getError()));
@@ -76,7 +75,6 @@ public final class Lease {
     return calls.unary(
         LeaseGrpc.getLeaseRevokeMethod(),
         LeaseRevokeRequest.newBuilder().setID(id).build(),
-        Retry.WRITE,
         wire -> new LeaseRevokeResponse(ResponseHeader.of(wire.getHeader())));
   }
 

@@ -85,7 +85,6 @@ public final class Maintenance {
             member.unary(
                 MaintenanceGrpc.getDefragmentMethod(),
                 DefragmentRequest.getDefaultInstance(),
-                Retry.READ,
                 wire -> ResponseHeader.of(wire.getHeader())));
   }
 
@@ -97,7 +96,6 @@ public final class Maintenance {
             member.unary(
                 MaintenanceGrpc.getMoveLeaderMethod(),
                 MoveLeaderRequest.newBuilder().setTargetID(target).build(),
-                Retry.WRITE,
                 wire -> ResponseHeader.of(wire.getHeader())));
   }
 
@@ -187,7 +185,6 @@ public final class Maintenance {
     return calls.unary(
         MaintenanceGrpc.getDowngradeMethod(),
         DowngradeRequest.newBuilder().setAction(action).setVersion(version).build(),
-        Retry.WRITE,
         wire -> new DowngradeResponse(ResponseHeader.of(wire.getHeader()), wire.getVersion()));
   }
 

@@ -93,6 +93,13 @@ public final class Calls {
                     : CompletableFuture.failedFuture(error));
   }
 
+  /// Sends a request that takes effect at most once. Only a call that names [Retry#READ] is
+  /// repeated after it may have arrived.
+  public <Q extends MessageLite, R, T> CompletableFuture<T> unary(
+      MethodDescriptor<Q, R> method, Q request, Function<R, T> convert) {
+    return unary(method, request, Retry.WRITE, convert);
+  }
+
   /// Sends `request`, again as `retry` allows until the deadline, and converts the answer.
   ///
   /// @return completes on an event loop, exceptionally with [EtcdException]; cancelling it cancels
