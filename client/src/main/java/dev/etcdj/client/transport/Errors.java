@@ -21,13 +21,19 @@ public final class Errors {
       case CompletionException wrapper when wrapper.getCause() instanceof EtcdException error ->
           error;
       case CancellationException ignored -> RpcError.CONTEXT_CANCELED.exception();
-      default -> new EtcdException(RpcError.Code.INTERNAL, failure.toString());
+      default -> new EtcdException(RpcError.Code.INTERNAL, failure.toString(), failure);
     };
   }
 
   /// Code and exact text of `status`. A deadline or cancellation that happened on this side has
   /// gRPC's own wording, which names internals: it gets etcd's instead (ERR-4).
   public static EtcdException of(Status status) {
+    EtcdException error = withoutCause(status);
+    Throwable cause = status.getCause();
+    return cause == null ? error : new EtcdException(error.code(), error.text(), cause);
+  }
+
+  private static EtcdException withoutCause(Status status) {
     // gRPC reports this as a cancellation if it happens while a response is parsed.
     for (Throwable each = status.getCause(); each != null; each = each.getCause()) {
       if (each instanceof OutOfMemoryError) {

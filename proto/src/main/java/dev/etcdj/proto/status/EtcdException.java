@@ -13,9 +13,15 @@ public class EtcdException extends RuntimeException {
     this.code = code;
   }
 
+  /// Creates an error that `cause` explains, such as a failed connection attempt.
+  public EtcdException(RpcError.Code code, String text, Throwable cause) {
+    super(text, cause, false, false);
+    this.code = code;
+  }
+
   /// Copies `original` and adds the current thread's stack trace, for a caller that waited for it.
   public EtcdException(EtcdException original) {
-    super(original.text());
+    super(original.text(), original.getCause());
     this.code = original.code;
   }
 
