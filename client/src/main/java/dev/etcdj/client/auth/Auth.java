@@ -59,7 +59,7 @@ public final class Auth {
   /// @deprecated use `Client.auth`
   @Deprecated
   public Auth(Calls calls) {
-    this.calls = calls;
+    this.calls = calls.needingLeader();
   }
 
   /// Returns a view of this API with other settings.

@@ -42,51 +42,60 @@ public final class Cluster {
   ///
   /// @param serializable whether the member may respond from its local view, which can be stale
   public CompletableFuture<MemberListResponse> members(boolean serializable) {
-    return calls.unary(
-        ClusterGrpc.getMemberListMethod(),
-        MemberListRequest.newBuilder().setLinearizable(!serializable).build(),
-        Retry.READ,
-        wire -> members(wire.getHeader(), wire.getMembersList()));
+    return (serializable ? calls : calls.needingLeader())
+        .unary(
+            ClusterGrpc.getMemberListMethod(),
+            MemberListRequest.newBuilder().setLinearizable(!serializable).build(),
+            Retry.READ,
+            wire -> members(wire.getHeader(), wire.getMembersList()));
   }
 
   /// Adds a member. Start its process afterwards.
   ///
   /// @param learner whether to add it as a learner, which does not vote until it is promoted
   public CompletableFuture<MemberAddResponse> add(List<String> peerUrls, boolean learner) {
-    return calls.unary(
-        ClusterGrpc.getMemberAddMethod(),
-        MemberAddRequest.newBuilder().addAllPeerURLs(peerUrls).setIsLearner(learner).build(),
-        wire ->
-            new MemberAddResponse(
-                ResponseHeader.of(wire.getHeader()),
-                ClusterMember.of(wire.getMember()),
-                wire.getMembersList().stream().map(ClusterMember::of).toList()));
+    return calls
+        .needingLeader()
+        .unary(
+            ClusterGrpc.getMemberAddMethod(),
+            MemberAddRequest.newBuilder().addAllPeerURLs(peerUrls).setIsLearner(learner).build(),
+            wire ->
+                new MemberAddResponse(
+                    ResponseHeader.of(wire.getHeader()),
+                    ClusterMember.of(wire.getMember()),
+                    wire.getMembersList().stream().map(ClusterMember::of).toList()));
   }
 
   /// Removes a member. Its ID cannot be used again.
   ///
   /// @return the remaining members
   public CompletableFuture<MemberListResponse> remove(long id) {
-    return calls.unary(
-        ClusterGrpc.getMemberRemoveMethod(),
-        MemberRemoveRequest.newBuilder().setID(id).build(),
-        wire -> members(wire.getHeader(), wire.getMembersList()));
+    return calls
+        .needingLeader()
+        .unary(
+            ClusterGrpc.getMemberRemoveMethod(),
+            MemberRemoveRequest.newBuilder().setID(id).build(),
+            wire -> members(wire.getHeader(), wire.getMembersList()));
   }
 
   /// Changes a member's peer URLs.
   public CompletableFuture<MemberListResponse> update(long id, List<String> peerUrls) {
-    return calls.unary(
-        ClusterGrpc.getMemberUpdateMethod(),
-        MemberUpdateRequest.newBuilder().setID(id).addAllPeerURLs(peerUrls).build(),
-        wire -> members(wire.getHeader(), wire.getMembersList()));
+    return calls
+        .needingLeader()
+        .unary(
+            ClusterGrpc.getMemberUpdateMethod(),
+            MemberUpdateRequest.newBuilder().setID(id).addAllPeerURLs(peerUrls).build(),
+            wire -> members(wire.getHeader(), wire.getMembersList()));
   }
 
   /// Promotes a learner to a voter. The call fails until the learner has caught up.
   public CompletableFuture<MemberListResponse> promote(long id) {
-    return calls.unary(
-        ClusterGrpc.getMemberPromoteMethod(),
-        MemberPromoteRequest.newBuilder().setID(id).build(),
-        wire -> members(wire.getHeader(), wire.getMembersList()));
+    return calls
+        .needingLeader()
+        .unary(
+            ClusterGrpc.getMemberPromoteMethod(),
+            MemberPromoteRequest.newBuilder().setID(id).build(),
+            wire -> members(wire.getHeader(), wire.getMembersList()));
   }
 
   private static MemberListResponse members(

@@ -38,7 +38,8 @@ public final class Kv {
 
   /// Reads a range.
   public CompletableFuture<GetResponse> get(GetRequest request) {
-    return calls.unary(KVGrpc.getRangeMethod(), KvCodec.range(request), Retry.READ, KvCodec::got);
+    return callsFor(request)
+        .unary(KVGrpc.getRangeMethod(), KvCodec.range(request), Retry.READ, KvCodec::got);
   }
 
   /// Reads one key.
@@ -47,20 +48,20 @@ public final class Kv {
   }
 
   /// Reads a range that the member streams in chunks, and returns all of it. The member holds one
-  /// chunk at a time, so a large range costs it little memory. The call is not retried. A request
-  /// with a custom order or revision bounds is sent as a plain get. etcd older than 3.7 returns
-  /// UNIMPLEMENTED.
+  /// chunk at a time, so a large range costs it little memory. A broken call is not retried. A
+  /// request with a custom order or revision bounds is sent as a plain get. etcd older than 3.7
+  /// returns UNIMPLEMENTED.
   public CompletableFuture<GetResponse> getStreamed(GetRequest request) {
     if (!request.sort().equals(GetRequest.Sort.NATURAL)
         || !request.bounds().equals(GetRequest.RevisionBounds.NONE)) {
       return get(request);
     }
-    return calls.loggedIn(() -> StreamedGet.start(calls, KvCodec.range(request)));
+    return calls.loggedIn(() -> StreamedGet.start(callsFor(request), KvCodec.range(request)));
   }
 
   /// Sets a key.
   public CompletableFuture<PutResponse> put(PutRequest request) {
-    return calls.unary(KVGrpc.getPutMethod(), KvCodec.put(request), KvCodec::put);
+    return callsFor(request).unary(KVGrpc.getPutMethod(), KvCodec.put(request), KvCodec::put);
   }
 
   /// Sets a key.
@@ -70,22 +71,38 @@ public final class Kv {
 
   /// Deletes a range.
   public CompletableFuture<DeleteResponse> delete(DeleteRequest request) {
-    return calls.unary(KVGrpc.getDeleteRangeMethod(), KvCodec.delete(request), KvCodec::deleted);
+    return callsFor(request)
+        .unary(KVGrpc.getDeleteRangeMethod(), KvCodec.delete(request), KvCodec::deleted);
   }
 
   /// Runs a transaction.
   public CompletableFuture<TxnResponse> txn(TxnRequest request) {
     Retry retry = request.readOnly() ? Retry.READ : Retry.WRITE;
-    return calls.unary(KVGrpc.getTxnMethod(), KvCodec.txn(request), retry, KvCodec::txn);
+    return callsFor(request)
+        .unary(KVGrpc.getTxnMethod(), KvCodec.txn(request), retry, KvCodec::txn);
   }
 
   /// Discards the history older than `revision`.
   ///
   /// @param physical whether to wait until the old values are deleted from the store
   public CompletableFuture<CompactResponse> compact(long revision, boolean physical) {
-    return calls.unary(
-        KVGrpc.getCompactMethod(),
-        CompactionRequest.newBuilder().setRevision(revision).setPhysical(physical).build(),
-        wire -> new CompactResponse(ResponseHeader.of(wire.getHeader())));
+    return calls
+        .needingLeader()
+        .unary(
+            KVGrpc.getCompactMethod(),
+            CompactionRequest.newBuilder().setRevision(revision).setPhysical(physical).build(),
+            wire -> new CompactResponse(ResponseHeader.of(wire.getHeader())));
+  }
+
+  private Calls callsFor(Op request) {
+    return isSerializable(request) ? calls : calls.needingLeader();
+  }
+
+  private static boolean isSerializable(Op request) {
+    if (request instanceof TxnRequest txn) {
+      return txn.success().stream().allMatch(Kv::isSerializable)
+          && txn.failure().stream().allMatch(Kv::isSerializable);
+    }
+    return request instanceof GetRequest get && get.serializable();
   }
 }

@@ -46,12 +46,17 @@ public final class Lease {
   ///
   /// @param id the lease ID, or 0 to let the server choose it
   public CompletableFuture<LeaseGrantResponse> grant(long ttlSeconds, long id) {
-    return calls.unary(
-        LeaseGrpc.getLeaseGrantMethod(),
-        LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).setID(id).build(),
-        wire ->
-            new LeaseGrantResponse(
-                ResponseHeader.of(wire.getHeader()), wire.getID(), wire.getTTL(), wire.getError()));
+    return calls
+        .needingLeader()
+        .unary(
+            LeaseGrpc.getLeaseGrantMethod(),
+            LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).setID(id).build(),
+            wire ->
+                new LeaseGrantResponse(
+                    ResponseHeader.of(wire.getHeader()),
+                    wire.getID(),
+                    wire.getTTL(),
+                    wire.getError()));
   }
 
   /// Grants a lease with an ID that the server chooses.
@@ -72,25 +77,29 @@ public final class Lease {
 
   /// Revokes a lease and deletes its keys.
   public CompletableFuture<LeaseRevokeResponse> revoke(long id) {
-    return calls.unary(
-        LeaseGrpc.getLeaseRevokeMethod(),
-        LeaseRevokeRequest.newBuilder().setID(id).build(),
-        wire -> new LeaseRevokeResponse(ResponseHeader.of(wire.getHeader())));
+    return calls
+        .needingLeader()
+        .unary(
+            LeaseGrpc.getLeaseRevokeMethod(),
+            LeaseRevokeRequest.newBuilder().setID(id).build(),
+            wire -> new LeaseRevokeResponse(ResponseHeader.of(wire.getHeader())));
   }
 
   /// Returns a lease's remaining TTL.
   public CompletableFuture<LeaseTimeToLiveResponse> timeToLive(long id, boolean keys) {
-    return calls.unary(
-        LeaseGrpc.getLeaseTimeToLiveMethod(),
-        LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build(),
-        Retry.READ,
-        wire ->
-            new LeaseTimeToLiveResponse(
-                ResponseHeader.of(wire.getHeader()),
-                wire.getID(),
-                wire.getTTL(),
-                wire.getGrantedTTL(),
-                List.copyOf(wire.getKeysList())));
+    return calls
+        .needingLeader()
+        .unary(
+            LeaseGrpc.getLeaseTimeToLiveMethod(),
+            LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build(),
+            Retry.READ,
+            wire ->
+                new LeaseTimeToLiveResponse(
+                    ResponseHeader.of(wire.getHeader()),
+                    wire.getID(),
+                    wire.getTTL(),
+                    wire.getGrantedTTL(),
+                    List.copyOf(wire.getKeysList())));
   }
 
   /// Lists all leases.
@@ -109,7 +118,7 @@ public final class Lease {
   ///
   /// @return a future that fails with `requested lease not found` if the lease does not exist
   public CompletableFuture<LeaseKeepAliveResponse> keepAliveOnce(long id) {
-    return calls.loggedIn(() -> KeepAliveOnce.start(calls, id));
+    return calls.loggedIn(() -> KeepAliveOnce.start(calls.needingLeader(), id));
   }
 
   /// Keeps renewing a lease until the handle is closed or the lease is gone.

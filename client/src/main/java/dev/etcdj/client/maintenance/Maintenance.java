@@ -150,16 +150,18 @@ public final class Maintenance {
   }
 
   private CompletableFuture<AlarmResponse> alarm(AlarmRequest.Builder request, Retry retry) {
-    return calls.unary(
-        MaintenanceGrpc.getAlarmMethod(),
-        request.build(),
-        retry,
-        wire ->
-            new AlarmResponse(
-                ResponseHeader.of(wire.getHeader()),
-                wire.getAlarmsList().stream()
-                    .map(alarm -> new Alarm(alarm.getMemberID(), name(alarm.getAlarm())))
-                    .toList()));
+    return calls
+        .needingLeader()
+        .unary(
+            MaintenanceGrpc.getAlarmMethod(),
+            request.build(),
+            retry,
+            wire ->
+                new AlarmResponse(
+                    ResponseHeader.of(wire.getHeader()),
+                    wire.getAlarmsList().stream()
+                        .map(alarm -> new Alarm(alarm.getMemberID(), name(alarm.getAlarm())))
+                        .toList()));
   }
 
   private static String name(AlarmType type) {
@@ -182,10 +184,12 @@ public final class Maintenance {
   }
 
   private CompletableFuture<DowngradeResponse> downgrade(DowngradeAction action, String version) {
-    return calls.unary(
-        MaintenanceGrpc.getDowngradeMethod(),
-        DowngradeRequest.newBuilder().setAction(action).setVersion(version).build(),
-        wire -> new DowngradeResponse(ResponseHeader.of(wire.getHeader()), wire.getVersion()));
+    return calls
+        .needingLeader()
+        .unary(
+            MaintenanceGrpc.getDowngradeMethod(),
+            DowngradeRequest.newBuilder().setAction(action).setVersion(version).build(),
+            wire -> new DowngradeResponse(ResponseHeader.of(wire.getHeader()), wire.getVersion()));
   }
 
   private <T> CompletableFuture<T> ask(

@@ -30,13 +30,18 @@ public final class Calls {
   /// How often in a row a call gets a new token before it gives up.
   public static final int MAX_RENEWALS = 3;
 
+  /// The limit where the caller does not want to wait, or where more attempts add to an overload.
+  private static final int FEW_ATTEMPTS = 5;
+
   private static final CompletableFuture<Void> NO_LOGIN = CompletableFuture.completedFuture(null);
 
   private final Transport transport;
   private final Channel channel;
   private final CallSettings settings;
+  private final boolean needsLeader;
 
-  Calls(Transport transport, Channel channel, CallSettings settings) {
+  Calls(Transport transport, Channel channel, CallSettings settings, boolean needsLeader) {
+    this.needsLeader = needsLeader;
     this.channel = channel;
     this.transport = transport;
     this.settings = settings;
@@ -54,12 +59,26 @@ public final class Calls {
 
   /// The same calls with other settings.
   public Calls with(CallSettings changed) {
-    return new Calls(transport, channel, changed);
+    return new Calls(transport, channel, changed, needsLeader);
   }
 
   /// The same calls, passing through `interceptor` first.
   public Calls through(ClientInterceptor interceptor) {
-    return new Calls(transport, ClientInterceptors.intercept(channel, interceptor), settings);
+    return new Calls(
+        transport, ClientInterceptors.intercept(channel, interceptor), settings, needsLeader);
+  }
+
+  /// Returns the same calls for requests that cannot succeed without a leader. If there are other
+  /// members to try, a member without a leader is asked to refuse them instead of holding them.
+  public Calls needingLeader() {
+    return new Calls(transport, channel, settings, true);
+  }
+
+  /// Makes the next calls prefer other members to the one that serves `stream`.
+  public static void avoidMemberOf(ClientCall<?, ?> stream) {
+    if (stream instanceof RoutedCall<?, ?> routed) {
+      routed.avoidMember();
+    }
   }
 
   /// What a stream must wait for before it starts: the client's login, if it has a user. The future
@@ -77,20 +96,50 @@ public final class Calls {
     return login != null && login.expire(used, error);
   }
 
-  /// Runs `call` after the login, and again with a new token if that is why it fails.
+  /// Runs `call` after the login. It runs it again if the member rejected the token, or refused
+  /// the call and there are other members.
   public <T> CompletableFuture<T> loggedIn(Supplier<CompletableFuture<T>> call) {
-    return transport.login() == null ? call.get() : loggedIn(call, MAX_RENEWALS);
+    return loggedIn(call, deadline(), 1, MAX_RENEWALS);
   }
 
-  private <T> CompletableFuture<T> loggedIn(Supplier<CompletableFuture<T>> call, int renewals) {
+  private <T> CompletableFuture<T> loggedIn(
+      Supplier<CompletableFuture<T>> call, @Nullable Deadline deadline, int attempt, int renewals) {
     CompletableFuture<Void> login = login();
     return login
         .thenCompose(ignored -> call.get())
         .exceptionallyCompose(
-            error ->
-                renewals > 0 && expireLogin(login, Errors.of(error).text())
-                    ? loggedIn(call, renewals - 1)
-                    : CompletableFuture.failedFuture(error));
+            failure -> {
+              EtcdException error = Errors.of(failure);
+              if (renewals > 0 && expireLogin(login, error.text())) {
+                return loggedIn(call, deadline, attempt, renewals - 1);
+              }
+              if (!retriesRefusal(error, attempt) || (deadline != null && deadline.isExpired())) {
+                return CompletableFuture.failedFuture(failure);
+              }
+              CompletableFuture<Void> pause = new CompletableFuture<>();
+              var unused =
+                  transport
+                      .scheduler()
+                      .schedule(
+                          () -> pause.complete(null),
+                          RetriableCall.pauseMillis(attempt),
+                          TimeUnit.MILLISECONDS);
+              return pause.thenCompose(ignored -> loggedIn(call, deadline, attempt + 1, renewals));
+            });
+  }
+
+  /// Returns whether `error` proves that nothing happened, and another attempt is worthwhile.
+  boolean retriesRefusal(EtcdException error, int attempts) {
+    if (!Errors.isMemberRefusal(error) || attempts >= RetriableCall.MAX_ATTEMPTS) {
+      return false;
+    }
+    if (Errors.is(error, RpcError.NOT_SUPPORTED_FOR_LEARNER)) {
+      return transport.hasAlternatives();
+    }
+    if (Errors.is(error, RpcError.NO_LEADER) && settings.requireLeader()) {
+      return transport.hasAlternatives() && attempts < FEW_ATTEMPTS;
+    }
+    return !Errors.is(error, RpcError.REQUEST_TOO_MANY_REQUESTS) || attempts < FEW_ATTEMPTS;
   }
 
   /// Sends a request that takes effect at most once. Only a call that names [Retry#READ] is
@@ -128,18 +177,23 @@ public final class Calls {
   }
 
   private <Q, R> ClientCall<Q, R> stream(MethodDescriptor<Q, R> method, CallOptions options) {
-    ClientCall<Q, R> stream = channel.newCall(method, options);
     List<CallObserver> observers = transport.observers();
-    return observers.isEmpty() ? stream : ObservedCall.stream(observers, method, stream);
+    return observers.isEmpty()
+        ? newCall(method, options)
+        : new RoutedCall<>(
+            options,
+            routed -> ObservedCall.stream(observers, method, channel.newCall(method, routed)));
   }
 
-  Channel channel() {
-    return channel;
+  <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
+    return new RoutedCall<>(options, routed -> channel.newCall(method, routed));
   }
 
   CallOptions options() {
     CallOptions options = CallOptions.DEFAULT.withWaitForReady();
-    return settings.requireLeader() ? options.withOption(REQUIRE_LEADER, true) : options;
+    return settings.requireLeader() || (needsLeader && transport.hasAlternatives())
+        ? options.withOption(REQUIRE_LEADER, true)
+        : options;
   }
 
   @Nullable Deadline deadline() {

@@ -1,5 +1,6 @@
 package dev.etcdj.client.transport;
 
+import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -113,6 +114,11 @@ public record Endpoint(String text, String host, int port, Tls tls) {
       return host.replaceAll("[^A-Za-z0-9._-]", "-"); // a file's name may have any character
     }
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+  }
+
+  /// Returns whether the endpoint needs no lookup in DNS.
+  boolean isLiteral() {
+    return socketFile().isPresent() || NetUtil.createByteArrayFromIpAddressString(host) != null;
   }
 
   /// Whether `host` is the name of SRV records.

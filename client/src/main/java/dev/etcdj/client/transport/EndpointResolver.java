@@ -8,16 +8,12 @@ import io.grpc.NameResolverRegistry;
 import io.grpc.Status;
 import io.grpc.StatusOr;
 import io.grpc.SynchronizationContext.ScheduledHandle;
-import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
-import java.net.URLDecoder;
-import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
 import java.net.UnknownHostException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -30,18 +26,20 @@ import java.util.concurrent.TimeUnit;
 import javax.naming.NamingException;
 import org.jspecify.annotations.Nullable;
 
-/// Hands gRPC's balancer the list of endpoints that a target of the form
-/// `etcd-endpoints:///endpoint,endpoint` spells out: every address of a host, every target of
+/// Hands gRPC's balancer an [EndpointList]: every address of a host, every target of
 /// SRV records, and socket files. Names are looked up again when a connection is lost and every 30
 /// seconds, so that members may move and new ones are found. While a lookup fails, its last result
 /// stays in use. Thread: gRPC's synchronization context; one lookup at a time runs on its offload
 /// executor.
 final class EndpointResolver extends NameResolver {
-  private static final String SCHEME = "etcd-endpoints";
+  /// Each copy of this class has its own scheme, because class loaders may share gRPC's registry.
+  private static final String SCHEME =
+      "etcd-endpoints-" + System.identityHashCode(EndpointResolver.class);
+
   private static final long MIN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long MAX_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  private final List<Endpoint> endpoints;
+  private final EndpointList list;
   private final Args args;
 
   /// Belongs to the running lookup.
@@ -53,29 +51,26 @@ final class EndpointResolver extends NameResolver {
   private @Nullable ScheduledHandle next;
   private long resolvedNanos;
 
-  private EndpointResolver(List<Endpoint> endpoints, Args args) {
-    this.endpoints = endpoints;
+  private EndpointResolver(EndpointList list, Args args) {
+    this.list = list;
     this.args = args;
   }
 
   /// The target that stands for `endpoints`.
-  static String target(List<Endpoint> endpoints) {
+  static String target(EndpointList endpoints) {
     Provider.register();
-    List<String> encoded = new ArrayList<>();
-    for (Endpoint endpoint : endpoints) {
-      encoded.add(URLEncoder.encode(endpoint.text(), StandardCharsets.UTF_8));
-    }
-    return SCHEME + ":///" + String.join(",", encoded);
+    return SCHEME + ":///" + endpoints.id();
   }
 
   @Override
   public String getServiceAuthority() {
-    return endpoints.getFirst().authority();
+    return list.endpoints().getFirst().authority();
   }
 
   @Override
   public void start(Listener2 to) {
     listener = to;
+    list.onChange(() -> args.getSynchronizationContext().execute(this::refresh));
     resolve();
   }
 
@@ -103,41 +98,40 @@ final class EndpointResolver extends NameResolver {
   }
 
   private void resolve() {
-    boolean literal = true;
-    for (Endpoint endpoint : endpoints) {
-      literal &=
-          endpoint.socketFile().isPresent()
-              || NetUtil.createByteArrayFromIpAddressString(endpoint.host()) != null;
-    }
+    List<Endpoint> endpoints = list.endpoints();
+    boolean literal = endpoints.stream().allMatch(Endpoint::isLiteral);
     Executor offload = args.getOffloadExecutor();
     if (literal || offload == null) {
-      lookUp();
+      lookUp(endpoints);
     } else {
-      offload.execute(this::lookUp);
+      offload.execute(() -> lookUp(endpoints));
     }
   }
 
-  private void lookUp() {
+  private void lookUp(List<Endpoint> endpoints) {
+    known.keySet().retainAll(endpoints);
     Status failure = Status.UNAVAILABLE.withDescription("no endpoint has an address");
     for (Endpoint endpoint : endpoints) {
       try {
         known.put(endpoint, endpoint.isSrv() ? targets(endpoint) : addresses(endpoint));
       } catch (UnknownHostException | NamingException | IllegalArgumentException e) {
-        failure = Status.UNAVAILABLE.withDescription(e.toString());
+        failure = Status.UNAVAILABLE.withDescription(e.toString()).withCause(e);
       }
     }
     List<EquivalentAddressGroup> all =
         known.values().stream().flatMap(List::stream).distinct().toList();
+    list.setAddresses(all.size());
     StatusOr<List<EquivalentAddressGroup>> found =
         all.isEmpty() ? StatusOr.fromStatus(failure) : StatusOr.fromValue(all);
-    args.getSynchronizationContext().execute(() -> publish(found));
+    args.getSynchronizationContext().execute(() -> publish(endpoints, found));
   }
 
-  private void publish(StatusOr<List<EquivalentAddressGroup>> found) {
+  private void publish(List<Endpoint> resolved, StatusOr<List<EquivalentAddressGroup>> found) {
     Listener2 to = listener;
     if (to != null) {
       resolvedNanos = System.nanoTime();
-      schedule(found.hasValue() ? MAX_INTERVAL_NANOS : MIN_INTERVAL_NANOS);
+      boolean current = found.hasValue() && resolved.equals(list.endpoints());
+      schedule(current ? MAX_INTERVAL_NANOS : MIN_INTERVAL_NANOS);
       var unused = to.onResult2(ResolutionResult.newBuilder().setAddressesOrError(found).build());
     }
   }
@@ -193,11 +187,8 @@ final class EndpointResolver extends NameResolver {
 
     @Override
     public NameResolver newNameResolver(URI target, NameResolver.Args args) {
-      List<Endpoint> endpoints = new ArrayList<>();
-      for (String encoded : target.getRawPath().substring(1).split(",", -1)) {
-        endpoints.add(Endpoint.parse(URLDecoder.decode(encoded, StandardCharsets.UTF_8)));
-      }
-      return new EndpointResolver(endpoints, args);
+      return new EndpointResolver(
+          EndpointList.find(Long.parseLong(target.getPath().substring(1))), args);
     }
 
     @Override

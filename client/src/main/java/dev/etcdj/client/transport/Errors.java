@@ -25,6 +25,45 @@ public final class Errors {
     };
   }
 
+  /// Returns whether `failure` has the text of `error`. Codes differ between versions of etcd.
+  public static boolean is(Throwable failure, RpcError error) {
+    return of(failure).text().equals(error.text());
+  }
+
+  /// Returns whether a member refused a request because of its own state, before it did anything.
+  static boolean isMemberRefusal(EtcdException error) {
+    return is(error, RpcError.NOT_SUPPORTED_FOR_LEARNER)
+        || is(error, RpcError.NO_LEADER)
+        || is(error, RpcError.PROPOSAL_DROPPED)
+        || is(error, RpcError.REQUEST_TOO_MANY_REQUESTS);
+  }
+
+  /// Returns whether another member, or the same one later, may succeed. It does not say whether
+  /// the request may be sent again.
+  public static boolean isTransient(Throwable failure) {
+    return switch (of(failure).code()) {
+      case UNAVAILABLE,
+          UNKNOWN,
+          INTERNAL,
+          ABORTED,
+          CANCELED,
+          RESOURCE_EXHAUSTED,
+          DEADLINE_EXCEEDED,
+          OK ->
+          true;
+      case INVALID_ARGUMENT,
+          NOT_FOUND,
+          ALREADY_EXISTS,
+          PERMISSION_DENIED,
+          FAILED_PRECONDITION,
+          OUT_OF_RANGE,
+          UNIMPLEMENTED,
+          DATA_LOSS,
+          UNAUTHENTICATED ->
+          is(failure, RpcError.NOT_SUPPORTED_FOR_LEARNER);
+    };
+  }
+
   /// Code and exact text of `status`. A deadline or cancellation that happened on this side has
   /// gRPC's own wording, which names internals: it gets etcd's instead (ERR-4).
   public static EtcdException of(Status status) {

@@ -2,7 +2,9 @@ package dev.etcdj.client.transport;
 
 import dev.etcdj.client.eventloop.SharedEventLoops;
 import io.grpc.Channel;
+import io.grpc.ChannelCredentials;
 import io.grpc.ConnectivityState;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
@@ -30,8 +32,15 @@ final class GrpcCarrier {
   private final List<ManagedChannel> channels;
 
   private final Channel channel;
+  private final EndpointList hosts;
+  private final EndpointList files;
+  private final int localMembers;
 
-  private GrpcCarrier(List<ManagedChannel> channels) {
+  private GrpcCarrier(
+      List<ManagedChannel> channels, EndpointList hosts, EndpointList files, int localMembers) {
+    this.hosts = hosts;
+    this.files = files;
+    this.localMembers = localMembers;
     this.channels = channels;
     this.channel = channels.size() == 1 ? channels.getFirst() : new MixedChannel(channels);
     channels.forEach(GrpcCarrier::keepConnecting);
@@ -41,16 +50,20 @@ final class GrpcCarrier {
   /// @throws UncheckedIOException when a TLS file cannot be read
   static GrpcCarrier open(
       List<Endpoint> endpoints, Transport.Options options, @Nullable TlsOptions tls) {
-    List<Endpoint> hosts = endpoints.stream().filter(e -> e.socketFile().isEmpty()).toList();
-    List<Endpoint> files = endpoints.stream().filter(e -> e.socketFile().isPresent()).toList();
+    ChannelCredentials credentials = credentials(tls);
+    EndpointList hosts =
+        EndpointList.open(endpoints.stream().filter(e -> e.socketFile().isEmpty()).toList());
+    EndpointList files =
+        EndpointList.open(endpoints.stream().filter(e -> e.socketFile().isPresent()).toList());
     List<NettyChannelBuilder> builders = new ArrayList<>();
-    if (!hosts.isEmpty()) {
+    if (!hosts.endpoints().isEmpty()) {
       builders.add(
-          builder(EndpointResolver.target(hosts), tls).channelType(NioSocketChannel.class));
+          NettyChannelBuilder.forTarget(EndpointResolver.target(hosts), credentials)
+              .channelType(NioSocketChannel.class));
     }
-    if (!files.isEmpty()) {
+    if (!files.endpoints().isEmpty()) {
       builders.add(
-          builder(EndpointResolver.target(files), tls)
+          NettyChannelBuilder.forTarget(EndpointResolver.target(files), credentials)
               // Without an address type, gRPC does not compare it with those of the resolver.
               .channelType(NioDomainSocketChannel.class, null)
               // gRPC sets this TCP option, and Netty would log a warning for each connection.
@@ -62,16 +75,19 @@ final class GrpcCarrier {
           .eventLoopGroup(SharedEventLoops.shared())
           .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, connectMillis);
     }
-    return new GrpcCarrier(builders.stream().map(builder -> build(builder, options)).toList());
+    return new GrpcCarrier(
+        builders.stream().map(builder -> build(builder, options)).toList(), hosts, files, 0);
   }
 
   /// To members in this JVM, without sockets.
   static GrpcCarrier local(List<String> endpoints, Transport.Options options) {
     NettyChannelBuilder builder =
-        builder(LocalResolverProvider.target(endpoints), null)
+        NettyChannelBuilder.forTarget(LocalResolverProvider.target(endpoints))
+            .usePlaintext()
             .eventLoopGroup(SharedEventLoops.local())
             .channelType(LocalChannel.class, LocalAddress.class);
-    return new GrpcCarrier(List.of(build(builder, options)));
+    EndpointList none = EndpointList.open(List.of());
+    return new GrpcCarrier(List.of(build(builder, options)), none, none, endpoints.size());
   }
 
   private static ManagedChannel build(NettyChannelBuilder builder, Transport.Options options) {
@@ -86,16 +102,13 @@ final class GrpcCarrier {
         .directExecutor()
         .maxInboundMessageSize(options.limits().responseBytes())
         .disableServiceConfigLookUp()
-        .defaultLoadBalancingPolicy("round_robin")
+        .defaultLoadBalancingPolicy(MemberBalancer.POLICY)
         .build();
   }
 
-  private static NettyChannelBuilder builder(String target, @Nullable TlsOptions tls) {
-    if (tls == null) {
-      return NettyChannelBuilder.forTarget(target).usePlaintext();
-    }
+  private static ChannelCredentials credentials(@Nullable TlsOptions tls) {
     try {
-      return NettyChannelBuilder.forTarget(target, tls.credentials());
+      return tls == null ? InsecureChannelCredentials.create() : tls.credentials();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -136,6 +149,10 @@ final class GrpcCarrier {
     }
   }
 
+  int addresses() {
+    return hosts.addresses() + files.addresses() + localMembers;
+  }
+
   boolean isClosed() {
     return channels.getFirst().isShutdown();
   }
@@ -143,5 +160,7 @@ final class GrpcCarrier {
   /// Calls in flight end with CANCELED or UNAVAILABLE. Does not wait.
   void close() {
     channels.forEach(ManagedChannel::shutdownNow);
+    hosts.close();
+    files.close();
   }
 }

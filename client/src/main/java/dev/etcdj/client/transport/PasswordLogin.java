@@ -39,7 +39,7 @@ final class PasswordLogin implements TokenSource {
 
   /// @param anonymous sends no token: older versions refuse a login that carries an expired one
   PasswordLogin(Transport anonymous, UserPassword user) {
-    this.anonymous = anonymous.calls(new CallSettings(TIMEOUT, false));
+    this.anonymous = anonymous.calls(new CallSettings(TIMEOUT, false)).needingLeader();
     this.request =
         AuthenticateRequest.newBuilder().setName(user.name()).setPassword(user.password()).build();
   }

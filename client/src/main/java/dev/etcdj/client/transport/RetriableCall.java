@@ -11,6 +11,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// after the one before it has closed.
 @SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class RetriableCall<Q, R, T> {
-  private static final int MAX_ATTEMPTS = 100;
+  static final int MAX_ATTEMPTS = 100;
   private static final long FIRST_PAUSE_MILLIS = 25;
   private static final long MAX_PAUSE_MILLIS = 500;
 
@@ -38,6 +39,9 @@ final class RetriableCall<Q, R, T> {
   private final @Nullable ObservedCall observed;
   private int attempts;
   private int renewals;
+
+  /// The timeout of an earlier login, whose cause says why there is no connection.
+  private @Nullable EtcdException loginTimeout;
 
   RetriableCall(
       Calls calls, MethodDescriptor<Q, R> method, Q request, Retry retry, Function<R, T> convert) {
@@ -88,9 +92,11 @@ final class RetriableCall<Q, R, T> {
   private void loginFailed(Throwable failure) {
     EtcdException error =
         failure instanceof TimeoutException
-            ? RpcError.CONTEXT_DEADLINE_EXCEEDED.exception()
+            ? Objects.requireNonNullElseGet(
+                loginTimeout, RpcError.CONTEXT_DEADLINE_EXCEEDED::exception)
             : Errors.of(failure);
     if (error.code() == RpcError.Code.DEADLINE_EXCEEDED) {
+      loginTimeout = error;
       again(error);
     } else {
       failed(error, false);
@@ -103,7 +109,7 @@ final class RetriableCall<Q, R, T> {
     if (deadline != null) {
       options = options.withDeadline(deadline);
     }
-    ClientCall<Q, R> call = calls.channel().newCall(method, options);
+    ClientCall<Q, R> call = calls.newCall(method, options);
     Metadata headers = new Metadata();
     if (observed != null) {
       observed.addHeaders(headers);
@@ -113,15 +119,15 @@ final class RetriableCall<Q, R, T> {
     call.sendMessage(request);
     call.halfClose();
     future.whenComplete(
-        (ignored, error) -> { // a cancelled future must not leave a call behind
-          if (future.isCancelled()) {
+        (ignored, error) -> { // an abandoned future must not leave a call behind
+          if (error != null) {
             call.cancel("cancelled by the caller", null);
           }
         });
   }
 
   private void failed(EtcdException error, boolean sent) {
-    if (retry.again(error, sent)) {
+    if (retry.again(error, sent) || calls.retriesRefusal(error, attempts)) {
       again(error);
     } else {
       future.completeExceptionally(
@@ -131,16 +137,14 @@ final class RetriableCall<Q, R, T> {
 
   /// Makes another attempt if there is time. The attempts so far have changed nothing.
   private void again(EtcdException error) {
-    if (attempts >= MAX_ATTEMPTS
-        || calls.transport().closed()
-        || (deadline != null && deadline.isExpired())) {
+    if (attempts >= MAX_ATTEMPTS || calls.transport().closed()) {
       future.completeExceptionally(error);
       return;
     }
-    long pause = pauseMillis();
+    long pause = pauseMillis(attempts);
     if (deadline != null && deadline.timeRemaining(TimeUnit.MILLISECONDS) <= pause) {
       // The caller's time ends during the pause; saying so now or then is the same to them.
-      future.completeExceptionally(RpcError.CONTEXT_DEADLINE_EXCEEDED.exception());
+      future.completeExceptionally(timedOutAfter(error));
       return;
     }
     if (observed != null) {
@@ -151,8 +155,18 @@ final class RetriableCall<Q, R, T> {
         calls.transport().scheduler().schedule(this::attempt, pause, TimeUnit.MILLISECONDS);
   }
 
+  /// A member's refusal says more than a timeout. But etcd's clients wait for a leader, and report
+  /// a timeout if none comes.
+  private static EtcdException timedOutAfter(EtcdException last) {
+    RpcError timeout = RpcError.CONTEXT_DEADLINE_EXCEEDED;
+    return Errors.is(last, timeout)
+            || (Errors.isMemberRefusal(last) && !Errors.is(last, RpcError.NO_LEADER))
+        ? last
+        : new EtcdException(timeout.code(), timeout.text(), last);
+  }
+
   /// Doubles from 25 ms to 500 ms; the random half keeps clients from coming back in step.
-  private long pauseMillis() {
+  static long pauseMillis(int attempts) {
     long full = Math.min(MAX_PAUSE_MILLIS, FIRST_PAUSE_MILLIS << Math.min(attempts - 1, 10));
     return full / 2 + ThreadLocalRandom.current().nextLong(full / 2 + 1);
   }

@@ -3,7 +3,8 @@ package dev.etcdj.client.transport;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 
-/// When a failed attempt may be made again.
+/// When a failed attempt may be made again. Under both rules, the client also retries a request
+/// that a member refused before it did anything.
 ///
 /// @deprecated internal to the client, which chooses the rule for each call
 @Deprecated

@@ -89,7 +89,7 @@ public final class Transport implements AutoCloseable {
 
   /// Sends calls with these settings over the carrier.
   public Calls calls(CallSettings settings) {
-    return new Calls(this, intercepted, settings);
+    return new Calls(this, intercepted, settings, false);
   }
 
   /// A single thread: for timers, and for state that must have one owner.
@@ -100,6 +100,11 @@ public final class Transport implements AutoCloseable {
   /// Whether the connections were closed for good.
   public boolean closed() {
     return carrier.isClosed();
+  }
+
+  /// Returns whether a call that one member refuses can go to another address.
+  public boolean hasAlternatives() {
+    return carrier.addresses() > 1;
   }
 
   MessageLimits limits() {

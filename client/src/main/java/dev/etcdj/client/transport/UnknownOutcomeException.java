@@ -21,6 +21,7 @@ public final class UnknownOutcomeException extends EtcdException {
   private static final List<RpcError> REFUSALS =
       List.of(
           RpcError.NO_LEADER,
+          RpcError.NOT_SUPPORTED_FOR_LEARNER,
           RpcError.UNHEALTHY,
           RpcError.REQUEST_TOO_MANY_REQUESTS,
           RpcError.PROPOSAL_DROPPED,

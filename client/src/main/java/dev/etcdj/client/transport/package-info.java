@@ -5,7 +5,8 @@
 /// (DNS).
 ///
 /// A call waits for a connection until its deadline. Calls are distributed round-robin over the
-/// connected endpoints, so a retry goes to another member.
+/// connected endpoints. `MemberBalancer` skips those that have just failed, so a retry goes to
+/// another member.
 ///
 /// `Transport`, `Calls`, `Retry` and `Errors` are public only because the client's other packages
 /// use them. They are deprecated so that applications do not.

@@ -23,13 +23,14 @@ public final class Watch {
   }
 
   /// Returns a view of this API with other settings. Only `requireLeader` affects a watch: it then
-  /// moves to another member when its own has no leader, and ends when no member has one.
+  /// ends when no member has a leader.
   public Watch with(CallSettings settings) {
     return new Watch(calls.with(settings));
   }
 
   /// Starts a watch. It resumes after broken connections and leader changes, without gaps or
-  /// duplicates, until it is closed or delivers a terminal response.
+  /// duplicates, until it is closed or delivers a terminal response. It moves to another member
+  /// when its own has no leader.
   public Watcher start(WatchRequest request) {
     Watcher watcher = new Watcher(calls, request);
     watcher.connect();

@@ -48,6 +48,9 @@ public final class Watcher implements AutoCloseable {
   /// Members in a row that say that they have no leader, before a watch that wants one gives up.
   private static final int MAX_LEADERLESS = 5;
 
+  /// Any other watch then reads from a member without a leader for this long, and searches again.
+  private static final long LEADERLESS_STREAM_SECONDS = 10;
+
   private final Calls calls;
   private final WatchRequest request;
   private final Queue<WatchResponse> ready = new ArrayDeque<>();
@@ -133,13 +136,15 @@ public final class Watcher implements AutoCloseable {
   void connect() {
     CompletableFuture<Void> login = calls.login();
     Stream opened;
+    boolean anyMember;
     synchronized (this) {
       if (end != null) {
         return;
       }
+      anyMember = leaderless >= MAX_LEADERLESS;
       opened =
           new Stream(
-              calls.stream(WatchGrpc.getWatchMethod()),
+              (anyMember ? calls : calls.needingLeader()).stream(WatchGrpc.getWatchMethod()),
               login,
               request.bufferedResponses() - ready.size());
       stream = opened;
@@ -152,6 +157,13 @@ public final class Watcher implements AutoCloseable {
                     dev.etcdj.proto.etcdserverpb.WatchRequest.newBuilder()
                         .setCreateRequest(create())
                         .build());
+                if (anyMember) {
+                  var unusedTimer =
+                      calls
+                          .transport()
+                          .scheduler()
+                          .schedule(opened::end, LEADERLESS_STREAM_SECONDS, TimeUnit.SECONDS);
+                }
               } else {
                 broken(opened, Errors.of(error));
               }
@@ -239,7 +251,7 @@ public final class Watcher implements AutoCloseable {
       finish(new WatchResponse.Closed());
       return;
     }
-    if (!(mendable(error.code()) || renewsToken(which, error.text())) || hasNoLeader()) {
+    if (!(resumesAfter(error) || renewsToken(which, error.text())) || hasNoLeader()) {
       finish(new WatchResponse.Failed(error));
       return;
     }
@@ -261,29 +273,10 @@ public final class Watcher implements AutoCloseable {
     return calls.settings().requireLeader() && leaderless >= MAX_LEADERLESS;
   }
 
-  /// Whether another member, or the same one later, may give a better answer.
-  private static boolean mendable(RpcError.Code code) {
-    return switch (code) {
-      case UNAVAILABLE,
-          UNKNOWN,
-          INTERNAL,
-          ABORTED,
-          CANCELED,
-          RESOURCE_EXHAUSTED,
-          DEADLINE_EXCEEDED,
-          OK ->
-          true;
-      case INVALID_ARGUMENT,
-          NOT_FOUND,
-          ALREADY_EXISTS,
-          PERMISSION_DENIED,
-          FAILED_PRECONDITION,
-          OUT_OF_RANGE,
-          UNIMPLEMENTED,
-          DATA_LOSS,
-          UNAUTHENTICATED ->
-          false;
-    };
+  private boolean resumesAfter(EtcdException error) {
+    return Errors.is(error, RpcError.NOT_SUPPORTED_FOR_LEARNER)
+        ? calls.transport().hasAlternatives()
+        : Errors.isTransient(error);
   }
 
   /// One stream of the watch; its callbacks come one at a time.

@@ -112,15 +112,50 @@ class KvRetryTest {
   }
 
   @Test
-  void changeThatWasSentIsNotRepeated() {
+  void aRefusedChangeIsSentAgain() throws Exception {
+    for (RpcError refusal :
+        List.of(
+            RpcError.NO_LEADER, RpcError.PROPOSAL_DROPPED, RpcError.REQUEST_TOO_MANY_REQUESTS)) {
+      Refusing member = new Refusing(1, status(refusal));
+      try (FaultyServer server = FaultyServer.start(0, member);
+          Client client = Client.open(server.endpoint())) {
+        client.kv().put(KEY, KEY).get();
+        assertEquals(2, member.requests.get());
+      }
+    }
+  }
+
+  @Test
+  void aCallerThatRequiresALeaderDoesNotWaitForOne() {
     Refusing member = new Refusing(1, NO_LEADER);
     try (FaultyServer server = FaultyServer.start(0, member);
-        Client client = Client.open(ClientConfig.to(server.endpoint()))) {
-      EtcdException error = failure(client.kv().put(KEY, KEY));
-      assertEquals(RpcError.Code.UNAVAILABLE, error.code());
+        Client client = Client.open(server.endpoint())) {
+      EtcdException error =
+          failure(client.kv().with(client.settings().withRequireLeader(true)).put(KEY, KEY));
       assertEquals(RpcError.NO_LEADER.text(), error.text());
-      assertEquals(1, member.requests.get());
+      assertFalse(error instanceof UnknownOutcomeException);
     }
+  }
+
+  @Test
+  void aLearnerIsAvoidedAfterItsFirstRefusal() throws Exception {
+    Refusing learner = new Refusing(Integer.MAX_VALUE, status(RpcError.NOT_SUPPORTED_FOR_LEARNER));
+    try (FaultyServer one = FaultyServer.start(0, learner);
+        FaultyServer two = FaultyServer.start(0, new Refusing(0, NO_LEADER));
+        Client client = Client.open(one.endpoint(), two.endpoint())) {
+      while (learner.requests.get() == 0) {
+        client.kv().put(KEY, KEY).get();
+      }
+      int refusals = learner.requests.get();
+      for (int i = 0; i < 10; i++) {
+        client.kv().put(KEY, KEY).get();
+      }
+      assertEquals(refusals, learner.requests.get());
+    }
+  }
+
+  private static Status status(RpcError error) {
+    return Status.fromCodeValue(error.code().number()).withDescription(error.text());
   }
 
   @Test
@@ -133,9 +168,7 @@ class KvRetryTest {
             true,
             RpcError.NO_SPACE,
             true,
-            RpcError.NO_LEADER,
-            false,
-            RpcError.PROPOSAL_DROPPED,
+            RpcError.NOT_SUPPORTED_FOR_LEARNER,
             false,
             RpcError.PERMISSION_DENIED,
             false);

@@ -1,0 +1,91 @@
+package dev.etcdj.client.transport;
+
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// A call that reports its outcome to [MemberBalancer]. If it times out while it waits for a
+/// connection, the failure of the last connection attempt becomes its cause.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
+final class RoutedCall<Q, R> extends ForwardingClientCall<Q, R> {
+  static final CallOptions.Key<RoutedCall<?, ?>> KEY = CallOptions.Key.create("routed-call");
+
+  private final ClientCall<Q, R> call;
+
+  // The picker writes these two fields, and the thread that closes the call reads them.
+  private volatile MemberBalancer.@Nullable Health member;
+  private volatile Status connection = Status.OK;
+
+  RoutedCall(CallOptions options, Function<CallOptions, ClientCall<Q, R>> newCall) {
+    call = newCall.apply(options.withOption(KEY, this));
+  }
+
+  @Override
+  protected ClientCall<Q, R> delegate() {
+    return call;
+  }
+
+  @Override
+  public void start(Listener<R> listener, Metadata headers) {
+    super.start(
+        new SimpleForwardingClientCallListener<>(listener) {
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            report(status);
+            super.onClose(explained(status), trailers);
+          }
+        },
+        headers);
+  }
+
+  void routedTo(MemberBalancer.Health picked) {
+    member = picked;
+    connection = Status.OK;
+  }
+
+  /// @param why OK while the first connection attempt is running
+  void notConnected(Status why) {
+    if (!why.isOk()) {
+      connection = why;
+    }
+  }
+
+  void avoidMember() {
+    MemberBalancer.Health picked = member;
+    if (picked != null) {
+      picked.failed();
+    }
+  }
+
+  private void report(Status status) {
+    MemberBalancer.Health picked = member;
+    if (picked == null) {
+      return;
+    }
+    if (status.isOk()) {
+      picked.succeeded();
+      return;
+    }
+    EtcdException error = Errors.of(status);
+    if (error.code() == RpcError.Code.UNAVAILABLE
+        || error.code() == RpcError.Code.DEADLINE_EXCEEDED
+        || Errors.isMemberRefusal(error)) {
+      picked.failed();
+    }
+  }
+
+  private Status explained(Status status) {
+    Status why = connection;
+    return status.getCode() == Status.Code.DEADLINE_EXCEEDED && !why.isOk()
+        ? status.withCause(Objects.requireNonNullElseGet(why.getCause(), why::asException))
+        : status;
+  }
+}
