@@ -18,6 +18,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /// Watches the leader of an [Election] (CONC-45, CONC-48). It always delivers the latest value
@@ -41,8 +42,7 @@ public final class LeaderWatch implements AutoCloseable {
   /// Of the leader's key; null: it must be found first.
   private @Nullable Watcher leader;
 
-  /// What an interrupted [#take] has asked for.
-  private @Nullable CompletableFuture<GetResponse> asked;
+  private @Nullable Read lastRead;
 
   /// The watcher started last, and whether to end it; shared with whoever calls [#close].
   private volatile @Nullable Watcher running;
@@ -62,10 +62,22 @@ public final class LeaderWatch implements AutoCloseable {
   }
 
   /// Returns the leader's key and value: first the current one, then each change. While there is no
-  /// leader, the future stays pending.
+  /// leader, the future stays pending. A future that is cancelled or times out consumes no value.
   ///
   /// @return a future that fails with `EtcdException` if a request fails or this watch is closed
   public CompletableFuture<GetResponse> next() {
+    if (closed) {
+      return CompletableFuture.failedFuture(RpcError.CONTEXT_CANCELED.exception());
+    }
+    Read current = lastRead;
+    if (current == null || current.wasReceived()) {
+      current = new Read(read());
+      lastRead = current;
+    }
+    return current.newReader();
+  }
+
+  private CompletableFuture<GetResponse> read() {
     GetResponse known = pending.poll();
     if (known != null) {
       return CompletableFuture.completedFuture(known);
@@ -79,14 +91,7 @@ public final class LeaderWatch implements AutoCloseable {
 
   /// Waits for [#next]. After an interrupt, the next `take` continues the wait.
   public GetResponse take() throws InterruptedException {
-    CompletableFuture<GetResponse> answer = asked == null ? next() : asked;
-    asked = null;
-    try {
-      return Futures.await(answer.copy());
-    } catch (InterruptedException e) {
-      asked = answer;
-      throw e;
-    }
+    return Futures.await(next());
   }
 
   private Watcher start(WatchRequest request) {
@@ -112,7 +117,7 @@ public final class LeaderWatch implements AutoCloseable {
         .thenCompose(
             response -> {
               if (response instanceof WatchResponse.Compacted) {
-                return next();
+                return read();
               }
               for (Event event : events(response)) {
                 if (event.type() == Event.Type.PUT) {
@@ -139,7 +144,7 @@ public final class LeaderWatch implements AutoCloseable {
   private CompletableFuture<GetResponse> heard(Watcher watcher, WatchResponse response) {
     if (response instanceof WatchResponse.Compacted) {
       leader = null;
-      return next();
+      return read();
     }
     for (Event event : events(response)) {
       if (event.type() == Event.Type.DELETE) {
@@ -149,7 +154,7 @@ public final class LeaderWatch implements AutoCloseable {
       }
       pending.add(value(((WatchResponse.Events) response).header(), event.kv()));
     }
-    return next();
+    return read();
   }
 
   private static GetResponse value(ResponseHeader header, KeyValue pair) {
@@ -175,6 +180,44 @@ public final class LeaderWatch implements AutoCloseable {
     Watcher watcher = running;
     if (watcher != null) {
       watcher.close();
+    }
+  }
+
+  /// The read of one value. It outlasts callers that stop waiting, until one gets its outcome.
+  private static final class Read {
+    private final CompletableFuture<GetResponse> source;
+
+    /// The caller writes it, and the thread that completes `source` reads it.
+    private volatile CompletableFuture<GetResponse> reader = new CompletableFuture<>();
+
+    Read(CompletableFuture<GetResponse> source) {
+      this.source = source;
+      var unused = source.whenComplete((value, error) -> deliver());
+    }
+
+    CompletableFuture<GetResponse> newReader() {
+      CompletableFuture<GetResponse> next = new CompletableFuture<>();
+      reader = next;
+      deliver();
+      return next;
+    }
+
+    private void deliver() {
+      switch (source.state()) {
+        case SUCCESS -> reader.complete(source.resultNow());
+        case FAILED -> reader.completeExceptionally(source.exceptionNow());
+        case RUNNING, CANCELLED -> {}
+      }
+    }
+
+    boolean wasReceived() {
+      Future.State state = reader.state();
+      return state == source.state()
+          && switch (state) {
+            case SUCCESS -> source.resultNow().equals(reader.resultNow());
+            case FAILED -> source.exceptionNow().equals(reader.exceptionNow());
+            case RUNNING, CANCELLED -> false;
+          };
     }
   }
 }

@@ -58,6 +58,10 @@ public final class Watcher implements AutoCloseable {
   private long nextRevision;
   private @Nullable Stream stream;
   private @Nullable WatchResponse end;
+
+  /// Whether a response is on its way to a reader. The terminal response must not overtake it.
+  private boolean delivering;
+
   private int failures;
   private int leaderless;
   private int renewals;
@@ -79,7 +83,7 @@ public final class Watcher implements AutoCloseable {
     synchronized (this) {
       WatchResponse first = ready.poll();
       if (first == null) {
-        if (end != null) {
+        if (end != null && !delivering) {
           return CompletableFuture.completedFuture(end);
         }
         answer = new CompletableFuture<>();
@@ -121,8 +125,9 @@ public final class Watcher implements AutoCloseable {
     }
   }
 
-  /// Returns the first revision not yet delivered, or 0 if it is not known yet. To continue this
-  /// watch in a new one, pass it as `startRevision`.
+  /// Returns the first revision that the client has not received, or 0 if it is not known yet.
+  /// Earlier events may still be in the buffer. To continue this watch in a new one, close it, read
+  /// up to the terminal response, and pass this revision as `startRevision`.
   public synchronized long nextRevision() {
     return nextRevision;
   }
@@ -197,11 +202,16 @@ public final class Watcher implements AutoCloseable {
         return;
       }
       nextRevision = Math.max(nextRevision, behind);
+      delivering = true;
       reader = readerFor(response);
     }
     while (reader != null && !reader.complete(response)) {
       reader = readerFor(response); // that one has given up
     }
+    synchronized (this) {
+      delivering = false;
+    }
+    deliverEnd();
     if (reader != null) {
       from.request(1);
     }
@@ -218,7 +228,6 @@ public final class Watcher implements AutoCloseable {
   }
 
   private void finish(WatchResponse last) {
-    List<CompletableFuture<WatchResponse>> readers;
     Stream open;
     synchronized (this) {
       if (end != null) {
@@ -227,11 +236,23 @@ public final class Watcher implements AutoCloseable {
       end = last;
       open = stream;
       stream = null;
-      readers = new ArrayList<>(waiting);
-      waiting.clear();
     }
     if (open != null) {
       open.end();
+    }
+    deliverEnd();
+  }
+
+  private void deliverEnd() {
+    List<CompletableFuture<WatchResponse>> readers;
+    WatchResponse last;
+    synchronized (this) {
+      if (end == null || delivering) {
+        return;
+      }
+      last = end;
+      readers = new ArrayList<>(waiting);
+      waiting.clear();
     }
     readers.forEach(reader -> reader.complete(last));
   }
