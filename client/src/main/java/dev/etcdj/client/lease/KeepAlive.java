@@ -22,7 +22,8 @@ public interface KeepAlive extends AutoCloseable {
   /// Returns the lease ID.
   long id();
 
-  /// Completes when renewals end, never exceptionally; on an event loop.
+  /// Completes when renewals end, never exceptionally; on an event loop. Callers share the future,
+  /// so it cannot be cancelled, and `orTimeout` returns a copy.
   CompletableFuture<End> ended();
 
   @Override

@@ -7,7 +7,9 @@ import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,15 +24,19 @@ import org.jspecify.annotations.Nullable;
 ///
 /// If the stream breaks, the client reopens it on any available member and renews every lease
 /// immediately. It does the same if a renewal gets no response for a sixth of the TTL, because the
-/// member may be stalled or partitioned. A lease is reported as lost when no renewal succeeds for
-/// a whole TTL.
+/// member may be stalled or partitioned. The member may also just be slow, so responses on the old
+/// stream still count. A lease is reported as lost when no renewal succeeds for a whole TTL.
 ///
 /// Thread: all state belongs to one event loop; callers and streams hand over to it.
 ///
 /// @deprecated internal to the client; use [Lease#keepAlive]
 @Deprecated
 public final class KeepAlives {
-  private static final long REOPEN_MILLIS = 250;
+  private static final long FIRST_REOPEN_MILLIS = 25;
+  private static final long MAX_REOPEN_MILLIS = 250;
+
+  /// This many cover a whole TTL. One more cancels the oldest.
+  private static final int MAX_SLOW_STREAMS = 6;
 
   /// For an answer, however short the lease.
   private static final long MIN_PATIENCE_NANOS = 500_000_000;
@@ -42,6 +48,11 @@ public final class KeepAlives {
   private final ScheduledExecutorService loop;
   private final Map<Long, Renewed> leases = new HashMap<>();
   private @Nullable Stream stream;
+
+  /// Replaced streams that still owe a useful response, the oldest first.
+  private final Deque<Stream> slowStreams = new ArrayDeque<>();
+
+  private long reopenMillis = FIRST_REOPEN_MILLIS;
   private boolean loggingIn;
 
   /// Creates the renewer. It opens its stream when the first lease is added.
@@ -107,7 +118,29 @@ public final class KeepAlives {
     }
   }
 
+  private void replace(Stream slow) {
+    Calls.avoidMemberOf(slow.call);
+    slowStreams.add(slow);
+    if (slowStreams.size() > MAX_SLOW_STREAMS) {
+      slowStreams.remove().call.cancel("a renewal was not answered", null);
+    }
+    stream = null;
+    open();
+  }
+
+  /// Stops waiting on slow streams for the renewals of lease `id` that were sent up to that time.
+  private void forgetRenewals(long id, long untilNanos) {
+    for (Stream slow : List.copyOf(slowStreams)) {
+      slow.sentNanos.computeIfPresent(id, (key, sent) -> sent - untilNanos > 0 ? sent : null);
+      if (slow.sentNanos.isEmpty() || leases.isEmpty()) {
+        slowStreams.remove(slow);
+        slow.call.cancel("another stream has taken over", null);
+      }
+    }
+  }
+
   private void broken(Stream which) {
+    slowStreams.remove(which);
     if (which != stream) {
       return;
     }
@@ -120,18 +153,22 @@ public final class KeepAlives {
       List.copyOf(leases.values()).forEach(lease -> lease.end(KeepAlive.End.CLOSED));
       return;
     }
-    var unused = loop.schedule(() -> open(), REOPEN_MILLIS, TimeUnit.MILLISECONDS);
+    var unused = loop.schedule(() -> open(), reopenMillis, TimeUnit.MILLISECONDS);
+    reopenMillis = Math.min(MAX_REOPEN_MILLIS, 2 * reopenMillis);
   }
 
   private void answered(Stream by, LeaseKeepAliveResponse response) {
     Renewed lease = leases.get(response.id());
-    if (by != stream || lease == null) {
+    Long sentNanos = by.sentNanos.remove(response.id());
+    if (sentNanos == null || lease == null) {
       return;
     }
+    reopenMillis = FIRST_REOPEN_MILLIS;
+    forgetRenewals(response.id(), sentNanos);
     if (response.ttlSeconds() <= 0) {
       lease.end(KeepAlive.End.GONE);
     } else {
-      lease.answered(response);
+      lease.answered(response, sentNanos);
     }
   }
 
@@ -143,10 +180,9 @@ public final class KeepAlives {
     final List<Handle> handles = new ArrayList<>();
     private final long id;
     private long ttlNanos;
-    private long sentNanos;
 
-    /// Where a renewal is under way; null: nowhere.
-    private @Nullable Stream asked;
+    /// When the next renewal is due.
+    private long dueNanos = System.nanoTime();
 
     private @Nullable Future<?> next;
     private Future<?> expiry;
@@ -166,34 +202,43 @@ public final class KeepAlives {
     }
 
     void renew(Stream by) {
-      if (asked == by) {
+      if (by.sentNanos.putIfAbsent(id, System.nanoTime()) == null) {
+        by.call.sendMessage(LeaseKeepAliveRequest.newBuilder().setID(id).build());
+      }
+      advance();
+    }
+
+    /// Renews the lease or replaces the stream if it is time, and otherwise waits for that time.
+    private void advance() {
+      Stream current = stream;
+      if (current == null) {
+        return; // The next stream renews every lease.
+      }
+      long now = System.nanoTime();
+      long waitNanos = dueNanos - now;
+      Long sent = current.sentNanos.get(id);
+      if (sent != null) {
+        waitNanos = Math.max(waitNanos, sent - now) + Math.max(MIN_PATIENCE_NANOS, ttlNanos / 6);
+      }
+      if (waitNanos > 0) {
+        then(waitNanos, this::advance);
+      } else if (sent == null) {
+        renew(current);
+      } else {
+        replace(current);
+      }
+    }
+
+    void answered(LeaseKeepAliveResponse response, long sentNanos) {
+      ttlNanos = TimeUnit.SECONDS.toNanos(response.ttlSeconds());
+      if (System.nanoTime() - sentNanos >= ttlNanos) {
+        end(KeepAlive.End.LOST);
         return;
       }
-      asked = by;
-      sentNanos = System.nanoTime();
-      by.call.sendMessage(LeaseKeepAliveRequest.newBuilder().setID(id).build());
-      then(Math.max(MIN_PATIENCE_NANOS, ttlNanos / 6), this::unanswered);
-    }
-
-    private void unanswered() {
-      if (asked == stream) {
-        close("a renewal was not answered");
-      }
-      open();
-    }
-
-    void answered(LeaseKeepAliveResponse response) {
-      asked = null;
-      ttlNanos = TimeUnit.SECONDS.toNanos(response.ttlSeconds());
+      dueNanos = sentNanos + ttlNanos / 3;
       expiry.cancel(false);
       expiry = expireAfter(sentNanos);
-      then(
-          ttlNanos / 3,
-          () -> {
-            if (stream != null) {
-              renew(stream);
-            }
-          });
+      advance();
       List.copyOf(handles).forEach(handle -> handle.listener.accept(response));
     }
 
@@ -217,10 +262,11 @@ public final class KeepAlives {
         next.cancel(false);
       }
       leases.remove(id);
+      forgetRenewals(id, System.nanoTime());
       if (leases.isEmpty()) {
         close("no lease left");
       }
-      handles.forEach(handle -> handle.ended.complete(why));
+      handles.forEach(handle -> handle.ended.publish(why));
     }
   }
 
@@ -228,7 +274,7 @@ public final class KeepAlives {
   private final class Handle implements KeepAlive {
     private final long id;
     private final Consumer<LeaseKeepAliveResponse> listener;
-    private final CompletableFuture<End> ended = new CompletableFuture<>();
+    private final SharedFuture<End> ended = new SharedFuture<>();
 
     Handle(long id, Consumer<LeaseKeepAliveResponse> listener) {
       this.id = id;
@@ -253,7 +299,7 @@ public final class KeepAlives {
             if (lease != null) {
               lease.remove(this);
             }
-            ended.complete(End.CLOSED);
+            ended.publish(End.CLOSED);
           });
     }
   }
@@ -263,6 +309,10 @@ public final class KeepAlives {
       extends ClientCall.Listener<dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse> {
     final ClientCall<LeaseKeepAliveRequest, dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse>
         call;
+
+    /// When each unanswered renewal was sent, by lease ID. A lease has at most one on a stream.
+    final Map<Long, Long> sentNanos = new HashMap<>();
+
     private final CompletableFuture<Void> login;
 
     Stream(

@@ -45,8 +45,7 @@ public final class Futures {
 
   private static boolean completes(CompletableFuture<?> future, long nanos)
       throws InterruptedException {
-    if (Thread.currentThread().getName().startsWith(SharedEventLoops.NAME)
-        && future.cancel(false)) {
+    if (Thread.currentThread().getName().startsWith(SharedEventLoops.NAME) && abandon(future)) {
       throw new IllegalStateException(
           "a callback of the client must not block: continue with an Async method of the future");
     }
@@ -56,14 +55,19 @@ public final class Futures {
     } catch (ExecutionException e) {
       return true;
     } catch (TimeoutException e) {
-      return !future.cancel(false);
+      return !abandon(future);
     } catch (InterruptedException e) {
-      if (future.cancel(false)) {
+      if (abandon(future)) {
         throw e;
       }
       Thread.currentThread().interrupt();
       return true;
     }
+  }
+
+  /// Returns false if the future has completed first. A shared future ignores the cancellation.
+  private static boolean abandon(CompletableFuture<?> future) {
+    return future.cancel(false) || !future.isDone();
   }
 
   private static <T> T result(CompletableFuture<T> done) {

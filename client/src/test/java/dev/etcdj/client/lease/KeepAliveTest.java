@@ -2,17 +2,23 @@ package dev.etcdj.client.lease;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.etcdj.client.Client;
 import dev.etcdj.client.ClientConfig;
 import dev.etcdj.client.FaultyServer;
+import dev.etcdj.client.transport.Futures;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseGrpc;
 import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -136,6 +142,27 @@ class KeepAliveTest {
     }
   }
 
+  @Test
+  void aResponseCountsAfterItsStreamWasReplaced() throws Exception {
+    CompletableFuture<Void> replaced = new CompletableFuture<>();
+    Renewing server =
+        new Renewing(
+            (count, to) -> {
+              if (count == 1) {
+                replaced.thenRun(() -> to.onNext(ttl(60)));
+              } else {
+                replaced.complete(null);
+              }
+            });
+    CompletableFuture<LeaseKeepAliveResponse> renewal = new CompletableFuture<>();
+    try (FaultyServer running = FaultyServer.start(0, server);
+        Client client = Client.open(running.endpoint());
+        KeepAlive kept = client.lease().grantAndKeepAlive(6, renewal::complete).get()) {
+      assertInstanceOf(
+          LeaseKeepAliveResponse.class, CompletableFuture.anyOf(renewal, kept.ended()).get());
+    }
+  }
+
   /// The server's time began no later than the renewal was sent, not when the answer came.
   @Test
   void aRenewalThatIsOverWhenItsAnswerComesIsNone() throws Exception {
@@ -170,6 +197,8 @@ class KeepAliveTest {
       KeepAlive closed = client.lease().keepAlive(7, response -> {});
       KeepAlive left = client.lease().keepAlive(7, response -> {});
       server.renewed.take();
+      assertEquals(Optional.empty(), Futures.await(closed.ended(), Duration.ZERO));
+      assertThrows(ExecutionException.class, closed.ended().orTimeout(0, TimeUnit.SECONDS)::get);
       closed.close();
       assertEquals(KeepAlive.End.CLOSED, closed.ended().get(20, TimeUnit.SECONDS));
       client.close();
