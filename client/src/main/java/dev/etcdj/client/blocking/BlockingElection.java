@@ -6,6 +6,7 @@ import dev.etcdj.client.concurrency.Ownership;
 import dev.etcdj.client.kv.KeyValue;
 import dev.etcdj.client.transport.Futures;
 import dev.etcdj.client.transport.ResponseHeader;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /// [Election] with blocking methods. [BlockingClient] describes their errors.
@@ -23,9 +24,10 @@ public final class BlockingElection {
     this.election = election;
   }
 
-  /// Waits for [Election#campaign(ByteString)]. After an interrupt or a failure it resigns.
+  /// Waits for [Election#campaign(ByteString)]. After an interrupt or a failure it resigns, unless
+  /// another call of the session leads or campaigns.
   public Ownership campaign(ByteString value) throws InterruptedException {
-    return QueueWait.await(election.campaign(value), election::resign);
+    return election.campaignAndWait(value, ChronoUnit.FOREVER.getDuration()).orElseThrow();
   }
 
   /// Waits for [Election#proclaim(ByteString)].

@@ -5,6 +5,7 @@ import dev.etcdj.client.concurrency.Ownership;
 import dev.etcdj.client.transport.Futures;
 import dev.etcdj.client.transport.ResponseHeader;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /// [Mutex] with blocking methods. [BlockingClient] describes their errors.
@@ -27,17 +28,17 @@ public final class BlockingMutex {
     this.mutex = mutex;
   }
 
-  /// Waits for [Mutex#lock()]. After an interrupt or a failure it leaves the queue.
+  /// Waits for [Mutex#lock()]. After an interrupt or a failure it leaves the queue, unless
+  /// another call of the session holds the lock or waits for it.
   public Ownership lock() throws InterruptedException {
-    return QueueWait.await(mutex.lock(), mutex::unlock);
+    return tryLock(ChronoUnit.FOREVER.getDuration()).orElseThrow();
   }
 
   /// Waits like [#lock], but leaves the queue when `timeout` expires.
   ///
-  /// @param timeout includes the time of the requests, so a timeout of zero fails even for a free
-  ///     lock
+  /// @param timeout limits the wait for other sessions, so zero takes a free lock
   public Optional<Ownership> tryLock(Duration timeout) throws InterruptedException {
-    return QueueWait.await(mutex.lock(), mutex::unlock, timeout);
+    return mutex.lockAndWait(timeout);
   }
 
   /// Waits for [Mutex#unlock()].

@@ -1,240 +1,318 @@
 package dev.etcdj.client.concurrency;
 
 import com.google.protobuf.ByteString;
-import dev.etcdj.client.kv.Compare;
-import dev.etcdj.client.kv.DeleteRequest;
-import dev.etcdj.client.kv.GetRequest;
-import dev.etcdj.client.kv.GetRequest.RevisionBounds;
-import dev.etcdj.client.kv.GetRequest.SortOrder;
-import dev.etcdj.client.kv.GetRequest.SortTarget;
-import dev.etcdj.client.kv.GetResponse;
-import dev.etcdj.client.kv.KeyRange;
-import dev.etcdj.client.kv.KeyValue;
-import dev.etcdj.client.kv.Op;
-import dev.etcdj.client.kv.PutRequest;
-import dev.etcdj.client.kv.TxnRequest;
-import dev.etcdj.client.kv.TxnResponse;
+import dev.etcdj.client.eventloop.SharedEventLoops;
+import dev.etcdj.client.transport.Errors;
+import dev.etcdj.client.transport.Futures;
 import dev.etcdj.client.transport.ResponseHeader;
-import dev.etcdj.client.watch.Event;
-import dev.etcdj.client.watch.WatchRequest;
-import dev.etcdj.client.watch.WatchResponse;
-import dev.etcdj.client.watch.Watcher;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/// One's own part in a contest (CONC-4, CONC-6, CONC-10, CONC-12, CONC-14, CONC-25).
+/// One session's part in a lock or an election. All handles of the session with that name share it.
 ///
-/// A request that timed out can still be applied later. So each change compares the key's mod
-/// revision, and each [#enter] raises it: a late request cannot undo a newer one.
+/// An *acquisition* lasts from the first `lock` until `unlock`, and each `lock` is a *claim* on it.
+/// A call is bound to its acquisition before it returns, and the writes run one at a time in the
+/// order of the calls. So no call acts on a later acquisition, however slow it is.
+///
+/// Thread: `lock`, which all entries of the session share, guards all fields. Requests start and
+/// futures complete outside it.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class ContestEntry {
+  /// Beyond this many, a call fails with RESOURCE_EXHAUSTED, unless it ends an acquisition.
+  private static final int MAX_QUEUED_WRITES = 10_000;
+
   private final LeaseSession session;
-  private final KeyRange contest;
-  private final ByteString key;
-  private final String kind;
+  private final ByteString name;
+  private final ContestKey key;
+  private final Object lock;
 
-  /// Completed and replaced by [#leave], which ends the attempts made before it.
-  private final AtomicReference<CompletableFuture<Void>> leaving =
-      new AtomicReference<>(new CompletableFuture<>());
+  private @Nullable Acquisition current;
+  private CompletableFuture<?> lastWrite = CompletableFuture.completedFuture(null);
+  private int queuedWrites;
+  private boolean sweeping;
 
-  /// The last request that creates the key; read by whoever calls [#leave].
-  private volatile CompletableFuture<?> entering = CompletableFuture.completedFuture(null);
+  private static final class Acquisition {
+    final Set<Claim> waiting = new HashSet<>();
 
-  /// The key's mod revision after the last write of this handle. A wrong one costs a round trip.
-  private volatile long lastWritten = Long.MAX_VALUE;
+    /// The create revision of the key; 0 until it is known.
+    long createRevision;
 
-  /// @param kind begins the text of errors
-  ContestEntry(LeaseSession session, ByteString name, String kind) {
+    /// Whether only `unlock` ends it, because a claim was granted or its future was cancelled.
+    boolean kept;
+  }
+
+  ContestEntry(LeaseSession session, ByteString name, Object lock) {
     this.session = session;
-    this.contest = contest(name);
-    this.key = name.concat(ByteString.copyFromUtf8("/" + Long.toHexString(session.leaseId())));
-    this.kind = kind;
+    this.name = name;
+    this.key = new ContestKey(session, name);
+    this.lock = lock;
   }
 
-  /// The keys of all who take part.
-  static KeyRange contest(ByteString name) {
-    return KeyRange.prefix(name.concat(ByteString.copyFromUtf8("/")));
-  }
-
-  /// Asks for the key that wins.
-  static GetRequest oldest(KeyRange contest) {
-    return GetRequest.of(contest).withSort(SortOrder.ASCEND, SortTarget.CREATE).withLimit(1);
-  }
-
-  /// Takes part with `value`, and waits until it is its turn.
-  CompletableFuture<Ownership> enter(ByteString value) {
-    CompletableFuture<Void> left = Objects.requireNonNull(leaving.get());
-    CompletableFuture<TxnResponse> sent = createOrRewrite(value);
-    entering = sent;
-    return sent.thenCompose(response -> placed(response, left));
-  }
-
-  /// A key of an earlier attempt keeps its place, and gets the new value (CONC-25).
-  private CompletableFuture<TxnResponse> createOrRewrite(ByteString value) {
-    TxnRequest enter =
-        new TxnRequest(
-            List.of(Compare.key(key, Compare.Relation.EQUAL, new Compare.CreateRevision(0))),
-            List.of(put(value), oldest(contest)),
-            List.of(GetRequest.of(KeyRange.single(key)), oldest(contest)));
-    return write(enter).thenCompose(response -> rewriteIfFound(response, value));
-  }
-
-  private CompletableFuture<TxnResponse> rewriteIfFound(TxnResponse entered, ByteString value) {
-    if (entered.succeeded()) {
-      return CompletableFuture.completedFuture(entered);
+  /// Joins the queue with `value`. The caller holds `lock`.
+  ///
+  /// @param kind begins the text of errors
+  Claim enter(ByteString value, String kind) {
+    if (current == null) {
+      current = new Acquisition();
     }
-    return changeAt(found(entered).getFirst().modRevision(), put(value))
-        .thenCompose(
-            rewrite ->
-                rewrite.succeeded()
-                    ? CompletableFuture.completedFuture(entered)
-                    : createOrRewrite(value));
+    Claim claim = new Claim(current, kind);
+    current.waiting.add(claim);
+    var unused =
+        enqueueIfRoom(() -> claim.place(value))
+            .whenCompleteAsync(claim::placed, SharedEventLoops.shared());
+    return claim;
   }
 
-  private CompletableFuture<Ownership> placed(TxnResponse response, CompletableFuture<Void> left) {
-    if (left.isDone()) {
-      return CompletableFuture.failedFuture(RpcError.CONTEXT_CANCELED.exception());
+  /// Changes the value of the current acquisition's key. The caller holds `lock`.
+  ///
+  /// @return empty if there is no such key
+  CompletableFuture<Optional<ResponseHeader>> proclaim(ByteString value) {
+    Acquisition target = current;
+    return enqueueIfRoom(
+        () ->
+            target == null
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : key.update(target.createRevision, value));
+  }
+
+  /// Ends the current acquisition of `name`, whether it waits or was granted.
+  static CompletableFuture<ResponseHeader> leave(LeaseSession session, ByteString name) {
+    List<Claim> cancelled = new ArrayList<>();
+    CompletableFuture<ResponseHeader> deleted =
+        session.withEntry(
+            name,
+            entry -> {
+              cancelled.addAll(entry.waiting());
+              return entry.current == null
+                  ? entry.enqueueIfRoom(entry.key::delete)
+                  : entry.release();
+            });
+    // Their callbacks may unlock too. That must happen before this caller can lock again.
+    cancelled.forEach(
+        claim -> claim.granted.completeExceptionally(RpcError.CONTEXT_CANCELED.exception()));
+    return deleted;
+  }
+
+  /// Returns the claims that are not decided yet. The caller holds `lock`.
+  List<Claim> waiting() {
+    return current == null ? List.of() : List.copyOf(current.waiting);
+  }
+
+  private CompletableFuture<ResponseHeader> release() {
+    current = null;
+    return enqueue(key::delete);
+  }
+
+  private <T> CompletableFuture<T> enqueueIfRoom(Supplier<CompletableFuture<T>> write) {
+    return queuedWrites < MAX_QUEUED_WRITES
+        ? enqueue(write)
+        : CompletableFuture.failedFuture(
+            new EtcdException(
+                RpcError.Code.RESOURCE_EXHAUSTED,
+                "too many pending calls on one lock or election"));
+  }
+
+  /// Runs `write` after all earlier writes, even if the returned future is cancelled.
+  private <T> CompletableFuture<T> enqueue(Supplier<CompletableFuture<T>> write) {
+    queuedWrites++;
+    CompletableFuture<T> written =
+        lastWrite.thenComposeAsync(previous -> write.get(), SharedEventLoops.shared());
+    lastWrite =
+        written.handle(
+            (result, error) -> {
+              synchronized (lock) {
+                queuedWrites--;
+                retireIfIdle();
+              }
+              return null;
+            });
+    return written.copy();
+  }
+
+  private void retireIfIdle() {
+    if (current != null || queuedWrites > 0 || sweeping) {
+      return;
     }
-    KeyValue oldest = ((GetResponse) response.responses().get(1)).kvs().getFirst();
-    long mine =
-        response.responses().getFirst() instanceof GetResponse again
-            ? again.kvs().getFirst().createRevision()
-            : response.header().revision();
-    if (oldest.createRevision() == mine) {
-      return CompletableFuture.completedFuture(new Ownership(key, mine, response.header()));
+    if (key.mayBeLeftOver() && !session.hasEnded()) {
+      sweeping = true;
+      var unused =
+          SharedEventLoops.shared()
+              .schedule(this::sweep, session.pollMillis(), TimeUnit.MILLISECONDS);
+    } else {
+      session.removeEntry(name, this);
     }
-    return turn(mine, left)
-        .thenCompose(gone -> session.kv().get(key))
-        .thenCompose(own -> confirmed(own, mine));
   }
 
-  /// The lease may have ended while it waited, or the key was deleted and has queued up again.
-  private CompletableFuture<Ownership> confirmed(GetResponse own, long mine) {
-    if (own.kvs().isEmpty() || own.kvs().getFirst().createRevision() != mine) {
-      return CompletableFuture.failedFuture(
-          new EtcdException(RpcError.Code.UNKNOWN, kind + ": session is expired"));
-    }
-    return CompletableFuture.completedFuture(new Ownership(key, mine, own.header()));
-  }
-
-  /// Waits for those before it, the nearest first: so one that leaves wakes one other, not all.
-  private CompletableFuture<ResponseHeader> turn(long mine, CompletableFuture<Void> left) {
-    GetRequest before =
-        GetRequest.of(contest)
-            .withSort(SortOrder.DESCEND, SortTarget.CREATE)
-            .withLimit(1)
-            .withBounds(new RevisionBounds(0, 0, 0, mine - 1));
-    return session
-        .kv()
-        .get(before)
-        .thenCompose(
-            found ->
-                found.kvs().isEmpty()
-                    ? CompletableFuture.completedFuture(found.header())
-                    : deletion(found, left).thenCompose(gone -> turn(mine, left)));
-  }
-
-  private CompletableFuture<WatchResponse> deletion(
-      GetResponse found, CompletableFuture<Void> left) {
-    KeyRange one = KeyRange.single(found.kvs().getFirst().key());
-    Watcher watcher =
-        session.watch().start(WatchRequest.of(one).from(found.header().revision() + 1));
-    var unused = left.thenRun(watcher::close);
-    return deletion(watcher).whenComplete((gone, error) -> watcher.close());
-  }
-
-  private static CompletableFuture<WatchResponse> deletion(Watcher watcher) {
-    return watcher
-        .next()
-        .thenCompose(
-            response ->
-                switch (response) {
-                  case WatchResponse.Events events
-                      when events.events().stream()
-                          .anyMatch(event -> event.type() == Event.Type.DELETE) ->
-                      CompletableFuture.completedFuture(response);
-                  case WatchResponse.Events ignored -> deletion(watcher);
-                  case WatchResponse.Progress ignored -> deletion(watcher);
-                  // The deletion may have been missed: the caller reads the queue again.
-                  case WatchResponse.Compacted ignored ->
-                      CompletableFuture.completedFuture(response);
-                  case WatchResponse.Refused refused ->
-                      CompletableFuture.failedFuture(
-                          new EtcdException(RpcError.Code.UNKNOWN, refused.reason()));
-                  case WatchResponse.Failed failed ->
-                      CompletableFuture.failedFuture(failed.error());
-                  case WatchResponse.Closed ignored ->
-                      CompletableFuture.failedFuture(RpcError.CONTEXT_CANCELED.exception());
+  /// Deletes a key that nobody wants. It would block the queue for as long as the session lives.
+  private void sweep() {
+    var unused =
+        session
+            .kv()
+            .get(key.bytes())
+            .whenComplete(
+                (found, error) -> {
+                  synchronized (lock) {
+                    sweeping = false;
+                    if (current == null
+                        && error == null
+                        && (!found.kvs().isEmpty() || key.isDeletionPending())) {
+                      var unusedDeletion = release();
+                    }
+                    retireIfIdle();
+                  }
                 });
   }
 
-  /// Announces another value, as long as the key is there.
-  CompletableFuture<ResponseHeader> proclaim(ByteString value) {
-    return changeIfPresent(lastWritten, put(value))
-        .thenCompose(
-            response ->
-                response.succeeded()
-                    ? CompletableFuture.completedFuture(response.header())
-                    : CompletableFuture.failedFuture(
-                        new EtcdException(RpcError.Code.UNKNOWN, kind + ": not leader")));
-  }
+  /// One call of `lock` or `campaign`.
+  final class Claim {
+    private final Acquisition acquisition;
+    private final String kind;
+    private final CompletableFuture<Ownership> granted = new CompletableFuture<>();
 
-  /// The key that wins now.
-  CompletableFuture<Optional<KeyValue>> winner() {
-    return session.kv().get(oldest(contest)).thenApply(found -> found.kvs().stream().findFirst());
-  }
+    /// Completes when the claim is decided, or is known to wait behind another session.
+    private final CompletableFuture<Boolean> queued = new CompletableFuture<>();
 
-  /// Takes part no longer, whether it waits or has won.
-  CompletableFuture<ResponseHeader> leave() {
-    leaving.getAndSet(new CompletableFuture<>()).complete(null);
-    // A deletion that overtook the creation, by way of another member, would leave the key behind.
-    return entering
-        .handle((entered, error) -> DeleteRequest.of(KeyRange.single(key)))
-        .thenCompose(delete -> changeIfPresent(lastWritten, delete))
-        .thenApply(deleted -> deleted.header());
-  }
+    /// Keeps a grant and a failure from both taking effect.
+    private final AtomicBoolean decided = new AtomicBoolean();
 
-  private PutRequest put(ByteString value) {
-    return PutRequest.of(key, value).withLease(session.leaseId());
-  }
+    private CompletableFuture<?> withdrawal = CompletableFuture.completedFuture(null);
 
-  /// Tries until the change succeeds or the key is gone.
-  private CompletableFuture<TxnResponse> changeIfPresent(long modRevision, Op change) {
-    return changeAt(modRevision, change)
-        .thenCompose(
-            response ->
-                response.succeeded() || found(response).isEmpty()
-                    ? CompletableFuture.completedFuture(response)
-                    : changeIfPresent(found(response).getFirst().modRevision(), change));
-  }
+    private Claim(Acquisition acquisition, String kind) {
+      this.acquisition = acquisition;
+      this.kind = kind;
+    }
 
-  private CompletableFuture<TxnResponse> changeAt(long modRevision, Op change) {
-    return write(
-        new TxnRequest(
-            List.of(Compare.key(key, Compare.Relation.EQUAL, new Compare.ModRevision(modRevision))),
-            List.of(change),
-            List.of(GetRequest.of(KeyRange.single(key)))));
-  }
+    /// Returns the outcome. A caller that cancels it stays in the queue.
+    CompletableFuture<Ownership> future() {
+      var unused = granted.whenComplete((ownership, error) -> keep());
+      return granted;
+    }
 
-  private CompletableFuture<TxnResponse> write(TxnRequest request) {
-    return session
-        .kv()
-        .txn(request)
-        .thenApply(
-            response -> {
-              if (response.succeeded()) {
-                lastWritten = response.header().revision();
-              }
-              return response;
-            });
-  }
+    /// Waits for the outcome, and withdraws the claim unless it is granted. The timeout cannot end
+    /// the wait before the first response, so a free lock is always taken.
+    Optional<Ownership> await(Duration timeout) throws InterruptedException {
+      long startNanos = System.nanoTime();
+      var unused = granted.whenComplete((ownership, error) -> queued.complete(true));
+      Optional<Ownership> won;
+      try {
+        Futures.await(queued);
+        won = Futures.await(granted, timeout.minusNanos(System.nanoTime() - startNanos));
+      } catch (InterruptedException | RuntimeException e) {
+        granted.cancel(false);
+        try {
+          Futures.await(withdraw());
+        } catch (EtcdException stillQueued) {
+          e.addSuppressed(stillQueued);
+        }
+        throw e;
+      }
+      if (won.isPresent()) {
+        keep();
+      } else {
+        Futures.await(withdraw());
+      }
+      return won;
+    }
 
-  /// The key, if it exists, as a transaction read it after its comparison failed.
-  private static List<KeyValue> found(TxnResponse failed) {
-    return ((GetResponse) failed.responses().getFirst()).kvs();
+    void expire() {
+      fail(new EtcdException(RpcError.Code.UNKNOWN, kind + ": session is expired"));
+    }
+
+    private CompletableFuture<ContestKey.Place> place(ByteString value) {
+      synchronized (lock) {
+        if (acquisition != current || session.hasEnded()) {
+          return CompletableFuture.failedFuture(RpcError.CONTEXT_CANCELED.exception());
+        }
+      }
+      return key.create(value)
+          .thenApply(
+              place -> {
+                synchronized (lock) {
+                  if (acquisition.createRevision != 0
+                      && acquisition.createRevision != place.createRevision()) {
+                    acquisition.kept =
+                        false; // Another client has deleted the key that was granted.
+                  }
+                  acquisition.createRevision = place.createRevision();
+                }
+                return place;
+              });
+    }
+
+    private void placed(ContestKey.Place place, @Nullable Throwable error) {
+      if (error != null) {
+        if (session.hasEnded() || Errors.is(error, RpcError.LEASE_NOT_FOUND)) {
+          expire();
+        } else {
+          fail(error);
+        }
+      } else if (place.first()) {
+        grant(place, place.header());
+      } else {
+        queued.complete(true);
+        awaitTurn(place);
+      }
+    }
+
+    private void awaitTurn(ContestKey.Place place) {
+      CompletableFuture<Optional<ResponseHeader>> turn =
+          QueueWait.start(
+              session,
+              ContestKey.contest(name),
+              new Ownership(key.bytes(), place.createRevision(), place.header()));
+      var unused = granted.whenComplete((ownership, error) -> turn.cancel(false));
+      var unusedTurn =
+          turn.whenComplete(
+              (header, error) -> {
+                if (error == null) {
+                  header.ifPresentOrElse(first -> grant(place, first), this::expire);
+                } else {
+                  fail(error);
+                }
+              });
+    }
+
+    private void grant(ContestKey.Place place, ResponseHeader header) {
+      if (session.hasEnded()) {
+        expire();
+      } else if (decided.compareAndSet(false, true)) {
+        granted.complete(new Ownership(key.bytes(), place.createRevision(), header));
+      }
+    }
+
+    private void fail(Throwable error) {
+      if (!granted.isDone() && decided.compareAndSet(false, true)) {
+        var unused = withdraw();
+        granted.completeExceptionally(error);
+      }
+    }
+
+    private void keep() {
+      synchronized (lock) {
+        acquisition.kept |= acquisition.waiting.remove(this);
+      }
+    }
+
+    /// Ends the acquisition if no other call needs it, and returns the deletion of its key.
+    private CompletableFuture<?> withdraw() {
+      synchronized (lock) {
+        boolean last = acquisition.waiting.remove(this) && acquisition.waiting.isEmpty();
+        if (last && !acquisition.kept && acquisition == current) {
+          withdrawal = release();
+        }
+        return withdrawal;
+      }
+    }
   }
 }

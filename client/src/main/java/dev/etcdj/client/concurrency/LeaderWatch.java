@@ -58,7 +58,7 @@ public final class LeaderWatch implements AutoCloseable {
   public LeaderWatch(Kv kv, Watch watch, ByteString name) {
     this.kv = kv;
     this.watch = watch;
-    this.contest = ContestEntry.contest(name);
+    this.contest = ContestKey.contest(name);
   }
 
   /// Returns the leader's key and value: first the current one, then each change. While there is no
@@ -84,7 +84,7 @@ public final class LeaderWatch implements AutoCloseable {
     }
     Watcher watcher = leader;
     if (watcher == null) {
-      return kv.get(ContestEntry.oldest(contest)).thenCompose(this::found);
+      return kv.get(ContestKey.oldest(contest)).thenCompose(this::found);
     }
     return watcher.next().thenCompose(response -> heard(watcher, response));
   }

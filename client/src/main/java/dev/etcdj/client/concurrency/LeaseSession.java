@@ -1,11 +1,24 @@
 package dev.etcdj.client.concurrency;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.client.kv.Kv;
 import dev.etcdj.client.lease.KeepAlive;
 import dev.etcdj.client.lease.Lease;
+import dev.etcdj.client.transport.Errors;
 import dev.etcdj.client.transport.Futures;
+import dev.etcdj.client.transport.UnknownOutcomeException;
 import dev.etcdj.client.watch.Watch;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /// A lease that is kept alive while this process runs. Locks and election candidacies are attached
 /// to it.
@@ -17,17 +30,29 @@ import java.util.concurrent.CompletableFuture;
 /// ```
 ///
 /// Thread: safe.
+@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class LeaseSession implements AutoCloseable {
+  private static final int MAX_WRITE_ATTEMPTS = 4;
+  private static final long MIN_POLL_SECONDS = 1;
+  private static final long MAX_POLL_SECONDS = 5;
+
   private final Kv kv;
   private final Watch watch;
   private final Lease lease;
   private final KeepAlive keepAlive;
+  private final long pollMillis;
 
-  private LeaseSession(Kv kv, Watch watch, Lease lease, KeepAlive keepAlive) {
+  /// The locks and elections in use, by name. Its monitor guards it and all entries.
+  private final Map<ByteString, ContestEntry> entries = new HashMap<>();
+
+  private LeaseSession(Kv kv, Watch watch, Lease lease, KeepAlive keepAlive, long ttlSeconds) {
     this.kv = kv;
     this.watch = watch;
     this.lease = lease;
     this.keepAlive = keepAlive;
+    this.pollMillis =
+        TimeUnit.SECONDS.toMillis(Math.clamp(ttlSeconds / 3, MIN_POLL_SECONDS, MAX_POLL_SECONDS));
+    var unused = keepAlive.ended().thenRun(this::expireWaiters);
   }
 
   /// Opens a session. Applications use `Client.session`.
@@ -35,7 +60,7 @@ public final class LeaseSession implements AutoCloseable {
       Kv kv, Watch watch, Lease lease, long ttlSeconds) {
     return Futures.acquire(
         lease.grantAndKeepAlive(ttlSeconds, renewed -> {}),
-        keepAlive -> new LeaseSession(kv, watch, lease, keepAlive),
+        keepAlive -> new LeaseSession(kv, watch, lease, keepAlive, ttlSeconds),
         LeaseSession::end);
   }
 
@@ -45,7 +70,7 @@ public final class LeaseSession implements AutoCloseable {
   }
 
   /// Completes when the lease has expired or is about to. Other sessions may then acquire this
-  /// session's locks.
+  /// session's locks. See [KeepAlive#ended].
   public CompletableFuture<KeepAlive.End> ended() {
     return keepAlive.ended();
   }
@@ -53,7 +78,26 @@ public final class LeaseSession implements AutoCloseable {
   /// Revokes the lease, which releases all its locks and candidacies.
   public CompletableFuture<Void> end() {
     keepAlive.close();
-    return lease.revoke(leaseId()).thenApply(revoked -> null);
+    // Holders learn of the end before another session can take their locks.
+    return ended().thenCompose(why -> revoke()).copy();
+  }
+
+  /// The revocation is repeatable, because the server does not choose a lease ID twice.
+  private CompletableFuture<Void> revoke() {
+    AtomicInteger attempts = new AtomicInteger();
+    return repeatable(
+            () -> {
+              attempts.incrementAndGet();
+              return lease.revoke(leaseId());
+            })
+        .handle(
+            (revoked, error) -> {
+              if (error != null
+                  && !(attempts.get() > 1 && Errors.is(error, RpcError.LEASE_NOT_FOUND))) {
+                throw Errors.of(error);
+              }
+              return null;
+            });
   }
 
   /// Revokes the lease and waits for the response. If that fails or is interrupted, the lease
@@ -65,6 +109,63 @@ public final class LeaseSession implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /// Runs a write that does no harm if it arrives twice. It is sent again if its member or its
+  /// connection fails, but not after the call's timeout.
+  static <T> CompletableFuture<T> repeatable(Supplier<CompletableFuture<T>> write) {
+    return write.get().exceptionallyCompose(failure -> repeat(write, Errors.of(failure), 1));
+  }
+
+  private static <T> CompletableFuture<T> repeat(
+      Supplier<CompletableFuture<T>> write, EtcdException last, int attempts) {
+    if (attempts == MAX_WRITE_ATTEMPTS
+        || !(last instanceof UnknownOutcomeException)
+        || last.code() != RpcError.Code.UNAVAILABLE) {
+      return CompletableFuture.failedFuture(last);
+    }
+    return write
+        .get()
+        .exceptionallyCompose(
+            failure -> {
+              EtcdException error = Errors.of(failure);
+              // Even if this attempt changed nothing, the outcome of the earlier one is unknown.
+              return error instanceof UnknownOutcomeException
+                      || Errors.is(error, RpcError.LEASE_NOT_FOUND)
+                  ? repeat(write, error, attempts + 1)
+                  : CompletableFuture.failedFuture(last);
+            });
+  }
+
+  /// Calls `action` with the entry of `name`, under the lock that guards it.
+  <T> T withEntry(ByteString name, Function<ContestEntry, T> action) {
+    synchronized (entries) {
+      return action.apply(
+          entries.computeIfAbsent(name, absent -> new ContestEntry(this, name, entries)));
+    }
+  }
+
+  void removeEntry(ByteString name, ContestEntry idle) {
+    synchronized (entries) {
+      entries.remove(name, idle);
+    }
+  }
+
+  private void expireWaiters() {
+    List<ContestEntry.Claim> waiting = new ArrayList<>();
+    synchronized (entries) {
+      entries.values().forEach(entry -> waiting.addAll(entry.waiting()));
+    }
+    waiting.forEach(ContestEntry.Claim::expire);
+  }
+
+  boolean hasEnded() {
+    return ended().isDone();
+  }
+
+  /// Returns the time between the reads that find what a watch or a lost response did not report.
+  long pollMillis() {
+    return pollMillis;
   }
 
   Kv kv() {

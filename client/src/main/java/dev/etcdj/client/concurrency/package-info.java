@@ -5,6 +5,8 @@
 /// oldest key wins, and each contender waits for its predecessor. etcd's own clients use the same
 /// protocol, so they can share locks and elections. When a process dies, its lease expires and its
 /// key is deleted.
+///
+/// Read in this order: `ContestEntry` (the order of calls), `ContestKey` (the writes), `QueueWait`.
 @NullMarked
 package dev.etcdj.client.concurrency;
 

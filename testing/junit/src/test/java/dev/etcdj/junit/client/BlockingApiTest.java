@@ -17,6 +17,7 @@ import dev.etcdj.client.concurrency.LeaderWatch;
 import dev.etcdj.client.concurrency.LeaseSession;
 import dev.etcdj.client.concurrency.Mutex;
 import dev.etcdj.client.concurrency.Ownership;
+import dev.etcdj.client.kv.DeleteRequest;
 import dev.etcdj.client.kv.GetRequest;
 import dev.etcdj.client.kv.KeyRange;
 import dev.etcdj.client.lease.KeepAlive;
@@ -119,7 +120,10 @@ class BlockingApiTest extends ServerUnderTest {
       etcd.mutex(one, "m").lock();
       var stale = new Mutex(two, "m").lock();
       await(() -> allKeys(etcd).size() == 2);
-      etcd.mutex(two, "m").unlock();
+      etcd.kv()
+          .delete(
+              DeleteRequest.of(
+                  KeyRange.single(copyFromUtf8("m/" + Long.toHexString(two.leaseId())))));
       var rightful = new Mutex(three, "m").lock();
       await(() -> allKeys(etcd).size() == 2);
       var behind = new Mutex(two, "m").lock();
@@ -128,6 +132,29 @@ class BlockingApiTest extends ServerUnderTest {
       rightful.get();
       assertThrows(EtcdException.class, () -> Futures.await(stale));
       assertFalse(behind.isDone());
+    }
+  }
+
+  @Test
+  void aCallActsOnlyOnItsOwnAcquisition() throws Exception {
+    try (LeaseSession one = etcd.session(600);
+        LeaseSession two = etcd.session(600)) {
+      long token = etcd.mutex(one, "m").tryLock(Duration.ZERO).orElseThrow().createRevision();
+      for (int i = 0; i < 10; i++) {
+        new Mutex(one, "m").unlock().cancel(false);
+        long next = etcd.mutex(one, "m").lock().createRevision();
+        assertTrue(next > token);
+        token = next;
+      }
+      var waiting = new Mutex(two, "m").lock();
+      assertEquals(Optional.empty(), etcd.mutex(two, "m").tryLock(Duration.ZERO));
+      assertEquals(
+          token, etcd.mutex(one, "m").tryLock(Duration.ZERO).orElseThrow().createRevision());
+      assertEquals(2, allKeys(etcd).size());
+      two.end().get();
+      assertEquals(
+          "mutex: session is expired",
+          assertThrows(EtcdException.class, () -> Futures.await(waiting)).text());
     }
   }
 
