@@ -2,6 +2,7 @@
 module dev.etcdj.client {
   requires transitive dev.etcdj.proto;
   requires io.grpc.netty;
+  requires io.netty.buffer;
   requires io.netty.common;
   requires io.netty.handler;
   requires io.netty.transport;

@@ -4,6 +4,7 @@ import dev.etcdj.client.eventloop.SharedEventLoops;
 import dev.etcdj.testkit.FreePorts;
 import io.grpc.BindableService;
 import io.grpc.Server;
+import io.grpc.ServerCredentials;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
@@ -49,6 +50,14 @@ public final class FaultyServer implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /// Serves with TLS.
+  public static FaultyServer start(int port, ServerCredentials tls, BindableService service)
+      throws IOException {
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
+    return new FaultyServer(
+        NettyServerBuilder.forAddress(address, tls).addService(service).build().start());
   }
 
   /// Serves on a Unix domain socket.
