@@ -15,13 +15,15 @@ import dev.etcdj.client.transport.Calls;
 import dev.etcdj.client.transport.Transport;
 import dev.etcdj.client.transport.UserPassword;
 import dev.etcdj.client.watch.Watch;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /// A client for one cluster, and the entry point to every API.
 ///
-/// Opening a client makes no connection and starts no thread. Futures complete on shared event
-/// loops, so use the `…Async` methods for work that blocks. Every failure is an `EtcdException`
-/// with the gRPC code and etcd's exact text.
+/// Opening a client makes no connection and starts no thread, unless it follows the member list.
+/// Futures complete on shared event loops, so use the `…Async` methods for work that blocks. Every
+/// failure is an `EtcdException` with the gRPC code and etcd's exact text.
 ///
 /// ```java
 /// try (Client client = Client.open("http://127.0.0.1:2379")) {
@@ -64,7 +66,12 @@ public final class Client implements AutoCloseable {
       transport = transport.as(user);
     }
     Calls calls = transport.calls(new CallSettings(config.callTimeout(), false));
-    return new Client(transport, calls, new KeepAlives(calls));
+    Client client = new Client(transport, calls, new KeepAlives(calls));
+    Duration interval = config.followMembers();
+    if (interval != null) {
+      client.followMembers(interval);
+    }
+    return client;
   }
 
   /// Opens a client with the default settings; see [ClientConfig.Builder].
@@ -138,6 +145,33 @@ public final class Client implements AutoCloseable {
   /// Returns the API for member status, alarms, defragmentation and backups.
   public Maintenance maintenance() {
     return new Maintenance(calls);
+  }
+
+  /// Reads the member list until the client is closed. After a failure the last list stays in use.
+  private void followMembers(Duration interval) {
+    if (transport.closed()) {
+      return;
+    }
+    var unused =
+        cluster()
+            .members(false)
+            .whenComplete(
+                (list, error) -> {
+                  if (error == null) {
+                    transport.setMemberUrls(
+                        list.members().stream()
+                            .filter(member -> !member.isLearner())
+                            .flatMap(member -> member.clientUrls().stream())
+                            .toList());
+                  }
+                  var unusedTimer =
+                      transport
+                          .scheduler()
+                          .schedule(
+                              () -> followMembers(interval),
+                              TimeUnit.NANOSECONDS.convert(interval),
+                              TimeUnit.NANOSECONDS);
+                });
   }
 
   /// Closes the connections. Calls in flight fail, and watches and keepalives end.

@@ -12,6 +12,7 @@ import dev.etcdj.client.transport.UserPassword;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The settings of a client. Create them with [#builder()]; [Builder] describes each setting and
@@ -37,6 +38,7 @@ import org.jspecify.annotations.Nullable;
 /// @param user the credentials to log in with; null if the client does not log in
 /// @param observers the hooks for metrics and traces
 /// @param quickStart has no effect
+/// @param followMembers the time between reads of the member list; null if it is not read
 public record ClientConfig(
     List<String> endpoints,
     Duration connectTimeout,
@@ -47,17 +49,47 @@ public record ClientConfig(
     TokenSource tokens,
     @Nullable UserPassword user,
     List<CallObserver> observers,
-    boolean quickStart) {
+    boolean quickStart,
+    @Nullable Duration followMembers) {
 
   /// Creates a configuration from all settings. Prefer [#builder()], which has defaults.
   ///
-  /// @throws IllegalArgumentException if there is no endpoint
+  /// @throws IllegalArgumentException if there is no endpoint, or `followMembers` is not positive
   public ClientConfig {
-    endpoints = List.copyOf(endpoints);
+    endpoints = endpoints.stream().flatMap(ClientConfig::splitAtCommas).toList();
     observers = List.copyOf(observers);
     if (endpoints.isEmpty()) {
       throw new IllegalArgumentException("no endpoints");
     }
+    if (followMembers != null && !followMembers.isPositive()) {
+      throw new IllegalArgumentException("followMembers must be positive: " + followMembers);
+    }
+  }
+
+  /// Creates a configuration that does not follow the member list.
+  public ClientConfig(
+      List<String> endpoints,
+      Duration connectTimeout,
+      @Nullable Duration callTimeout,
+      Pings pings,
+      MessageLimits limits,
+      @Nullable TlsOptions tls,
+      TokenSource tokens,
+      @Nullable UserPassword user,
+      List<CallObserver> observers,
+      boolean quickStart) {
+    this(
+        endpoints,
+        connectTimeout,
+        callTimeout,
+        pings,
+        limits,
+        tls,
+        tokens,
+        user,
+        observers,
+        quickStart,
+        null);
   }
 
   /// Creates a configuration without a user or observers.
@@ -83,6 +115,19 @@ public record ClientConfig(
         null,
         List.of(),
         false);
+  }
+
+  private static Stream<String> splitAtCommas(String list) {
+    if (!list.contains(",")) {
+      return Stream.of(list);
+    }
+    // The name of a socket file may have commas, so only a scheme ends it.
+    return Stream.of(list.split(",(?=\\s*(https?|unixs?):)", -1))
+        .map(String::strip)
+        .flatMap(
+            part -> part.matches("unixs?:.*") ? Stream.of(part) : Stream.of(part.split(",", -1)))
+        .map(String::strip)
+        .filter(endpoint -> !endpoint.isEmpty());
   }
 
   /// Returns a builder with the default settings. Only the endpoints must be set.
@@ -182,6 +227,7 @@ public record ClientConfig(
     private @Nullable UserPassword user;
     private final List<CallObserver> observers = new ArrayList<>();
     private boolean quickStart;
+    private @Nullable Duration followMembers;
 
     private Builder() {}
 
@@ -196,9 +242,11 @@ public record ClientConfig(
       user = config.user;
       observers.addAll(config.observers);
       quickStart = config.quickStart;
+      followMembers = config.followMembers;
     }
 
-    /// Sets the members' client addresses. [Client#open(ClientConfig)] rejects malformed ones.
+    /// Sets the members' client addresses. [Client#open(ClientConfig)] rejects malformed ones. One
+    /// string may hold several, separated by commas.
     ///
     /// - `host:port`, `http://host:port` or `https://host:port`: every address of the host
     /// - `https://_service._tcp.domain`: the targets of these SRV records
@@ -212,6 +260,16 @@ public record ClientConfig(
     /// Sets the members' client addresses; see [#endpoints(List)].
     public Builder endpoints(String... value) {
       return endpoints(List.of(value));
+    }
+
+    /// Makes the client read the member list when it opens and then at this interval. It uses the
+    /// voters' advertised client URLs beside the configured endpoints, if they have the same
+    /// scheme. This has no effect on a client without a TCP endpoint.
+    ///
+    /// @param interval null, the default, to use only the configured endpoints
+    public Builder followMembers(@Nullable Duration interval) {
+      followMembers = interval;
+      return this;
     }
 
     /// Sets the timeout of one connection attempt; the default is 2 seconds. After a failed attempt
@@ -275,7 +333,7 @@ public record ClientConfig(
 
     /// Returns the configuration.
     ///
-    /// @throws IllegalArgumentException if there is no endpoint
+    /// @throws IllegalArgumentException if there is no endpoint, or `followMembers` is not positive
     public ClientConfig build() {
       return new ClientConfig(
           endpoints,
@@ -287,7 +345,8 @@ public record ClientConfig(
           tokens,
           user,
           observers,
-          quickStart);
+          quickStart,
+          followMembers);
     }
   }
 }

@@ -93,7 +93,7 @@ final class ClientConfigTest {
   void toBuilderKeepsEverySetting() {
     ClientConfig config =
         new ClientConfig(
-            ENDPOINTS, CONNECT, null, PINGS, LIMITS, TLS, TOKENS, USER, List.of(FIRST), true);
+            ENDPOINTS, CONNECT, null, PINGS, LIMITS, TLS, TOKENS, USER, List.of(FIRST), true, CALL);
     assertEquals(config, config.toBuilder().build());
   }
 
@@ -112,6 +112,14 @@ final class ClientConfigTest {
     ClientConfig config = builder.build();
     builder.addObserver(SECOND);
     assertEquals(List.of(FIRST), config.observers());
+  }
+
+  @Test
+  void commasSeparateEndpointsButMayBeInAFileName() {
+    assertEquals(
+        List.of("a:1", "b:2", "unix://c,d", "http://e:3", "[::1]:4", "f:5"),
+        ClientConfig.to("a:1, b:2,unix://c,d, http://e:3,[::1]:4,", "f:5").endpoints());
+    assertThrows(IllegalArgumentException.class, () -> ClientConfig.to(","));
   }
 
   @Test

@@ -35,9 +35,15 @@ final class GrpcCarrier {
   private final EndpointList hosts;
   private final EndpointList files;
   private final int localMembers;
+  private final boolean secure;
 
   private GrpcCarrier(
-      List<ManagedChannel> channels, EndpointList hosts, EndpointList files, int localMembers) {
+      List<ManagedChannel> channels,
+      EndpointList hosts,
+      EndpointList files,
+      int localMembers,
+      boolean secure) {
+    this.secure = secure;
     this.hosts = hosts;
     this.files = files;
     this.localMembers = localMembers;
@@ -76,7 +82,11 @@ final class GrpcCarrier {
           .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, connectMillis);
     }
     return new GrpcCarrier(
-        builders.stream().map(builder -> build(builder, options)).toList(), hosts, files, 0);
+        builders.stream().map(builder -> build(builder, options)).toList(),
+        hosts,
+        files,
+        0,
+        tls != null);
   }
 
   /// To members in this JVM, without sockets.
@@ -87,7 +97,7 @@ final class GrpcCarrier {
             .eventLoopGroup(SharedEventLoops.local())
             .channelType(LocalChannel.class, LocalAddress.class);
     EndpointList none = EndpointList.open(List.of());
-    return new GrpcCarrier(List.of(build(builder, options)), none, none, endpoints.size());
+    return new GrpcCarrier(List.of(build(builder, options)), none, none, endpoints.size(), false);
   }
 
   private static ManagedChannel build(NettyChannelBuilder builder, Transport.Options options) {
@@ -147,6 +157,20 @@ final class GrpcCarrier {
     } else {
       channel.notifyWhenStateChanged(state, () -> keepConnecting(channel));
     }
+  }
+
+  void setMemberUrls(List<String> urls) {
+    List<Endpoint> usable = new ArrayList<>();
+    for (String url : urls) {
+      try {
+        if (url.startsWith(secure ? "https://" : "http://")) {
+          usable.add(Endpoint.parse(url));
+        }
+      } catch (IllegalArgumentException e) {
+        // One member's malformed URL must not hide the other members.
+      }
+    }
+    hosts.setDiscovered(usable);
   }
 
   int addresses() {

@@ -107,6 +107,12 @@ public final class Transport implements AutoCloseable {
     return carrier.addresses() > 1;
   }
 
+  /// Replaces the URLs that are used beside the configured endpoints. It ignores those whose scheme
+  /// differs from that of the TCP connections.
+  public void setMemberUrls(List<String> urls) {
+    carrier.setMemberUrls(urls);
+  }
+
   MessageLimits limits() {
     return options.limits;
   }
