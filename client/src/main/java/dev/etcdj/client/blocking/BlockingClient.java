@@ -1,5 +1,6 @@
 package dev.etcdj.client.blocking;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.client.auth.Auth;
 import dev.etcdj.client.cluster.Cluster;
 import dev.etcdj.client.concurrency.Election;
@@ -10,9 +11,13 @@ import dev.etcdj.client.kv.Kv;
 import dev.etcdj.client.lease.Lease;
 import dev.etcdj.client.maintenance.Maintenance;
 import dev.etcdj.client.transport.Futures;
+import dev.etcdj.client.watch.Event;
+import dev.etcdj.client.watch.PrefixCache;
 import dev.etcdj.client.watch.Watch;
 import dev.etcdj.client.watch.WatchRequest;
 import dev.etcdj.client.watch.Watcher;
+import java.util.List;
+import java.util.function.Consumer;
 
 /// The client's APIs with blocking methods, suitable for virtual threads.
 ///
@@ -73,6 +78,12 @@ public final class BlockingClient {
   /// Starts a watch, to be read with [Watcher#take].
   public Watcher watch(WatchRequest request) {
     return watch.start(request);
+  }
+
+  /// Waits for [Watch#cache].
+  public PrefixCache cache(ByteString prefix, Consumer<List<Event>> listener)
+      throws InterruptedException {
+    return Futures.await(watch.cache(prefix, listener));
   }
 
   /// Opens a session for locks and elections; see `Client.session`.

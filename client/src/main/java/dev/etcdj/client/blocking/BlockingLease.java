@@ -1,6 +1,8 @@
 package dev.etcdj.client.blocking;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.client.lease.KeepAlive;
+import dev.etcdj.client.lease.KeyRegistration;
 import dev.etcdj.client.lease.Lease;
 import dev.etcdj.client.lease.LeaseGrantResponse;
 import dev.etcdj.client.lease.LeaseKeepAliveResponse;
@@ -58,5 +60,11 @@ public final class BlockingLease {
   /// Waits for [Lease#keepAliveOnce(long)].
   public LeaseKeepAliveResponse keepAliveOnce(long id) throws InterruptedException {
     return Futures.await(lease.keepAliveOnce(id));
+  }
+
+  /// Waits for [Lease#register].
+  public KeyRegistration register(ByteString key, ByteString value, long ttlSeconds)
+      throws InterruptedException {
+    return Futures.await(lease.register(key, value, ttlSeconds));
   }
 }

@@ -1,5 +1,7 @@
 package dev.etcdj.client.lease;
 
+import com.google.protobuf.ByteString;
+import dev.etcdj.client.kv.PutRequest;
 import dev.etcdj.client.transport.CallSettings;
 import dev.etcdj.client.transport.Calls;
 import dev.etcdj.client.transport.Futures;
@@ -73,6 +75,15 @@ public final class Lease {
         grant(ttlSeconds),
         granted -> keepAlives.add(granted.id(), sentNanos, granted.ttlSeconds(), listener),
         KeepAlive::close);
+  }
+
+  /// Puts a key on a lease of its own, and puts it back whenever that lease is lost.
+  ///
+  /// @param ttlSeconds if this process dies, the key is deleted after this time
+  /// @return a future that completes after the first put, or fails with it
+  public CompletableFuture<KeyRegistration> register(
+      ByteString key, ByteString value, long ttlSeconds) {
+    return new KeyRegistration(calls, this, PutRequest.of(key, value), ttlSeconds).open();
   }
 
   /// Revokes a lease and deletes its keys.

@@ -1,7 +1,11 @@
 package dev.etcdj.client.watch;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.client.transport.CallSettings;
 import dev.etcdj.client.transport.Calls;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /// Watches keys.
 ///
@@ -35,5 +39,15 @@ public final class Watch {
     Watcher watcher = new Watcher(calls, request);
     watcher.connect();
     return watcher;
+  }
+
+  /// Opens a cache of the keys with `prefix`.
+  ///
+  /// @param listener gets the first list as puts, and then each change, with `prevKv`. After a
+  ///     compaction it gets the differences, whose deletions have the new list's revision. It runs
+  ///     on an event loop after the cache has changed, and must not block
+  /// @return a future that completes after the first list, or fails with it
+  public CompletableFuture<PrefixCache> cache(ByteString prefix, Consumer<List<Event>> listener) {
+    return PrefixCache.open(calls, prefix, listener);
   }
 }

@@ -4,6 +4,7 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -17,20 +18,29 @@ import dev.etcdj.client.kv.GetRequest;
 import dev.etcdj.client.kv.GetResponse;
 import dev.etcdj.client.kv.KeyRange;
 import dev.etcdj.client.kv.KeyValue;
+import dev.etcdj.client.kv.Op;
 import dev.etcdj.client.kv.PutRequest;
 import dev.etcdj.client.kv.TxnRequest;
 import dev.etcdj.client.lease.KeepAlive;
+import dev.etcdj.client.lease.KeyRegistration;
+import dev.etcdj.client.transport.Futures;
 import dev.etcdj.client.watch.Event;
+import dev.etcdj.client.watch.PrefixCache;
 import dev.etcdj.client.watch.WatchRequest;
 import dev.etcdj.client.watch.WatchResponse;
 import dev.etcdj.client.watch.Watcher;
+import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.embed.MovableClock;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -40,6 +50,7 @@ import org.junit.jupiter.api.Timeout;
 class PatternsGuideTest {
   private final ByteString address = copyFromUtf8("10.0.0.1");
   private final Set<String> mirrored = new HashSet<>();
+  private final BlockingQueue<Event> changes = new LinkedBlockingQueue<>();
   private final Client client;
   private final BlockingClient etcd;
   private final MovableClock clock;
@@ -67,9 +78,44 @@ class PatternsGuideTest {
     }
   }
 
-  private void serveUntil(CompletableFuture<KeepAlive.End> ended) throws InterruptedException {
+  private void serveUntil(CompletableFuture<?> ended) throws InterruptedException {
     assertEquals(1, etcd.kv().get(copyFromUtf8("services/a")).count());
     assertFalse(ended.isDone());
+  }
+
+  @Test
+  void aCacheSeesARegistrationComeAndGo() throws Exception {
+    try (PrefixCache services = etcd.cache(copyFromUtf8("services/"), changes::addAll)) {
+      routeTo(services);
+    }
+  }
+
+  private void routeTo(PrefixCache services) throws InterruptedException {
+    ByteString key = copyFromUtf8("services/a");
+    try (KeyRegistration registration = etcd.lease().register(key, address, 30)) {
+      serveUntil(registration.ended());
+    }
+    assertEquals(address, changes.take().kv().value());
+    assertEquals(address, changes.take().prevKv().value());
+    assertEquals(Optional.empty(), services.get(key));
+  }
+
+  @Test
+  void aCacheListsSeveralPagesAndReportsAListenerThatThrows() throws Exception {
+    for (int batch = 0; batch < 11; batch++) {
+      List<Op> puts = new ArrayList<>();
+      for (int i = 0; i < 100; i++) {
+        puts.add(PutRequest.of(copyFromUtf8(batch + "/" + i), address));
+      }
+      etcd.kv().txn(new TxnRequest(List.of(), puts, List.of()));
+    }
+    BlockingQueue<Event> limited = new LinkedBlockingQueue<>(1_100);
+    try (PrefixCache all = etcd.cache(ByteString.EMPTY, limited::addAll)) {
+      assertEquals(etcd.kv().get(GetRequest.of(KeyRange.all())).kvs(), all.snapshot().kvs());
+      etcd.kv().put(address, address);
+      EtcdException error = assertThrows(EtcdException.class, () -> Futures.await(all.ended()));
+      assertInstanceOf(IllegalStateException.class, error.getCause());
+    }
   }
 
   @Test
