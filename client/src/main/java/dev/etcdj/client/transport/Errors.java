@@ -32,7 +32,8 @@ public final class Errors {
 
   /// Returns whether a member refused a request because of its own state, before it did anything.
   static boolean isMemberRefusal(EtcdException error) {
-    return is(error, RpcError.NOT_SUPPORTED_FOR_LEARNER)
+    return is(error, RpcError.MEMBER_CANNOT_SERVE)
+        || is(error, RpcError.NOT_SUPPORTED_FOR_LEARNER)
         || is(error, RpcError.NO_LEADER)
         || is(error, RpcError.PROPOSAL_DROPPED)
         || is(error, RpcError.REQUEST_TOO_MANY_REQUESTS);

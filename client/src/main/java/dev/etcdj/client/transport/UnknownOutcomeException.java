@@ -19,20 +19,14 @@ public final class UnknownOutcomeException extends EtcdException {
 
   /// Errors that come before a change is proposed, although their code does not say so.
   private static final List<RpcError> REFUSALS =
-      List.of(
-          RpcError.NO_LEADER,
-          RpcError.NOT_SUPPORTED_FOR_LEARNER,
-          RpcError.UNHEALTHY,
-          RpcError.REQUEST_TOO_MANY_REQUESTS,
-          RpcError.PROPOSAL_DROPPED,
-          RpcError.MEMBER_NOT_ENOUGH_STARTED,
-          RpcError.PASSWORD_TOO_LONG);
+      List.of(RpcError.UNHEALTHY, RpcError.MEMBER_NOT_ENOUGH_STARTED, RpcError.PASSWORD_TOO_LONG);
 
   UnknownOutcomeException(EtcdException original) {
     super(original);
   }
 
   /// What the caller gets for a change that was sent and ended with `error`.
+  @SuppressWarnings("deprecation") // the transport is deprecated only for applications
   static EtcdException classify(EtcdException error) {
     boolean unknown =
         switch (error.code()) {
@@ -58,6 +52,6 @@ public final class UnknownOutcomeException extends EtcdException {
               UNAUTHENTICATED ->
               false;
         };
-    return unknown ? new UnknownOutcomeException(error) : error;
+    return unknown && !Errors.isMemberRefusal(error) ? new UnknownOutcomeException(error) : error;
   }
 }
