@@ -1,11 +1,14 @@
 package dev.etcdj.client.lease;
 
+import dev.etcdj.client.kv.Compare;
 import dev.etcdj.client.kv.Kv;
 import dev.etcdj.client.kv.PutRequest;
+import dev.etcdj.client.kv.TxnRequest;
 import dev.etcdj.client.transport.Calls;
 import dev.etcdj.client.transport.Errors;
 import dev.etcdj.client.transport.Futures;
 import dev.etcdj.proto.status.RpcError;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -15,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// A key that exists while this process runs and reaches the cluster. When its lease is lost, the
 /// registration grants a new one and puts the key back.
 ///
-/// The key must belong to one process. If another client deletes or overwrites it, it stays so
-/// until the lease is lost.
+/// Each renewal also puts the key back if it was deleted. A value that another client has written
+/// stays until the lease is lost.
 ///
 /// ```java
 /// try (KeyRegistration registration = client.lease().register(key, address, 10).join()) {
@@ -24,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// }
 /// ```
 ///
-/// Thread: safe. All state belongs to one event loop.
+/// Thread: safe. The current lease belongs to one event loop.
 @SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class KeyRegistration implements AutoCloseable {
   private static final long RETRY_MILLIS = 500;
@@ -41,6 +44,9 @@ public final class KeyRegistration implements AutoCloseable {
   private final CompletableFuture<Boolean> released;
 
   private @Nullable KeepAlive lease;
+
+  /// The lease of the last successful put. The thread that renews leases reads it.
+  private volatile long registeredLeaseId;
 
   KeyRegistration(Calls calls, Lease leases, PutRequest put, long ttlSeconds) {
     this.calls = calls;
@@ -79,14 +85,16 @@ public final class KeyRegistration implements AutoCloseable {
   }
 
   /// Revokes the old lease first. A put that arrives late could otherwise attach the key to that
-  /// lease again, and the key would expire unnoticed.
+  /// lease again, and the key would expire with it.
   private void register() {
     if (ended.isDone()) {
       return;
     }
     var unused =
         revoke()
-            .thenCompose(revoked -> leases.grantAndKeepAlive(ttlSeconds, renewal -> {}))
+            .thenCompose(
+                revoked ->
+                    leases.grantAndKeepAlive(ttlSeconds, renewal -> putIfMissing(renewal.id())))
             .thenComposeAsync(this::putUntilLost, loop)
             .whenCompleteAsync((lost, error) -> retry(error), loop);
   }
@@ -100,9 +108,30 @@ public final class KeyRegistration implements AutoCloseable {
         .put(put.withLease(granted.id()))
         .thenCompose(
             response -> {
+              registeredLeaseId = granted.id();
               opened.complete(this);
               return granted.ended().thenAccept(why -> {});
             });
+  }
+
+  /// The next renewal makes up for a failure. The read comes first, because it writes no log entry.
+  private void putIfMissing(long leaseId) {
+    if (leaseId != registeredLeaseId) {
+      return;
+    }
+    Kv kv = new Kv(calls);
+    Compare absent = Compare.key(put.key(), Compare.Relation.EQUAL, new Compare.Version(0));
+    var unused =
+        kv.get(put.key())
+            .thenAccept(
+                found -> {
+                  if (found.kvs().isEmpty()) {
+                    var unusedPut =
+                        kv.txn(
+                            new TxnRequest(
+                                List.of(absent), List.of(put.withLease(leaseId)), List.of()));
+                  }
+                });
   }
 
   private void retry(@Nullable Throwable error) {
