@@ -160,7 +160,7 @@ public final class Calls {
       return CompletableFuture.failedFuture(tooLarge);
     }
     RetriableCall<Q, R, T> call = new RetriableCall<>(this, method, request, retry, convert);
-    call.attempt();
+    call.start();
     return call.future();
   }
 

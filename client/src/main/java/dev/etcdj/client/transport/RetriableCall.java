@@ -13,6 +13,7 @@ import io.grpc.Status;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// One request with all its attempts.
 ///
 /// Attempts follow one another, never overlap, so its fields need no lock: each attempt starts
-/// after the one before it has closed.
+/// after the one before it has closed. A hedged read is a second instance; see [#hedge].
 @SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class RetriableCall<Q, R, T> {
   static final int MAX_ATTEMPTS = 100;
@@ -39,6 +40,9 @@ final class RetriableCall<Q, R, T> {
   private final @Nullable ObservedCall observed;
   private int attempts;
   private int renewals;
+
+  /// The running attempt, until its response begins. The timer of [#hedge] reads it.
+  private volatile @Nullable ClientCall<Q, R> unanswered;
 
   /// The timeout of an earlier login, whose cause says why there is no connection.
   private @Nullable EtcdException loginTimeout;
@@ -59,11 +63,58 @@ final class RetriableCall<Q, R, T> {
     }
   }
 
+  /// Creates the hedged copy of `slow`, which observers do not see as a call of its own.
+  private RetriableCall(RetriableCall<Q, R, T> slow) {
+    this.calls = slow.calls;
+    this.method = slow.method;
+    this.request = slow.request;
+    this.retry = slow.retry;
+    this.convert = slow.convert;
+    this.deadline = slow.deadline;
+    this.observed = null;
+  }
+
+  void start() {
+    if (retry == Retry.READ && deadline != null && calls.transport().hasAlternatives()) {
+      Future<?> timer =
+          calls
+              .transport()
+              .scheduler()
+              .schedule(
+                  this::hedge,
+                  deadline.timeRemaining(TimeUnit.NANOSECONDS) / 2,
+                  TimeUnit.NANOSECONDS);
+      var unused = future.whenComplete((result, error) -> timer.cancel(false));
+    }
+    attempt();
+  }
+
+  /// Sends a read to another member too, if its own is silent. The first response wins.
+  private void hedge() {
+    ClientCall<Q, R> silent = unanswered;
+    if (silent == null || !calls.transport().hasAlternatives()) {
+      return;
+    }
+    Calls.avoidMemberOf(silent);
+    RetriableCall<Q, R, T> copy = new RetriableCall<>(this);
+    var unused = future.whenComplete((result, error) -> copy.future.cancel(false));
+    var unusedCopy =
+        copy.future.whenComplete(
+            (result, error) -> {
+              if (error == null) {
+                future.complete(result);
+              } else if (!Errors.isTransient(error)) {
+                future.completeExceptionally(error);
+              }
+            });
+    copy.attempt();
+  }
+
   CompletableFuture<T> future() {
     return future;
   }
 
-  void attempt() {
+  private void attempt() {
     if (future.isDone()) {
       return;
     }
@@ -114,13 +165,15 @@ final class RetriableCall<Q, R, T> {
     if (observed != null) {
       observed.addHeaders(headers);
     }
-    call.start(new Answer(sent, login), headers);
+    Answer answer = new Answer(sent, login);
+    unanswered = call;
+    call.start(answer, headers);
     call.request(2); // a second message would be a protocol error; gRPC wants room to see it
     call.sendMessage(request);
     call.halfClose();
     future.whenComplete(
         (ignored, error) -> { // an abandoned future must not leave a call behind
-          if (error != null) {
+          if (!answer.closed) {
             call.cancel("cancelled by the caller", null);
           }
         });
@@ -177,9 +230,17 @@ final class RetriableCall<Q, R, T> {
     private final CompletableFuture<Void> login;
     private @Nullable R message;
 
+    /// The thread that completes the future reads it.
+    volatile boolean closed;
+
     Answer(Sent sent, CompletableFuture<Void> login) {
       this.login = login;
       this.sent = sent;
+    }
+
+    @Override
+    public void onHeaders(Metadata headers) {
+      unanswered = null;
     }
 
     @Override
@@ -189,6 +250,8 @@ final class RetriableCall<Q, R, T> {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
+      closed = true;
+      unanswered = null;
       if (!status.isOk()) {
         EtcdException error = Errors.of(status);
         if (renewals < Calls.MAX_RENEWALS && calls.expireLogin(login, error.text())) {

@@ -113,10 +113,13 @@ class KvRetryTest {
 
   @Test
   void aRefusedChangeIsSentAgain() throws Exception {
-    for (RpcError refusal :
+    for (Status refusal :
         List.of(
-            RpcError.NO_LEADER, RpcError.PROPOSAL_DROPPED, RpcError.REQUEST_TOO_MANY_REQUESTS)) {
-      Refusing member = new Refusing(1, status(refusal));
+            NO_LEADER,
+            status(RpcError.PROPOSAL_DROPPED),
+            status(RpcError.REQUEST_TOO_MANY_REQUESTS),
+            Status.UNAVAILABLE.withDescription("there is no connection available"))) {
+      Refusing member = new Refusing(1, refusal);
       try (FaultyServer server = FaultyServer.start(0, member);
           Client client = Client.open(server.endpoint())) {
         client.kv().put(KEY, KEY).get();
@@ -151,6 +154,29 @@ class KvRetryTest {
         client.kv().put(KEY, KEY).get();
       }
       assertEquals(refusals, learner.requests.get());
+    }
+  }
+
+  @Test
+  void aReadThatGetsNoResponseIsAlsoSentElsewhere() throws Exception {
+    AtomicInteger requests = new AtomicInteger();
+    var silentOnce =
+        new KVGrpc.KVImplBase() {
+          @Override
+          public void range(RangeRequest request, StreamObserver<RangeResponse> to) {
+            if (requests.incrementAndGet() != 2) {
+              to.onNext(RangeResponse.newBuilder().setCount(7).build());
+              to.onCompleted();
+            }
+          }
+        };
+    try (FaultyServer one = FaultyServer.start(0, silentOnce);
+        FaultyServer two = FaultyServer.start(0, silentOnce);
+        Client client =
+            Client.open(ClientConfig.to(one.endpoint(), two.endpoint()).withCallTimeout(null))) {
+      client.kv().get(KEY).get();
+      Kv kv = client.kv().with(client.settings().withTimeout(Duration.ofSeconds(3)));
+      assertEquals(7, kv.get(KEY).get().count());
     }
   }
 
