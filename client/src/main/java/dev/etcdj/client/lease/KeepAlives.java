@@ -120,6 +120,7 @@ public final class KeepAlives {
 
   private void replace(Stream slow) {
     Calls.avoidMemberOf(slow.call);
+    calls.transport().refused();
     slowStreams.add(slow);
     if (slowStreams.size() > MAX_SLOW_STREAMS) {
       slowStreams.remove().call.cancel("a renewal was not answered", null);
@@ -153,6 +154,7 @@ public final class KeepAlives {
       List.copyOf(leases.values()).forEach(lease -> lease.end(KeepAlive.End.CLOSED));
       return;
     }
+    calls.transport().refused();
     var unused = loop.schedule(() -> open(), reopenMillis, TimeUnit.MILLISECONDS);
     reopenMillis = Math.min(MAX_REOPEN_MILLIS, 2 * reopenMillis);
   }

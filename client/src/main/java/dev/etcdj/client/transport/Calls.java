@@ -116,6 +116,7 @@ public final class Calls {
               if (!retriesRefusal(error, attempt) || (deadline != null && deadline.isExpired())) {
                 return CompletableFuture.failedFuture(failure);
               }
+              transport.refused();
               CompletableFuture<Void> pause = new CompletableFuture<>();
               var unused =
                   transport

@@ -126,7 +126,7 @@ public final class Transport implements AutoCloseable {
   }
 
   /// A member could not serve a call, which is going to be made again.
-  void refused() {
+  public void refused() {
     carrier.refused();
   }
 

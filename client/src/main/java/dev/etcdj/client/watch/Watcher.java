@@ -276,6 +276,7 @@ public final class Watcher implements AutoCloseable {
       finish(new WatchResponse.Failed(error));
       return;
     }
+    calls.transport().refused();
     long spread = pause / 2 + ThreadLocalRandom.current().nextLong(pause / 2 + 1);
     var unused =
         calls.transport().scheduler().schedule(this::connect, spread, TimeUnit.MILLISECONDS);
