@@ -196,12 +196,17 @@ final class Contender {
     return new EtcdException(RpcError.Code.CANCELED, "context canceled");
   }
 
-  /// Gives its place up, if it has one (CONC-15, CONC-28). Nobody waits for the outcome: what is
-  /// not deleted goes with its lease.
-  void leave() {
-    if (revision != 0) {
-      var _ =
-          client.txn(Contest.ifCreatedAt(key, revision).addSuccess(Contest.delete(key)).build());
+  /// Gives its place up, if it has one (CONC-15, CONC-28), and then fails with `failure`. A client
+  /// that was told sooner could ask again and win with the key that is about to be deleted. A key
+  /// that cannot be deleted goes with its lease.
+  <R> CompletableFuture<R> leaveAndFail(Throwable failure) {
+    CompletableFuture<R> failed = CompletableFuture.failedFuture(failure);
+    if (revision == 0) {
+      return failed;
     }
+    return client
+        .txn(Contest.ifCreatedAt(key, revision).addSuccess(Contest.delete(key)).build())
+        .thenCompose(_ -> failed)
+        .exceptionallyCompose(_ -> failed);
   }
 }

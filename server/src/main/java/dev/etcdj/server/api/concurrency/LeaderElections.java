@@ -57,12 +57,7 @@ public final class LeaderElections {
       return CompletableFuture.completedFuture(entry);
     }
     return proclaim(client, contender.key(), contender.revision(), contender.lease(), value)
-        .whenComplete(
-            (_, failure) -> {
-              if (failure != null) {
-                contender.leave();
-              }
-            })
+        .exceptionallyCompose(contender::leaveAndFail)
         .thenApply(_ -> entry);
   }
 

@@ -18,12 +18,11 @@ public record Pending<R>(CompletableFuture<R> answer, Runnable cancel) {
                     ? CompletableFuture.failedFuture(Contender.cancellation())
                     : CompletableFuture.completedFuture(reply));
     return new Pending<>(
-        kept.whenComplete(
-            (_, failure) -> {
-              if (failure != null && (leavesWhenFailed || contender.isCancelled())) {
-                contender.leave();
-              }
-            }),
+        kept.exceptionallyCompose(
+            failure ->
+                leavesWhenFailed || contender.isCancelled()
+                    ? contender.leaveAndFail(failure)
+                    : kept),
         () -> {
           if (!kept.isDone()) {
             contender.cancel();

@@ -7,13 +7,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
+import dev.etcdj.proto.etcdserverpb.DowngradeRequest;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.StatusRequest;
 import dev.etcdj.proto.etcdserverpb.StatusResponse;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.proto.v3lockpb.LockRequest;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.server.cluster.health.MemberHealth;
+import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.statemachine.apply.Machine;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -32,10 +36,20 @@ class ClientSheddingTest {
 
   @SuppressWarnings("unchecked")
   private <Q extends MessageLite> TestClient.Exchange call(String method, Q request) {
-    var operation = (UnaryOperation<Q>) pipeline.operations().named("etcdserverpb." + method);
+    String name = method.contains(".") ? method : "etcdserverpb." + method;
+    var operation = (UnaryOperation<Q>) pipeline.operations().named(name);
     TestClient.Exchange exchange = new TestClient(pipeline).call(operation, request);
     member.machine.run();
     return exchange;
+  }
+
+  private TestClient.Exchange lock() {
+    return call("v3lockpb.Lock/Lock", LockRequest.newBuilder().setName(KEY).build());
+  }
+
+  private void commitHeldEntry() {
+    member.raft.commit(EntryType.NORMAL, member.raft.held.getFirst());
+    member.machine.run();
   }
 
   private void addHealthyVoter() {
@@ -77,8 +91,7 @@ class ClientSheddingTest {
     TestClient.Exchange write = call("KV/Put", PUT);
     stall();
     assertEquals(RETRY, read.error);
-    member.raft.commit(EntryType.NORMAL, member.raft.held.getFirst());
-    member.machine.run();
+    commitHeldEntry();
     assertNotNull(write.response);
   }
 
@@ -93,4 +106,18 @@ class ClientSheddingTest {
     assertTrue(new StatusReporter(member.context).linearizableRead().isCompletedExceptionally());
     assertEquals(RETRY, call("Maintenance/Alarm", AlarmRequest.getDefaultInstance()).error);
   }
+
+  /// Otherwise the client could get the lock on another member, with a key that is then deleted.
+  @Test
+  void aWaitingLockEndsOnlyAfterItsKeyIsDeleted() {
+    assertNotNull(lock().response);
+    TestClient.Exchange waiting = lock();
+    addHealthyVoter();
+    member.raft.hold = true;
+    stall();
+    assertEquals("", waiting.error);
+    commitHeldEntry();
+    assertEquals(RpcError.STOPPED.text(), waiting.error);
+  }
+
 }
