@@ -71,12 +71,13 @@ abstract class ComposedOperation<Q extends MessageLite, R extends MessageLite>
   }
 
   /// Errors of the calls within keep their text and lose their code (CONC-2), but for that of a
-  /// member that stops, which clients go by.
+  /// member that stops or cannot serve, which clients go by.
   private static EtcdException ofComposed(EtcdException inner) {
     return switch (inner.code()) {
       case CANCELED, DEADLINE_EXCEEDED, UNKNOWN -> inner;
       default ->
           inner.text().equals(RpcError.STOPPED.text())
+                  || inner.text().equals(RpcError.MEMBER_CANNOT_SERVE.text())
               ? inner
               : new EtcdException(RpcError.Code.UNKNOWN, inner.text());
     };

@@ -107,6 +107,15 @@ class ClientSheddingTest {
     assertEquals(RETRY, call("Maintenance/Alarm", AlarmRequest.getDefaultInstance()).error);
   }
 
+  @Test
+  void aLockThatFindsTheDiskFullIsSentElsewhere() {
+    addHealthyVoter();
+    member.machine.logShortage = "full";
+    TestClient.Exchange refused = lock();
+    assertEquals(RETRY, refused.error);
+    assertEquals(RpcError.Code.UNAVAILABLE, refused.code);
+  }
+
   /// Otherwise the client could get the lock on another member, with a key that is then deleted.
   @Test
   void aWaitingLockEndsOnlyAfterItsKeyIsDeleted() {

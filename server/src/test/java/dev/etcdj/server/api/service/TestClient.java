@@ -2,6 +2,7 @@ package dev.etcdj.server.api.service;
 
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.ConnectionCalls;
 
@@ -29,6 +30,8 @@ final class TestClient implements CallOrigin {
     /// Empty unless an error was sent.
     String error = "";
 
+    RpcError.Code code;
+
     @Override
     public void sendResponse(WireMessage message) {
       response = message.toByteArray();
@@ -37,6 +40,7 @@ final class TestClient implements CallOrigin {
     @Override
     public void sendError(EtcdException why) {
       error = why.text();
+      code = why.code();
       close();
     }
 
