@@ -96,7 +96,7 @@ final class Downgrade extends UnaryOperation<DowngradeRequest> {
                 .setEnabled(true)
                 .setVer(target.clusterVersion())
                 .build();
-    var _ =
+    call.waitsFor(
         context
             .proposer()
             .propose(
@@ -108,7 +108,7 @@ final class Downgrade extends UnaryOperation<DowngradeRequest> {
                   } else {
                     call.loop().execute(() -> reply(call));
                   }
-                });
+                }));
   }
 
   private void reply(UnaryCall<DowngradeRequest> call) {

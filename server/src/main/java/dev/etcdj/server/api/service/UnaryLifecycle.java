@@ -169,11 +169,13 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     return held - permit().bytes();
   }
 
-  /// A write is left to its outcome or its timeout, because it may be in the log.
+  /// A write is left to its outcome or its timeout, because it may be in the log. So is a call that
+  /// has proposed an entry after its read.
   @Override
   public void endIfMemberSheds() {
     ClientShedding shedding = pipeline.shedding();
     if (request != null
+        && !record.wasProposed()
         && operation.route(request) == UnaryOperation.Route.READ_LINEARIZABLE
         && (shedding.refuses(operation) || shedding.refusesToWait(operation))) {
       fail(RpcError.MEMBER_CANNOT_SERVE.exception());

@@ -129,4 +129,23 @@ class ClientSheddingTest {
     assertEquals(RpcError.STOPPED.text(), waiting.error);
   }
 
+  @Test
+  void aDowngradeThatIsProposedAfterItsReadIsNotSentElsewhere() {
+    var version = InternalRaftRequest.newBuilder();
+    version.getClusterVersionSetBuilder().setVer("3.7.0");
+    member.commit(version.build());
+    member.raft.hold = true;
+    var enable =
+        DowngradeRequest.newBuilder()
+            .setAction(DowngradeRequest.DowngradeAction.ENABLE)
+            .setVersion("3.6");
+    TestClient.Exchange downgrade = call("Maintenance/Downgrade", enable.build());
+    member.raft.hold = false;
+    addHealthyVoter();
+    stall();
+    commitHeldEntry();
+    assertNotNull(member.machine.state.downgrade().target());
+    assertNotNull(downgrade.response, downgrade.error);
+  }
+
 }
