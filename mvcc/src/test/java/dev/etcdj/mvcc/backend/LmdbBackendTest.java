@@ -92,6 +92,16 @@ final class LmdbBackendTest extends BackendFaultsContractTest {
   }
 
   @Test
+  void aCommitShowsProgressForEachRow() {
+    long before = backend.commitProgress();
+    put(Bucket.META, "a", "1");
+    put(Bucket.META, "b", "2");
+    assertEquals(before, backend.commitProgress());
+    commitNow();
+    assertEquals(before + 2, backend.commitProgress());
+  }
+
+  @Test
   void moreViewsAreOpenThanThePoolKeeps() {
     put(Bucket.META, "a", "1");
     commitNow();

@@ -26,6 +26,9 @@ import io.grpc.ConnectivityState;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -223,6 +226,7 @@ class DiskFullTest {
       cluster.member(other).awaitHealthy(SOON);
       assertEquals(Status.Code.UNAVAILABLE, watchEnd.get(20, TimeUnit.SECONDS).getCode());
       requireOutOfTheWay(cluster, full);
+      awaitGrpcHealth(cluster, full, ServingStatus.NOT_SERVING);
 
       disks.forEach(SmallDisk::fill);
       // A store finds its disk full only at a commit.
@@ -238,8 +242,20 @@ class DiskFullTest {
       }
       await("it takes writes again", () -> put(cluster, full, "after", 10) == null);
       cluster.awaitHealthy();
+      awaitGrpcHealth(cluster, full, ServingStatus.SERVING);
       cluster.compareMembers(cluster.revision(full));
     }
+  }
+
+  private static void awaitGrpcHealth(ProcessCluster cluster, int member, ServingStatus expected)
+      throws Exception {
+    var health =
+        HealthGrpc.newBlockingStub(cluster.channel(member))
+            .withDeadlineAfter(20, TimeUnit.SECONDS)
+            .withWaitForReady();
+    await(
+        "gRPC health is " + expected,
+        () -> health.check(HealthCheckRequest.getDefaultInstance()).getStatus() == expected);
   }
 
   /// @return how the stream ends

@@ -148,4 +148,22 @@ class ClientSheddingTest {
     assertNotNull(downgrade.response, downgrade.error);
   }
 
+  @Test
+  void aFullIndexShedsUntilTheOtherVotersHaveToldTheirShares() {
+    addHealthyVoter();
+    member.machine.memberChanges(false).add(List.of("http://third:2380"), false, _ -> {});
+    member.machine.run();
+    for (int i = 0; i < Machine.INDEX_BYTES >> 20; i++) {
+      ByteString key = ByteString.copyFromUtf8(i + "k".repeat(1_000_000));
+      member.commit(InternalRaftRequest.newBuilder().setPut(PUT.toBuilder().setKey(key)).build());
+    }
+    assertEquals(RETRY, call("KV/Put", PUT).error);
+    assertTrue(member.health.reason().contains("--memory-limit"), member.health.reason());
+
+    for (Member voter : member.machine.membership.members()) {
+      member.machine.space.index().answered(voter.id(), Long.MAX_VALUE);
+    }
+    member.machine.advance(2 * Machine.SECOND);
+    assertNotNull(call("KV/Put", PUT).response);
+  }
 }

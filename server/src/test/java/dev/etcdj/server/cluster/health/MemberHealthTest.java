@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.reflect.Reflection;
+import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.MemoryBackend;
@@ -55,12 +57,14 @@ class MemberHealthTest {
     final MemoryBackend backend =
         new MemoryBackend(BackendOptions.of(() -> nanos, () -> {}).withCadence(100, 1));
     final Machine machine =
-        new Machine(backend, new ScriptedRaft(), (_, _) -> {}, -1, () -> {}, () -> {}).bootstrap();
+        new Machine(withCommitProgress(), new ScriptedRaft(), (_, _) -> {}, -1, () -> {}, () -> {})
+            .bootstrap();
     final MemberHealth health;
     final DiskHandOver disks;
     final List<Boolean> announced = new ArrayList<>();
     Program program = Program.CURRENT;
     boolean stalled;
+    long rowsWritten;
 
     Node(int id) {
       this.id = id;
@@ -88,6 +92,16 @@ class MemberHealthTest {
               peers,
               SECOND,
               () -> nanos);
+    }
+
+    /// A commit in memory takes no time, so the test says how far it has come.
+    private Backend withCommitProgress() {
+      return Reflection.newProxy(
+          Backend.class,
+          (_, method, arguments) ->
+              method.getName().equals("commitProgress")
+                  ? rowsWritten
+                  : method.invoke(backend, arguments));
     }
 
     void serve(String path, byte[] body, PeerCalls.Answer answer) {
@@ -205,6 +219,16 @@ class MemberHealthTest {
     one.fillMemtables();
     assertEquals(List.of(1), sheddingAfter(2));
     assertEquals("the disk of the store does not respond", one.health.reason());
+  }
+
+  @Test
+  void aSlowCommitThatProgressesIsNoStall() {
+    one.fillMemtables();
+    for (int second = 0; second < 10; second++) {
+      one.rowsWritten++;
+      assertEquals(List.of(), sheddingAfter(1));
+    }
+    assertEquals(List.of(1), sheddingAfter(2));
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.consensus.peer.PeerClient;
+import dev.etcdj.server.consensus.propose.Connections;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.statemachine.apply.ApplyTask;
 import dev.etcdj.server.statemachine.apply.Machine;
@@ -151,6 +152,26 @@ class MemberChangesTest {
         new Member(learner.id(), "", learner.peerUrls(), List.of(), false),
         machine.membership.member(learner.id()));
     assertEquals(4, machine.promotions.size());
+  }
+
+  @Test
+  void aLearnerThatCannotServeIsNotPromoted() {
+    long learner = learner().id();
+    machine.raft.matches = Map.of(ScriptedRaft.SELF, 100L, learner, 100L);
+    Connections learnerIsFull =
+        new Connections() {
+          @Override
+          public long activeSince(long id) {
+            return 1;
+          }
+
+          @Override
+          public boolean canServe(long id) {
+            return id != learner;
+          }
+        };
+    machine.memberChanges(true, learnerIsFull).promote(learner, null, results::add);
+    assertEquals(RpcError.LEARNER_NOT_READY.text(), refusal());
   }
 
   /// CLUS-100.

@@ -198,8 +198,13 @@ public final class Machine {
 
   /// @param strict whether what might cost the majority is refused
   public MemberChanges memberChanges(boolean strict) {
+    return memberChanges(strict, id -> connections.activeSince(id));
+  }
+
+  /// @param others tells which members are connected and can serve
+  public MemberChanges memberChanges(boolean strict, Connections others) {
     return new MemberChanges(
-        new QuorumGuard(strict, membership, id -> connections.activeSince(id), nanos::get),
+        new QuorumGuard(strict, membership, others, nanos::get),
         new Succession(raft, membership, timers, applier::appliedTerm, 2 * SECOND, nanos::get),
         proposer,
         committedWait,
