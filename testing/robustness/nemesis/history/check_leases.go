@@ -30,7 +30,7 @@ func (e *evidence) checkLeases() check.Result {
 			}
 		}
 	})
-	var expired, revoked, renewals, excused int
+	var expired, revoked, renewals, excused, kept int
 	for _, l := range e.Leases {
 		renewals += l.Renewals
 		promised := l.Renewed.add(l.TTL)
@@ -45,6 +45,12 @@ func (e *evidence) checkLeases() check.Result {
 			f.violation("lease %x was revoked at revision %d, but its keys lived until %d", l.ID, l.Revoked, end.revision)
 		case l.RevokeSent != 0 && l.RevokeSent < end.seen:
 			revoked++
+			if l.Kept {
+				kept++
+			}
+		// An owner stops renewing a lease that a deposed leader of etcd has denied.
+		case l.Kept && !(e.Etcd && l.NotFound != 0 && l.NotFound < promised):
+			f.violation("lease %x of %v expired at %v, although its owner kept renewing it, last at %v", l.ID, l.TTL, end.seen, l.Renewed)
 		case end.seen >= promised:
 			expired++
 		case e.Etcd && end.term != l.Term:
@@ -62,7 +68,8 @@ func (e *evidence) checkLeases() check.Result {
 	f.atLeast(e.onceEvery(2*time.Minute), expired, "expired leases")
 	f.atLeast(e.onceEvery(4*time.Minute), revoked, "revoked leases")
 	f.atLeast(e.onceEvery(time.Minute), renewals, "keepalives")
-	result := f.result(Leases, "%d leases, %d keepalives, %d expired, %d revoked", len(e.Leases), renewals, expired, revoked)
+	result := f.result(Leases, "%d leases, %d keepalives, %d expired, %d revoked, %d of them kept until the end",
+		len(e.Leases), renewals, expired, revoked, kept)
 	if e.Etcd {
 		result.Detail += fmt.Sprintf(", %d expired early after a leader change", excused)
 	}

@@ -319,6 +319,7 @@ func TestViolationsAreFound(t *testing.T) {
 			_, keys := s.grant("x")
 			s.commit(nil, "", 0, keys...)
 		}},
+		{"a lease expires while its keepalives fail", Leases, "kept renewing", func(s *store) { s.Leases[0].Kept = true }},
 		{"a live lease is not found", Leases, "not found", func(s *store) { s.Leases[0].NotFound = s.Leases[0].Renewed + 1 }},
 		{"keys vanish one by one", Leases, "outlived", func(s *store) {
 			_, keys := s.grant("x")

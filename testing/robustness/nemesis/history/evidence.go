@@ -17,6 +17,7 @@ const (
 	RealTime     = "revisions follow real time"
 	NoLostWrite  = "no acknowledged write lost"
 	NoStrayWrite = "refused writes have no effect"
+	AppliedOnce  = "each write is applied once"
 	Watches      = "watches complete"
 	Leases       = "leases"
 	Locks        = "locks"

@@ -4,6 +4,7 @@
 // Recorder (recorder.go) owns the clients: writers.go, watchers.go, leases.go and locks.go. They
 // fill a record (record.go). The checks are functions of that record alone. They compare it with
 // the changelog (changelog.go), which is the sequence of revisions that the watchers received.
+// The write-once keys (writeonce.go) have a ledger and a check of their own.
 package history
 
 import (
@@ -193,6 +194,8 @@ type lease struct {
 	// Renewed is when the last acknowledged keepalive was sent, or else the grant.
 	Renewed  instant
 	Renewals int
+	// Kept is true if the owner renews the lease for the whole run, so that it must never expire.
+	Kept bool `json:",omitempty"`
 	// NotFound is when a keepalive reported that the lease was gone.
 	NotFound instant `json:",omitempty"`
 	// RevokeSent is 0 for an abandoned lease. Revoked is the revision of an acknowledged revoke.

@@ -33,7 +33,7 @@ const (
 
 // Config describes the cluster and the load.
 type Config struct {
-	// Endpoints has one client URL for each member.
+	// Endpoints has one client URL for each voter.
 	Endpoints []string
 	TLS       *tls.Config
 	Seed      int64
@@ -41,7 +41,7 @@ type Config struct {
 	Folder string
 	// Rate is the operations a second on registers. Leases and locks add about five.
 	Rate float64
-	// Etcd says that the members are etcd. Its deposed leader may renew a lease that the new leader
+	// Etcd says that some members are etcd. Its deposed leader may renew a lease that the new leader
 	// expires (LEASE-52), so a lease that ends early is only counted if the term has changed.
 	Etcd bool
 	Logf func(string, ...any)
@@ -56,13 +56,17 @@ type Recorder struct {
 	values  atomic.Int64
 	seeds   uint64
 
-	writers, watchers         sync.WaitGroup
+	writers, watchers, bursts sync.WaitGroup
 	stopWriters, stopWatchers context.CancelFunc
 	// writing is done when Finish has been called.
 	writing context.Context
 
-	mutex  sync.Mutex
-	record record // guarded by mutex
+	// sending is held for reading from the call of an operation until it is recorded. It is taken before mutex.
+	sending sync.RWMutex
+	mutex   sync.Mutex
+	record  record // guarded by mutex
+	// once is guarded by mutex while there are bursts.
+	once onceLedger
 	// outstanding has the writes of unknown outcome that had no effect when Finish read the store.
 	outstanding []operation
 }
@@ -81,7 +85,7 @@ func Start(ctx context.Context, config Config) (*Recorder, error) {
 	if err := os.MkdirAll(config.Folder, 0o755); err != nil {
 		return nil, err
 	}
-	r := &Recorder{config: config, record: record{Rate: config.Rate, Etcd: config.Etcd}}
+	r := &Recorder{config: config, record: record{Rate: config.Rate, Etcd: config.Etcd}, once: onceLedger{unseen: map[string]operation{}}}
 	watching, stopWatchers := context.WithCancel(ctx)
 	r.stopWatchers = stopWatchers
 	r.writing, r.stopWriters = context.WithCancel(watching)
@@ -139,6 +143,12 @@ func (r *Recorder) connect(ctx context.Context, name string, endpoints []string)
 	return namedClient{client, name}, nil
 }
 
+// NewClient returns a client of all voters that is closed when ctx ends. Its calls are not recorded.
+func (r *Recorder) NewClient(ctx context.Context) (*clientv3.Client, error) {
+	client, err := r.connect(ctx, "", r.config.Endpoints)
+	return client.Client, err
+}
+
 func (r *Recorder) anyMember() namedClient { return r.clients[len(r.clients)-1] }
 
 // newRandom returns the next generator that the seed determines. Only Start calls it.
@@ -186,6 +196,17 @@ func (r *Recorder) hasLostWrite() bool {
 	return errors.Is(newEvidence(&r.record).checkNoLostWrite().Err, ErrViolation)
 }
 
+// CheckSoFar returns the result of the named check for the record so far. Only a violation means something.
+func (r *Recorder) CheckSoFar(name string) check.Result {
+	// The effect of a request that is not yet recorded would look like a violation.
+	r.sending.Lock()
+	defer r.sending.Unlock()
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	results := newEvidence(&r.record).checkAll(r.config.Folder)
+	return results[slices.IndexFunc(results, func(result check.Result) bool { return result.Name == name })]
+}
+
 // readFinalState lists the keys until none has a lease, and returns the last listing.
 func (r *Recorder) readFinalState(ctx context.Context) listing {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
@@ -202,6 +223,7 @@ func (r *Recorder) readFinalState(ctx context.Context) listing {
 		if !leased || !sleep(ctx, time.Second) {
 			return last
 		}
+		r.revokeLongLeases(ctx, last)
 	}
 }
 
@@ -226,15 +248,20 @@ func (r *Recorder) CheckRestored(ctx context.Context, restored *clientv3.Client)
 }
 
 func listUntilAnswered(ctx context.Context, client *clientv3.Client) (listing, error) {
+	response, err := doUntilAnswered(ctx, client, clientv3.OpGet(prefix, clientv3.WithPrefix()))
+	if err != nil {
+		return listing{}, err
+	}
+	return listing{response.Get().Header.Revision, toKeyValues(response.Get().Kvs)}, nil
+}
+
+func doUntilAnswered(ctx context.Context, client *clientv3.Client, op clientv3.Op) (clientv3.OpResponse, error) {
 	for {
 		attempt, cancel := context.WithTimeout(ctx, requestTimeout)
-		response, err := client.Get(attempt, prefix, clientv3.WithPrefix())
+		response, err := client.Do(attempt, op)
 		cancel()
-		if err == nil {
-			return listing{response.Header.Revision, toKeyValues(response.Kvs)}, nil
-		}
-		if !sleep(ctx, retryInterval) {
-			return listing{}, err
+		if err == nil || !sleep(ctx, retryInterval) {
+			return response, err
 		}
 	}
 }

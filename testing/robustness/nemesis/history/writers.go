@@ -17,6 +17,7 @@ var refusals = []string{
 	"etcdserver: too many requests",
 	"etcdserver: no leader",
 	"raft proposal dropped",
+	"there is no connection available",
 	"etcdserver: requested lease not found",
 	"etcdserver: rpc not supported for learner",
 }
@@ -107,10 +108,38 @@ func (w *worker) learn(o operation) {
 	}
 }
 
+// ReadAfterWriteElsewhere writes a register through the other members, and then sends reads of it to the
+// member at the position. It does not wait for their responses. It returns false if no write succeeded.
+func (r *Recorder) ReadAfterWriteElsewhere(ctx context.Context, position int) bool {
+	key, members := registerKey(0, 0), len(r.config.Endpoints)
+	for turn := 0; sleep(ctx, retryInterval); turn++ {
+		other := r.clients[(position+1+turn%(members-1))%members]
+		if !r.send(other, operation{Kind: kindPut, Key: key, Puts: []string{key}, Value: r.newValue()}, time.Second).Wrote {
+			continue
+		}
+		for _, read := range slices.Repeat([]operation{{Kind: kindGet, Key: key}, {Kind: kindRange, Key: groupOf(key)}}, 4) {
+			r.writers.Go(func() { r.send(r.clients[position], read, requestTimeout) })
+		}
+		// The reads reach the member's socket meanwhile.
+		time.Sleep(retryInterval)
+		return true
+	}
+	return false
+}
+
 func (r *Recorder) newValue() string { return fmt.Sprintf("v%d", r.values.Add(1)) }
 
 // send performs and records o. A kindGuarded operation needs its guard.
 func (r *Recorder) send(client namedClient, o operation, timeout time.Duration, guard ...clientv3.Cmp) operation {
+	r.sending.RLock()
+	defer r.sending.RUnlock()
+	o = r.perform(client, o, timeout, guard...)
+	r.update(func(record *record) { record.Operations = append(record.Operations, o) })
+	return o
+}
+
+// perform returns o with its outcome.
+func (r *Recorder) perform(client namedClient, o operation, timeout time.Duration, guard ...clientv3.Cmp) operation {
 	ctx, cancel := context.WithTimeout(r.writing, timeout)
 	defer cancel()
 	o.Client, o.Call = client.name, now()
@@ -124,7 +153,6 @@ func (r *Recorder) send(client namedClient, o operation, timeout time.Duration, 
 			o.Outcome = refused
 		}
 	}
-	r.update(func(record *record) { record.Operations = append(record.Operations, o) })
 	return o
 }
 
