@@ -3,8 +3,11 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 // probeKey is the only key that the harness itself writes. It is outside the prefix of the history.
@@ -20,10 +23,10 @@ func (h storeHash) String() string {
 	return fmt.Sprintf("hash %08x of revisions %d to %d", h.hash, h.compacted, h.revision)
 }
 
-// awaitService waits until each member has served a write, and returns the revision of one of them.
-func (c *cluster) awaitService() (int64, error) {
+// awaitService waits until each voter among the members has served a write, and a learner has applied one.
+func (c *cluster) awaitService(members []*member) error {
 	var revision atomic.Int64
-	err := each(c.members, func(m *member) error {
+	err := each(without(members, c.learner), func(m *member) error {
 		return eventually("write", func(ctx context.Context) error {
 			response, err := m.client.Put(ctx, probeKey, time.Now().String())
 			if err == nil {
@@ -32,7 +35,16 @@ func (c *cluster) awaitService() (int64, error) {
 			return err
 		})
 	})
-	return revision.Load(), err
+	if err != nil || !slices.Contains(members, c.learner) {
+		return err
+	}
+	return eventually("read from the learner", func(ctx context.Context) error {
+		response, err := c.learner.client.Get(ctx, probeKey, clientv3.WithSerializable())
+		if err == nil && response.Header.Revision < revision.Load() {
+			return fmt.Errorf("it is at revision %d of %d", response.Header.Revision, revision.Load())
+		}
+		return err
+	})
 }
 
 // hashAt returns the member's hash, after the member has caught up.
@@ -47,16 +59,16 @@ func (m *member) hashAt(ctx context.Context, revision int64) (storeHash, error) 
 	return storeHash{revision, response.CompactRevision, response.Hash}, nil
 }
 
-// agreedHash writes once, and returns the hash that all members have at that revision.
+// agreedHash writes once, and returns the hash that all voters have at that revision.
 func (c *cluster) agreedHash() (storeHash, error) {
-	hashes := make([]storeHash, len(c.members))
+	hashes := make([]storeHash, len(c.voters()))
 	// A compaction between two requests makes the hashes incomparable.
 	err := eventually("get hashes of the same revisions", func(ctx context.Context) error {
 		put, err := c.members[0].client.Put(ctx, probeKey, time.Now().String())
 		if err != nil {
 			return err
 		}
-		for i, m := range c.members {
+		for i, m := range c.voters() {
 			if hashes[i], err = m.hashAt(ctx, put.Header.Revision); err != nil {
 				return fmt.Errorf("%s: %w", m.name, err)
 			}
@@ -66,7 +78,7 @@ func (c *cluster) agreedHash() (storeHash, error) {
 		}
 		return nil
 	})
-	if err == nil && (hashes[1] != hashes[0] || hashes[2] != hashes[0]) {
+	if err == nil && slices.ContainsFunc(hashes, func(h storeHash) bool { return h != hashes[0] }) {
 		err = fmt.Errorf("the members differ: %v", hashes)
 	}
 	return hashes[0], err

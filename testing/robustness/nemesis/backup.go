@@ -14,7 +14,7 @@ import (
 const restoredName = "restored"
 
 // awaitBackup returns when the backup has everything that was written before the call. Real etcd has no
-// continuous backup, so a snapshot is taken.
+// continuous backup, so a cluster with etcd gets a snapshot.
 func (c *cluster) awaitBackup() error {
 	if !c.isOurs() {
 		return eventually("save a snapshot", c.saveSnapshot)

@@ -35,7 +35,7 @@ const (
 	maxWALs   = 2
 )
 
-// cluster is the three members, and what the harness needs to start and to ask them.
+// cluster is the members, and what the harness needs to start and to ask them.
 type cluster struct {
 	options           *options
 	programs          *programs
@@ -44,6 +44,8 @@ type cluster struct {
 	clientCertificate *launch.Certificate
 	http              *http.Client
 	members           []*member
+	// learner is the last of the members, or nil if all vote. It changes only after the last fault.
+	learner *member
 
 	mu sync.Mutex
 	// exits counts the allowed exits by cause. It and unexpectedExits are guarded by mu.
@@ -61,23 +63,52 @@ func newCluster(o *options, p *programs, logf func(string, ...any)) (*cluster, e
 		return nil, err
 	}
 	c.http = &http.Client{Transport: &http.Transport{TLSClientConfig: c.clientTLS(), DisableKeepAlives: true}}
-	for number := 1; number <= 3; number++ {
+	for number := 1; number <= o.members; number++ {
 		m, err := c.newMember(fmt.Sprint("m", number), number)
 		if err != nil {
 			return nil, err
 		}
-		if p.Release != "" {
+		if number > o.members-o.etcdMembers {
+			m.program, m.realEtcd = p.Etcd, true
+		} else if p.Release != "" {
 			m.program = p.Release
+		}
+		if m.proxied = number <= o.proxies; m.proxied {
+			if err := m.startProxy(); err != nil {
+				return nil, err
+			}
 		}
 		c.members = append(c.members, m)
 	}
+	if o.learner {
+		c.learner = c.members[o.members-1]
+	}
 	return c, nil
+}
+
+// start returns when all members serve.
+func (c *cluster) start() error {
+	err := each(c.voters(), (*member).start)
+	if err == nil && c.learner != nil {
+		err = c.learner.join()
+	}
+	if err != nil {
+		return err
+	}
+	return c.awaitService(c.members)
+}
+
+// voters returns the members that vote unless they are being replaced.
+func (c *cluster) voters() []*member { return without(c.members, c.learner) }
+
+func without(members []*member, excluded ...*member) []*member {
+	return slices.DeleteFunc(slices.Clone(members), func(m *member) bool { return slices.Contains(excluded, m) })
 }
 
 func (c *cluster) newMember(name string, number int) (*member, error) {
 	folder := filepath.Join(c.options.folder, name)
 	m := &member{cluster: c, name: name, folder: folder, disk: filepath.Join(folder, "disk"),
-		program: c.programs.Server}
+		program: c.programs.Server, realEtcd: c.options.server == realEtcd}
 	var err error
 	if m.address, err = addNamespace(name, number); err != nil {
 		return nil, err
@@ -97,40 +128,53 @@ func (c *cluster) newMember(name string, number int) (*member, error) {
 
 func (c *cluster) clientTLS() *tls.Config { return c.clientCertificate.Client.Clone() }
 
-func (c *cluster) isOurs() bool { return c.options.server != realEtcd }
+// isOurs returns whether all members run etcd-j.
+func (c *cluster) isOurs() bool { return c.options.server != realEtcd && c.options.etcdMembers == 0 }
 
 func (c *cluster) backupURL() string { return "file://" + filepath.Join(c.options.folder, "backup") }
 
 func (c *cluster) endpoints() []string {
 	var urls []string
-	for _, m := range c.members {
+	for _, m := range c.voters() {
 		urls = append(urls, m.clientURL())
 	}
 	return urls
 }
 
-// initialCluster returns the members that m starts with.
+// initialCluster returns the members that m starts with. The caller holds m.mu, unless m is the restored member.
 func (c *cluster) initialCluster(m *member) (all []launch.Member) {
 	if m.name == restoredName {
 		return []launch.Member{m.identity()}
 	}
 	for _, peer := range c.members {
-		all = append(all, peer.identity())
+		if m.joined || !peer.isLearner() {
+			all = append(all, peer.identity())
+		}
 	}
 	return all
 }
 
-// flags returns the flags of a member, without those of its identity and its certificate.
+// flags returns the flags of a member, without those of its identity and its certificate. The caller holds m.mu.
 func (c *cluster) flags(m *member) []string {
 	flags := []string{
 		// A member that misses some seconds of writes needs a snapshot.
-		"--snapshot-count=100", "--snapshot-catchup-entries=40", fmt.Sprint("--max-wals=", maxWALs),
+		"--snapshot-count=200", "--snapshot-catchup-entries=100", fmt.Sprint("--max-wals=", maxWALs),
 		"--feature-gates=InitialCorruptCheck=true,CompactHashCheck=true"}
-	if !c.isOurs() {
+	if m.proxied {
+		flags = append(flags, "--listen-peer-urls=https://"+proxiedAddress, "--peer-skip-client-san-verification")
+	}
+	if c.options.learner {
+		// A voter that is replaced is a second learner for a while.
+		flags = append(flags, "--max-learners=2")
+	}
+	if m.realEtcd {
 		return append(flags, "--enable-pprof")
 	}
 	flags = append(flags, "--memory-limit="+c.options.memoryLimit)
-	if m.name != restoredName {
+	if c.options.leaseReads && m.program != c.programs.Release {
+		flags = append(flags, "--enable-lease-read")
+	}
+	if m.name != restoredName && c.isOurs() {
 		flags = append(flags, "--backup-url="+c.backupURL())
 	}
 	return flags
@@ -138,7 +182,7 @@ func (c *cluster) flags(m *member) []string {
 
 // environment returns what is added to the environment of a member. The caller holds m.mu.
 func (c *cluster) environment(m *member, temporary string) []string {
-	if !c.isOurs() {
+	if m.realEtcd {
 		return nil
 	}
 	environment := []string{"ETCDJ_JAVA_OPTIONS=-XX:+PrintClassHistogram -Djava.io.tmpdir=" + temporary + " " +
@@ -249,7 +293,7 @@ func (m *member) get(ctx context.Context, path string) (string, error) {
 	return string(body), err
 }
 
-// metric returns the value of a metric without labels.
+// metric returns the value of a metric. The name includes any labels.
 func metric(page, name string) (float64, error) {
 	for line := range strings.Lines(page) {
 		if value, found := strings.CutPrefix(line, name+" "); found {

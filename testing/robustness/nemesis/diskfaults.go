@@ -12,10 +12,18 @@ import (
 	"time"
 )
 
-// slowDisk makes strace delay each sync of the members. It has an effect if there was a sync to delay.
 func (n *nemesis) slowDisk(f fault, members []*member) (bool, error) {
+	return n.delaySyncs(f, members, oneOf(f.random(), 50*time.Millisecond, 300*time.Millisecond, 1500*time.Millisecond, 5*time.Second))
+}
+
+// stallDisk lets no sync return until the fault is over.
+func (n *nemesis) stallDisk(f fault, members []*member) (bool, error) {
+	return n.delaySyncs(f, members, f.lasts)
+}
+
+// delaySyncs makes strace delay each sync of the members. It has an effect if there was a sync to delay.
+func (n *nemesis) delaySyncs(f fault, members []*member, delay time.Duration) (bool, error) {
 	defer lockAll(members, func(m *member) *sync.Mutex { return &m.slowDiskFault })()
-	delay := oneOf(f.random(), 50*time.Millisecond, 300*time.Millisecond, 1500*time.Millisecond, 5*time.Second)
 	var hit atomic.Bool
 	err := each(members, func(m *member) error {
 		p := m.current()
@@ -53,6 +61,9 @@ func (n *nemesis) slowDisk(f fault, members []*member) (bool, error) {
 func (n *nemesis) fillDisk(f fault, members []*member) (bool, error) {
 	defer lockAll(members, func(m *member) *sync.Mutex { return &m.fullDiskFault })()
 	free := oneOf[int64](f.random(), 0, 0, 64<<10, 1<<20)
+	if f.alone {
+		free = 0
+	}
 	return true, each(members, func(m *member) error {
 		span := &logSpan{}
 		m.update(func() {

@@ -128,7 +128,7 @@ func checkLogs(folder string, members []*member) check.Result {
 			text, err := os.ReadFile(log)
 			errs = append(errs, err)
 			name, _ := filepath.Rel(folder, log)
-			during, position := logContext{realEtcd: !m.cluster.isOurs()}, logPosition{log: log}
+			during, position := logContext{realEtcd: m.realEtcd}, logPosition{log: log}
 			for line := range strings.Lines(string(text)) {
 				during.diskFull = m.hadFullDiskAt(position)
 				position.offset += int64(len(line))

@@ -1,4 +1,4 @@
-// Command nemesis runs three members under seeded faults, beside clients that record a history and a
+// Command nemesis runs a cluster under seeded faults, beside clients that record a history and a
 // Kubernetes control plane, and then checks the result. The script `run` builds and starts it.
 package main
 
@@ -23,7 +23,13 @@ type options struct {
 	duration       time.Duration
 	server         string
 	release        string
+	members        int
+	learner        bool
+	etcdMembers    int
+	proxies        int
+	leaseReads     bool
 	faults         []string
+	alone          bool
 	planted        string
 	noControlPlane bool
 	rate           float64
@@ -69,8 +75,14 @@ func parseOptions(arguments []string) (*options, error) {
 	flags.DurationVar(&o.duration, "duration", fullRun, "how long the faults go on; from 5m, at least until each kind has had an effect")
 	flags.StringVar(&o.server, "server", o.root, "a built checkout of etcd-j, or `etcd` for real etcd")
 	flags.StringVar(&o.release, "release", "", "the built checkout that the members are upgraded from; by default that of .ci/release. Real etcd begins on 3.6")
+	flags.IntVar(&o.members, "members", 3, "the number of members, with the learner")
+	flags.BoolVar(&o.learner, "learner", false, "the last member is a learner")
+	flags.IntVar(&o.etcdMembers, "etcd-members", 0, "this many of the last members run real etcd")
+	flags.IntVar(&o.proxies, "proxies", 1, "this many of the first members have a TCP proxy at their peer URL")
+	flags.BoolVar(&o.leaseReads, "lease-reads", false, "starts etcd-j's members with --enable-lease-read")
+	flags.BoolVar(&o.alone, "alone", false, "plays only rounds of one long fault, which test the service most")
 	faults := flags.String("faults", "all", "the kinds of fault, separated by commas: all, none, or some of "+strings.Join(kindNames(), ", "))
-	flags.StringVar(&o.planted, "planted", "", "plants this bug in the server, cuts off leaders for 30s, and passes only if the history shows the bug: "+plantedNames())
+	flags.StringVar(&o.planted, "planted", "", "plants this bug in the server, and passes only if a check finds it: "+plantedNames())
 	flags.BoolVar(&o.noControlPlane, "no-control-plane", false, "runs without Kubernetes")
 	flags.Float64Var(&o.rate, "rate", 20, "operations a second of the recording clients")
 	flags.StringVar(&o.memoryLimit, "memory-limit", "384MiB", "the --memory-limit of etcd-j's members")
@@ -85,14 +97,21 @@ func parseOptions(arguments []string) (*options, error) {
 	if o.seeds < 1 || o.duration <= 0 || o.rate <= 0 {
 		return nil, errors.New("--seeds, --duration and --rate must be above 0")
 	}
+	if o.voters() < 3 || o.members > 9 {
+		return nil, errors.New("--members must be at most 9, and leave at least 3 voters")
+	}
+	if o.etcdMembers < 0 || o.etcdMembers >= o.members || o.proxies < 0 || o.proxies > o.members {
+		return nil, errors.New("--etcd-members must be below --members, --proxies at most --members, and neither below 0")
+	}
+	if o.server == realEtcd && (o.planted != "" || o.etcdMembers > 0 || o.leaseReads) {
+		return nil, errors.New("--planted, --etcd-members and --lease-reads need a checkout of etcd-j as --server")
+	}
 	if o.planted != "" {
-		if _, err := planted.Find(o.planted); err != nil {
+		bug, err := planted.Find(o.planted)
+		if err != nil {
 			return nil, err
 		}
-		if o.server == realEtcd {
-			return nil, errors.New("--planted needs a checkout of etcd-j as --server")
-		}
-		*faults, o.noControlPlane = partition, true
+		*faults, o.noControlPlane, o.leaseReads = bug.Trigger, true, o.leaseReads || bug.LeaseReads
 		if !isSet(flags, "duration") {
 			o.duration = plantedRun
 		}
@@ -100,9 +119,6 @@ func parseOptions(arguments []string) (*options, error) {
 	switch *faults {
 	case "all":
 		o.faults = kindNames()
-		if o.server == realEtcd {
-			o.faults = slices.DeleteFunc(o.faults, func(name string) bool { return name == clockJump })
-		}
 	case "none":
 	default:
 		o.faults = strings.Split(*faults, ",")
@@ -111,9 +127,6 @@ func parseOptions(arguments []string) (*options, error) {
 		if !slices.Contains(kindNames(), name) {
 			return nil, fmt.Errorf("unknown fault %q; the kinds are %s", name, strings.Join(kindNames(), ", "))
 		}
-	}
-	if o.server == realEtcd && o.includes(clockJump) {
-		return nil, errors.New(noClockJumps)
 	}
 	for _, path := range []*string{&o.server, &o.release, &o.folder} {
 		if *path == "" || path == &o.server && *path == realEtcd {
@@ -132,7 +145,14 @@ func isSet(flags *flag.FlagSet, name string) (set bool) {
 	return set
 }
 
-const noClockJumps = "real etcd gets no clock jumps: Go reads the clock without the C library, which libfaketime changes"
+const noClockJumps = "clock jumps have no effect on real etcd: Go reads the clock without the C library, which libfaketime changes"
+
+func (o *options) voters() int {
+	if o.learner {
+		return o.members - 1
+	}
+	return o.members
+}
 
 func (o *options) includes(kind string) bool { return slices.Contains(o.faults, kind) }
 
@@ -143,7 +163,9 @@ func (o *options) arguments(seed int64) []string {
 		faults = "none"
 	}
 	arguments := []string{fmt.Sprint("--seed=", seed), fmt.Sprint("--duration=", o.duration), "--server=" + o.server,
-		"--faults=" + faults, fmt.Sprint("--rate=", o.rate), "--memory-limit=" + o.memoryLimit}
+		"--faults=" + faults, fmt.Sprint("--rate=", o.rate), "--memory-limit=" + o.memoryLimit,
+		fmt.Sprint("--members=", o.members), fmt.Sprint("--learner=", o.learner), fmt.Sprint("--etcd-members=", o.etcdMembers),
+		fmt.Sprint("--proxies=", o.proxies), fmt.Sprint("--lease-reads=", o.leaseReads), fmt.Sprint("--alone=", o.alone)}
 	if o.release != "" {
 		arguments = append(arguments, "--release="+o.release)
 	}

@@ -22,6 +22,8 @@ type member struct {
 	folder, disk string
 	certificate  *launch.Certificate
 	client       *clientv3.Client
+	// realEtcd is true if the member runs etcd, and proxied if its peers reach it through a proxy.
+	realEtcd, proxied bool
 
 	// A fault holds processFault while it stops, pauses or replaces the process, and one of the others
 	// while it is in effect. A fault takes one of these locks of each of its members, in the members' order.
@@ -30,9 +32,9 @@ type member struct {
 	mu sync.Mutex
 	// The fields below are guarded by mu.
 	program string
-	// replaced is true once the member has been replaced, so that it joins the existing cluster.
-	replaced bool
-	process  *process
+	// joined is true once the member has been added to the running cluster.
+	joined  bool
+	process *process
 	// wanted is true while the member should run, so that it is started again if it exits.
 	wanted   bool
 	diskFull bool
@@ -68,6 +70,8 @@ func (m *member) clientURL() string { return "https://" + m.address + ":2379" }
 func (m *member) peerURL() string   { return "https://" + m.address + ":2380" }
 func (m *member) dataDir() string   { return filepath.Join(m.disk, "data") }
 func (m *member) clockFile() string { return filepath.Join(m.folder, "clock") }
+
+func (m *member) isLearner() bool { return m == m.cluster.learner }
 
 func (m *member) identity() launch.Member {
 	return launch.Member{Name: m.name, DataDir: m.dataDir(), ClientURL: m.clientURL(), PeerURL: m.peerURL()}
@@ -124,7 +128,7 @@ func (m *member) startLocked() error {
 		return err
 	}
 	p.Process, err = m.identity().Start(launch.Options{Command: []string{"nsenter", "--net=/run/netns/" + m.name, m.program},
-		Cluster: m.cluster.initialCluster(m), Existing: m.replaced, Certificate: m.certificate, Flags: m.cluster.flags(m),
+		Cluster: m.cluster.initialCluster(m), Existing: m.joined, Certificate: m.certificate, Flags: m.cluster.flags(m),
 		Env: m.cluster.environment(m, temporary), Dir: m.folder, Log: log, Stdout: stdout})
 	if err != nil {
 		return err
@@ -175,6 +179,8 @@ type exit struct {
 
 var (
 	fullDiskText = regexp.MustCompile(`(?i)the disk of \S+ is full|its disk is full|no room on disk|no space left on device`)
+	// etcd fails so if it learns of its removal before it serves.
+	removedAtStartText = regexp.MustCompile(`"msg":"listener failed","error":"server is stopping"`)
 	// A new member gives up if a fault keeps it from asking the others for the members or their version.
 	cannotJoinText = regexp.MustCompile(`cannot fetch cluster info from peer urls|incompatible with current running cluster`)
 )
@@ -187,7 +193,7 @@ func exitCause(e exit) string {
 		return "SIGKILL"
 	case e.sent == syscall.SIGTERM && (e.status.Signal() == syscall.SIGTERM || e.status.ExitStatus() == 143):
 		return "SIGTERM"
-	case e.leaving && e.status.ExitStatus() == 0:
+	case e.leaving && (e.status.ExitStatus() == 0 || e.status.ExitStatus() == 1 && removedAtStartText.Match(lastLines)):
 		return "removal"
 	case e.diskFull && e.status.ExitStatus() > 0 && fullDiskText.Match(lastLines):
 		return "full disk"

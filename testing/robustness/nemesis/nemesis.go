@@ -7,12 +7,27 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"dev.etcdj/nemesis/history"
+	"dev.etcdj/nemesis/service"
+)
+
+// Each fault begins burstLead into a burst of write-once keys, so it meets writes at every stage. That
+// rate would cost too much CPU for a whole run.
+const (
+	burstRate  = 1000
+	burstLead  = 30 * time.Millisecond
+	burstLasts = 120 * time.Millisecond
 )
 
 // nemesis injects faults into the cluster.
 type nemesis struct {
-	cluster *cluster
-	logf    func(string, ...any)
+	cluster  *cluster
+	logf     func(string, ...any)
+	recorder *history.Recorder
+	// upgraded is true, and prober may be set, once no member runs the release. Both change only between rounds.
+	upgraded bool
+	prober   *service.Prober
 	// replacing is held during a replacement, and taken before the member's lock.
 	replacing sync.Mutex
 
@@ -44,7 +59,7 @@ func (n *nemesis) play(f fault, spared int) error {
 	if f.kind.name == upgrade {
 		spared = -1
 	}
-	positions := f.targets(leader, spared)
+	positions := f.targets(len(n.cluster.members), leader, spared)
 	slices.Sort(positions)
 	var members []*member
 	var names []string
@@ -57,6 +72,11 @@ func (n *nemesis) play(f fault, spared int) error {
 	}
 	what := f.kind.name + " of " + strings.Join(names, " ")
 	n.logf("%s is due, for %v", what, f.lasts)
+	n.writeOnce(burstRate, burstLasts)
+	time.Sleep(burstLead)
+	for _, m := range members {
+		defer n.impair(m, f.kind, what)()
+	}
 	hadEffect, err := f.kind.inject(n, f, members)
 	if err != nil {
 		return fmt.Errorf("%s: %w", what, err)
@@ -72,9 +92,19 @@ func (n *nemesis) play(f fault, spared int) error {
 	return nil
 }
 
+// writeOnce starts to put write-once keys, unless a member runs the release, which may apply them twice.
+func (n *nemesis) writeOnce(rate int, duration time.Duration) {
+	if n.upgraded {
+		n.recorder.WriteOnce(rate, duration)
+	}
+}
+
 // missingKinds returns the kinds that have had no effect yet. No round may be under way.
 func (n *nemesis) missingKinds() []string {
-	return slices.DeleteFunc(slices.Clone(n.cluster.options.faults), func(kind string) bool { return n.counts[kind] > 0 })
+	o := n.cluster.options
+	return slices.DeleteFunc(slices.Clone(o.faults), func(kind string) bool {
+		return n.counts[kind] > 0 || kind == clockJump && o.server == realEtcd || o.alone && !slices.Contains(aloneKinds, kind)
+	})
 }
 
 // lockAll takes one lock of each member, and returns the function that releases them.

@@ -8,26 +8,37 @@ import (
 	"time"
 )
 
-// partition cuts each of the members off from its peers and perhaps from the clients, or cuts one link.
+// The actions of a filter's rules.
+const (
+	drop        = "counter drop"
+	resetSender = "counter reject with tcp reset"
+)
+
+// partition cuts each of the members off from its peers, or cuts one link.
 func (n *nemesis) partition(f fault, members []*member) (bool, error) {
 	random := f.random()
-	action := oneOf(random, "drop", "drop", "reject with tcp reset")
-	shape := oneOf(random, "peers", "peers", "peers and clients", "one link")
+	oneLink := random.IntN(3) == 0
 	var rules []string
 	for _, m := range members {
 		peers := n.peersOf(m)
-		if shape == "one link" {
+		if oneLink {
 			peers = []string{oneOf(random, peers...)}
 		}
 		rules = append(rules, cutLinks(m.address, peers)...)
-		if shape == "peers and clients" {
-			rules = append(rules, "input ip saddr "+m.address, "output ip daddr "+m.address)
-		}
 	}
-	return n.filter(f, rules, action)
+	return n.filter(f, withAction(rules, oneOf(random, drop, drop, resetSender)))
 }
 
-// partitionOneWay cuts one direction between the member and one or both of its peers.
+// unplug cuts each of the members off from its peers and from the clients.
+func (n *nemesis) unplug(f fault, members []*member) (bool, error) {
+	var rules []string
+	for _, m := range members {
+		rules = slices.Concat(rules, cutLinks(m.address, n.peersOf(m)), cutClients(m.address))
+	}
+	return n.filter(f, withAction(rules, oneOf(f.random(), drop, drop, resetSender)))
+}
+
+// partitionOneWay cuts one direction between the member and one or all of its peers.
 func (n *nemesis) partitionOneWay(f fault, members []*member) (bool, error) {
 	random := f.random()
 	peers := n.peersOf(members[0])
@@ -46,7 +57,7 @@ func (n *nemesis) partitionOneWay(f fault, members []*member) (bool, error) {
 		}
 		rules = append(rules, packets(from, to)+only)
 	}
-	return n.filter(f, rules, "drop")
+	return n.filter(f, withAction(rules, drop))
 }
 
 func cutLinks(address string, peers []string) []string {
@@ -55,6 +66,10 @@ func cutLinks(address string, peers []string) []string {
 		rules = append(rules, packets(address, peer), packets(peer, address))
 	}
 	return rules
+}
+
+func cutClients(address string) []string {
+	return []string{"input ip saddr " + address, "output ip daddr " + address}
 }
 
 func packets(from, to string) string { return "forward ip saddr " + from + " ip daddr " + to }
@@ -69,9 +84,20 @@ func (n *nemesis) peersOf(m *member) []string {
 
 var countedPackets = regexp.MustCompile(`counter packets [1-9]`)
 
-// filter applies the action to the packets that match a rule, in a table of the fault's own. A rule begins
-// with its hook. The fault had an effect if a packet matched.
-func (n *nemesis) filter(f fault, rules []string, action string) (bool, error) {
+// withAction makes a rule of each match, which begins with its hook.
+func withAction(matches []string, action string) (rules []string) {
+	for _, match := range matches {
+		rules = append(rules, match+" meta l4proto tcp "+action)
+	}
+	return rules
+}
+
+// filter applies the rules while the fault lasts, in a table of its own. It had an effect if a packet matched.
+func (n *nemesis) filter(f fault, rules []string) (bool, error) {
+	return n.filterDuring(f, rules, func() { time.Sleep(f.lasts) })
+}
+
+func (n *nemesis) filterDuring(f fault, rules []string, during func()) (bool, error) {
 	table := fmt.Sprintf("fault%x", f.seed)
 	var script strings.Builder
 	fmt.Fprintf(&script, "add table inet %s\n", table)
@@ -79,13 +105,13 @@ func (n *nemesis) filter(f fault, rules []string, action string) (bool, error) {
 		fmt.Fprintf(&script, "add chain inet %s %s { type filter hook %[2]s priority 0; }\n", table, hook)
 	}
 	for _, rule := range rules {
-		fmt.Fprintf(&script, "add rule inet %s %s meta l4proto tcp counter %s\n", table, rule, action)
+		fmt.Fprintf(&script, "add rule inet %s %s\n", table, rule)
 	}
 	if _, err := runTool(script.String(), "nft", "-f", "-"); err != nil {
 		return false, err
 	}
-	n.logf("the hub will %s: %s", action, strings.Join(rules, "; "))
-	time.Sleep(f.lasts)
+	n.logf("the hub has the rules: %s", strings.Join(rules, "; "))
+	during()
 	counters, err := runTool("", "nft", "list", "table", "inet", table)
 	if err != nil {
 		return false, err

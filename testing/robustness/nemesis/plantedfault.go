@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// plantedRun is the default duration with a planted fault.
-	plantedRun = 30 * time.Second
+	// plantedRun is the default limit of a run with a planted fault. The run ends when the fault is caught.
+	plantedRun = 5 * time.Minute
 	// isolation is long enough for the other members to elect a leader and to write.
 	isolation = 8 * time.Second
 )
@@ -36,31 +36,28 @@ func (p *programs) plant(o *options, folder string) error {
 	return err
 }
 
-// playPlanted cuts the leader off from its peers again and again, while clients still reach it. Its only
-// check is that the history shows the planted fault. Members with such a fault may exit or diverge.
+// playPlanted hits the leader with the planted fault's trigger again and again. Its only check is that the
+// clients notice the planted fault. Members with such a fault may exit or diverge.
 func (r *run) playPlanted() {
 	bug, err := planted.Find(r.options.planted)
-	c, start := r.cluster, time.Now()
-	for turn := uint64(0); err == nil && time.Since(start) < r.options.duration; turn++ {
-		time.Sleep(isolation / 2)
-		leader := c.leader()
-		if leader < 0 {
-			continue
+	schedule, start := newSchedule(r.options), time.Now()
+	r.nemesis.upgraded = true
+	var result check.Result
+	for err == nil && !errors.Is(result.Err, history.ErrViolation) && time.Since(start) < r.options.duration {
+		f := schedule.planAlone(kindNamed(bug.Trigger))
+		f.atLeader, f.lasts = true, isolation
+		err = r.nemesis.play(f, -1)
+		if bug.Check == history.AppliedOnce {
+			result = r.auditWriteOnce()
+		} else {
+			// The old leader finds its successor meanwhile.
+			time.Sleep(isolation / 2)
+			result = r.recorder.CheckSoFar(bug.Check)
 		}
-		m := c.members[leader]
-		_, err = r.nemesis.filter(fault{seed: turn, lasts: isolation}, cutLinks(m.address, r.nemesis.peersOf(m)), "drop")
-		r.nemesis.counts[partition]++
 	}
 	r.summary.Seconds, r.summary.Faults = time.Since(start).Seconds(), r.nemesis.counts
-	verdict := check.Result{Name: "the planted fault " + bug.Name + " is caught",
-		Err: errors.Join(err, fmt.Errorf("the check %q found no violation", bug.Check))}
-	ctx, cancel := context.WithTimeout(context.Background(), 2*patience)
-	defer cancel()
-	for _, result := range r.recorder.Finish(ctx) {
-		r.logf("%s: %s, error %v", result.Name, result.Detail, result.Err)
-		if result.Name == bug.Check && errors.Is(result.Err, history.ErrViolation) {
-			verdict.Err, verdict.Detail = err, fmt.Sprintf("%s: %.300s", result.Name, result.Err)
-		}
+	if !errors.Is(result.Err, history.ErrViolation) {
+		err = errors.Join(err, fmt.Errorf("the check %q found no violation", bug.Check))
 	}
-	r.report(verdict)
+	r.report(check.Result{Name: "the planted fault " + bug.Name + " is caught", Err: err, Detail: fmt.Sprintf("%s: %.300s", result.Name, result.Err)})
 }

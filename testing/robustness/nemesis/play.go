@@ -17,6 +17,7 @@ import (
 	"dev.etcdj/nemesis/check"
 	"dev.etcdj/nemesis/controlplane"
 	"dev.etcdj/nemesis/history"
+	"dev.etcdj/nemesis/service"
 )
 
 const (
@@ -24,6 +25,8 @@ const (
 	fullRun = 5 * time.Minute
 	// longRun is the duration from which growth is checked.
 	longRun = 15 * time.Minute
+	// minRounds follow the upgrades in any run: one of each sort.
+	minRounds = aloneRound
 	// compactionLag is how old a revision is when the harness compacts it in place of an API server.
 	compactionLag = time.Minute
 )
@@ -82,13 +85,10 @@ func playInside(o *options) error {
 
 func (r *run) start() error {
 	c, o := r.cluster, r.options
-	if err := each(c.members, (*member).start); err != nil {
+	if err := c.start(); err != nil {
 		return err
 	}
 	go r.monitor.watch(context.Background(), c.members)
-	if _, err := c.awaitService(); err != nil {
-		return err
-	}
 	historyFolder, planeFolder := filepath.Join(o.folder, "history"), filepath.Join(o.folder, "controlplane")
 	err := errors.Join(os.Mkdir(historyFolder, 0o700), os.Mkdir(planeFolder, 0o700))
 	if err == nil && !o.noControlPlane {
@@ -100,8 +100,32 @@ func (r *run) start() error {
 	if err == nil {
 		r.recorder, err = history.Start(context.Background(), history.Config{Endpoints: c.endpoints(), TLS: c.clientTLS(),
 			Seed: o.seed, Folder: historyFolder, Rate: o.rate, Etcd: !c.isOurs(), Logf: r.logf})
+		r.nemesis.recorder = r.recorder
 	}
 	return err
+}
+
+// startAfterUpgrades starts the clients of the checks that the release need not pass.
+func (r *run) startAfterUpgrades() (err error) {
+	n := r.nemesis
+	n.upgraded = true
+	n.writeOnce(burstRate, burstLasts)
+	pids := func() (pids []int) {
+		for _, m := range r.cluster.voters() {
+			pids = append(pids, m.current().PID)
+		}
+		return pids
+	}
+	n.prober, err = service.Start(pids, r.recorder.NewClient, r.logf)
+	return err
+}
+
+func (r *run) auditWriteOnce() check.Result {
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	result := r.recorder.AuditWriteOnce(ctx)
+	r.logf("audit: %s, error %v", result.Detail, result.Err)
+	return result
 }
 
 // playRounds alternates rounds of faults and quiet points. It returns whether the cluster still serves.
@@ -109,25 +133,41 @@ func (r *run) playRounds() bool {
 	o, schedule, start := r.options, newSchedule(r.options), time.Now()
 	// A leak shows only in a process that keeps running, so a long run spares one member the restarts after
 	// its first third. The samples begin at the half, when that process is warm.
-	watched, isLong := int(uint64(o.seed)%3), o.duration >= longRun
+	watched, isLong := int(uint64(o.seed)%uint64(o.members-o.etcdMembers)), o.duration >= longRun
 	unfinished := func() bool {
 		elapsed := time.Since(start)
 		lacking := o.duration >= fullRun && len(r.nemesis.missingKinds()) > 0 || isLong && len(r.monitor.series) < minGrowthSamples
-		return elapsed < o.duration || len(schedule.upgrades) > 0 || lacking && elapsed < o.duration+fullRun
+		return elapsed < o.duration || schedule.rounds < minRounds || lacking && elapsed < o.duration+fullRun
 	}
 	var serviceErr, agreementErr, sampleErr error
-	rounds := 0
+	var audit check.Result
+	rounds, leaseReads := 0, 0.0
 	for ; serviceErr == nil && agreementErr == nil && unfinished(); rounds++ {
 		spared := -1
 		if isLong && time.Since(start) > o.duration/3 {
 			spared = watched
 		}
+		if len(schedule.upgrades) == 0 && !r.nemesis.upgraded {
+			if serviceErr = r.startAfterUpgrades(); serviceErr != nil {
+				break
+			}
+		}
 		r.logf("round %d begins", rounds+1)
-		if serviceErr = r.nemesis.playRound(schedule.nextRound(), spared); serviceErr == nil {
-			_, serviceErr = r.cluster.awaitService()
+		round := schedule.nextRound()
+		if missing := r.nemesis.missingKinds(); len(missing) > 0 && schedule.rounds > minRounds && time.Since(start) > o.duration {
+			round = schedule.roundOf(missing)
+		}
+		if serviceErr = r.nemesis.playRound(round, spared); serviceErr == nil {
+			serviceErr = r.cluster.awaitService(r.cluster.members)
 		}
 		if serviceErr != nil {
 			break
+		}
+		if r.nemesis.upgraded {
+			audit = r.auditWriteOnce()
+		}
+		if o.leaseReads {
+			leaseReads = max(leaseReads, r.cluster.leaseReads())
 		}
 		var hash storeHash
 		if hash, agreementErr = r.compareMembers(); agreementErr == nil && r.plane == nil {
@@ -139,14 +179,27 @@ func (r *run) playRounds() bool {
 	}
 	r.summary.Seconds, r.summary.Faults = time.Since(start).Seconds(), r.nemesis.counts
 	r.report(check.Result{Name: "every member serves after each round of faults", Err: serviceErr, Detail: fmt.Sprint(rounds, " rounds")})
+	if r.nemesis.prober != nil {
+		r.report(r.nemesis.prober.Finish()...)
+	}
+	if audit.Name != "" {
+		r.report(audit)
+	}
 	if agreementErr != nil {
 		r.report(check.Result{Name: "the members agree after each round of faults", Err: agreementErr})
 	}
 	if serviceErr != nil || agreementErr != nil {
 		return serviceErr == nil
 	}
+	if o.leaseReads {
+		result := check.Result{Name: "leaders serve lease reads", Detail: fmt.Sprintf("at least %.0f", leaseReads)}
+		if leaseReads == 0 {
+			result.Err = errors.New("no member has counted one")
+		}
+		r.report(result)
+	}
 	if o.duration >= fullRun {
-		result := check.Result{Name: "every kind of fault had an effect", Detail: fmt.Sprint(len(o.faults), " kinds")}
+		result := check.Result{Name: "every kind of fault had an effect", Detail: fmt.Sprint(len(r.nemesis.counts), " kinds")}
 		if missing := r.nemesis.missingKinds(); len(missing) > 0 {
 			result.Err = fmt.Errorf("these had none: %s", strings.Join(missing, ", "))
 		}
@@ -202,6 +255,14 @@ func (r *run) judge(serves bool) {
 		r.plane.Stop()
 		r.plane = nil
 	}
+	// A learner refuses to tell its hash.
+	if learner := r.cluster.learner; learner != nil {
+		err := learner.promote()
+		r.report(check.Result{Name: "the learner can be promoted", Err: err, Detail: learner.name})
+		if err == nil {
+			r.cluster.learner = nil
+		}
+	}
 	hash, err := r.compareMembers()
 	r.report(check.Result{Name: "the hashes are equal, and no alarm is raised", Err: err,
 		Detail: fmt.Sprintf("%d comparisons, the last with %v", r.quietPoints, hash)})
@@ -231,10 +292,10 @@ func (r *run) end() {
 	if r.plane != nil {
 		r.plane.Stop()
 	}
-	if r.summary.Failed > 0 && r.cluster.isOurs() {
+	if r.summary.Failed > 0 {
 		// The stacks of the threads show where a member hangs.
 		for _, m := range r.members {
-			if p := m.current(); p != nil {
+			if p := m.current(); p != nil && !m.realEtcd {
 				p.Signal(syscall.SIGQUIT)
 			}
 		}

@@ -15,11 +15,19 @@ import (
 func processLock(m *member) *sync.Mutex { return &m.processFault }
 
 func (n *nemesis) kill(f fault, members []*member) (bool, error) {
-	return restart(members, syscall.SIGKILL, f.lasts/2)
+	return restart(members, syscall.SIGKILL, f.downtime())
 }
 
 func (n *nemesis) terminate(f fault, members []*member) (bool, error) {
-	return restart(members, syscall.SIGTERM, f.lasts/2)
+	return restart(members, syscall.SIGTERM, f.downtime())
+}
+
+// downtime leaves half of an overlapping fault's time for the start.
+func (f fault) downtime() time.Duration {
+	if f.alone {
+		return f.lasts
+	}
+	return f.lasts / 2
 }
 
 func restart(members []*member, signal syscall.Signal, downtime time.Duration) (bool, error) {

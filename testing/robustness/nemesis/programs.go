@@ -12,6 +12,8 @@ import (
 // programs are the paths of what a run starts. A path that the run does not need is empty.
 type programs struct {
 	Server, Release string
+	// Etcd is the program of the etcd members of a mixed cluster.
+	Etcd string
 	// Utility is etcdutl-j or etcdutl.
 	Utility string
 	// FakeTime is libfaketime.
@@ -26,8 +28,8 @@ func findPrograms(o *options) (*programs, error) {
 		return nil, errors.New("the nemesis must run as root, to make namespaces and mount file systems")
 	}
 	p := &programs{}
-	needed := map[string]string{"ip": "iproute2", "nsenter": "util-linux", "nft": "nftables"}
-	if o.includes(slowDisk) {
+	needed := map[string]string{"ip": "iproute2", "ss": "iproute2", "nsenter": "util-linux", "nft": "nftables"}
+	if o.includes(slowDisk) || o.includes(stalledDisk) {
 		needed["strace"] = "strace"
 	}
 	var missing []error
@@ -77,6 +79,13 @@ func (p *programs) findOurs(o *options) error {
 		if _, err := printedBy(launcher, "--help"); err != nil {
 			return err
 		}
+	}
+	if o.etcdMembers > 0 {
+		folder, err := printedBy(filepath.Join(o.root, "testing/oracle/build"))
+		if err != nil {
+			return err
+		}
+		p.Etcd = filepath.Join(folder, "etcd")
 	}
 	if !o.includes(upgrade) {
 		return nil

@@ -104,7 +104,7 @@ func (m *member) usage() usage {
 
 // liveHeapBytes makes the member collect its garbage, and returns what remains.
 func (m *member) liveHeapBytes() (bytes int, err error) {
-	if !m.cluster.isOurs() {
+	if m.realEtcd {
 		err = eventually("read the heap's size", func(ctx context.Context) error {
 			_, gcErr := m.get(ctx, "/debug/pprof/heap?gc=1")
 			page, pageErr := m.get(ctx, "/metrics")

@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // The harness, the clients and the control plane run in the hub's network namespace. Each member has a
@@ -30,8 +33,11 @@ func prepareHub() error {
 			return fmt.Errorf("cannot mount %s: %w", folder, err)
 		}
 	}
-	if err := os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0o644); err != nil {
-		return err
+	// These settings belong to the hub's namespace. A delayed packet comes from another device than its sender's.
+	for setting, value := range map[string]string{"ip_forward": "1", "conf/all/rp_filter": "0", "conf/default/rp_filter": "0"} {
+		if err := os.WriteFile("/proc/sys/net/ipv4/"+setting, []byte(value), 0o644); err != nil {
+			return err
+		}
 	}
 	_, err := runTool("", "ip", "link", "set", "lo", "up")
 	return err
@@ -54,6 +60,30 @@ link set dev eth0 up
 route add default via HUB
 `), "ip", "-netns", name, "-batch", "-")
 	return address, err
+}
+
+// inNamespace calls open in a member's network namespace. A socket stays in the namespace that it was made in.
+func inNamespace[T any](name string, open func() (T, error)) (socket T, err error) {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	hub, err := os.Open("/proc/thread-self/ns/net")
+	if err != nil {
+		return socket, err
+	}
+	defer hub.Close()
+	target, err := os.Open("/run/netns/" + name)
+	if err != nil {
+		return socket, err
+	}
+	defer target.Close()
+	if err := unix.Setns(int(target.Fd()), unix.CLONE_NEWNET); err != nil {
+		return socket, err
+	}
+	socket, err = open()
+	if err := unix.Setns(int(hub.Fd()), unix.CLONE_NEWNET); err != nil {
+		panic(fmt.Errorf("a thread cannot return to the hub's namespace: %w", err))
+	}
+	return socket, err
 }
 
 // cpuCounter adds up the CPU time of processes that have exited.

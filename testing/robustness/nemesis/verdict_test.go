@@ -9,31 +9,51 @@ import (
 
 func TestThreeRoundsHaveEveryKindAndUpgradeEachMember(t *testing.T) {
 	for seed := range int64(100) {
-		o := &options{seed: seed, faults: kindNames()}
+		o := &options{seed: seed, members: 3 + int(seed%3), etcdMembers: int(seed % 2), faults: kindNames()}
 		s, again := newSchedule(o), newSchedule(o)
 		missing, upgraded := kindNames(), map[int]bool{}
-		for range 3 {
+		for number := range 3 {
 			round := s.nextRound()
 			if !reflect.DeepEqual(round, again.nextRound()) {
 				t.Fatalf("seed %d gives two schedules", seed)
 			}
 			for _, f := range round {
 				missing = slices.DeleteFunc(missing, func(name string) bool { return name == f.kind.name })
+				if number < upgradeRounds && slices.Contains(afterUpgradeKinds, f.kind.name) {
+					t.Fatalf("seed %d plays %s on the release", seed, f.kind.name)
+				}
 				if f.kind.name == upgrade {
-					upgraded[f.targets(0, -1)[0]] = true
+					upgraded[f.targets(o.members, 0, -1)[0]] = true
 				}
 			}
 		}
-		if len(missing) > 0 || len(upgraded) != 3 {
+		if len(missing) > 0 || len(upgraded) != o.members-o.etcdMembers {
 			t.Fatalf("seed %d lacks %v and upgrades %v", seed, missing, upgraded)
 		}
+	}
+}
+
+func TestFaultsThatArePlayedAloneTakeTurnsAndHitOneVoter(t *testing.T) {
+	o := &options{members: 5, learner: true, faults: kindNames()}
+	s := newSchedule(o)
+	var played []string
+	for range upgradeRounds + cycleRounds*len(aloneKinds) {
+		if round := s.nextRound(); round[0].alone {
+			played = append(played, round[0].kind.name)
+			if hit := round[0].targets(o.members, -1, -1); len(round) != 1 || len(hit) != 1 || hit[0] >= o.voters() {
+				t.Errorf("a round of %d faults hits %v", len(round), hit)
+			}
+		}
+	}
+	if !slices.Equal(played, aloneKinds) {
+		t.Errorf("got %v, want %v", played, aloneKinds)
 	}
 }
 
 func TestOnlyRestartsPassOverTheSparedMember(t *testing.T) {
 	for restarts, want := range map[bool][]int{true: {2, 0}, false: {1, 2, 0}} {
 		f := fault{kind: &kind{restarts: restarts}, atLeader: true, count: 3}
-		if got := f.targets(1, 1); !slices.Equal(got, want) {
+		if got := f.targets(3, 1, 1); !slices.Equal(got, want) {
 			t.Errorf("restarts %v: got %v, want %v", restarts, got, want)
 		}
 	}

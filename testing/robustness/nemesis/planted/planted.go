@@ -20,18 +20,22 @@ type Fault struct {
 	Description string
 	// Check is the name of the result that must fail with history.ErrViolation.
 	Check string
+	// Trigger is the kind of fault that makes it show, as --faults names it.
+	Trigger string
+	// LeaseReads is true if the members need --enable-lease-read.
+	LeaseReads bool
 
 	// file is relative to the checkout, and contains original exactly once.
 	file, original, replacement string
 }
 
-// Faults lists the planted faults. Both show when the leader is cut off from its peers while
-// clients still reach it.
+// Faults lists the planted faults.
 var Faults = []Fault{
 	{
 		Name:        "stale-read",
 		Description: "a member that knows no leader serves a linearizable read from its own store",
 		Check:       history.Linearizable,
+		Trigger:     "partition",
 		file:        "server/src/main/java/dev/etcdj/server/consensus/read/LinearizableReads.java",
 		original:    "if (isOnlyVoter()) {",
 		replacement: "if (isOnlyVoter() || (raft.view().leader() == 0 && appliedTerm.getAsLong() != 0)) {",
@@ -40,9 +44,29 @@ var Faults = []Fault{
 		Name:        "commit-without-quorum",
 		Description: "a leader commits an entry that only its own log holds",
 		Check:       history.NoLostWrite,
+		Trigger:     "partition",
 		file:        "raft/src/main/java/dev/etcdj/raft/Leadership.java",
 		original:    "long quorum = tracker.committed();",
 		replacement: "long quorum = tracker.get(id) == null ? tracker.committed() : tracker.get(id).match();",
+	},
+	{
+		Name:        "resend",
+		Description: "a member sends a POST to its peer again after the connection broke",
+		Check:       history.AppliedOnce,
+		Trigger:     "peer-reset",
+		file:        "server/src/main/java/dev/etcdj/server/consensus/peer/PeerClient.java",
+		original:    "boolean mayResend = isRepeatable() ||",
+		replacement: "boolean mayResend = true ||",
+	},
+	{
+		Name:        "endless-lease",
+		Description: "a leader serves lease reads without looking at its clock",
+		Check:       history.Linearizable,
+		Trigger:     "depose",
+		LeaseReads:  true,
+		file:        "raft/src/main/java/dev/etcdj/raft/LeaderLease.java",
+		original:    "now() < tracker.committed(promiseEnds)",
+		replacement: "0 < tracker.committed(promiseEnds)",
 	},
 }
 
