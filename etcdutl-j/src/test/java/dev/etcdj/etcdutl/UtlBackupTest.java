@@ -61,7 +61,8 @@ class UtlBackupTest {
     "backup-1-encrypted, 3276470413",
     "backup-2, 524547809",
     "backup-2-plain, 1156187929",
-    "backup-2-encrypted, 2525931577"
+    "backup-2-encrypted, 2525931577",
+    "backup-0.3.0, 3781256745"
   })
   void theNewestStateHasTheHashOfTheMemberThatWroteIt(String fixture, long hash)
       throws IOException {
@@ -138,6 +139,19 @@ class UtlBackupTest {
     Files.createFile(backup.resolve("restores"));
     assertEquals(2_000_000_000L, restoreOneOfTwo("a", "a"));
     assertEquals(2_000_000_000L, restoreOneOfTwo("b", "b"));
+  }
+
+  @Test
+  void aMemberGetsTheRevisionThatAnEarlierReleaseGaveItsPeer() throws IOException {
+    use("backup-0.3.0");
+    assertHas(
+        "raised to 1578266527350,",
+        restoreDir(
+            0,
+            "b",
+            "--name=b",
+            "--initial-cluster=a=http://127.0.0.1:1,b=http://127.0.0.1:2",
+            "--initial-advertise-peer-urls=http://127.0.0.1:2"));
   }
 
   private long restoreOneOfTwo(String name, String dir) {

@@ -30,6 +30,7 @@ class PlanFileTest {
   @Test
   void formatOneIsRead() throws IOException {
     assertEquals(CHANGES, read(FIXTURE));
+    assertEquals(CHANGES, read(FIXTURE.resolveSibling("undo-0.3.0.plan")));
   }
 
   @Test

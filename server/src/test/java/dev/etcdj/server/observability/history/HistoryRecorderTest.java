@@ -244,6 +244,23 @@ class HistoryRecorderTest {
     assertFalse(files.exists(FILE.getParent()));
   }
 
+  /// `testing/formats/make-release` made the fixture.
+  @Test
+  void theFileOfRelease030StillOpens() throws Exception {
+    start();
+    try (InputStream fixture = getClass().getResourceAsStream("0.3.0.history")) {
+      files.damage(FILE, fixture.readAllBytes());
+    }
+    HistoryPeriod period =
+        new HistoryFile(files, FILE, 0xcdf818194e3a8c32L, 0x8e9e05c52164694dL)
+            .read()
+            .getFirst()
+            .parse();
+    assertTrue(period.getEvents(0).getDetail().startsWith("0.3.0"));
+    assertEquals(Kind.STOPPED, period.getEventsList().getLast().getKind());
+    assertEquals(7, period.getSamplesList().getLast().getRevision());
+  }
+
   /// The fixture is the file of a member with the default settings. It took three puts of
   /// `/fixture/key`, was killed, started again, and was shut down.
   @Test
