@@ -83,9 +83,10 @@ public final class RestoreRevision {
       byte[] bytes = backup.store().get(name, MAX_BYTES);
       String text = bytes == null ? "" : new String(bytes, UTF_8);
       long last = text.matches("[0-9]{1,18} .*\n") ? Long.parseLong(text.split(" ", 2)[0]) : 0;
-      if (text.equals(last + subject)
-          && last >= highest
-          && backup.store().create("%s-%x".formatted(name, cluster.self()), new byte[] {'\n'})) {
+      String taken = "%s-%x".formatted(name, cluster.self());
+      if (text.equals(last + subject) && last >= highest && backup.store().get(taken, 1) == null) {
+        // Only this member writes that name. A repeated request finds its own object there.
+        var _ = backup.store().create(taken, new byte[] {'\n'});
         return last;
       }
       long next = RecoveryRevision.above(Math.max(highest, last), nowMillis);

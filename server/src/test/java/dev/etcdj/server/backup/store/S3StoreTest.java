@@ -9,10 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.proto.x509.SingleKeyManager;
+import dev.etcdj.server.backup.archive.Backup;
+import dev.etcdj.server.backup.archive.BackupPoint;
+import dev.etcdj.server.backup.archive.RestoreRevision;
 import dev.etcdj.server.backup.store.MockBucket.Condition;
 import dev.etcdj.server.backup.store.MockBucket.Refusal;
 import dev.etcdj.server.config.BackupConfig;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.InitialCluster;
+import dev.etcdj.server.membership.Member;
 import dev.etcdj.testkit.TestAuthority;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
@@ -101,6 +106,29 @@ class S3StoreTest {
   private static void assertFails(String reason, Executable call) {
     String message = assertThrows(IOException.class, call).getMessage();
     assertTrue(message.contains(reason), message);
+  }
+
+  /// The SDK sends the write again, which then finds its own object.
+  @Test
+  void restoredMembersAgreeAlthoughEachWriteFailsAfterItWasStored() throws Exception {
+    MockBucket bucket = keep(new MockBucket(null));
+    Backup backup = new Backup(store("s3://bucket/a", bucket), null);
+    List<Member> members =
+        List.of(
+            new Member(1, "a", List.of(), List.of(), false),
+            new Member(2, "b", List.of(), List.of(), false));
+    BackupPoint point = new BackupPoint(1, 5, 5, 0);
+    long first = RestoreRevision.choose(backup, new InitialCluster(1, 9, members), point, 0, false);
+    bucket.policy =
+        (call, body) -> {
+          String name = call.getRequestURI().getPath().replaceFirst("^/bucket/?", "");
+          boolean isStored =
+              call.getRequestMethod().equals("PUT")
+                  && bucket.objects.putIfAbsent(name, body) == null;
+          return isStored ? new Refusal(500, "InternalError") : null;
+        };
+    assertEquals(
+        first, RestoreRevision.choose(backup, new InitialCluster(2, 9, members), point, 0, false));
   }
 
   @Test
