@@ -123,7 +123,7 @@ final class UtlUndo implements UtlCommand {
   }
 
   private void undo(UtlRoot root, LiveCluster cluster)
-      throws IOException, ConfigException, OfflineException {
+      throws IOException, ConfigException, OfflineException, InterruptedException {
     try (ScratchFolder scratch = new ScratchFolder(scratchDir)) {
       Path plan = scratch.path().resolve("plan");
       UtlUndoReport preview = new UtlUndoReport(root, listsAll, 0);
@@ -152,15 +152,21 @@ final class UtlUndo implements UtlCommand {
       long planned = preview.count(Outcome.ACCEPTED);
       if (planned == 0) {
         root.out.print("There is nothing to write.\n");
-        return;
-      }
-      confirm(root, planned);
-      // A resumed plan also covers what the earlier runs have written.
-      if (resumed != null && match == null) {
-        write(root, cluster, plan, planned, resumed);
       } else {
-        Path kept = scratch.keep(plan);
-        write(root, cluster, kept, planned, kept);
+        confirm(root, planned);
+        // A resumed plan also covers what the earlier runs have written.
+        if (resumed != null && match == null) {
+          write(root, cluster, plan, planned, resumed);
+        } else {
+          Path kept = scratch.keep(plan);
+          write(root, cluster, kept, planned, kept);
+        }
+      }
+      if (preview.count(Outcome.UNKNOWN) > 0) {
+        throw new Failure(
+            Failure.ERROR,
+            "the history is compacted, so it does not tell whether a client has deleted the keys with an unknown outcome; to write them anyway, delete %s.progress and resume again"
+                .formatted(resumed));
       }
     }
   }
@@ -202,11 +208,12 @@ final class UtlUndo implements UtlCommand {
     root.out.print(
         "To continue after an interruption: etcdutl-j undo --resume " + arguments + "\n");
     root.out.print("To take this back: etcdutl-j undo --revert " + arguments + "\n");
-    root.out.print("That file holds the keys' values. Delete it when you are done.\n");
+    root.out.print(
+        "That file holds the keys' values. Delete it and its .progress when you are done.\n");
     root.out.flush();
     UtlUndoReport result = new UtlUndoReport(root, listsAll, planned);
     try {
-      new PlanWriter(cluster, result).write(plan);
+      new PlanWriter(cluster, result).write(plan, kept, resumed == null ? kept : resumed);
     } catch (EtcdException e) {
       throw new Failure(
           Failure.ERROR,
@@ -217,7 +224,12 @@ final class UtlUndo implements UtlCommand {
     long missing = planned - result.count(Outcome.ACCEPTED);
     if (missing > 0) {
       throw new Failure(
-          Failure.ERROR, "the plan was written except for " + UtlUndoReport.keys(missing));
+          Failure.ERROR,
+          "the plan was written except for "
+              + UtlUndoReport.keys(missing)
+              + (result.count(Outcome.UNKNOWN) == 0
+                  ? ""
+                  : "; to finish it, run: etcdutl-j undo --resume " + arguments));
     }
   }
 

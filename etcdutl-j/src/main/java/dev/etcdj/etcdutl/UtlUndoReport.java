@@ -41,6 +41,8 @@ final class UtlUndoReport implements UndoListener {
     long number = ++counts[outcome.ordinal()][change.kind().ordinal()];
     if (outcome == Outcome.CONFLICT || outcome == Outcome.TOO_LARGE) {
       list(outcome == Outcome.CONFLICT ? "changed meanwhile" : "too large", change);
+    } else if (outcome == Outcome.UNKNOWN) {
+      list("outcome unknown", change);
     } else if (outcome == Outcome.LEASE_ENDED && (listsAll || planned > 0)) {
       list("lease ended", change);
     } else if (outcome == Outcome.ACCEPTED && planned == 0) {
@@ -91,6 +93,7 @@ final class UtlUndoReport implements UndoListener {
     leftOut(count(Outcome.NOT_ASKED, Kind.DELETE), "created since then, which --delete removes");
     leftOut(count(Outcome.LEASE_ENDED), "whose lease has ended");
     leftOut(count(Outcome.CONFLICT), "that another client has written meanwhile");
+    leftOut(count(Outcome.UNKNOWN), "that may have been written, and deleted again");
     leftOut(
         count(Outcome.TOO_LARGE),
         "too large for a guarded write; raise the members' --max-request-bytes");

@@ -35,6 +35,12 @@ public record KeyChange(KeyValue before, KeyValue after) {
     return after.version() == 0 ? Kind.DELETE : Kind.CHANGE;
   }
 
+  /// Whether the guarded write may be sent twice. A key never has the same revision again, but it
+  /// can be absent again, so a second create could bring back what another client has deleted.
+  boolean isRepeatable() {
+    return kind() != Kind.CREATE;
+  }
+
   /// Whether a key in `state` needs no write, whoever has brought it there.
   boolean isDoneIn(KeyValue state) {
     return (state.version() == 0) == (after.version() == 0)

@@ -7,6 +7,7 @@ import dev.etcdj.client.kv.GetResponse;
 import dev.etcdj.client.kv.KeyRange;
 import dev.etcdj.client.kv.Kv;
 import dev.etcdj.client.kv.TxnRequest;
+import dev.etcdj.client.kv.TxnResponse;
 import dev.etcdj.client.transport.CallSettings;
 import dev.etcdj.client.transport.Calls;
 import dev.etcdj.client.transport.Errors;
@@ -28,11 +29,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -106,7 +109,7 @@ public final class LiveCluster implements AutoCloseable {
   /// Only one more follows, so that a wrong endpoint fails soon.
   public ResponseHeader header(ByteString prefix) throws IOException {
     try {
-      return retry(1, () -> new Kv(calls).get(KeyRange.prefix(prefix).key())).header();
+      return read(1, () -> new Kv(calls).get(KeyRange.prefix(prefix).key())).header();
     } catch (EtcdException e) {
       if (!isTransient(e)) {
         throw e;
@@ -124,17 +127,31 @@ public final class LiveCluster implements AutoCloseable {
   }
 
   GetResponse get(GetRequest request) {
-    return retry(MAX_RETRIES, () -> new Kv(calls).get(request));
+    return read(MAX_RETRIES, () -> new Kv(calls).get(request));
   }
 
-  /// @param request is sent again after an unknown outcome, so its conditions must make that safe
-  boolean commit(TxnRequest request) {
-    return retry(MAX_RETRIES, () -> new Kv(calls).txn(request)).succeeded();
+  /// Sends a transaction once, and does not wait for it.
+  CompletableFuture<TxnResponse> send(TxnRequest request) {
+    return new Kv(calls).txn(request);
+  }
+
+  /// Waits for a transaction, and sends it again if the cluster has refused it for the moment.
+  ///
+  /// @param sent what [#send] has returned for `request`
+  /// @param isRepeatable whether it is also sent again after an unknown outcome
+  /// @return whether its conditions held
+  boolean finish(TxnRequest request, CompletableFuture<TxnResponse> sent, boolean isRepeatable) {
+    Iterator<CompletableFuture<TxnResponse>> first = List.of(sent).iterator();
+    return retry(
+            MAX_RETRIES,
+            isRepeatable ? LiveCluster::isTransient : LiveCluster::isRefusal,
+            () -> first.hasNext() ? first.next() : send(request))
+        .succeeded();
   }
 
   boolean hasLease(long id) {
     LeaseTimeToLiveRequest request = LeaseTimeToLiveRequest.newBuilder().setID(id).build();
-    return retry(
+    return read(
         MAX_RETRIES,
         () ->
             calls.unary(
@@ -171,7 +188,13 @@ public final class LiveCluster implements AutoCloseable {
     return calls.stream(method);
   }
 
-  private static <T> T retry(int retries, Supplier<CompletableFuture<T>> call) {
+  /// Only for calls that change nothing.
+  private static <T> T read(int retries, Supplier<CompletableFuture<T>> call) {
+    return retry(retries, LiveCluster::isTransient, call);
+  }
+
+  private static <T> T retry(
+      int retries, Predicate<EtcdException> mayRepeat, Supplier<CompletableFuture<T>> call) {
     int failures = 0;
     while (true) {
       try {
@@ -179,7 +202,7 @@ public final class LiveCluster implements AutoCloseable {
       } catch (EtcdException e) {
         if (RATE_QUOTA.matcher(e.text()).find()) {
           LockSupport.parkNanos(PAUSE_NANOS);
-        } else if (isTransient(e) && failures < retries) {
+        } else if (mayRepeat.test(e) && failures < retries) {
           LockSupport.parkNanos(PAUSE_NANOS * failures++);
         } else {
           throw e;
@@ -201,8 +224,17 @@ public final class LiveCluster implements AutoCloseable {
         || error.code() == RpcError.Code.DEADLINE_EXCEEDED
         || is(error, RpcError.CONTEXT_DEADLINE_EXCEEDED)
         || is(error, RpcError.CONTEXT_CANCELED)
-        || is(error, RpcError.PROPOSAL_DROPPED)
-        || is(error, RpcError.REQUEST_TOO_MANY_REQUESTS);
+        || isRefusal(error);
+  }
+
+  /// The cluster gives these errors only to a request that it has not proposed.
+  private static boolean isRefusal(EtcdException error) {
+    return is(error, RpcError.PROPOSAL_DROPPED) || is(error, RpcError.REQUEST_TOO_MANY_REQUESTS);
+  }
+
+  /// Whether a write that has ended with `error` may have been applied.
+  static boolean isOutcomeUnknown(EtcdException error) {
+    return isTransient(error) && !isRefusal(error);
   }
 
   static boolean is(EtcdException error, RpcError expected) {

@@ -16,7 +16,6 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.List;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +35,33 @@ final class PlanFile {
 
   private PlanFile() {}
 
+  static void writeState(DataOutputStream out, KeyValue state) throws IOException {
+    out.writeLong(state.createRevision());
+    out.writeLong(state.modRevision());
+    out.writeLong(state.version());
+    writeBytes(out, state.value());
+    out.writeLong(state.lease());
+  }
+
+  static void writeBytes(DataOutputStream out, ByteString bytes) throws IOException {
+    out.writeInt(bytes.size());
+    bytes.writeTo(out);
+  }
+
+  static KeyValue readState(DataInputStream in, ByteString key) throws IOException {
+    return new KeyValue(
+        key, in.readLong(), in.readLong(), in.readLong(), readBytes(in), in.readLong());
+  }
+
+  static ByteString readBytes(DataInputStream in) throws IOException {
+    int length = in.readInt();
+    byte[] bytes = in.readNBytes(Math.max(0, length));
+    if (bytes.length != length) {
+      throw new EOFException();
+    }
+    return ByteString.copyFrom(bytes);
+  }
+
   /// Writes a new file. It cannot be read before [#finish].
   static final class Output implements Closeable {
     private final DataOutputStream out;
@@ -47,24 +73,14 @@ final class PlanFile {
                   new GZIPOutputStream(Files.newOutputStream(file), BUFFER_BYTES), BUFFER_BYTES));
       out.write(MAGIC);
       out.writeLong(clusterId);
-      write(prefix);
+      writeBytes(out, prefix);
     }
 
     void add(KeyChange change) throws IOException {
       out.writeBoolean(true);
-      write(change.key());
-      for (KeyValue state : List.of(change.before(), change.after())) {
-        out.writeLong(state.createRevision());
-        out.writeLong(state.modRevision());
-        out.writeLong(state.version());
-        write(state.value());
-        out.writeLong(state.lease());
-      }
-    }
-
-    private void write(ByteString bytes) throws IOException {
-      out.writeInt(bytes.size());
-      bytes.writeTo(out);
+      writeBytes(out, change.key());
+      writeState(out, change.before());
+      writeState(out, change.after());
     }
 
     void finish() throws IOException {
@@ -95,7 +111,7 @@ final class PlanFile {
           throw new IOException("it does not have format 1");
         }
         clusterId = in.readLong();
-        prefix = bytes();
+        prefix = readBytes(in);
       } catch (IOException e) {
         raw.close();
         throw unreadable(file, e);
@@ -106,8 +122,8 @@ final class PlanFile {
     @Nullable KeyChange next() throws IOException {
       try {
         if (in.readBoolean()) {
-          ByteString key = bytes();
-          return new KeyChange(state(key), state(key));
+          ByteString key = readBytes(in);
+          return new KeyChange(readState(in, key), readState(in, key));
         }
         if (in.read() >= 0) {
           throw new IOException("data follows the last change");
@@ -116,19 +132,6 @@ final class PlanFile {
       } catch (IOException e) {
         throw unreadable(file, e);
       }
-    }
-
-    private KeyValue state(ByteString key) throws IOException {
-      return new KeyValue(key, in.readLong(), in.readLong(), in.readLong(), bytes(), in.readLong());
-    }
-
-    private ByteString bytes() throws IOException {
-      int length = in.readInt();
-      byte[] bytes = in.readNBytes(Math.max(0, length));
-      if (bytes.length != length) {
-        throw new EOFException();
-      }
-      return ByteString.copyFrom(bytes);
     }
 
     private static IOException unreadable(Path file, IOException cause) {

@@ -8,6 +8,7 @@ import dev.etcdj.client.kv.KeyValue;
 import dev.etcdj.client.kv.Op;
 import dev.etcdj.client.kv.PutRequest;
 import dev.etcdj.client.kv.TxnRequest;
+import dev.etcdj.client.kv.TxnResponse;
 import dev.etcdj.etcdutl.undo.UndoListener.Outcome;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
@@ -15,28 +16,31 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
-/// Writes a plan to the cluster, one transaction at a time. A transaction compares the revision of
-/// each of its keys. If it fails, its halves are tried, down to the keys that are the cause.
+/// Writes a plan to the cluster, with one transaction for each key and a batch of them in flight.
+///
+/// Kubernetes takes a key's revision as the object's resourceVersion, and an informer resumes its
+/// watch after the last one that it saw. It would miss the other objects of a shared revision.
 public final class PlanWriter {
-  /// A sixth of the default `--max-request-bytes`.
-  private static final long BATCH_BYTES = 256 << 10;
+  private static final int BATCH_KEYS = 128;
+  private static final long BATCH_BYTES = 1 << 20;
 
   private final LiveCluster cluster;
   private final UndoListener listener;
-
-  /// The default `--max-txn-ops`, until the cluster refuses that many.
-  private int batchKeys = 128;
 
   public PlanWriter(LiveCluster cluster, UndoListener listener) {
     this.cluster = cluster;
     this.listener = listener;
   }
 
-  /// @throws EtcdException if the cluster stays unavailable or refuses writes. The last transaction
-  ///     may have been applied, although the listener has not been told.
-  public void write(Path plan) throws IOException {
+  /// @param kept the plans with these changes that can be resumed; each gets a [PlanProgress]
+  /// @throws EtcdException if the cluster stays unavailable or refuses writes. Keys of the last
+  // batch
+  ///     may have been written, although the listener has not been told.
+  public void write(Path plan, Path... kept) throws IOException {
     try (PlanFile.Input changes = new PlanFile.Input(plan)) {
+      long revision = cluster.header(changes.prefix).revision();
       List<KeyChange> batch = new ArrayList<>();
       long bytes = 0;
       for (KeyChange change = changes.next(); change != null; change = changes.next()) {
@@ -46,53 +50,73 @@ public final class PlanWriter {
             2L * change.key().size()
                 + change.before().value().size()
                 + change.after().value().size();
-        if (batch.size() >= batchKeys || bytes >= BATCH_BYTES) {
-          write(batch);
+        if (batch.size() >= BATCH_KEYS || bytes >= BATCH_BYTES) {
+          write(batch, revision, kept);
           batch.clear();
           bytes = 0;
         }
       }
       if (!batch.isEmpty()) {
-        write(batch);
+        write(batch, revision, kept);
       }
     }
   }
 
-  private void write(List<KeyChange> batch) {
-    Outcome outcome = commit(batch);
-    if (outcome == Outcome.ACCEPTED) {
-      batch.forEach(change -> listener.on(outcome, change));
-    } else if (batch.size() > 1) {
-      write(batch.subList(0, batch.size() / 2));
-      write(batch.subList(batch.size() / 2, batch.size()));
-    } else {
-      // An attempt whose response was lost may have written the key.
-      KeyChange change = batch.getFirst();
-      List<KeyValue> found = cluster.get(GetRequest.of(KeyRange.single(change.key()))).kvs();
-      KeyValue state = found.isEmpty() ? KeyChange.absent(change.key()) : found.getFirst();
-      listener.on(change.isDoneIn(state) ? Outcome.ACCEPTED : outcome, change);
+  private void write(List<KeyChange> batch, long revision, Path[] kept) throws IOException {
+    for (Path plan : kept) {
+      new PlanProgress(revision, batch.getLast().key()).addTo(plan);
+    }
+    List<Sent> sent =
+        batch.stream().map(change -> new Sent(change, cluster.send(request(change)))).toList();
+    // No request is in flight any more when a failure ends the run.
+    List<Sent> failed = new ArrayList<>();
+    for (Sent one : sent) {
+      if (one.response.thenApply(TxnResponse::succeeded).exceptionally(_ -> false).join()) {
+        listener.on(Outcome.ACCEPTED, one.change);
+      } else {
+        failed.add(one);
+      }
+    }
+    for (Sent one : failed) {
+      Outcome outcome = finish(one);
+      listener.on(
+          outcome == Outcome.ACCEPTED ? outcome : readOutcome(one.change, outcome), one.change);
     }
   }
 
-  private Outcome commit(List<KeyChange> batch) {
-    TxnRequest request =
-        new TxnRequest(
-            batch.stream().map(PlanWriter::guard).toList(),
-            batch.stream().map(PlanWriter::operation).toList(),
-            List.of());
+  private record Sent(KeyChange change, CompletableFuture<TxnResponse> response) {}
+
+  private Outcome finish(Sent sent) {
+    boolean isRepeatable = sent.change.isRepeatable();
     try {
-      return cluster.commit(request) ? Outcome.ACCEPTED : Outcome.CONFLICT;
+      return cluster.finish(request(sent.change), sent.response, isRepeatable)
+          ? Outcome.ACCEPTED
+          : Outcome.CONFLICT;
     } catch (EtcdException e) {
       if (LiveCluster.is(e, RpcError.LEASE_NOT_FOUND)) {
         return Outcome.LEASE_ENDED;
       }
-      if (LiveCluster.is(e, RpcError.TOO_MANY_OPS)) {
-        batchKeys = Math.max(1, batch.size() / 2);
-      } else if (!LiveCluster.isTooLarge(e)) {
-        throw e;
+      if (LiveCluster.isTooLarge(e)) {
+        return Outcome.TOO_LARGE;
       }
-      return Outcome.TOO_LARGE;
+      if (!isRepeatable && LiveCluster.isOutcomeUnknown(e)) {
+        return Outcome.UNKNOWN;
+      }
+      throw e;
     }
+  }
+
+  /// An attempt whose response was lost may have written the key.
+  private Outcome readOutcome(KeyChange change, Outcome failure) {
+    List<KeyValue> found = cluster.get(GetRequest.of(KeyRange.single(change.key()))).kvs();
+    if (change.isDoneIn(found.isEmpty() ? KeyChange.absent(change.key()) : found.getFirst())) {
+      return Outcome.ACCEPTED;
+    }
+    return failure == Outcome.UNKNOWN && !found.isEmpty() ? Outcome.CONFLICT : failure;
+  }
+
+  private static TxnRequest request(KeyChange change) {
+    return new TxnRequest(List.of(guard(change)), List.of(operation(change)), List.of());
   }
 
   private static Compare guard(KeyChange change) {

@@ -15,6 +15,8 @@ public interface UndoListener {
     LEASE_ENDED,
     /// Another client has written the key since the plan was made.
     CONFLICT,
+    /// The key is absent, but it may have been written and deleted again.
+    UNKNOWN,
     /// The guarded write exceeds the cluster's limit for a request.
     TOO_LARGE
   }

@@ -1,16 +1,15 @@
 package dev.etcdj.etcdutl.undo;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.client.kv.KeyRange;
 import dev.etcdj.client.kv.KeyValue;
 import dev.etcdj.etcdutl.undo.UndoListener.Outcome;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.Set;
-import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -18,8 +17,6 @@ import org.jspecify.annotations.Nullable;
 /// Compares a wanted state with the cluster's, and saves the differences as a [PlanFile]. It writes
 /// nothing to the cluster.
 public final class UndoPlanner {
-  private static final Comparator<ByteString> KEY_ORDER =
-      ByteString.unsignedLexicographicalComparator();
 
   /// When the cache is full, the lease that was used least recently is dropped.
   private static final int MAX_CACHED_LEASES = 10_000;
@@ -61,47 +58,83 @@ public final class UndoPlanner {
   }
 
   /// Plans the changes of an earlier plan that have not been written.
-  public void resume(Path earlier) throws IOException {
-    replan(earlier, KeyChange::after, (change, state) -> state.equals(change.before()));
+  ///
+  /// A key that is absent may have been written and deleted again, which only the history tells.
+  public void resume(Path earlier) throws IOException, InterruptedException {
+    ByteString prefix = prefixOf(earlier);
+    PlanProgress progress = PlanProgress.of(earlier);
+    long newest = cluster.header(prefix).revision();
+    try (VersionSorter written =
+        new VersionSorter(Objects.requireNonNull(file.getParent()), VersionSorter.RUN_BYTES)) {
+      boolean hasHistory =
+          progress.revision() >= newest
+              || EventReplay.read(
+                      cluster,
+                      KeyRange.prefix(prefix),
+                      progress.revision() + 1,
+                      newest,
+                      event -> written.add(KeyChange.absent(event.getKv().getKey())))
+                  == 0;
+      replan(
+          earlier,
+          KeyChange::after,
+          (change, state) -> {
+            if (!state.equals(change.before()) || written.next(change.key()) != null) {
+              return Outcome.CONFLICT;
+            }
+            return hasHistory || change.isRepeatable() || !progress.mayHaveSent(change.key())
+                ? Outcome.ACCEPTED
+                : Outcome.UNKNOWN;
+          });
+    }
   }
 
   /// Plans to take back the changes of an earlier plan that have been written.
   public void revert(Path earlier) throws IOException {
-    replan(earlier, KeyChange::before, KeyChange::hasLedTo);
+    var _ = prefixOf(earlier);
+    replan(
+        earlier,
+        KeyChange::before,
+        (change, state) -> change.hasLedTo(state) ? Outcome.ACCEPTED : Outcome.CONFLICT);
   }
 
-  /// @param isExpected whether a key's state shows no write of another client
-  private void replan(
-      Path earlier,
-      Function<KeyChange, KeyValue> wanted,
-      BiPredicate<KeyChange, KeyValue> isExpected)
-      throws IOException {
-    try (PlanFile.Input changes = new PlanFile.Input(earlier);
-        PlanFile.Output plan = new PlanFile.Output(file, changes.clusterId, changes.prefix)) {
+  /// @throws IOException also if the plan is for another cluster
+  private ByteString prefixOf(Path earlier) throws IOException {
+    try (PlanFile.Input changes = new PlanFile.Input(earlier)) {
       long clusterId = cluster.header(changes.prefix).clusterId();
       if (clusterId != changes.clusterId) {
         throw new IOException(
             "%s is a plan for cluster %x, but --endpoints leads to cluster %x"
                 .formatted(earlier, changes.clusterId, clusterId));
       }
+      return changes.prefix;
+    }
+  }
+
+  /// Decides whether a key of an earlier plan may be written in its present state.
+  private interface StateCheck {
+    Outcome of(KeyChange change, KeyValue state) throws IOException;
+  }
+
+  private void replan(Path earlier, Function<KeyChange, KeyValue> wanted, StateCheck check)
+      throws IOException {
+    try (PlanFile.Input changes = new PlanFile.Input(earlier);
+        PlanFile.Output plan = new PlanFile.Output(file, changes.clusterId, changes.prefix)) {
       KeyCursor live = cluster.keys(changes.prefix, 0);
       KeyValue current = live.next();
       for (KeyChange change = changes.next(); change != null; change = changes.next()) {
-        while (current != null && KEY_ORDER.compare(current.key(), change.key()) < 0) {
+        while (current != null && KeyCursor.ORDER.compare(current.key(), change.key()) < 0) {
           current = live.next();
         }
         KeyValue state = stateOf(change.key(), current);
-        add(
-            plan,
-            new KeyChange(state, wanted.apply(change)),
-            isExpected.test(change, state) ? Outcome.ACCEPTED : Outcome.CONFLICT);
+        add(plan, new KeyChange(state, wanted.apply(change)), check.of(change, state));
       }
       plan.finish();
     }
   }
 
   private static ByteString firstKey(@Nullable KeyValue one, @Nullable KeyValue other) {
-    return one != null && (other == null || KEY_ORDER.compare(one.key(), other.key()) < 0)
+    return one != null && (other == null || KeyCursor.ORDER.compare(one.key(), other.key()) < 0)
         ? one.key()
         : Objects.requireNonNull(other).key();
   }

@@ -88,10 +88,7 @@ class UndoPropertyTest {
     long seeds = Long.getLong("seed") == null ? Long.getLong("seeds", 2) : 1;
     try (EtcdServer server =
             EtcdServer.builder()
-                .settings(
-                    all ->
-                        all.limits(limits -> limits.maxTxnOps(6))
-                            .storage(storage -> storage.unsafeNoFsync(true)))
+                .settings(all -> all.storage(storage -> storage.unsafeNoFsync(true)))
                 .start();
         Client other = Client.open(server.endpoint());
         LiveCluster live =
@@ -114,6 +111,7 @@ class UndoPropertyTest {
     random = new Random(new SplittableRandom(seed).nextLong());
     prefix = seed + "/m/";
     model.clear();
+    Files.deleteIfExists(folder.resolve("plan.progress"));
     long lasting = client.lease().grant(3_600).join().id();
     long ending = client.lease().grant(3_600).join().id();
     writeSome(40, 0, 0, 0, lasting, ending);
@@ -208,18 +206,18 @@ class UndoPropertyTest {
     return shown;
   }
 
-  private void writeToTheEnd() throws IOException {
+  private void writeToTheEnd() throws Exception {
     UndoListener listener =
         (outcome, change) -> {
           if (outcome != Outcome.ACCEPTED && outcome != Outcome.IGNORED) {
-            assertEquals(Outcome.CONFLICT, outcome);
+            assertTrue(outcome == Outcome.CONFLICT || outcome == Outcome.UNKNOWN, outcome::name);
             assertTrue(touched.contains(change.key().toStringUtf8()), change::toString);
             conflicts++;
           }
         };
     for (String plan = "plan"; ; plan = "rest") {
       try {
-        new PlanWriter(cluster, listener).write(folder.resolve(plan));
+        new PlanWriter(cluster, listener).write(folder.resolve(plan), folder.resolve("plan"));
         return;
       } catch (EtcdException e) {
         assertEquals(RpcError.Code.ABORTED, e.code());
@@ -306,22 +304,27 @@ class UndoPropertyTest {
         return call;
       }
       Status error = random.nextBoolean() ? Status.UNAVAILABLE : Status.ABORTED;
-      return new SimpleForwardingClientCall<>(call) {
-        @Override
-        public void start(Listener<R> listener, Metadata headers) {
-          super.start(
-              new SimpleForwardingClientCallListener<>(listener) {
-                @Override
-                public void onMessage(R lost) {}
-
-                @Override
-                public void onClose(Status status, Metadata trailers) {
-                  super.onClose(error, trailers);
-                }
-              },
-              headers);
-        }
-      };
+      return failing(call, error);
     }
+  }
+
+  /// Lets the request through, and replaces its response by `error`.
+  static <Q, R> ClientCall<Q, R> failing(ClientCall<Q, R> call, Status error) {
+    return new SimpleForwardingClientCall<>(call) {
+      @Override
+      public void start(Listener<R> listener, Metadata headers) {
+        super.start(
+            new SimpleForwardingClientCallListener<>(listener) {
+              @Override
+              public void onMessage(R lost) {}
+
+              @Override
+              public void onClose(Status status, Metadata trailers) {
+                super.onClose(error, trailers);
+              }
+            },
+            headers);
+      }
+    };
   }
 }
