@@ -78,7 +78,7 @@ final class UtlBackupRestore implements UtlCommand {
     boolean isAlone = toFile || member.config().cluster().initialMembers().size() == 1;
     require(
         isAlone || time == null || !UtlBackupTime.isRelative(time),
-        "a duration would give each member another state: give --time a time, such as the output"
+        "a duration or a time of day could give each member another state: give --time a date, such as the output"
             + " of `date -d '10 minutes ago'`");
     RestoreTarget asked = askedTarget();
     try (Backup backup = location.open()) {

@@ -5,6 +5,7 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
+import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -19,16 +20,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Reads the value of `--time`: what `date` prints in English, or a duration before now. A time
-/// without a clear zone is refused, because a wrong guess restores another state.
+/// Reads the value of `--time`: what `date` prints in English, a duration before now, or a time of
+/// day as `doctor` prints it. A date without a clear zone is refused, because a wrong guess
+// restores
+/// another state.
 final class UtlBackupTime {
   private static final String EXAMPLES =
-      "--time must be a time such as 2026-01-02T15:04:05Z, the output of `date`, or a duration"
+      "--time must be a time such as 15:04 or 2026-01-02T15:04:05Z, the output of `date`, or a duration"
           + " before now such as 10m";
 
   private static final String TERM =
-      "(\\d{1,9}) ?(days?|d|hours?|h|minutes?|mins?|m|seconds?|secs?|s)(?![a-z]) ?";
+      "(\\d{1,9}(?:\\.\\d{1,9})?) ?(days?|d|hours?|h|minutes?|mins?|m|seconds?|secs?|s)(?![a-z]) ?";
   private static final Pattern AGO = Pattern.compile("-?(" + TERM + ")+(ago)?");
+  private static final Pattern TIME_OF_DAY =
+      Pattern.compile("((?:[01]?\\d|2[0-3])(?::[0-5]\\d){1,2}) ?(Z|UTC|[+-]\\d\\d(?::?\\d\\d)?)?");
   private static final Pattern EPOCH = Pattern.compile("@?(\\d{9,11})(?:\\.(\\d{1,9}))?");
 
   /// The zone follows the time of day, and in `date`'s own format the year follows the zone.
@@ -86,12 +91,24 @@ final class UtlBackupTime {
 
   /// Whether the value's meaning depends on when it is read.
   static boolean isRelative(String value) {
-    return AGO.matcher(tidy(value).toLowerCase(Locale.ROOT)).matches();
+    return AGO.matcher(tidy(value).toLowerCase(Locale.ROOT)).matches()
+        || TIME_OF_DAY.matcher(tidy(value)).matches();
   }
 
   /// @param here the machine's zone, which decides what its own abbreviations mean
   static Instant parse(String value, Instant now, ZoneId here) {
     String text = tidy(value);
+    Matcher clock = TIME_OF_DAY.matcher(text);
+    if (clock.matches()) {
+      ZoneId zone =
+          clock.group(2) == null
+              ? here
+              : offset(clock.group(2), LocalDateTime.ofInstant(now, here), here);
+      return latest(
+          LocalTime.parse(clock.group(1), DateTimeFormatter.ofPattern("H:mm[:ss]", Locale.US)),
+          now,
+          zone);
+    }
     if (isRelative(text)) {
       return now.minus(duration(text.toLowerCase(Locale.ROOT)));
     }
@@ -113,6 +130,17 @@ final class UtlBackupTime {
     return time.toInstant(offset(zoned.group(2), time, here));
   }
 
+  /// Returns when a clock in `zone` last showed `time`.
+  private static Instant latest(LocalTime time, Instant now, ZoneId zone) {
+    LocalDateTime today = LocalDateTime.ofInstant(now, zone).with(time);
+    LocalDateTime last = today.atZone(zone).toInstant().isAfter(now) ? today.minusDays(1) : today;
+    if (zone.getRules().getValidOffsets(last).size() != 1) {
+      throw refused(
+          "--time lies in a change of daylight saving time: add an offset such as +02:00");
+    }
+    return last.atZone(zone).toInstant();
+  }
+
   private static String tidy(String value) {
     return value.strip().replaceAll("\\s+", " ");
   }
@@ -120,14 +148,15 @@ final class UtlBackupTime {
   private static Duration duration(String text) {
     Duration sum = Duration.ZERO;
     for (Matcher term = Pattern.compile(TERM).matcher(text); term.find(); ) {
-      long count = Long.parseLong(term.group(1));
-      sum =
+      Duration unit =
           switch (term.group(2).charAt(0)) {
-            case 'd' -> sum.plusDays(count);
-            case 'h' -> sum.plusHours(count);
-            case 'm' -> sum.plusMinutes(count);
-            default -> sum.plusSeconds(count);
+            case 'd' -> Duration.ofDays(1);
+            case 'h' -> Duration.ofHours(1);
+            case 'm' -> Duration.ofMinutes(1);
+            default -> Duration.ofSeconds(1);
           };
+      sum =
+          sum.plusMillis(Math.round(Double.parseDouble(term.group(1)) * (double) unit.toMillis()));
     }
     return sum;
   }

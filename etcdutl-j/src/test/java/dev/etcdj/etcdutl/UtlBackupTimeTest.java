@@ -36,6 +36,10 @@ class UtlBackupTimeTest {
         "1767366245",
         "@1767366245.0",
         "90m",
+        "1.5h",
+        "15:04:05",
+        "15:04:05Z",
+        "5:04:05 -10:00",
         "1h30m ago",
         "90 minutes ago",
         "-5400s"
@@ -62,6 +66,17 @@ class UtlBackupTimeTest {
   void anUnclearValueIsRefused(String value, String why) {
     Failure failure = assertThrows(Failure.class, () -> UtlBackupTime.parse(value, NOW, UTC));
     assertTrue(failure.text().contains(why), failure.text());
+  }
+
+  @Test
+  void aTimeOfDayIsItsLatestOccurrenceInTheMachinesZone() {
+    ZoneId berlin = ZoneId.of("Europe/Berlin");
+    assertEquals(Instant.parse("2026-01-02T04:53:00Z"), UtlBackupTime.parse("05:53", NOW, berlin));
+    assertEquals(Instant.parse("2026-01-01T22:59:00Z"), UtlBackupTime.parse("23:59", NOW, berlin));
+    assertThrows(
+        Failure.class,
+        () -> UtlBackupTime.parse("2:30", Instant.parse("2026-10-25T08:00:00Z"), berlin));
+    assertThrows(Failure.class, () -> UtlBackupTime.parse("24:30", NOW, berlin));
   }
 
   @Test
