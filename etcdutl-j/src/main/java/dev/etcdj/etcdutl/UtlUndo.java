@@ -1,14 +1,13 @@
 package dev.etcdj.etcdutl;
 
-import com.google.protobuf.ByteString;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdutl.offline.OfflineException;
 import dev.etcdj.etcdutl.undo.KeyChange.Kind;
+import dev.etcdj.etcdutl.undo.KeyHistories;
 import dev.etcdj.etcdutl.undo.LiveCluster;
 import dev.etcdj.etcdutl.undo.PlanWriter;
-import dev.etcdj.etcdutl.undo.RecentChanges;
 import dev.etcdj.etcdutl.undo.ScratchFolder;
 import dev.etcdj.etcdutl.undo.UndoListener.Outcome;
 import dev.etcdj.etcdutl.undo.UndoPlanner;
@@ -21,10 +20,8 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// `undo`: makes a plan, shows it, and writes it when the operator agrees.
@@ -32,20 +29,15 @@ final class UtlUndo implements UtlCommand {
   static final UtlSpec SPEC =
       UtlSpec.of(
               "undo",
-              "({prefix} [--time {time} | --revision {n}] | --resume {plan} | --revert {plan}) [flags]",
+              "(({prefix} | --namespace {name}) [--time {time} | --revision {n}] | --resume {plan} | --revert {plan}) [flags]",
               "Puts keys of a running cluster back to an earlier state, or lists their changes",
               UtlUndo::new)
           .with(UtlConnection.FLAGS)
           .with(UtlUndoSource.FLAGS)
+          .with(UtlUndoKeys.FLAGS)
           .with(
               Flag.bool("overwrite", "Also put back the keys that have changed since"),
               Flag.bool("delete", "Also delete the keys that were created since"),
-              new Flag(
-                  "match",
-                  (char) 0,
-                  Flag.Kind.REGEXP,
-                  "",
-                  "Only the keys in which this regular expression is found"),
               Flag.bool("list-all", "List every key, not only 20 of each kind"),
               Flag.bool("yes", "Write without asking"),
               Flag.text("resume", "", "Write the rest of this plan of an earlier run"),
@@ -55,12 +47,11 @@ final class UtlUndo implements UtlCommand {
                   "",
                   "Where the plan is kept and a backup is unpacked (default: the temporary directory)"));
 
-  private final List<String> words;
+  private final UtlUndoKeys keys;
   private final UtlConnection connection;
   private final UtlUndoSource source;
   private final boolean overwrites;
   private final boolean deletes;
-  private final @Nullable Pattern match;
   private final boolean listsAll;
   private final boolean isConfirmed;
   private final @Nullable Path resumed;
@@ -68,12 +59,11 @@ final class UtlUndo implements UtlCommand {
   private final Path scratchDir;
 
   UtlUndo(Arguments line) {
-    words = line.positional();
+    keys = new UtlUndoKeys(line);
     connection = new UtlConnection(line);
     source = new UtlUndoSource(line);
     overwrites = line.is("overwrite");
     deletes = line.is("delete");
-    match = line.has("match") ? Pattern.compile(line.text("match")) : null;
     listsAll = line.is("list-all");
     isConfirmed = line.is("yes");
     resumed = line.has("resume") ? line.path("resume") : null;
@@ -91,58 +81,56 @@ final class UtlUndo implements UtlCommand {
     }
     source.resolve(InstantSource.system().instant());
     boolean hasPlan = resumed != null || reverted != null;
+    keys.check(hasPlan);
     if (hasPlan) {
       require(resumed == null || reverted == null, "give either --resume or --revert, not both");
       require(
-          words.isEmpty() && !source.isGiven() && !overwrites && !deletes,
+          !keys.hasPrefix()
+              && source.backupUrl == null
+              && !source.isGiven()
+              && !overwrites
+              && !deletes,
           "a plan has its own keys and values: give no prefix, state, --overwrite or --delete");
     } else {
-      require(words.size() == 1, "undo needs one prefix; '' means all keys");
+      require(
+          !source.takesLastValues || !deletes, "give either --last-values or --delete, not both");
       require(
           source.isGiven() || !(isConfirmed || overwrites || deletes),
           "give --time or --revision, or only the prefix to list its changes");
     }
     try (LiveCluster cluster = new LiveCluster(connection.config(System.getenv()))) {
+      // A snapshot without a revision gets both: it may be from before or after the mistake.
+      if (!hasPlan && !source.hasPoint() && !isConfirmed) {
+        source.list(root, cluster, keys, scratchDir);
+      }
       if (hasPlan || source.isGiven()) {
         undo(root, cluster);
-      } else {
-        UtlUndoReport.print(
-            root.out, RecentChanges.of(cluster, prefix(), this::matches, InstantSource.system()));
       }
     } catch (UncheckedIOException e) {
       throw Objects.requireNonNull(e.getCause());
     }
   }
 
-  private ByteString prefix() {
-    return ByteString.copyFromUtf8(words.getFirst());
-  }
-
-  private boolean matches(ByteString key) {
-    return match == null || match.matcher(key.toStringUtf8()).find();
-  }
-
   private void undo(UtlRoot root, LiveCluster cluster)
       throws IOException, ConfigException, OfflineException, InterruptedException {
     try (ScratchFolder scratch = new ScratchFolder(scratchDir)) {
       Path plan = scratch.path().resolve("plan");
-      UtlUndoReport preview = new UtlUndoReport(root, listsAll, 0);
-      UndoPlanner planner = new UndoPlanner(cluster, plan, this::matches, preview);
+      UtlUndoReport preview = new UtlUndoReport(root, keys, listsAll, 0);
+      UndoPlanner planner = new UndoPlanner(cluster, plan, keys::contains, preview);
       try {
         if (resumed != null) {
           planner.resume(resumed);
         } else if (reverted != null) {
           planner.revert(reverted);
         } else {
-          source.read(
-              root,
-              cluster,
-              prefix(),
-              scratch.path(),
-              preview,
-              keys -> planner.undo(prefix(), keys, kinds()));
+          try (KeyHistories histories =
+              new KeyHistories(
+                  keys.prefix(), keys::contains, keys.namespaceKey(), scratch.path())) {
+            source.read(root, cluster, histories, scratch.path(), preview);
+            planner.undo(histories, kinds());
+          }
         }
-      } catch (IOException | StorageException e) {
+      } catch (IOException | UncheckedIOException | StorageException e) {
         if (String.valueOf(e.getMessage()).contains("No space left on device")) {
           throw new IOException(scratchDir + " is full: name a larger one with --scratch-dir", e);
         }
@@ -155,7 +143,7 @@ final class UtlUndo implements UtlCommand {
       } else {
         confirm(root, planned);
         // A resumed plan also covers what the earlier runs have written.
-        if (resumed != null && match == null) {
+        if (resumed != null && !keys.isFiltered()) {
           write(root, cluster, plan, planned, resumed);
         } else {
           Path kept = scratch.keep(plan);
@@ -211,7 +199,7 @@ final class UtlUndo implements UtlCommand {
     root.out.print(
         "That file holds the keys' values. Delete it and its .progress when you are done.\n");
     root.out.flush();
-    UtlUndoReport result = new UtlUndoReport(root, listsAll, planned);
+    UtlUndoReport result = new UtlUndoReport(root, keys, listsAll, planned);
     try {
       new PlanWriter(cluster, result).write(plan, kept, resumed == null ? kept : resumed);
     } catch (EtcdException e) {

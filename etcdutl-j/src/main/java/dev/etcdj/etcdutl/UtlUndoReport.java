@@ -2,6 +2,9 @@ package dev.etcdj.etcdutl;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
+import dev.etcdj.etcdctl.decode.DecodedValue;
+import dev.etcdj.etcdctl.decode.ValueDecoder;
+import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.etcdutl.undo.KeyChange;
 import dev.etcdj.etcdutl.undo.KeyChange.Kind;
 import dev.etcdj.etcdutl.undo.ObjectPreview;
@@ -12,6 +15,8 @@ import java.io.PrintStream;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -19,19 +24,30 @@ import java.util.function.Supplier;
 /// Lists and counts the keys of one phase of `undo`, and prints its progress every two seconds.
 final class UtlUndoReport implements UndoListener {
   private static final long LISTED_KEYS = 20;
+  private static final int MAX_OBJECT_KINDS = 1_000;
   private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final UtlRoot root;
+  private final UtlUndoKeys chosen;
   private final boolean listsAll;
   private final long planned;
   private final LongSupplier nanoClock = System::nanoTime;
   private final long[][] counts = new long[Outcome.values().length][Kind.values().length];
+
+  /// The planned writes by Kubernetes kind. Kinds beyond the limit are counted together.
+  private final Map<String, long[]> objects = new TreeMap<>();
+
+  private long markedObjects;
+  private long terminatingObjects;
+  private long droppedWrites;
+  private long droppedKeys;
   private long seen;
   private long printedNanos = nanoClock.getAsLong();
 
   /// @param planned the number of keys to write; 0 while the plan is made
-  UtlUndoReport(UtlRoot root, boolean listsAll, long planned) {
+  UtlUndoReport(UtlRoot root, UtlUndoKeys chosen, boolean listsAll, long planned) {
     this.root = root;
+    this.chosen = chosen;
     this.listsAll = listsAll;
     this.planned = planned;
   }
@@ -45,7 +61,10 @@ final class UtlUndoReport implements UndoListener {
       list("outcome unknown", change);
     } else if (outcome == Outcome.LEASE_ENDED && (listsAll || planned > 0)) {
       list("lease ended", change);
+    } else if (outcome == Outcome.NOT_ASKED && change.kind() == Kind.CHANGE) {
+      terminatingObjects += ObjectPreview.isMarked(change.before()) ? 1 : 0;
     } else if (outcome == Outcome.ACCEPTED && planned == 0) {
+      countObject(change);
       if (listsAll || number <= LISTED_KEYS) {
         list(change.kind().verb(), change);
         ObjectPreview.of(change).forEach(line -> root.out.print("            " + line + "\n"));
@@ -59,6 +78,30 @@ final class UtlUndoReport implements UndoListener {
             planned == 0
                 ? "comparing: " + keys(seen)
                 : "writing: " + seen + " of " + keys(planned));
+  }
+
+  private void countObject(KeyChange change) {
+    boolean deletes = change.kind() == Kind.DELETE;
+    DecodedValue value =
+        ValueDecoder.decode(change.key(), (deletes ? change.before() : change.after()).value());
+    markedObjects += !deletes && ObjectPreview.isMarked(value) ? 1 : 0;
+    String kind = ObjectPreview.kind(value);
+    if (kind.isEmpty()) {
+      kind = chosen.parse(change.key()).map(key -> SafeText.of(key.resource())).orElse("");
+    }
+    if (!kind.isEmpty()) {
+      String row =
+          objects.size() < MAX_OBJECT_KINDS || objects.containsKey(kind) ? kind : "(others)";
+      objects.computeIfAbsent(row, _ -> new long[Kind.values().length])[change.kind().ordinal()]++;
+    }
+  }
+
+  @Override
+  public void drops(ByteString key, long writes) {
+    droppedWrites += writes;
+    if (++droppedKeys <= LISTED_KEYS || listsAll) {
+      root.out.print("  later writes dropped  " + text(key) + "\n");
+    }
   }
 
   private void list(String label, KeyChange change) {
@@ -81,6 +124,11 @@ final class UtlUndoReport implements UndoListener {
   }
 
   void printTotals() {
+    if (!objects.isEmpty()) {
+      String row = "%8s  %8s  %8s  %s\n";
+      root.out.printf(row, "CREATE", "CHANGE", "DELETE", "KIND");
+      objects.forEach((kind, sums) -> root.out.printf(row, sums[0], sums[1], sums[2], kind));
+    }
     root.out.printf(
         planned == 0
             ? "Plan: %s to create, %s to change, %s to delete.\n"
@@ -97,6 +145,21 @@ final class UtlUndoReport implements UndoListener {
     leftOut(
         count(Outcome.TOO_LARGE),
         "too large for a guarded write; raise the members' --max-request-bytes");
+    if (droppedWrites > 0) {
+      root.out.printf(
+          "Dropped: %s later %s to %s. With --last-values, a key that is gone gets its last value.\n",
+          droppedWrites, droppedWrites == 1 ? "write" : "writes", keys(droppedKeys));
+    }
+    if (markedObjects > 0) {
+      root.out.printf(
+          "Kubernetes would delete %s again, because the state to write is marked for deletion. Use --last-values or an earlier state.\n",
+          keys(markedObjects));
+    }
+    if (terminatingObjects > 0) {
+      root.out.printf(
+          "Kubernetes is still deleting %s, which --overwrite puts back.\n",
+          keys(terminatingObjects));
+    }
   }
 
   private void leftOut(long count, String reason) {
@@ -105,7 +168,8 @@ final class UtlUndoReport implements UndoListener {
     }
   }
 
-  static void print(PrintStream out, RecentChanges.Summary history) {
+  /// @param advice a sentence on how to see the changes before the history
+  static void print(PrintStream out, RecentChanges.Summary history, String advice) {
     String row = "%-20s  %-6s  %8s  %-25s  %s\n";
     if (history.bursts().isEmpty()) {
       out.print("The history has no change of these keys.\n");
@@ -127,9 +191,7 @@ final class UtlUndoReport implements UndoListener {
                   : " (one by one, up to revision " + burst.lastRevision() + ")"));
     }
     if (history.compactedRevision() > 0) {
-      out.printf(
-          "The history begins at revision %s. An earlier state needs --backup-url or --snapshot-file.\n",
-          history.compactedRevision());
+      out.printf("The history begins at revision %s. %s\n", history.compactedRevision(), advice);
     }
   }
 

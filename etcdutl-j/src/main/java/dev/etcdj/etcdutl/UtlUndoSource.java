@@ -1,16 +1,15 @@
 package dev.etcdj.etcdutl;
 
-import com.google.protobuf.ByteString;
-import dev.etcdj.client.kv.KeyValue;
 import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdutl.UtlUndoVersions.Extent;
 import dev.etcdj.etcdutl.offline.OfflineException;
-import dev.etcdj.etcdutl.offline.SnapshotKeys;
-import dev.etcdj.etcdutl.offline.StoreLock;
-import dev.etcdj.etcdutl.undo.KeyCursor;
+import dev.etcdj.etcdutl.undo.KeyHistories;
 import dev.etcdj.etcdutl.undo.LiveCluster;
+import dev.etcdj.etcdutl.undo.RecentChanges;
 import dev.etcdj.etcdutl.undo.RevisionTimes;
+import dev.etcdj.etcdutl.undo.ScratchFolder;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupRestore;
 import dev.etcdj.server.backup.archive.RestoreTarget;
@@ -24,7 +23,7 @@ import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// The flags of `undo` that choose the earlier state, and the reading of that state.
@@ -35,7 +34,12 @@ final class UtlUndoSource {
           Flag.text(
               "time",
               "",
-              "Go back to this time: 2026-01-02T15:04:05Z, the output of date, or 10m for ten minutes ago"),
+              "Go back to this time: 15:04, 2026-01-02T15:04:05Z, the output of date, or 10m for ten minutes ago"),
+          Flag.bool(
+              "last-values",
+              "Give each key that was deleted after --revision or --time its last value without a deletion mark"),
+          Flag.bool("other-cluster", "Accept a snapshot or a backup of another cluster"),
+          Flag.text("since", "1h", "List a backup's changes from this time on, at least"),
           Flag.text(
               "snapshot-file",
               "",
@@ -50,11 +54,19 @@ final class UtlUndoSource {
           Flag.unsigned(
               "timeline", 0, "Timeline of the backup (default: the newest that has the state)"));
 
+  /// How far beyond its target a backup is replayed only to count the later writes.
+  private static final Duration COUNTED = Duration.ofHours(1);
+
   final @Nullable Long revision;
   final @Nullable String time;
   final @Nullable Path snapshotFile;
   final @Nullable String backupUrl;
   final long timeline;
+  final boolean takesLastValues;
+  private final boolean acceptsOtherCluster;
+  private final String since;
+  private final boolean hasSince;
+  private Instant listStart = Instant.EPOCH;
   private final UtlBackup.Location location;
   private @Nullable Instant instant;
 
@@ -65,15 +77,18 @@ final class UtlUndoSource {
     backupUrl = line.has("backup-url") ? line.text("backup-url") : null;
     location = new UtlBackup.Location(line, List.of());
     timeline = line.number("timeline");
+    takesLastValues = line.is("last-values");
+    acceptsOtherCluster = line.is("other-cluster");
+    since = line.text("since");
+    hasSince = line.has("since");
   }
 
-  /// Takes the keys of the earlier state.
-  interface Reader {
-    void read(KeyCursor keys) throws IOException;
+  boolean hasPoint() {
+    return revision != null || time != null;
   }
 
   boolean isGiven() {
-    return revision != null || time != null || snapshotFile != null;
+    return hasPoint() || snapshotFile != null;
   }
 
   /// Checks the flags, and fixes what a duration means before a prompt or a connection takes time.
@@ -86,7 +101,14 @@ final class UtlUndoSource {
     UtlUndo.require(
         snapshotFile == null || time == null,
         "a snapshot file has no times: leave out --time to use its newest revision");
-    UtlUndo.require(backupUrl == null || isGiven(), "--backup-url needs --time or --revision");
+    UtlUndo.require(!takesLastValues || hasPoint(), "--last-values needs --time or --revision");
+    UtlUndo.require(
+        !acceptsOtherCluster || snapshotFile != null || backupUrl != null,
+        "--other-cluster needs --backup-url or --snapshot-file");
+    UtlUndo.require(
+        !hasSince || (backupUrl != null && !hasPoint()),
+        "--since is for the list of a backup's changes; to go back, give --time");
+    listStart = UtlBackupTime.parse(since, now, ZoneId.systemDefault());
     UtlUndo.require(backupUrl == null || !backupUrl.isEmpty(), "--backup-url is empty");
     UtlUndo.require(
         backupUrl != null
@@ -101,33 +123,123 @@ final class UtlUndoSource {
     }
   }
 
-  /// Prints which state the flags mean, and passes its keys under `prefix` to `reader`.
-  void read(
-      UtlRoot root,
-      LiveCluster cluster,
-      ByteString prefix,
-      Path scratch,
-      UtlUndoReport report,
-      Reader reader)
-      throws IOException, ConfigException, OfflineException {
-    ResponseHeader header = cluster.header(prefix);
-    root.out.printf("Cluster %x is at revision %s.\n", header.clusterId(), header.revision());
-    Path file = backupUrl == null ? snapshotFile : restore(root, scratch.resolve("snapshot"));
-    if (file == null) {
-      reader.read(cluster.keys(prefix, inHistory(root, cluster, header.revision())));
+  /// Prints the latest writes and the largest deletes that the source has of the chosen keys.
+  void list(UtlRoot root, LiveCluster cluster, UtlUndoKeys keys, Path scratchDir)
+      throws IOException, ConfigException, OfflineException, InterruptedException {
+    InstantSource clock = InstantSource.system();
+    if (snapshotFile == null && backupUrl == null) {
+      UtlUndoReport.print(
+          root.out,
+          RecentChanges.of(cluster, keys.prefix(), keys::contains, clock),
+          "For earlier changes, add --backup-url or --snapshot-file.");
       return;
     }
-    try (StoreLock _ = root.lock(file);
-        SnapshotKeys keys = new SnapshotKeys(file, scratch)) {
-      long chosen =
-          keys.select(
-              prefix,
-              revision == null ? 0 : revision,
-              rows -> report.progress(() -> "reading the snapshot: " + rows + " rows"));
-      if (backupUrl == null) {
-        root.out.printf("Going back to revision %s of %s.\n", chosen, file);
+    var _ = cluster.header(keys.prefix());
+    RecentChanges changes =
+        new RecentChanges(
+            acceptsOtherCluster
+                ? new RevisionTimes(List.of(), clock.instant())
+                : RevisionTimes.ofAny(cluster, clock));
+    UtlUndoVersions versions =
+        new UtlUndoVersions(
+            root,
+            (version, isWrite, when) -> {
+              if (isWrite && keys.contains(version.key())) {
+                changes.add(version, when);
+              }
+            });
+    Extent extent;
+    if (snapshotFile != null) {
+      extent = versions.ofSnapshot(snapshotFile, new UtlUndoReport(root, keys, false, 0));
+    } else {
+      try (Backup backup = location.open();
+          ScratchFolder scratch = new ScratchFolder(scratchDir)) {
+        extent = versions.ofBackupSince(backup, timeline, listStart, scratch.path());
       }
-      reader.read(() -> Optional.ofNullable(keys.next()).map(KeyValue::of).orElse(null));
+    }
+    requireOwn(cluster, extent);
+    UtlUndoReport.print(
+        root.out,
+        new RecentChanges.Summary(changes.finish(), extent.oldest() > 1 ? extent.oldest() : 0),
+        snapshotFile == null
+            ? "For earlier changes, try a larger --since."
+            : "Earlier changes need an older snapshot or --backup-url.");
+  }
+
+  private void requireOwn(LiveCluster cluster, Extent extent) throws IOException {
+    if (!acceptsOtherCluster && extent.isOfOtherMembers(cluster)) {
+      throw new KeyHistories.OtherClusterException("it names none of this cluster's members");
+    }
+  }
+
+  /// Prints which state the flags mean, and fills `keys` with the versions before and after it.
+  void read(
+      UtlRoot root, LiveCluster cluster, KeyHistories keys, Path scratch, UtlUndoReport report)
+      throws IOException, ConfigException, OfflineException, InterruptedException {
+    ResponseHeader header = cluster.header(keys.prefix());
+    root.out.printf("Cluster %x is at revision %s.\n", header.clusterId(), header.revision());
+    UtlUndoVersions versions = new UtlUndoVersions(root, (version, _, _) -> keys.add(version));
+    long compacted = cluster.oldestRevision(keys.prefix());
+    long chosen;
+    Extent extent;
+    if (snapshotFile != null) {
+      extent = versions.ofSnapshot(snapshotFile, report);
+      chosen = revision == null ? extent.newest() : revision;
+      if (chosen < extent.oldest() || chosen > extent.newest()) {
+        throw new IOException(
+            "%s does not have revision %d: give a --revision from %d to %d"
+                .formatted(snapshotFile, chosen, extent.oldest(), extent.newest()));
+      }
+      root.out.printf("Going back to revision %s of %s.\n", chosen, snapshotFile);
+    } else if (backupUrl != null) {
+      BackupRestore.Versions read = replay(versions, scratch, compacted);
+      extent = new Extent(read.oldest(), read.newest(), read.members());
+      chosen = read.target().revision();
+      root.out.printf("Going back to %s of the backup.\n", read.target());
+    } else {
+      chosen = inHistory(root, cluster, header.revision());
+      // An object may have got its deletion mark before the chosen revision.
+      long base = takesLastValues ? Math.min(chosen, compacted) : chosen;
+      keys.addState(cluster, base);
+      extent = new Extent(base, base, Set.of());
+    }
+    requireOwn(cluster, extent);
+    if (!acceptsOtherCluster) {
+      keys.requireSameWrites(extent.oldest(), extent.newest());
+      addLaterChanges(root, cluster, keys, extent.newest());
+    }
+    choose(root, keys, chosen);
+  }
+
+  private void choose(UtlRoot root, KeyHistories keys, long chosen) {
+    if (takesLastValues) {
+      long after = keys.chooseLastValues(chosen);
+      root.out.printf(
+          "The keys that were deleted after revision %s%s get their last values.\n",
+          after, after < chosen ? ", when the deletion of the namespace began," : "");
+    } else {
+      keys.chooseState(chosen);
+    }
+  }
+
+  private void addLaterChanges(UtlRoot root, LiveCluster cluster, KeyHistories keys, long after)
+      throws IOException, InterruptedException {
+    try {
+      long compacted = keys.addChanges(cluster, after);
+      if (compacted > 0) {
+        root.out.printf(
+            "Revisions %s to %s are compacted, so the plan %s.\n",
+            after + 1,
+            compacted,
+            takesLastValues
+                ? "may have older values, and keys that were deleted earlier"
+                : "does not count their writes");
+      }
+    } catch (IOException e) {
+      if (takesLastValues) {
+        throw e;
+      }
+      root.out.print("The plan does not count all later writes: " + e.getMessage() + ".\n");
     }
   }
 
@@ -149,17 +261,23 @@ final class UtlUndoSource {
     return found.revision();
   }
 
-  private Path restore(UtlRoot root, Path file) throws ConfigException, IOException {
+  /// @param compacted the cluster's own history has the changes after this revision
+  private BackupRestore.Versions replay(UtlUndoVersions versions, Path scratch, long compacted)
+      throws ConfigException, IOException {
     RestoreTarget target =
         instant == null
             ? new RestoreTarget(
                 RestoreTarget.Unit.REVISION, Objects.requireNonNull(revision), timeline)
             : new RestoreTarget(RestoreTarget.Unit.TIME_MILLIS, instant.toEpochMilli(), timeline);
     try (Backup backup = location.open()) {
-      BackupRestore restore =
-          new BackupRestore(backup, target).onProgress(UtlBackup.progress(root));
-      root.out.printf("Going back to %s of the backup.\n", restore.intoSnapshotFile(file).point());
+      return versions.ofBackup(
+          backup,
+          target,
+          scratch,
+          (point, reached) ->
+              (acceptsOtherCluster || reached.revision() < compacted)
+                  && (takesLastValues
+                      || reached.timeMillis() - point.timeMillis() < COUNTED.toMillis()));
     }
-    return file;
   }
 }

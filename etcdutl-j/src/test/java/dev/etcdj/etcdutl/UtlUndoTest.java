@@ -1,5 +1,6 @@
 package dev.etcdj.etcdutl;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -32,7 +33,13 @@ class UtlUndoTest {
     "/a --time 2999-01-01T00:00:00Z, in the future",
     "/a --snapshot-file f --time 1m, has no times",
     "/a --snapshot-file f --backup-url /b, not both",
-    "/a --backup-url /b, needs --time or --revision",
+    "/a --backup-url /b --yes, give --time or --revision",
+    "/a --last-values, needs --time or --revision",
+    "/a --last-values --revision 2 --delete, not both",
+    "/a --other-cluster, needs --backup-url",
+    "/a --since 5m, list of a backup",
+    "--namespace=, name of a Kubernetes namespace",
+    "/a --namespace shop, --kubernetes-prefix",
     "/a --revision 2 --timeline 1, need --backup-url",
     "/a --revert p, give no prefix",
     "--resume p --revert p, not both",
@@ -45,6 +52,29 @@ class UtlUndoTest {
     List<String> line = List.of(("undo --endpoints local://none " + arguments).split(" "));
     assertNotEquals(0, new Etcdutl(out, out).run(line));
     assertTrue(said.toString(UTF_8).contains(cause), said.toString(UTF_8));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "namespaces/jobs, true",
+    "pods/jobs/a, true",
+    "jobs/jobs/a, true",
+    "services/specs/jobs/a, true",
+    "example.com/widgets/jobs/a.b, true",
+    "jobs/bank/a, false",
+    "pods/bank/jobs, false",
+    "pods/jobs2/a, false",
+    "clusterroles/jobs, false",
+    "example.com/jobs/a, false",
+    "example.com/jobs/bank/a, false",
+    "example.com/namespaces/jobs, false"
+  })
+  void aNamespaceIsFoundByItsPlaceInTheKey(String key, boolean isChosen) {
+    UtlUndoKeys keys =
+        new UtlUndoKeys(
+            new FlagParser(UtlUndoKeys.FLAGS)
+                .parse(List.of("--namespace=jobs", "--kubernetes-prefix=k8s.io/a")));
+    assertEquals(isChosen, keys.contains(copyFromUtf8("/k8s.io/a/" + key)));
   }
 
   @Test

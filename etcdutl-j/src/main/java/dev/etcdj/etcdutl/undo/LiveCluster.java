@@ -18,8 +18,11 @@ import dev.etcdj.client.transport.Transport;
 import dev.etcdj.client.transport.UserPassword;
 import dev.etcdj.proto.etcdjpb.InspectGrpc;
 import dev.etcdj.proto.etcdjpb.RevisionTimesRequest;
+import dev.etcdj.proto.etcdserverpb.ClusterGrpc;
 import dev.etcdj.proto.etcdserverpb.LeaseGrpc;
 import dev.etcdj.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.etcdj.proto.etcdserverpb.Member;
+import dev.etcdj.proto.etcdserverpb.MemberListRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import io.grpc.ClientCall;
@@ -124,6 +127,36 @@ public final class LiveCluster implements AutoCloseable {
   /// @param revision 0 to read each page at the newest revision, which no compaction can interrupt
   public KeyCursor keys(ByteString prefix, long revision) {
     return new RangePager(this, KeyRange.prefix(prefix), revision);
+  }
+
+  /// Returns the first revision that is not compacted. No call of etcd tells it, so this searches.
+  public long oldestRevision(ByteString prefix) throws IOException {
+    GetRequest probe = GetRequest.of(KeyRange.single(KeyRange.prefix(prefix).key()));
+    long low = 1;
+    for (long high = header(prefix).revision(); low < high; ) {
+      long middle = (low + high) >>> 1;
+      try {
+        var _ = get(probe.withRevision(middle));
+        high = middle;
+      } catch (EtcdException e) {
+        if (!is(e, RpcError.COMPACTED)) {
+          throw e;
+        }
+        low = middle + 1;
+      }
+    }
+    return low;
+  }
+
+  public List<Long> memberIds() {
+    return read(
+        MAX_RETRIES,
+        () ->
+            calls.unary(
+                ClusterGrpc.getMemberListMethod(),
+                MemberListRequest.getDefaultInstance(),
+                Retry.READ,
+                response -> response.getMembersList().stream().map(Member::getID).toList()));
   }
 
   GetResponse get(GetRequest request) {

@@ -4,6 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
+import dev.etcdj.client.kv.KeyValue;
 import dev.etcdj.etcdctl.decode.DecodedValue;
 import dev.etcdj.etcdctl.decode.DocumentText;
 import dev.etcdj.etcdctl.decode.ValueDecoder;
@@ -41,7 +42,7 @@ public final class ObjectPreview {
     }
     ObjectPreview preview = new ObjectPreview(before.secret() || after.secret());
     preview.lines.add(title(subject));
-    if (!metadata(after, "deletionTimestamp").isEmpty()) {
+    if (isMarked(after)) {
       preview.lines.add(
           "This state is marked for deletion. To keep the object, take an earlier one.");
     }
@@ -52,6 +53,20 @@ public final class ObjectPreview {
       preview.lines.add("... and " + (preview.changedFields - MAX_FIELDS) + " more");
     }
     return preview.lines;
+  }
+
+  /// Whether the state is that of an object which Kubernetes has begun to delete.
+  public static boolean isMarked(KeyValue state) {
+    return isMarked(ValueDecoder.decode(state.key(), state.value()));
+  }
+
+  public static boolean isMarked(DecodedValue value) {
+    return value.isKubernetes() && !metadata(value, "deletionTimestamp").isEmpty();
+  }
+
+  /// Returns the printable kind; empty if the value is no readable object.
+  public static String kind(DecodedValue value) {
+    return value.isKubernetes() ? text(field(value.object(), "kind")) : "";
   }
 
   private static String title(DecodedValue value) {

@@ -2,8 +2,8 @@ package dev.etcdj.etcdutl.undo;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.client.kv.KeyRange;
+import dev.etcdj.client.kv.KeyValue;
 import dev.etcdj.etcdutl.undo.KeyChange.Kind;
-import dev.etcdj.proto.mvccpb.Event;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,7 +19,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the latest writes and the largest deletes in the cluster's history, so that an operator
+/// Finds the latest writes and the largest deletes in a history, so that an operator
 /// can pick the revision before a mistake.
 public final class RecentChanges {
   private static final int LATEST = 15;
@@ -61,7 +61,11 @@ public final class RecentChanges {
   /// The deletes of single keys that the next one may continue.
   private @Nullable Burst series;
 
-  private RecentChanges(RevisionTimes times) {
+  /// When `series` last grew; null if that is not known.
+  private @Nullable Instant seriesEnd;
+
+  /// @param times dates the writes that come without a time
+  public RecentChanges(RevisionTimes times) {
     this.times = times;
   }
 
@@ -81,7 +85,7 @@ public final class RecentChanges {
               last,
               event -> {
                 if (filter.test(event.getKv().getKey())) {
-                  changes.add(event);
+                  changes.add(KeyValue.of(event.getKv()), null);
                 }
               });
       if (obstacle == 0) {
@@ -92,16 +96,18 @@ public final class RecentChanges {
     return new Summary(List.of(), compacted);
   }
 
-  private void add(Event event) {
-    if (event.getKv().getModRevision() != revision) {
+  /// Takes the writes in revision order.
+  public void add(KeyValue write, @Nullable Instant time) {
+    if (write.modRevision() != revision) {
       endRevision();
-      revision = event.getKv().getModRevision();
+      revision = write.modRevision();
     }
-    long version = event.getKv().getVersion();
+    long version = write.version();
     Kind kind = version == 0 ? Kind.DELETE : version == 1 ? Kind.CREATE : Kind.CHANGE;
     open.merge(
         kind,
-        new Burst(kind, revision, revision, 1, event.getKv().getKey(), times.timeOf(revision)),
+        new Burst(
+            kind, revision, revision, 1, write.key(), time == null ? times.timeOf(revision) : time),
         Burst::plus);
   }
 
@@ -111,16 +117,18 @@ public final class RecentChanges {
         keep(burst);
       } else if (series != null && continues(series, burst)) {
         series = series.plus(burst);
+        seriesEnd = burst.time;
       } else {
         keep(series);
         series = burst;
+        seriesEnd = burst.time;
       }
     }
     open.clear();
   }
 
   private boolean continues(Burst earlier, Burst next) {
-    Instant end = times.timeOf(earlier.lastRevision);
+    Instant end = seriesEnd;
     return next.firstRevision - earlier.lastRevision <= MAX_GAP_REVISIONS
         && !next.firstKey.equals(earlier.firstKey)
         && (end == null || next.time == null || next.time.isBefore(end.plus(MAX_GAP)));
@@ -142,7 +150,7 @@ public final class RecentChanges {
     }
   }
 
-  private List<Burst> finish() {
+  public List<Burst> finish() {
     endRevision();
     keep(series);
     return Stream.concat(latest.stream(), largest.stream())

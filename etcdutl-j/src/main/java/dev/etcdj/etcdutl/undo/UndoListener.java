@@ -1,5 +1,7 @@
 package dev.etcdj.etcdutl.undo;
 
+import com.google.protobuf.ByteString;
+
 /// Is told of each key that an undo plans or writes.
 @FunctionalInterface
 public interface UndoListener {
@@ -22,4 +24,7 @@ public interface UndoListener {
   }
 
   void on(Outcome outcome, KeyChange change);
+
+  /// The result of the plan lacks this many later puts of a key.
+  default void drops(ByteString key, long writes) {}
 }

@@ -37,21 +37,25 @@ public final class UndoPlanner {
     this.listener = listener;
   }
 
-  /// Plans the changes of the given kinds that lead to `source`, which has only keys under
-  /// `prefix`.
-  public void undo(ByteString prefix, KeyCursor source, Set<KeyChange.Kind> kinds)
-      throws IOException {
+  /// Plans the changes of the given kinds that lead to the states which `source` chooses.
+  public void undo(KeyHistories source, Set<KeyChange.Kind> kinds) throws IOException {
+    ByteString prefix = source.prefix();
     KeyCursor live = cluster.keys(prefix, 0);
     try (PlanFile.Output plan =
         new PlanFile.Output(file, cluster.header(prefix).clusterId(), prefix)) {
-      KeyValue wanted = source.next();
       KeyValue current = live.next();
-      while (wanted != null || current != null) {
-        ByteString key = firstKey(wanted, current);
-        KeyChange change = new KeyChange(stateOf(key, current), stateOf(key, wanted));
-        add(plan, change, kinds.contains(change.kind()) ? Outcome.ACCEPTED : Outcome.NOT_ASKED);
-        current = change.before().version() == 0 ? current : live.next();
-        wanted = change.after().version() == 0 ? wanted : source.next();
+      while (source.peekKey() != null || current != null) {
+        KeyValue state = stateOf(firstKey(source.peekKey(), current), current);
+        KeyHistories.Choice choice = source.choose(state);
+        KeyChange change = new KeyChange(state, choice.wanted());
+        Outcome outcome =
+            add(plan, change, kinds.contains(change.kind()) ? Outcome.ACCEPTED : Outcome.NOT_ASKED);
+        if (choice.laterWrites() > 0
+            && (outcome == Outcome.ACCEPTED
+                || (state.version() == 0 && !hasEnded(choice.lastLease())))) {
+          listener.drops(state.key(), choice.laterWrites());
+        }
+        current = state.version() == 0 ? current : live.next();
       }
       plan.finish();
     }
@@ -133,9 +137,9 @@ public final class UndoPlanner {
     }
   }
 
-  private static ByteString firstKey(@Nullable KeyValue one, @Nullable KeyValue other) {
-    return one != null && (other == null || KeyCursor.ORDER.compare(one.key(), other.key()) < 0)
-        ? one.key()
+  private static ByteString firstKey(@Nullable ByteString one, @Nullable KeyValue other) {
+    return one != null && (other == null || KeyCursor.ORDER.compare(one, other.key()) < 0)
+        ? one
         : Objects.requireNonNull(other).key();
   }
 
@@ -145,7 +149,8 @@ public final class UndoPlanner {
   }
 
   /// @param otherwise the outcome if the key needs the change and can have it
-  private void add(PlanFile.Output plan, KeyChange change, Outcome otherwise) throws IOException {
+  private Outcome add(PlanFile.Output plan, KeyChange change, Outcome otherwise)
+      throws IOException {
     Outcome outcome = otherwise;
     if (change.isDoneIn(change.before()) || !filter.test(change.key())) {
       outcome = Outcome.IGNORED;
@@ -155,6 +160,7 @@ public final class UndoPlanner {
       plan.add(change);
     }
     listener.on(outcome, change);
+    return outcome;
   }
 
   private boolean hasEnded(long lease) {

@@ -2,6 +2,7 @@ package dev.etcdj.etcdutl.undo;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.client.Client;
@@ -24,6 +25,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -95,6 +97,17 @@ class PlanWriterTest {
     assertEquals(new PlanProgress(1, copyFromUtf8("/a/000")), PlanProgress.of(plan));
     client.kv().put(PutRequest.of(PREFIX, PREFIX)).join();
     assertEquals(List.of(Outcome.ACCEPTED), resume(plan));
+  }
+
+  @Test
+  void aSourceWithAnotherWriteAtTheSameRevisionIsRefused() throws Exception {
+    client.kv().put(PutRequest.of(PREFIX, copyFromUtf8("production"))).join();
+    try (KeyHistories keys = new KeyHistories(PREFIX, _ -> true, ByteString.EMPTY, folder)) {
+      keys.add(new KeyValue(PREFIX, 2, 2, 1, copyFromUtf8("staging"), 0));
+      keys.requireSameWrites(1, 2);
+      UndoPlanner planner = new UndoPlanner(cluster, folder.resolve("plan"), _ -> true, listener);
+      assertThrows(KeyHistories.OtherClusterException.class, () -> planner.undo(keys, Set.of()));
+    }
   }
 
   private List<Outcome> resume(Path plan) throws Exception {

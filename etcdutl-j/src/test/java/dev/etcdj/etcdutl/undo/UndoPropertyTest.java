@@ -40,7 +40,6 @@ import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -188,22 +187,28 @@ class UndoPropertyTest {
                 assertNull(shown.put(change.key().toStringUtf8(), change));
               }
             });
-    ByteString range = copyFromUtf8(prefix);
-    if (random.nextInt(3) > 0) {
-      planner.undo(range, cluster.keys(range, target), kinds);
-      return shown;
+    try (KeyHistories keys =
+        new KeyHistories(copyFromUtf8(prefix), _ -> true, ByteString.EMPTY, folder)) {
+      if (random.nextInt(3) > 0) {
+        keys.addState(cluster, target);
+      } else {
+        readSnapshot(keys);
+      }
+      keys.chooseState(target);
+      planner.undo(keys, kinds);
     }
+    return shown;
+  }
+
+  private void readSnapshot(KeyHistories keys) throws Exception {
     Path file = folder.resolve("snapshot");
     try (SnapshotReader in = client.maintenance().snapshot();
         OutputStream out = Files.newOutputStream(file)) {
       in.transferTo(out);
     }
-    try (SnapshotKeys keys = new SnapshotKeys(file, folder)) {
-      assertEquals(target, keys.select(range, target, _ -> {}));
-      planner.undo(
-          range, () -> Optional.ofNullable(keys.next()).map(KeyValue::of).orElse(null), kinds);
+    try (SnapshotKeys snapshot = new SnapshotKeys(file)) {
+      keys.requireSameWrites(snapshot.oldest(), snapshot.read(row -> keys.add(KeyValue.of(row))));
     }
-    return shown;
   }
 
   private void writeToTheEnd() throws Exception {

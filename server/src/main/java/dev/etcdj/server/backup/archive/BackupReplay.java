@@ -31,6 +31,12 @@ public final class BackupReplay implements AutoCloseable {
   /// @param backend holds `snapshot`
   /// @param driveBackend has the backend commit what is due, where no thread does that
   public BackupReplay(Backend backend, SnapshotManifest snapshot, Runnable driveBackend) {
+    this(backend, snapshot, driveBackend, (_, _) -> {});
+  }
+
+  /// @param events receives the changes of each entry
+  BackupReplay(
+      Backend backend, SnapshotManifest snapshot, Runnable driveBackend, KvStore.EventSink events) {
     this.backend = backend;
     this.driveBackend = driveBackend;
     AtomicLong fastClock = new AtomicLong();
@@ -52,7 +58,7 @@ public final class BackupReplay implements AutoCloseable {
             leases,
             new AlarmStore(),
             new ClusterMembership(0, 0, Integer.MAX_VALUE, new NoPeers()),
-            () -> KvStore.open(backend, leases, (_, _) -> {}, options));
+            () -> KvStore.open(backend, leases, events, options));
     this.executor = new Executor(state);
     executor.resume(snapshot.point().index());
   }
@@ -77,6 +83,10 @@ public final class BackupReplay implements AutoCloseable {
     // One slice of a compaction for each entry keeps the store near the size that it had.
     var _ = state.kv().doWork();
     return state.revision();
+  }
+
+  KvStore kv() {
+    return state.kv();
   }
 
   /// Whether the store has the history from which `other` was computed.

@@ -1,7 +1,9 @@
 package dev.etcdj.server.backup.archive;
 
+import dev.etcdj.mvcc.StoreEvent;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.BackendOptions;
+import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.mvcc.backend.ReadView;
@@ -23,6 +25,7 @@ import dev.etcdj.server.durable.snapshot.FileDigest;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.StoreReplacement;
 import dev.etcdj.server.durable.snapshot.StoreSnapshot;
+import dev.etcdj.server.membership.MemberJson;
 import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,7 +35,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// Carries out a [RestorePlan] on disk: it downloads a snapshot, loads it into a new store and
@@ -173,6 +180,73 @@ public final class BackupRestore {
     }
   }
 
+  /// What [#readVersions] has read.
+  ///
+  /// @param oldest the first revision whose state it has passed on; all changes follow from there
+  /// @param members the IDs of the snapshot's members, and of the backup's newest writer
+  public record Versions(BackupPoint target, long oldest, long newest, Set<Long> members) {}
+
+  /// Receives the versions of all keys in revision order.
+  public interface VersionVisitor {
+    /// Is called first. The versions up to this revision are only what a compaction has left.
+    void begin(long oldest);
+
+    /// @param timeMillis 0 if the backup does not have the time of the write
+    void visit(StoreEvent version, long timeMillis);
+  }
+
+  /// Restores into a new folder in `scratch`, passes on every version on the way, and deletes the
+  /// folder. It goes on beyond the target until the log ends or has a gap.
+  ///
+  /// @param goesOn is asked before each further log object, with the target and the state reached
+  public Versions readVersions(
+      Path scratch, BiPredicate<BackupPoint, BackupPoint> goesOn, VersionVisitor visitor)
+      throws IOException {
+    Path work = newFolder(scratch, "etcd-j-versions");
+    try (NewStore store = new NewStore(work, work, StateHash.NONE)) {
+      store.visitor = visitor;
+      BackupPoint point = store.restore().point();
+      BackupPoint reached = point;
+      try (LogWalk walk = new LogWalk(backup, Objects.requireNonNull(store.loaded))) {
+        List<BackupEntry> entries;
+        while (goesOn.test(point, reached) && (entries = walk.next()) != null) {
+          for (BackupEntry entry : entries) {
+            if (entry.index() > point.index()) {
+              reached =
+                  new BackupPoint(
+                      point.timeline(), entry.index(), store.apply(entry), entry.timeMillis());
+            }
+          }
+          progress.at(BackupProgress.Step.REPLAY, reached.revision(), 0);
+        }
+      }
+      LogHeader head = backup.newestHeader();
+      try (ReadView view = store.backend().read()) {
+        Set<Long> members = new HashSet<>(memberIds(view));
+        if (head != null) {
+          members.add(head.writer());
+        }
+        return new Versions(point, store.oldest, reached.revision(), members);
+      }
+    } finally {
+      Folders.delete(work);
+    }
+  }
+
+  /// Returns the IDs of the members that a store or a snapshot lists.
+  public static Set<Long> memberIds(ReadView view) {
+    Set<Long> ids = new HashSet<>();
+    view.scan(
+        Bucket.MEMBERS,
+        new byte[0],
+        null,
+        (_, value) -> {
+          ids.add(MemberJson.decode(value).id());
+          return true;
+        });
+    return ids;
+  }
+
   private static Path newFolder(Path parent, String prefix) throws IOException {
     if (!Files.isDirectory(parent)) {
       throw new IOException(parent + " is not a directory");
@@ -197,6 +271,14 @@ public final class BackupRestore {
     private @Nullable Backend backend;
     private @Nullable BackupReplay replay;
     private boolean isCompared;
+    private @Nullable VersionVisitor visitor;
+    private @Nullable SnapshotManifest loaded;
+
+    /// The oldest revision of the loaded snapshot.
+    private long oldest;
+
+    /// The time of the entry that is being applied; 0 if it is not known.
+    private long entryMillis;
 
     /// @param work where the snapshot lies until it is loaded
     /// @param expected is compared when the replay passes its state
@@ -235,12 +317,34 @@ public final class BackupRestore {
             .run();
       }
       Files.delete(download);
-      replay = new BackupReplay(store, snapshot, () -> {});
+      replay =
+          new BackupReplay(store, snapshot, () -> {}, (_, events) -> events.forEach(this::visit));
+      loaded = snapshot;
+      oldest = Math.max(1, replay().kv().compactedRevision());
+      if (visitor != null) {
+        visitor.begin(oldest);
+        replay()
+            .kv()
+            .history(
+                0,
+                Long.MAX_VALUE,
+                version -> {
+                  visit(version);
+                  return true;
+                });
+      }
       compareHash();
+    }
+
+    private void visit(StoreEvent version) {
+      if (visitor != null) {
+        visitor.visit(version, entryMillis);
+      }
     }
 
     @Override
     public long apply(BackupEntry entry) throws IOException {
+      entryMillis = entry.revision() == 0 ? 0 : entry.timeMillis();
       long revision = replay().apply(entry);
       compareHash();
       return revision;
