@@ -117,10 +117,11 @@ final class EventRules {
           addEvent(Kind.SNAPSHOT, member, time, "took a snapshot for a client, a backup or a peer");
       case SNAPSHOT_RECEIVED ->
           addEvent(Kind.SNAPSHOT, member, time, "received a snapshot from the leader");
-      // These end another entry, belong to an election, or are of a later release.
+      // These end another entry, have rules of their own, or are of a later release.
       case PEER_CONNECTED,
           ALARM_CLEARED,
           LEADER_ELECTED,
+          KEYS_LOST,
           LEADER_TRANSFERRED,
           UNKNOWN,
           UNRECOGNIZED -> {}

@@ -46,6 +46,7 @@ public record Timeline(
     }
     List<TimelineEntry> all = new ArrayList<>(EventRules.check(history, episodes));
     all.addAll(episodes.entries());
+    all.addAll(LossRules.check(history));
     all.addAll(ElectionRules.check(history, all));
     return new Timeline(
         history,
@@ -141,7 +142,10 @@ public record Timeline(
                 + (standsForMore ? " Earlier compactions are not listed." : ""));
         entry.evidence().forEach(sentence -> lines.add(" ".repeat(12) + sentence));
         if (!entry.next().isEmpty()) {
-          lines.add(" ".repeat(12) + "More: " + next(entry));
+          lines.add(
+              " ".repeat(12)
+                  + (entry.kind() == Kind.KEYS_LOST ? "Undo: " : "More: ")
+                  + next(entry));
         }
       } else if (i == MAX_PRINTED / 2) {
         lines.add("  (%d more entries; -w json has all)".formatted(shown.size() - MAX_PRINTED));
@@ -187,6 +191,10 @@ public record Timeline(
   }
 
   private String next(TimelineEntry entry) {
-    return entry.next().isEmpty() ? "" : commands.apply(entry.next());
+    String command = entry.next().isEmpty() ? "" : commands.apply(entry.next());
+    // `undo` takes the same connection flags.
+    return entry.kind() == Kind.KEYS_LOST
+        ? command.replaceFirst("(^| )etcdctl-j ", "$1etcdutl-j undo ")
+        : command;
   }
 }

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// @param end null if it is not over; equal to `start` for an event
 /// @param summary one sentence
 /// @param evidence the measurements behind it, a sentence each
-/// @param next arguments of `etcdctl-j` that show more; empty if there are none
+/// @param next arguments of `etcdctl-j` that show more, or of `etcdutl-j undo` for lost keys; empty
+// if there are none
 public record TimelineEntry(
     Kind kind,
     String member,
@@ -33,6 +34,7 @@ public record TimelineEntry(
     HOT_KEY(true),
     REPEATED_LISTS(true),
     GROWTH(true),
+    KEYS_LOST(true),
     STALLED_WATCHER(true),
     NO_LEADER(true),
     ELECTION(true),

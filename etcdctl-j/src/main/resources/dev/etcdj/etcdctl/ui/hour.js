@@ -183,7 +183,7 @@ class HourPanel {
         element('p', {}, element(entry.trouble ? 'strong' : 'span', {}, entry.summary), ' ',
           entry.over ? end > start && badge(`over after ${seconds((end - start) / 1000)}`, '') : badge('not over', 'critical')),
         ...entry.evidence.map(line => element('p', { class: 'muted' }, line)),
-        entry.next !== '' && element('p', {}, 'More: ', element('code', {}, entry.next))));
+        entry.next !== '' && element('p', {}, entry.kind === 'keys-lost' ? 'Undo: ' : 'More: ', element('code', {}, entry.next))));
   }
 
   #rank() {

@@ -103,6 +103,40 @@ class TimelineTest {
     assertTrue(timeline().lines().getFirst().endsWith("that is over."));
   }
 
+  private HistoryEvent.Builder loss(int member, String prefix, long keys, long lastRevision) {
+    HistoryEvent.Builder event = event(member, 101 + member, Kind.KEYS_LOST);
+    event
+        .getLossBuilder()
+        .setPrefix(copyFromUtf8(prefix))
+        .setKeysBefore(900)
+        .setKeysLost(keys)
+        .setFirstRevision(50)
+        .setLastRevision(lastRevision)
+        .setAgeMillis(2_000);
+    return event;
+  }
+
+  @Test
+  void aDeletedNamespaceIsToldOnceWithItsClientAndItsUndo() {
+    loss(1, "/registry/pods/shop/", 500, 600);
+    loss(1, "/registry/pods/shop/", 800, 900);
+    loss(1, "/registry/", 810, 910);
+    loss(2, "/registry/pods/shop/", 800, 900).setDetail("api:1");
+    assertTrouble("100..100 800 of the 900 keys under /registry/pods/shop/ were deleted.");
+    assertTrue(timeline().entries().getFirst().evidence().contains("The client was api:1."));
+    assertEquals(
+        "Undo: etcdutl-j undo --revision 49 --last-values --overwrite --namespace shop",
+        timeline().lines().getLast().strip());
+  }
+
+  @Test
+  void oneDeleteIsToldForItsWidestPrefix() {
+    loss(1, "/registry/pods/shop/", 800, 50);
+    loss(1, "", 900, 50);
+    assertTrouble("100..100 900 of the 900 keys of the store were deleted.");
+    assertEquals("--revision 49 --last-values $''", timeline().entries().getFirst().next());
+  }
+
   @Test
   void aPlannedRestartIsNoTrouble() {
     theOthersLoseTheLeader();

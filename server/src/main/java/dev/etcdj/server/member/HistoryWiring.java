@@ -8,9 +8,11 @@ import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.member.replica.Replica;
 import dev.etcdj.server.membership.Membership;
+import dev.etcdj.server.observability.history.DeleteCounter;
 import dev.etcdj.server.observability.history.HistoryFile;
 import dev.etcdj.server.observability.history.HistoryRecorder;
 import dev.etcdj.server.observability.history.HistoryRing;
+import dev.etcdj.server.observability.history.KeyLosses;
 import dev.etcdj.server.observability.history.MemberSampler;
 import dev.etcdj.server.observability.history.StateChanges;
 import dev.etcdj.server.observability.metrics.Metrics;
@@ -64,6 +66,7 @@ final class HistoryWiring {
       HttpPeerTransport transport,
       Metrics metrics,
       InspectOperations inspect,
+      DeleteCounter deletes,
       SlowWork slowWork,
       LongSupplier nanoClock) {
     ReplicatedState state = replica.machine().state();
@@ -78,7 +81,13 @@ final class HistoryWiring {
             id -> transport.activeSince(id) != 0,
             state.alarms(),
             metrics);
-    MemberSampler sampler = new MemberSampler(metrics, inspect, () -> state.kv().usage(), changes);
+    MemberSampler sampler =
+        new MemberSampler(
+            metrics,
+            inspect,
+            () -> state.kv().usage(),
+            changes,
+            KeyLosses.of(deletes, state::kv, nanoClock));
     this.reports = slowWork.reports();
     this.ring = new HistoryRing(file, slowWork.historyFile());
     this.recorder = new HistoryRecorder(ring, sampler, nanoClock, InstantSource.system());

@@ -47,6 +47,7 @@ import dev.etcdj.server.member.replica.ServiceParts;
 import dev.etcdj.server.member.replica.StateMachine;
 import dev.etcdj.server.member.replica.Wakeups;
 import dev.etcdj.server.membership.Membership;
+import dev.etcdj.server.observability.history.DeleteCounter;
 import dev.etcdj.server.observability.metrics.BackupMetrics;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.observability.tracing.RequestTracing;
@@ -158,6 +159,7 @@ final class MemberParts {
             dialer,
             nanoClock,
             InstantSource.system());
+    DeleteCounter deletes = new DeleteCounter();
     ReplicaEvents events =
         new ReplicaEvents(
             lifecycle,
@@ -169,6 +171,7 @@ final class MemberParts {
                 nanoClock,
                 config.timing().slowApplyNanos(),
                 observers::ownEntryApplied),
+            deletes,
             tracing,
             nanoClock);
     try {
@@ -294,6 +297,7 @@ final class MemberParts {
             transport,
             metrics,
             inspect,
+            deletes,
             slowWork,
             nanoClock);
     this.threads = new AgentThreads(lifecycle::fail);

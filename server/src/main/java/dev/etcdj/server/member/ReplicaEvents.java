@@ -3,6 +3,7 @@ package dev.etcdj.server.member;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
 import dev.etcdj.server.member.replica.ReplicaListener;
+import dev.etcdj.server.observability.history.DeleteCounter;
 import dev.etcdj.server.observability.tracing.RequestTracing;
 import dev.etcdj.server.statemachine.apply.ApplyListener;
 import dev.etcdj.server.statemachine.state.LeaseListener;
@@ -18,6 +19,7 @@ record ReplicaEvents(
     Runnable onRemoved,
     MemberMetrics memberMetrics,
     StageClock stages,
+    DeleteCounter deletes,
     @Nullable RequestTracing tracing,
     LongSupplier nanoClock)
     implements ReplicaListener {
@@ -28,7 +30,7 @@ record ReplicaEvents(
 
   @Override
   public KvStore.EventSink events(KvStore.EventSink next) {
-    return memberMetrics.counting(next);
+    return deletes.before(memberMetrics.counting(next));
   }
 
   @Override
@@ -43,7 +45,7 @@ record ReplicaEvents(
 
   @Override
   public ApplyListener applied() {
-    return tracing == null ? stages : tracing.stages(stages);
+    return deletes.around(tracing == null ? stages : tracing.stages(stages));
   }
 
   @Override

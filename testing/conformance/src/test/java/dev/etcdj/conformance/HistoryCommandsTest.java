@@ -238,6 +238,26 @@ class HistoryCommandsTest {
     }
   }
 
+  @Test
+  void lostKeysAreToldWithTheirUndoAlsoAfterARestart() throws Exception {
+    String told =
+        "(?s)120 of the 120 keys under /orders/ were deleted.*The client was 127.0.0.1:.*Undo: etcdutl-j undo --revision 121 --last-values '?/orders/";
+    try (EtcdServer _ = start()) {
+      ManagedChannel writer = connect();
+      for (int i = 0; i < 120; i++) {
+        KVGrpc.newBlockingStub(writer).put(put("/orders/" + i, 1));
+      }
+      writer.shutdownNow();
+      run("del --prefix /orders/");
+      await(told, () -> run(DOCTOR));
+      pass(Duration.ofMinutes(10));
+    }
+    try (EtcdServer _ = start()) {
+      await(told, () -> run(DOCTOR));
+      assertFalse(run(DOCTOR + " --since 5m").contains("were deleted"));
+    }
+  }
+
   /// An embedded member cannot be killed, so its file is put back to what a kill would have left.
   /// On a busy machine the member may not lead any more when it stops; then the test tries again.
   @Test

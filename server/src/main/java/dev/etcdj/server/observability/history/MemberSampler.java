@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// Takes the history's samples from the metrics and tables that the member keeps anyway.
 @OwnedBy("reports")
@@ -39,6 +40,7 @@ public final class MemberSampler implements HistoryRecorder.Source {
   private final InspectOperations inspect;
   private final Supplier<StoreUsage> store;
   private final StateChanges changes;
+  private final KeyLosses losses;
   private final PrefixGrowth growth;
   private final Increases increases = new Increases();
   private Map<String, Long> quotaRefusals = Map.of();
@@ -47,17 +49,19 @@ public final class MemberSampler implements HistoryRecorder.Source {
       Metrics metrics,
       InspectOperations inspect,
       Supplier<StoreUsage> store,
-      StateChanges changes) {
+      StateChanges changes,
+      KeyLosses losses) {
     this.metrics = metrics;
     this.inspect = inspect;
     this.store = store;
     this.changes = changes;
+    this.losses = losses;
     this.growth = new PrefixGrowth(store.get());
   }
 
   @Override
   public List<HistoryEvent.Builder> changes(boolean samples) {
-    return changes.poll(samples);
+    return Stream.concat(changes.poll(samples).stream(), losses.poll(samples).stream()).toList();
   }
 
   @Override
