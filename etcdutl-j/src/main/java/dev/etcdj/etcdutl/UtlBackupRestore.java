@@ -3,9 +3,12 @@ package dev.etcdj.etcdutl;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.server.backup.archive.Backup;
+import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.archive.BackupRestore;
 import dev.etcdj.server.backup.archive.BackupRevisions;
+import dev.etcdj.server.backup.archive.LaterAuthChanges;
 import dev.etcdj.server.backup.archive.RestorePlan.Restored;
 import dev.etcdj.server.backup.archive.RestoreRevision;
 import dev.etcdj.server.backup.archive.RestoreTarget;
@@ -97,6 +100,7 @@ final class UtlBackupRestore implements UtlCommand {
                 : restore.intoDataDir(member.config(), _ -> bump);
         long newRevision = restored.point().revision() + bump;
         report(root, json, restored, newRevision);
+        warnOfUsers(root, backup, restored);
         warnOfReuse(root, restored.point().revision(), newRevision, highest);
       } else {
         InitialCluster cluster = InitialCluster.of(member.config());
@@ -116,6 +120,7 @@ final class UtlBackupRestore implements UtlCommand {
                       return raised.get() - point.revision();
                     });
         report(root, json, restored, raised.get());
+        warnOfUsers(root, backup, restored);
       }
     } catch (StartException e) {
       throw UtlNewMember.refused(e);
@@ -145,8 +150,37 @@ final class UtlBackupRestore implements UtlCommand {
       if (newRevision > restoredRevision) {
         root.out.print("The revision is raised to " + newRevision + ", and marked compacted.\n");
         root.out.print(
-            "Started with this --backup-url, the member takes the backup over at once.\n");
+            "Started with this --backup-url, the member takes the backup over within seconds, unless the old cluster still runs.\n");
       }
+    }
+  }
+
+  /// The restore is complete by now, so a failure here is only a warning.
+  private static void warnOfUsers(UtlRoot root, Backup backup, Restored restored) {
+    BackupPoint beyond = restored.beyond();
+    if (beyond == null) {
+      return;
+    }
+    root.out.flush();
+    try {
+      LaterAuthChanges later =
+          LaterAuthChanges.after(backup, restored.point(), UtlBackup.progress(root));
+      if (!later.commands().isEmpty()) {
+        root.err.print(
+            "Warning: this state lacks these later requests to change users and roles:\n");
+        later.commands().forEach(command -> root.err.print("  " + SafeText.of(command) + "\n"));
+      }
+      if (later.commands().contains(LaterAuthChanges.ENABLE)) {
+        root.err.print(
+            "Warning: authentication may be off in this state. Run `etcdctl-j auth status` before clients can connect.\n");
+      }
+      if (!later.isComplete() || beyond.timeline() != restored.point().timeline()) {
+        root.err.print(
+            "Warning: not all later changes to users and roles are known. Check them after the start.\n");
+      }
+    } catch (IOException e) {
+      root.err.print(
+          "Warning: cannot read the later changes to users and roles: " + e.getMessage() + "\n");
     }
   }
 

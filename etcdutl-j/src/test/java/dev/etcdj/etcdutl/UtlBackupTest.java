@@ -3,12 +3,14 @@ package dev.etcdj.etcdutl;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.server.backup.archive.ClaimFiles;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.RecoveryRevision;
+import dev.etcdj.server.embed.EtcdServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -73,6 +75,16 @@ class UtlBackupTest {
     String dataDir = folder.resolve("member").toString();
     run(0, List.of("snapshot", "restore", file.toString(), "--data-dir", dataDir));
     assertHas("holds a member", backup(1, "restore", "--data-dir", dataDir));
+  }
+
+  @Test
+  void aRestoreNamesTheChangesToUsersThatItDrops() throws IOException {
+    assertHas("users and roles:\n  user add ann\n", restore(0, "--revision=1"));
+    Files.delete(file);
+    assertFalse(restore(0, "--revision=2").contains("users and roles"));
+    Files.delete(file);
+    Files.delete(backup.resolve(REVISION_5));
+    assertHas("not all later changes to users", restore(0, "--revision=2"));
   }
 
   @Test
@@ -152,6 +164,20 @@ class UtlBackupTest {
             "--name=b",
             "--initial-cluster=a=http://127.0.0.1:1,b=http://127.0.0.1:2",
             "--initial-advertise-peer-urls=http://127.0.0.1:2"));
+  }
+
+  @Test
+  void emptyMembersFormNoClusterOnABackupThatWasJustRestored() throws IOException {
+    use("backup-0.3.0");
+    Exception refusal =
+        assertThrows(
+            Exception.class,
+            () ->
+                EtcdServer.builder()
+                    .settings(all -> all.backup(at -> at.url(backup.toString())))
+                    .startCluster(2)
+                    .close());
+    assertHas("a member was restored from its backup", refusal.getMessage());
   }
 
   private long restoreOneOfTwo(String name, String dir) {

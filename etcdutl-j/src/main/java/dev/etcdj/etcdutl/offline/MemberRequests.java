@@ -69,7 +69,9 @@ public final class MemberRequests {
   public String setAside(boolean force) throws IOException, OfflineException, StartException {
     files.removeCutOffRestore();
     if (!Files.isDirectory(dir.snap()) && !files.hasData()) {
-      return dir.root() + " holds no data.";
+      files.setAsideNothing();
+      return dir.root()
+          + " holds no data.\nThe member now joins a cluster, or is restored. It forms no new one with others.";
     }
     try (LmdbBackend.Hold stopped = holdIfStopped()) {
       return stopped == null

@@ -27,7 +27,8 @@ class MemberRequestsTest {
       var _ = new MemberRequests(folder).setAside(false);
       assertFalse(Files.exists(dir.snap()));
     }
-    assertTrue(new MemberRequests(folder).setAside(false).endsWith("holds no data."));
+    assertTrue(new MemberRequests(folder).setAside(false).contains("holds no data."));
+    assertTrue(Files.isDirectory(folder.resolve("set-aside-0")));
     assertEquals("first", Files.readString(folder.resolve("set-aside-1/snap/db")));
     assertEquals("second", Files.readString(folder.resolve("set-aside-2/snap/db")));
   }

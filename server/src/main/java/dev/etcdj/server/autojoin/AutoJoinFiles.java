@@ -140,6 +140,12 @@ public final class AutoJoinFiles {
     return moveMember(dir.root().resolve("set-aside-" + number));
   }
 
+  /// Records for a directory without data that the member belongs to a cluster that is recovered.
+  public void setAsideNothing() throws IOException {
+    files.createDirectories(dir.root().resolve("set-aside-0"));
+    files.syncDirectory(dir.root());
+  }
+
   /// As [#setAside], for a member that its cluster has removed.
   ///
   /// @param revision 0 if the member's log has never held an entry

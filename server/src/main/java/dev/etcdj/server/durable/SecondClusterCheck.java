@@ -38,6 +38,13 @@ public final class SecondClusterCheck {
     }
   }
 
+  /// For a member that would bootstrap with others, although its backup tells of a restore.
+  public static StartException besideRestore() {
+    return new StartException(
+        "this member would form a second cluster: a member was restored from its backup. %s. For a new, empty cluster, use another --backup-url"
+            .formatted(REMEDY));
+  }
+
   /// @param running the members of the cluster in which a listed peer runs
   /// @throws StartException if they are all listed, but fewer, and this member is not among them
   public static void requireNoPartRuns(InitialCluster listed, List<Member> running)

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// parts/<sequence>-<number>  a part of that snapshot
 /// revisions/<revision>       see BackupRevisions
 /// restores/<number>          see RestoreRevision
+/// probes/<sequence>          asks the writer of that log object for the next one
 /// ```
 public final class Backup implements AutoCloseable {
   /// The format that this release writes.
@@ -35,6 +36,7 @@ public final class Backup implements AutoCloseable {
   static final String LOG = "log";
   static final String SNAPSHOTS = "snapshots";
   static final String PARTS = "parts";
+  private static final String PROBES = "probes";
 
   /// More than the first section of a log object can take.
   private static final int HEADER_BYTES = 256;
@@ -284,6 +286,15 @@ public final class Backup implements AutoCloseable {
     boolean created = store().create(name, object);
     uploadedBytes.add(object.length);
     return created;
+  }
+
+  /// Asks the cluster that wrote the log object `sequence` to show that it still runs.
+  public void askForHeartbeat(long sequence) throws IOException {
+    var _ = store().create(name(PROBES, sequence), new byte[] {'\n'});
+  }
+
+  public boolean isHeartbeatAsked(long sequence) throws IOException {
+    return store().get(name(PROBES, sequence), 1) != null;
   }
 
   /// Refuses a store that ignores `If-None-Match`, in which two writers would overwrite each other.

@@ -78,8 +78,7 @@ public final class BackupRestore {
     return this;
   }
 
-  /// Lets the restored cluster take the backup over at once, even from a cluster that still
-  /// uploads.
+  /// Lets the restored cluster take the backup over within seconds, unless its cluster still runs.
   public BackupRestore takingOver(boolean value) {
     takesOver = value;
     return this;

@@ -34,6 +34,12 @@ public final class BackupRevisions {
     return head == null ? highest : Math.max(highest, head.end().revision());
   }
 
+  /// Whether a cluster was restored from the backup, or recovered, and has not continued it yet.
+  public static boolean awaitsRecoveredCluster(Backup backup) throws IOException {
+    LogHeader head = backup.newestHeader();
+    return head != null && RecoveryRevision.isLater(highest(backup), head.end().revision());
+  }
+
   /// Returns the revision that a restore of the newest state gives, or 0 unless that state is of a
   /// timeline that the member with these claims has written.
   public static long newestOwn(Backup backup, List<TimelineClaim> claims) throws IOException {

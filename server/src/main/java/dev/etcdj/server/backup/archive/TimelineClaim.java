@@ -22,7 +22,9 @@ public record TimelineClaim(Kind kind, long timelineId) {
     OWNER,
     /// It was restored from the backup, and may begin the next timeline when this one is silent.
     SUCCESSOR,
-    /// The operator has restored it in place of the timeline's cluster, so it does not wait.
+    /// The operator has restored it in place of the timeline's cluster, so it asks that cluster for
+    // a
+    /// heartbeat, and waits only for seconds.
     RESTORED
   }
 
@@ -38,7 +40,7 @@ public record TimelineClaim(Kind kind, long timelineId) {
     return new TimelineClaim(Kind.RESTORED, timelineId);
   }
 
-  /// The same claim without the right to take over at once.
+  /// The same claim without the right to the short wait.
   public TimelineClaim waiting() {
     return kind == Kind.RESTORED ? successor(timelineId) : this;
   }

@@ -51,9 +51,7 @@ final class BackupOwnership {
     if (head == null) {
       return Verdict.BEGIN_TIMELINE;
     }
-    if (claims().contains(TimelineClaim.restored(head.timelineId()))) {
-      return Verdict.BEGIN_TIMELINE;
-    }
+
     long end = head.end().index();
     TimelineClaim owner = TimelineClaim.owner(head.timelineId());
     TimelineClaim successor = TimelineClaim.successor(head.timelineId());
@@ -80,17 +78,23 @@ final class BackupOwnership {
       // The logs have forked: by a recovery of the quorum, or on a copy of the data directories.
       change(successor);
     }
-    if (claims().contains(successor)) {
+    if (isRestoredFrom(head) || claims().contains(successor)) {
       if (predecessor == null || predecessor.timelineId() != head.timelineId()) {
         predecessor = head;
       }
       if (head.sequence() <= predecessor.sequence()) {
-        return known.isSilent() ? Verdict.BEGIN_TIMELINE : Verdict.AWAIT_SILENCE;
+        boolean hasStopped = known.isSilent() || (isRestoredFrom(head) && known.ignoresRequest());
+        return hasStopped ? Verdict.BEGIN_TIMELINE : Verdict.AWAIT_SILENCE;
       }
       // The other cluster is alive. This one must not take its backup when it next pauses.
       save(without(head.timelineId()));
     }
     return known.snapshot() == null && known.isSilent() ? Verdict.BEGIN_TIMELINE : Verdict.REFUSE;
+  }
+
+  /// Whether the operator has restored this cluster in place of the one that wrote `head`.
+  boolean isRestoredFrom(LogHeader head) throws IOException {
+    return claims().contains(TimelineClaim.restored(head.timelineId()));
   }
 
   /// Whether this member may have joined a recovered one, which has the claim and waits for

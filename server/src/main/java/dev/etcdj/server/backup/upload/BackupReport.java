@@ -167,9 +167,25 @@ final class BackupReport {
     }
   }
 
+  private static String mayStillRun(LogHeader head) {
+    return "the cluster that wrote timeline %d may still run".formatted(head.end().timeline());
+  }
+
+  synchronized void awaitsResponse(LogHeader head) {
+    waiting(
+        mayStillRun(head),
+        "keep that cluster stopped; unless it responds, this one takes over within 10 s");
+  }
+
+  /// This member has no claim, and does not know whether another one of its cluster has.
+  synchronized void awaitsOtherMember(LogHeader head) {
+    waiting(
+        mayStillRun(head),
+        "keep that cluster stopped, and ask again in 40 s; a cluster from a snapshot file is refused then, and must claim the backup");
+  }
+
   synchronized void awaitsSilence(LogHeader head) {
-    String reason =
-        "the cluster that wrote timeline %d may still run".formatted(head.end().timeline());
+    String reason = mayStillRun(head);
     String remedy = "keep that cluster stopped; this one takes over within 40 s";
     if (!finding.reason.equals(reason) && isDue(reason, REFUSAL_INTERVAL_NANOS)) {
       LOG.atInfo()

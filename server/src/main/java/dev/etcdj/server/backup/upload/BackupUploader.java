@@ -365,12 +365,13 @@ public final class BackupUploader {
     return snapshotRequest.isOpen() && !isSnapshotForRequest && !snapshots.isUploading();
   }
 
-  private boolean isHeartbeatDue() {
+  private boolean isHeartbeatDue() throws IOException {
     // A snapshot begins only behind an object of this member.
     return isBroken
         || wantsSnapshot()
         || (hasRole() && snapshots.isDue(known))
-        || known.overdueNanos() >= (hasRole() ? 0 : TAKEOVER_NANOS);
+        || known.overdueNanos() >= (hasRole() ? 0 : TAKEOVER_NANOS)
+        || (hasRole() && known.isHeartbeatAsked());
   }
 
   private long nextTimeline() {
@@ -446,7 +447,7 @@ public final class BackupUploader {
   }
 
   /// Reports how the backup stands after a step, and starts the checks that are due.
-  private void conclude(boolean flush) {
+  private void conclude(boolean flush) throws IOException {
     LogHeader head = known.header();
     SnapshotManifest snapshot = known.snapshot();
     String checkFailure = isUploader ? monitor.failure() : null;
@@ -456,6 +457,8 @@ public final class BackupUploader {
           verdict == null
               ? "this member has applied no request yet"
               : "this member is behind the backup");
+    } else if (head != null && verdict == Verdict.AWAIT_SILENCE && ownership.isRestoredFrom(head)) {
+      report.awaitsResponse(head);
     } else if (head != null && verdict == Verdict.AWAIT_SILENCE) {
       report.awaitsSilence(head);
     } else if (head != null && verdict == Verdict.REFUSE) {
@@ -498,7 +501,7 @@ public final class BackupUploader {
     if (!report.isRefused()
         && !isClaimMade
         && ownership.mayFollowRecovery(known, verdictSequence)) {
-      report.awaitsSilence(head);
+      report.awaitsOtherMember(head);
     } else if (isCertain) {
       boolean isAlive = (isClaimMade || head.sequence() > verdictSequence) && !known.isSilent();
       report.refused(head, isAlive, member.revision());

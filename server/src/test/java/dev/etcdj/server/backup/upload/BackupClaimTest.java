@@ -144,17 +144,46 @@ class BackupClaimTest extends BackupWorld {
     assertEquals(List.of("1:1-3"), ranges());
   }
 
-  @Test
-  void aDeliberateRestoreIsBackedUpAtOnceAlthoughTheOldClusterUploads() throws IOException {
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 6, 7, 20})
+  void aRestoredCopyLeavesTheBackupOfARunningClusterAlone(int idleSeconds) throws IOException {
     Node old = new Node(1, "a").leads();
     run(3, old);
+    idle(idleSeconds, old);
+    Node copy =
+        new Node(1, "b", TimelineClaim.restored(old.claims.getFirst().timelineId())).leads();
+    copy.apply(1);
+    copy.clockOffsetMillis = 86_400_000;
+    idle(60, old, copy);
+    assertEquals(State.HEALTHY, old.state());
+    assertEquals(State.REFUSED, copy.state());
+    idle(100, copy);
+    assertEquals(List.of("1:1-3"), ranges());
+  }
+
+  @Test
+  void aRestoreOfAnIdleClusterThatHasStoppedIsBackedUpWithinSeconds() throws IOException {
+    Node old = new Node(1, "a").leads();
+    run(3, old);
+    idle(7, old);
     Node restored =
         new Node(1, "b", TimelineClaim.restored(old.claims.getFirst().timelineId())).leads();
-    run(2, old, restored);
+    run(8, restored);
     assertEquals(State.HEALTHY, restored.state());
     run(60, old, restored);
     assertEquals(State.REFUSED, old.state());
-    assertEquals(List.of("1:1-4", "2:1-62"), ranges());
+  }
+
+  @Test
+  void aClusterFromASnapshotFileIsPromisedNoTakeover() throws IOException {
+    run(3, new Node(1, "a").leads());
+    Node restored = new Node(1, "b").leads();
+    restored.bump = 2 * RecoveryRevision.BUMP;
+    run(5, restored);
+    assertEquals(State.WAITING, restored.state());
+    assertFalse(restored.uploader.status().remedy().contains("takes over"));
+    run(40, restored);
+    assertEquals(State.REFUSED, restored.state());
   }
 
   @Test

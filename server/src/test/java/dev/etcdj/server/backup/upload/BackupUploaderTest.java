@@ -236,7 +236,7 @@ class BackupUploaderTest extends BackupWorld {
     requests.clear();
     idle(240, nodes);
     // With a read a second by each member and a heartbeat every 5 s, there would be 864.
-    assertEquals(Map.of("GET", 42, "LIST", 4, "PUT", 8), requests);
+    assertEquals(Map.of("GET", 162, "LIST", 4, "PUT", 8), requests);
     for (Node node : nodes) {
       assertEquals(State.HEALTHY, node.state());
       assertEquals(1, node.uploader.status().ageSeconds());
@@ -251,7 +251,7 @@ class BackupUploaderTest extends BackupWorld {
     requests.clear();
     idle(240, member);
     // With a read a second and a heartbeat every 5 s, there would be 320.
-    assertEquals(Map.of("GET", 14, "LIST", 4, "PUT", 8), requests);
+    assertEquals(Map.of("GET", 134, "LIST", 4, "PUT", 8), requests);
   }
 
   @Test
