@@ -3,20 +3,18 @@ package dev.etcdj.etcdctl.doctor;
 import dev.etcdj.etcdctl.doctor.Finding.Kind;
 import dev.etcdj.etcdctl.doctor.Finding.Severity;
 import dev.etcdj.etcdctl.doctor.MemberCheckup.Detail;
+import dev.etcdj.etcdctl.history.BackupProblem;
 import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.proto.etcdjpb.BackupResponse;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// Finds a continuous backup that is stale, damaged, or another cluster's.
 final class BackupRules {
   static final String BREAKS = "etcdj_backup_breaks_total";
-
-  /// As the alert `etcdjBackupOld`.
-  private static final long STALE_BACKUP_MILLIS = 60_000;
 
   private final NextSteps next;
 
@@ -42,29 +40,20 @@ final class BackupRules {
             "backup snapshot", "find what deletes or changes objects; older states may be lost"));
   }
 
-  /// The backup is good if any member says so; the others may only not have heard of it.
   private Optional<Finding> backup(List<MemberCheckup> members) {
-    List<MemberCheckup> with = members.stream().filter(one -> one.has(Detail.BACKUP)).toList();
-    if (with.stream().anyMatch(member -> member.get(Detail.BACKUP).getState().equals("healthy"))) {
-      return Optional.empty();
-    }
-    return with.stream()
-        .filter(member -> !isStarting(member.get(Detail.BACKUP)))
-        .min(Comparator.comparingLong(member -> member.get(Detail.BACKUP).getAgeMillis()))
+    return BackupProblem.of(
+            members.stream()
+                .filter(one -> one.has(Detail.BACKUP))
+                .map(one -> Map.entry(one.name(), one.get(Detail.BACKUP)))
+                .toList())
         .map(this::backup);
   }
 
-  private static boolean isStarting(BackupResponse backup) {
-    boolean noSnapshotYet = backup.getState().equals("unrestorable") && backup.getRevision() == 0;
-    return (backup.getState().equals("waiting") || noSnapshotYet)
-        && backup.getAgeMillis() < STALE_BACKUP_MILLIS;
-  }
-
-  private Finding backup(MemberCheckup member) {
-    BackupResponse backup = member.get(Detail.BACKUP);
+  private Finding backup(BackupProblem problem) {
+    BackupResponse backup = problem.status();
     boolean hasState = backup.getRevision() != 0;
     return new Finding(
-        Severity.criticalIf(!hasState || backup.getAgeMillis() >= STALE_BACKUP_MILLIS),
+        Severity.criticalIf(problem.isCritical()),
         backup.getState().equals("refused") ? Kind.BACKUP_REFUSED : Kind.BACKUP_STALE,
         "",
         hasState
@@ -74,7 +63,7 @@ final class BackupRules {
         List.of(
             SafeText.of(
                 "%s reports the state %s: %s."
-                    .formatted(member.name(), backup.getState(), backup.getReason())),
+                    .formatted(problem.member(), backup.getState(), backup.getReason())),
             SafeText.of("Its remedy: " + backup.getRemedy() + ".")),
         // The member advises a claim only if no other cluster uploads.
         backup.getRemedy().contains("backup claim")

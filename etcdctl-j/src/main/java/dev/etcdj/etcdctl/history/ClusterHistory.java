@@ -156,6 +156,16 @@ public record ClusterHistory(
     return new PastRanking(at, RequestRanking.merge(by, order, limit, responses, missing));
   }
 
+  /// As [#top], but a minute that no member has recorded gives an empty ranking with a note.
+  public Report topOrEmpty(Instant at, Rankings.By by, Order order, int limit) {
+    return members.stream().anyMatch(member -> member.rankedAt(at.toEpochMilli()).isPresent())
+        ? top(at, by, order, limit)
+        : new PastRanking(
+            at,
+            RequestRanking.merge(
+                by, order, limit, Map.of(), List.of("No member has recorded that minute.")));
+  }
+
   private record PastRanking(Instant at, RequestRanking ranking) implements Report {
     @Override
     public JsonObject json() {

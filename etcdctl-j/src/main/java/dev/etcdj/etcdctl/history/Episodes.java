@@ -13,7 +13,7 @@ import java.util.Map;
 /// members, into one entry. Not thread-safe.
 final class Episodes {
   /// Trouble that returns within this time is the same episode.
-  private static final Duration GAP = Duration.ofSeconds(15);
+  static final Duration GAP = Duration.ofSeconds(15);
 
   private record Subject(TimelineEntry.Kind kind, String member, Object name) {}
 

@@ -51,6 +51,7 @@ record SampleRules(
       rules.disk();
       rules.garbageCollection();
       rules.failures();
+      rules.denials();
       rules.slowRequests();
       rules.watcher();
     }
@@ -125,6 +126,23 @@ record SampleRules(
           "Requests failed on " + member.name() + ".",
           "the errors of %s requests were %s"
               .formatted(Units.count(sample.getRequests()), list(errors)));
+    }
+  }
+
+  /// An expired token is routine: the client logs in again. So `Unauthenticated` does not count.
+  private void denials() {
+    long logins = sample.getRefusedLogins();
+    long denied = sample.getErrorsOrDefault("PermissionDenied", 0);
+    if (logins >= MIN_REQUESTS || areMany(denied)) {
+      String figures =
+          "%s logins failed, and %s of %s requests had no permission"
+              .formatted(
+                  Units.count(logins), Units.count(denied), Units.count(sample.getRequests()));
+      episodes.add(
+          "",
+          logins + denied,
+          entry(Kind.DENIED, member.name() + " denied clients access.")
+              .with(List.of(atWorst(figures)), top("client")));
     }
   }
 

@@ -44,6 +44,7 @@ public record Timeline(
       SampleRules.check(member, episodes);
       TrafficRules.check(member, episodes);
     }
+    BackupProblem.check(history, episodes);
     List<TimelineEntry> all = new ArrayList<>(EventRules.check(history, episodes));
     all.addAll(episodes.entries());
     all.addAll(LossRules.check(history));

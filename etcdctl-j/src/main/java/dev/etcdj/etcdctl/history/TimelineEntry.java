@@ -44,6 +44,8 @@ public record TimelineEntry(
     OVERLOAD(true),
     SLOW_REQUESTS(true),
     ERRORS(true),
+    DENIED(true),
+    BACKUP(true),
     MEMBERSHIP(false),
     COMPACTION(false),
     DEFRAGMENTATION(false),

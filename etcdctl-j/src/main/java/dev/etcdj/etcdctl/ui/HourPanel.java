@@ -116,6 +116,6 @@ final class HourPanel {
     if (history == null) {
       history = ClusterHistory.read(cluster, ClusterHistory.SINCE);
     }
-    return history.top(at, by, order, TOP_ENTRIES).json();
+    return history.topOrEmpty(at, by, order, TOP_ENTRIES).json();
   }
 }

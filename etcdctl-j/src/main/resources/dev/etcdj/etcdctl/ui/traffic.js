@@ -38,7 +38,7 @@ function keyRange({ key, range_end: end }) {
  * @param {string} order
  */
 export function senders({ by, at, seconds: window, total, entries }, order) {
-  if (entries.length === 0) return [empty(`No requests came in ${at ? 'that' : 'the last'} minute.`)];
+  if (entries.length === 0) return [empty(at ? 'No requests are recorded for that minute.' : 'No requests came in the last minute.')];
   /** @param {Traffic} traffic */
   const weight = traffic => (order === 'bytes' ? traffic.request_bytes + traffic.response_bytes : traffic.reads + traffic.writes);
   /** @param {Sender} sender */

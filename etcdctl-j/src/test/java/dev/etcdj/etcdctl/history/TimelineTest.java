@@ -2,16 +2,20 @@ package dev.etcdj.etcdctl.history;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.text.Units;
+import dev.etcdj.etcdctl.top.Rankings;
 import dev.etcdj.proto.etcdjpb.HistoryEvent;
 import dev.etcdj.proto.etcdjpb.HistoryEvent.Kind;
 import dev.etcdj.proto.etcdjpb.HistoryPeriod;
 import dev.etcdj.proto.etcdjpb.HistoryResponse;
 import dev.etcdj.proto.etcdjpb.HistorySample;
 import dev.etcdj.proto.etcdjpb.TopRequest;
+import dev.etcdj.proto.etcdjpb.TopRequest.Order;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -135,6 +139,40 @@ class TimelineTest {
     loss(1, "", 900, 50);
     assertTrouble("100..100 900 of the 900 keys of the store were deleted.");
     assertEquals("--revision 49 --last-values $''", timeline().entries().getFirst().next());
+  }
+
+  @Test
+  void aStaleBackupIsToldUnlessAnotherMemberFoundItHealthy() {
+    sample(10).getBackupBuilder().setState("waiting").setAgeMillis(10_000);
+    sample(100).getBackupBuilder().setState("failing").setRevision(5).setAgeMillis(30_000);
+    String stale =
+        " The backup was stale: a restore would have lost the writes of " + Units.seconds(30) + ".";
+    assertTrouble("90.." + stale);
+    sample(110).getBackupBuilder().setState("healthy");
+    assertTrouble("90..100" + stale);
+    period(2)
+        .addSamplesBuilder()
+        .setTimeMillis(clock(2, 95))
+        .getBackupBuilder()
+        .setState("healthy");
+    assertTrouble();
+  }
+
+  @Test
+  void lockedOutClientsAreToldButNotAMistypedPassword() {
+    sample(100).setRefusedLogins(3).setRequests(50).putErrors("Unauthenticated", 20);
+    sample(200).setRefusedLogins(20);
+    sample(300).setRequests(50).putErrors("PermissionDenied", 20);
+    assertTrouble("190..200 m1 denied clients access.", "290.. m1 denied clients access.");
+  }
+
+  @Test
+  void aMinuteWithoutDataHasAnEmptyRankingForThePage() {
+    event(1, 92, Kind.CRASHED);
+    var json = timeline().history().topOrEmpty(BEGIN, Rankings.By.CLIENT, Order.BYTES, 10).json();
+    assertEquals("[]", json.get("entries").toString());
+    assertTrue(json.get("notes").toString().contains("No member has recorded"));
+    assertFalse(json.toString().contains("NaN"));
   }
 
   @Test

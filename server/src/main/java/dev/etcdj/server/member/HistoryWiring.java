@@ -2,6 +2,7 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.proto.etcdjpb.BackupResponse;
 import dev.etcdj.server.api.service.InspectOperations;
 import dev.etcdj.server.consensus.peer.HttpPeerTransport;
 import dev.etcdj.server.consensus.propose.Timers;
@@ -30,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +48,7 @@ final class HistoryWiring {
 
   private final Executor reports;
   private final HistoryRing ring;
+  private final MemberSampler sampler;
   private final HistoryRecorder recorder;
 
   /// Keeps ticks from filling the queue of the reports.
@@ -81,7 +84,7 @@ final class HistoryWiring {
             id -> transport.activeSince(id) != 0,
             state.alarms(),
             metrics);
-    MemberSampler sampler =
+    this.sampler =
         new MemberSampler(
             metrics,
             inspect,
@@ -92,6 +95,10 @@ final class HistoryWiring {
     this.ring = new HistoryRing(file, slowWork.historyFile());
     this.recorder = new HistoryRecorder(ring, sampler, nanoClock, InstantSource.system());
     inspect.history.connect(reports, _ -> recorder.report());
+  }
+
+  void recordBackup(Supplier<BackupResponse> status) {
+    sampler.recordBackup(status);
   }
 
   /// A member that keeps its keys in memory does not write their names to a disk.

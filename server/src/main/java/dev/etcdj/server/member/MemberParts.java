@@ -1,5 +1,6 @@
 package dev.etcdj.server.member;
 
+
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.admission.memory.MemoryBudget;
@@ -323,7 +324,9 @@ final class MemberParts {
             new ContinuousBackup.Seams(
                 System::nanoTime, InstantSource.system(), new SecureRandom()::nextLong));
     metrics.add(BackupMetrics.of(backup));
-    backupCalls.connect(new BackupControl(backup.uploader()));
+    BackupControl control = new BackupControl(backup.uploader());
+    backupCalls.connect(control);
+    history.recordBackup(control::status);
     return backup;
   }
 

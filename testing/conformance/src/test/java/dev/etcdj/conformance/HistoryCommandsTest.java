@@ -258,6 +258,29 @@ class HistoryCommandsTest {
     }
   }
 
+  @Test
+  void aFailingBackupAndRefusedLoginsAreRecorded() throws Exception {
+    String url = Files.createFile(folder.resolve("file")).resolve("backup").toString();
+    try (EtcdServer server =
+        EtcdServer.builder()
+            .clock(clock)
+            .settings(config -> config.backup(backup -> backup.url(url)))
+            .start()) {
+      endpoint = server.endpoint();
+      List.of("user add root:secret", "user grant-role root root", "auth enable")
+          .forEach(this::run);
+      await(
+          "(?s)^(?=.*reported the state failing)(?=.*\\d\\d logins failed)",
+          () -> {
+            for (int i = 0; i < 10; i++) {
+              run("get k --user nobody:wrong");
+            }
+            clock.advance(SAMPLE);
+            return run(DOCTOR + " --user root:secret");
+          });
+    }
+  }
+
   /// An embedded member cannot be killed, so its file is put back to what a kill would have left.
   /// On a busy machine the member may not lead any more when it stops; then the test tries again.
   @Test

@@ -2,6 +2,7 @@ package dev.etcdj.server.observability.history;
 
 import dev.etcdj.mvcc.StoreUsage;
 import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.proto.etcdjpb.BackupResponse;
 import dev.etcdj.proto.etcdjpb.HistoryEvent;
 import dev.etcdj.proto.etcdjpb.HistoryPeriod;
 import dev.etcdj.proto.etcdjpb.HistoryRanking;
@@ -13,19 +14,23 @@ import dev.etcdj.proto.etcdjpb.TopRequest.Order;
 import dev.etcdj.proto.etcdjpb.TopResponse;
 import dev.etcdj.proto.etcdjpb.WatchStreamInfo;
 import dev.etcdj.proto.etcdjpb.WatchStreamsRequest;
+import dev.etcdj.proto.etcdserverpb.AuthGrpc;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
 import dev.etcdj.server.api.service.InspectOperations;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.observability.metrics.StorageMetrics;
+import dev.etcdj.server.observability.requests.RequestText;
 import dev.etcdj.server.observability.requests.RequestedRange;
 import dev.etcdj.server.observability.usage.UsageReports;
+import io.grpc.Status;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Takes the history's samples from the metrics and tables that the member keeps anyway.
 @OwnedBy("reports")
@@ -34,6 +39,7 @@ public final class MemberSampler implements HistoryRecorder.Source {
   private static final Set<String> NO_ERRORS = Set.of("OK", "Canceled");
   private static final int RANKED = 10;
   private static final int MAX_QUOTAS = 3;
+  private static final int MAX_REASON_CHARS = 250;
   private static final int USAGE_SEGMENTS = 2;
 
   private final Metrics metrics;
@@ -44,6 +50,9 @@ public final class MemberSampler implements HistoryRecorder.Source {
   private final PrefixGrowth growth;
   private final Increases increases = new Increases();
   private Map<String, Long> quotaRefusals = Map.of();
+
+  /// Set by the starting thread; null without a continuous backup.
+  private volatile @Nullable Supplier<BackupResponse> backup;
 
   public MemberSampler(
       Metrics metrics,
@@ -57,6 +66,11 @@ public final class MemberSampler implements HistoryRecorder.Source {
     this.changes = changes;
     this.losses = losses;
     this.growth = new PrefixGrowth(store.get());
+  }
+
+  /// Adds the backup's status to each later sample. Any thread.
+  public void recordBackup(Supplier<BackupResponse> status) {
+    backup = status;
   }
 
   @Override
@@ -83,13 +97,31 @@ public final class MemberSampler implements HistoryRecorder.Source {
             .setResidentBytes(metrics.residentBytes())
             .setGcPauseMillis(increases.of("gc", metrics.gcPauseMillis()));
     addRequests(sample);
+    addBackup(sample);
     addQuotaRefusals(sample);
     addSlowestWatch(sample);
     addRankings(sample, ranked);
     return sample;
   }
 
+  private void addBackup(HistorySample.Builder sample) {
+    Supplier<BackupResponse> source = backup;
+    if (source != null) {
+      BackupResponse status = source.get();
+      sample.setBackup(
+          status.toBuilder()
+              .setReason(RequestText.cut(status.getReason(), MAX_REASON_CHARS))
+              .clearRemedy());
+    }
+  }
+
   private void addRequests(HistorySample.Builder sample) {
+    sample.setRefusedLogins(
+        increases.of(
+            "logins",
+            metrics
+                .grpc()
+                .handled(AuthGrpc.getAuthenticateMethod(), Status.Code.INVALID_ARGUMENT)));
     metrics
         .grpc()
         .handledByCode(SERVICES)
