@@ -22,8 +22,7 @@ import java.util.stream.Stream;
 
 /// Reads the value of `--time`: what `date` prints in English, a duration before now, or a time of
 /// day as `doctor` prints it. A date without a clear zone is refused, because a wrong guess
-// restores
-/// another state.
+/// restores another state.
 final class UtlBackupTime {
   private static final String EXAMPLES =
       "--time must be a time such as 15:04 or 2026-01-02T15:04:05Z, the output of `date`, or a duration"

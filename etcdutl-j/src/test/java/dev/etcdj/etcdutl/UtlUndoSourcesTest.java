@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantees: the history, a snapshot and a backup each name a delete and undo it, the plan says
 /// what it drops, and another cluster's data needs an option. Method: the command and a real
-// member.
+/// member.
 @EnabledIfSystemProperty(named = "slow", matches = ".*")
 class UtlUndoSourcesTest {
   private static final String NAMESPACE = "/registry/namespaces/shop";

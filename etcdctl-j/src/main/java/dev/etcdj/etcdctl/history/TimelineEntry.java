@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// @param summary one sentence
 /// @param evidence the measurements behind it, a sentence each
 /// @param next arguments of `etcdctl-j` that show more, or of `etcdutl-j undo` for lost keys; empty
-// if there are none
+///     if there are none
 public record TimelineEntry(
     Kind kind,
     String member,

@@ -36,8 +36,7 @@ public final class PlanWriter {
 
   /// @param kept the plans with these changes that can be resumed; each gets a [PlanProgress]
   /// @throws EtcdException if the cluster stays unavailable or refuses writes. Keys of the last
-  // batch
-  ///     may have been written, although the listener has not been told.
+  ///     batch may have been written, although the listener has not been told.
   public void write(Path plan, Path... kept) throws IOException {
     try (PlanFile.Input changes = new PlanFile.Input(plan)) {
       long revision = cluster.header(changes.prefix).revision();

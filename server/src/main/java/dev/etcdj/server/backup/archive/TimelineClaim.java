@@ -23,8 +23,7 @@ public record TimelineClaim(Kind kind, long timelineId) {
     /// It was restored from the backup, and may begin the next timeline when this one is silent.
     SUCCESSOR,
     /// The operator has restored it in place of the timeline's cluster, so it asks that cluster for
-    // a
-    /// heartbeat, and waits only for seconds.
+    /// a heartbeat, and waits only for seconds.
     RESTORED
   }
 

@@ -6,8 +6,7 @@
 /// | thread | does | may block on |
 /// |---|---|---|
 /// | reports | samples the metrics, and builds responses | the locks of the tables that it reads |
-/// | apply-loop | counts deletes in the [DeleteCounter] | its lock, while `reports` takes the
-// counts |
+/// | apply-loop | counts deletes in the [DeleteCounter] | its lock |
 /// | history-file | reads and writes the file | the disk |
 ///
 /// Invariants: only deletes do work for the history; no failure in it stops the member; the
@@ -16,3 +15,4 @@
 package dev.etcdj.server.observability.history;
 
 import org.jspecify.annotations.NullMarked;
+
