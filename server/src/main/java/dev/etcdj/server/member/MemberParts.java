@@ -1,6 +1,5 @@
 package dev.etcdj.server.member;
 
-
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.admission.memory.MemoryBudget;

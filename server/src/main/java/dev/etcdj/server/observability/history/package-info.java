@@ -15,4 +15,3 @@
 package dev.etcdj.server.observability.history;
 
 import org.jspecify.annotations.NullMarked;
-
