@@ -27,8 +27,7 @@ public record Endpoint(String text, String host, int port, Tls tls) {
   private static final int DEFAULT_PORT = 2379;
 
   /// Parses `host:port`, `:port`, `http://…`, `https://…`, `unix://file` or `unixs://file` (the
-  // last two
-  /// also without the slashes); leading and trailing whitespace is ignored.
+  /// last two also without the slashes); leading and trailing whitespace is ignored.
   ///
   /// @throws IllegalArgumentException with one line that names the endpoint
   public static Endpoint parse(String given) {

@@ -37,7 +37,7 @@ import java.util.function.LongConsumer;
 /// ```
 ///
 /// [StoreAccess] says when the cluster may be 0. Requests 0 and 2 only read, so they are
-// repeatable.
+/// repeatable.
 ///
 /// A copy is a bbolt file, or has the packed format if the request ends with that 1. Release 0.1.0
 /// ignores the 1, so the receiver tells the format by the first bytes.
