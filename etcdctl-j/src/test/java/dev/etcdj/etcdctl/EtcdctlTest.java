@@ -53,6 +53,9 @@ class EtcdctlTest {
         "get foo --order=UP | 4 | bad sort order UP",
         "get foo --cert= | 128 | empty string is passed to --cert option",
         "get foo --endpoints= | 2 | etcdclient: no available endpoints",
+        "defrag --endpoints= | 2 | etcdclient: no available endpoints",
+        "endpoint status --endpoints= | 2 | etcdclient: no available endpoints",
+        "endpoint health --endpoints=, | 2 | etcdclient: no available endpoints",
         "get foo --endpoints=h:port | 2 | bad port in endpoint h:port",
         "compaction abc | 1 | strconv.ParseInt: parsing \"abc\": invalid syntax",
         "lease revoke zz | 128 | bad lease ID arg (strconv.ParseInt: parsing \"zz\": invalid"

@@ -104,7 +104,20 @@ public final class Session implements AutoCloseable {
   }
 
   /// Endpoints as given, or those that the domain of `--discovery-srv` names.
+  ///
+  /// @throws Failure if there is none, because a command that visits each would do nothing
   public List<String> endpoints() {
+    requireAny(endpointsOrNone());
+    return endpointsOrNone();
+  }
+
+  private static void requireAny(List<String> endpoints) {
+    if (endpoints.stream().allMatch(String::isBlank)) {
+      throw new Failure(Failure.BAD_CONNECTION, "etcdclient: no available endpoints");
+    }
+  }
+
+  List<String> endpointsOrNone() {
     List<String> known = endpoints;
     if (known == null) {
       known = Discovery.endpoints(globals().arguments(), console::errorLine);
@@ -145,9 +158,7 @@ public final class Session implements AutoCloseable {
 
   /// A client of these endpoints with the global flags' settings; the caller closes it.
   public Client open(List<String> endpoints) {
-    if (endpoints.stream().allMatch(String::isBlank)) {
-      throw new Failure(Failure.BAD_CONNECTION, "etcdclient: no available endpoints");
-    }
+    requireAny(endpoints);
     Client open;
     try {
       open = Client.open(config(endpoints));

@@ -49,11 +49,11 @@ public final class SnapshotSaveCommand implements CtlCommand {
   public int run(Arguments arguments, Session session) {
     Parse.count(arguments, 1, "snapshot save expects one argument <filename>");
     String name = arguments.at(0);
-    if (session.endpoints().size() != 1) {
+    if (session.endpointsOrNone().size() != 1) {
       throw new Failure(
           Failure.INTERRUPTED,
           "snapshot must be requested to one selected node, not multiple ["
-              + String.join(" ", session.endpoints())
+              + String.join(" ", session.endpointsOrNone())
               + "]");
     }
     String version;
