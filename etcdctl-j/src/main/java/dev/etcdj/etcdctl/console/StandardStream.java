@@ -4,6 +4,8 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Pipe;
 
 /// Standard output or standard error. It reports a reader that has gone, because the JVM ignores
 /// the SIGPIPE that would end another program.
@@ -18,7 +20,23 @@ public final class StandardStream extends OutputStream {
   }
 
   static boolean isBrokenPipe(IOException failure) {
-    return "Broken pipe".equals(failure.getMessage());
+    String message = String.valueOf(failure.getMessage());
+    return message.equals("Broken pipe") || isTranslatedBrokenPipe(message);
+  }
+
+  /// The JDK reports only the C library's text, which follows `LANGUAGE`. So this method breaks a
+  /// pipe of its own, and compares the texts.
+  private static boolean isTranslatedBrokenPipe(String message) {
+    try {
+      Pipe pipe = Pipe.open();
+      try (Pipe.SinkChannel sink = pipe.sink()) {
+        pipe.source().close();
+        sink.write(ByteBuffer.allocate(1));
+      }
+      return false;
+    } catch (IOException e) {
+      return message.equals(e.getMessage());
+    }
   }
 
   @Override
