@@ -12,6 +12,14 @@ has_etcd_volume() {
   return 1
 }
 
+# has_only_own_data: whether /var/lib/etcd-j holds a member, and /var/lib/etcd has no default data directory.
+# Other files there, such as a snapshot, must not make the member leave its data.
+has_only_own_data() {
+  local path
+  [ -e /var/lib/etcd-j/member ] && [ -r /var/lib/etcd ] || return 1
+  for path in /var/lib/etcd/*.etcd; do [ ! -e "$path" ] || return 1; done
+}
+
 # use_image_defaults: for a container without a command.
 use_image_defaults() {
   [ -z "${ETCD_CONFIG_FILE:-}" ] || return 0
@@ -29,7 +37,7 @@ use_volume() {
   done
   # A volume may be mounted at the default data directory, /NAME.etcd.
   for word in /*.etcd; do [ ! -e "$word" ] || return 0; done
-  if ! has_etcd_volume; then
+  if ! has_etcd_volume || { [ -z "$given" ] && has_only_own_data; }; then
     [ -n "$given" ] || export ETCD_DATA_DIR=/var/lib/etcd-j
   elif ! cd /var/lib/etcd 2>/dev/null && [ -z "$given" ]; then
     echo "/var/lib/etcd: permission denied (running as user $EUID)" >&2
