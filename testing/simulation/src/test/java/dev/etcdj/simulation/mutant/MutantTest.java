@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.FieldSource;
 @EnabledIfSystemProperty(named = "mutants", matches = ".*")
 class MutantTest {
   private static final long SEEDS = 2_000;
-  private static final long DISASTER_SEEDS = 100;
+  private static final long DISASTER_SEEDS = 1_000;
   private static final Path TABLE = Path.of("target", "mutants.md");
   private static final StringBuilder ROWS = new StringBuilder();
 
@@ -34,26 +34,25 @@ class MutantTest {
   /// its fault, the search begins at 1.
   private static final Map<String, Integer> KNOWN_SEEDS =
       Map.ofEntries(
-          entry("vote before fsync", 28),
-          entry("consistent_index in another transaction than its data", 128),
+          entry("vote before fsync", 45),
+          entry("consistent_index in another transaction than its data", 99),
           entry("commit an entry of an earlier term by counting", 179),
           entry("serve a linearizable read without quorum", 135),
           entry("let a deposed leader expire a lease", 39),
-          entry("release a WAL segment too early", 415),
+          entry("release a WAL segment too early", 408),
+          entry("propose again what an earlier leader decided", 222),
           entry("let a learner stand for election", 168),
           entry("let a removed member stay", 20),
-          entry("auto-join gives an empty member its former ID", 95),
-          entry("joint quorum counted as simple", 117),
+          entry("auto-join gives an empty member its former ID", 28),
+          entry("joint quorum counted as simple", 73),
           entry("a removed member elects", 150),
           entry("a snapshot installed without its membership", 24),
           entry("a learner that campaigns", 25),
           entry("reads: a restarted voter votes at once", 42),
-          entry("reads: a learner's request counts", 70),
-          entry("reaction: pass on too little of a lease's time", 28),
+          entry("reads: a learner's request counts", 104),
           entry("disaster: a waiting founder clears its data directory without looking", 37),
-          entry("disaster: recover-quorum is advised although members do not respond", 48),
-          entry("disaster: a restore by time ignores that the clock has jumped", 418),
-          entry("disaster: nobody checks the objects after their upload", 38),
+          entry("disaster: nobody checks the objects after their upload", 92),
+          entry("disaster: a restore by time ignores that the clock has jumped", 142),
           entry("disaster: members bootstrap beside a recovered one", 22));
 
   private static final String WANTED = System.getProperty("mutants", "all");
