@@ -1,9 +1,8 @@
 package dev.etcdj.server.observability.debug;
 
+import dev.etcdj.wal.io.TemporaryFile;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Set;
 import jdk.jfr.FlightRecorder;
 import jdk.jfr.Recording;
@@ -46,17 +45,13 @@ final class SecretEvents {
     if (wasAlone && isAlone()) {
       return recording.getStream(null, null);
     }
-    Path whole = Files.createTempFile("etcd-j", ".jfr");
-    Path filtered = Files.createTempFile("etcd-j", ".jfr");
-    try {
-      recording.dump(whole);
-      try (RecordingFile events = new RecordingFile(whole)) {
-        events.write(filtered, event -> !NAMES.contains(event.getEventType().getName()));
+    try (TemporaryFile whole = TemporaryFile.create(".jfr");
+        TemporaryFile filtered = TemporaryFile.create(".jfr")) {
+      recording.dump(whole.path());
+      try (RecordingFile events = new RecordingFile(whole.path())) {
+        events.write(filtered.path(), event -> !NAMES.contains(event.getEventType().getName()));
       }
-      return Files.newInputStream(filtered);
-    } finally {
-      Files.deleteIfExists(whole);
-      Files.deleteIfExists(filtered);
+      return filtered.read();
     }
   }
 }
