@@ -85,10 +85,11 @@ class PassingTimeTest {
       int leader = cluster.leader();
       ManagedChannel follower = connect(cluster.member((leader + 1) % 3));
       var leases = LeaseGrpc.newBlockingStub(follower);
-      long id = leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(1_000).build()).getID();
+      long id = leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(240).build()).getID();
       long granted = appliedIndex(follower);
+      // The first checkpoint is due after 88 s, when 152 s are left.
       // In steps that no follower takes for the silence of its leader.
-      for (int step = 0; step < 1_600; step++) {
+      for (int step = 0; step < 500; step++) {
         clock.advance(Duration.ofMillis(200));
         Thread.sleep(1);
       }
@@ -98,7 +99,7 @@ class PassingTimeTest {
       var survivor = LeaseGrpc.newBlockingStub(connect(cluster.member(cluster.leader())));
       long left =
           survivor.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).build()).getTTL();
-      assertTrue(left > 600 && left < 720, left + " s");
+      assertTrue(left > 60 && left <= 153, left + " s");
     }
   }
 
