@@ -133,6 +133,24 @@ class RestoreByTimeTest extends BackupWorld {
     assertEquals(25, restoreTime(start + 25_500));
   }
 
+  /// A store that checks its condition before a slow upload ends can replace an object.
+  @Test
+  void anObjectThatAnotherClockHasDatedIsRefused() throws IOException {
+    Node leader = new Node(1, "a").leads();
+    run(10, leader);
+    leader.clockOffsetMillis = -DAY_MILLIS;
+    long jumped = nowMillis - DAY_MILLIS;
+    run(1, leader);
+    String first = objects.lowerKey("log0");
+    run(9, leader);
+    assertEquals(15, restoreTime(jumped + 5_500));
+
+    BackupWorld withoutJump = new BackupWorld() {};
+    withoutJump.run(11, withoutJump.new Node(1, "a").leads());
+    objects.put(first, withoutJump.objects.get(first));
+    assertRefused(jumped + 5_500, "the times of another clock");
+  }
+
   @Test
   void aRestoreTellsItsAgeAndWhatLiesBeyond() throws IOException {
     Node leader = new Node(1, "a").leads();

@@ -1,7 +1,6 @@
 package dev.etcdj.simulation.disaster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
@@ -83,12 +82,6 @@ class DisasterSimulationTest {
       assertEquals(
           List.of(), KINDS.stream().filter(kind -> !runs.counts.containsKey(kind)).toList());
     }
-  }
-
-  /// In this seed a slow upload replaces the first object that was written after a clock jump.
-  @Test
-  void aRestoreByTimeTrustsNoOtherClock() {
-    assertNull(runs().run(15_111).report());
   }
 
   @Test
