@@ -192,6 +192,27 @@ class FileStoreTest {
     }
   }
 
+  /// A member deletes the file of an operator's request as soon as it sees it.
+  @Test
+  void aFileCanBeDeletedWhileItIsCreated() throws Exception {
+    FileStore files = new RealFileStore();
+    for (int round = 0; round < 200; round++) {
+      Path request = folder.resolve("request" + round);
+      Thread member =
+          Thread.ofPlatform()
+              .daemon()
+              .start(
+                  () -> {
+                    while (!request.toFile().delete()) {
+                      Thread.yield();
+                    }
+                  });
+      files.open(request, Access.CREATE).close();
+      member.join();
+    }
+    assertEquals(List.of(), files.list(folder));
+  }
+
   @Test
   void aKillMakesNothingDurable() throws IOException {
     FaultyFileStore twin = new FaultyFileStore();

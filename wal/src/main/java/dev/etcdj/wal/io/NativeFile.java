@@ -24,6 +24,7 @@ final class NativeFile implements AutoCloseable {
   private static final int F_OFD_SETLK = 37;
   private static final short F_WRLCK = 1;
   private static final int POSIX_FADV_DONTNEED = 4;
+  private static final int ENOENT = 2;
   private static final int EINTR = 4;
   private static final int EAGAIN = 11;
   private static final int EACCES = 13;
@@ -44,6 +45,7 @@ final class NativeFile implements AutoCloseable {
     this.descriptor = descriptor;
   }
 
+  /// Returns null on other systems than Linux, and if another process has deleted the file.
   static @Nullable NativeFile open(Path path) throws IOException {
     if (C == null) {
       return null;
@@ -55,6 +57,9 @@ final class NativeFile implements AutoCloseable {
       do {
         descriptor = (int) C.open.invokeExact(state, name, O_RDWR | O_CLOEXEC);
       } while (descriptor < 0 && CLibrary.errno(state) == EINTR);
+      if (descriptor < 0 && CLibrary.errno(state) == ENOENT) {
+        return null;
+      }
       if (descriptor < 0) {
         throw new IOException("open " + path + ": errno " + CLibrary.errno(state));
       }

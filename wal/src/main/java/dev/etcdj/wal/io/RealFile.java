@@ -13,7 +13,7 @@ final class RealFile implements StoredFile {
 
   private final FileChannel channel;
 
-  /// Null if the file is only read, after [#close], and on other systems than Linux.
+  /// Null if the file is only read, after [#close], and where [NativeFile#open] gives none.
   private @Nullable NativeFile descriptor;
 
   private boolean isLocked;
