@@ -2,6 +2,7 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
+import dev.etcdj.proto.etcdserverpb.AuthStatusRequest;
 import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.api.service.CallLifecycle;
 import dev.etcdj.server.api.service.InspectOperations;
@@ -88,7 +89,9 @@ final class RequestObservers implements RequestObserver, AutoCloseable {
   /// Any client can claim to inspect, so the claim hides no write of a key, and holds only for a
   /// user who may read the lists.
   private static boolean mayStayUnranked(RequestRecord request, AuthState auth) {
-    return (!request.isWrite() || request.request() instanceof AlarmRequest)
+    return (!request.isWrite()
+            || request.request() instanceof AlarmRequest
+            || request.request() instanceof AuthStatusRequest)
         && (!auth.enabled() || auth.holds(request.call().user(), AuthState.ROOT));
   }
 
