@@ -19,11 +19,11 @@ enum PlantedFault {
       "lastWrite.thenComposeAsync(",
       "CompletableFuture.completedFuture(null).thenComposeAsync("),
   REPEATED_WRITE("no write is applied twice", "transport/Retry", " && !sent;", ";"),
-  WATCH_RESUMES_EARLY(
+  WATCH_RESUMES_AT_THE_PRESENT(
       "a watch gives each event once",
       "watch/Watcher",
       ".setStartRevision(nextRevision)",
-      ".setStartRevision(request.startRevision())"),
+      ".setStartRevision(nextRevision == request.startRevision() ? nextRevision : 0)"),
   SLOW_RENEWALS_DROPPED(
       "a renewed lease lives",
       "lease/KeepAlives",
