@@ -6,6 +6,7 @@ import dev.etcdj.server.durable.RecoveryRevision;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether this member's cluster may write behind the newest log object. The cluster ID
@@ -41,6 +42,12 @@ final class BackupOwnership {
 
   /// The first object that this member has seen of the timeline that it may succeed.
   private @Nullable LogHeader predecessor;
+
+  /// See [#mayBeBehind].
+  private @Nullable LagCheck lagCheck;
+
+  /// @param caughtUp was begun after `head` was read
+  private record LagCheck(LogHeader head, CompletableFuture<?> caughtUp) {}
 
   BackupOwnership(BackupSource member) {
     this.member = member;
@@ -90,6 +97,23 @@ final class BackupOwnership {
       save(without(head.timelineId()));
     }
     return known.snapshot() == null && known.isSilent() ? Verdict.BEGIN_TIMELINE : Verdict.REFUSE;
+  }
+
+  /// Whether `head` may hold entries of this cluster that this member has yet to apply. Time cannot
+  /// tell, because a member may lag for any time. A backup holds only committed entries, so a read
+  /// index that is requested after `head` was read covers them.
+  boolean mayBeBehind(LogHeader head, BackupBuffer buffer) {
+    LagCheck check = lagCheck == null ? new LagCheck(head, member.catchUp()) : lagCheck;
+    if (!check.caughtUp.isDone()) {
+      lagCheck = check;
+      return true;
+    }
+    lagCheck = null;
+    BackupBuffer.Window log = buffer.window();
+    long end = check.head.end().index();
+    return check.caughtUp.isCompletedExceptionally()
+        || (end <= log.lastIndex()
+            && !Boolean.FALSE.equals(log.matches(check.head.fingerprint(), end)));
   }
 
   /// Whether the operator has restored this cluster in place of the one that wrote `head`.

@@ -66,6 +66,9 @@ public final class BackupUploader {
   private long verdictSequence;
   private long verdictGaps;
 
+  /// The last entry that the latest verdict has seen.
+  private long verdictIndex;
+
   /// The last object that this member has written, without its entries.
   private @Nullable Upload written;
 
@@ -300,6 +303,7 @@ public final class BackupUploader {
 
   private Verdict judge(BackupBuffer.Window log) throws IOException {
     LogHeader head = known.header();
+    verdictIndex = log.lastIndex();
     Verdict next = ownership.judge(known, log);
     boolean isClaimDue = claimRequest.isOpen() && !isClaimMade && clock.isCurrent();
     if (head != null && next == Verdict.REFUSE && isClaimDue) {
@@ -494,10 +498,12 @@ public final class BackupUploader {
     BackupBuffer.Window log = buffer.window();
     long end = head.end().index();
     boolean lacksEntries = end <= log.lastIndex() && log.matches(head.fingerprint(), end) == null;
+    boolean isDue =
+        (member.view().isLeader() && !lacksEntries)
+            || (clock.isCurrent() && (isClaimMade || clock.nanos() - verdictNanos > DOUBT_NANOS));
     boolean isCertain =
         report.isRefused()
-            || (member.view().isLeader() && !lacksEntries)
-            || (clock.isCurrent() && (isClaimMade || clock.nanos() - verdictNanos > DOUBT_NANOS));
+            || (isDue && (end <= verdictIndex || !ownership.mayBeBehind(head, buffer)));
     if (!report.isRefused()
         && !isClaimMade
         && ownership.mayFollowRecovery(known, verdictSequence)) {

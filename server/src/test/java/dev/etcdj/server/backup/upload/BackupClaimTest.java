@@ -339,4 +339,22 @@ class BackupClaimTest extends BackupWorld {
         .put(other, second, other.length - second)
         .array();
   }
+
+  @Test
+  void aNewMemberThatStaysBehindTheBackupDoesNotCallItForeign() throws IOException {
+    Node old = new Node(1, "a").leads();
+    run(10, old);
+    Node joined = new Node(2, "a");
+    joined.applied = old.applied - 5;
+    joined.uploader.tick();
+    joined.caughtUp = new CompletableFuture<>();
+    for (int second = 0; second < 20; second++) {
+      run(1, old, joined);
+      assertFalse(joined.uploader.isRefused());
+    }
+    joined.apply(5);
+    joined.caughtUp.complete(null);
+    run(3, old, joined);
+    assertEquals(State.HEALTHY, joined.state());
+  }
 }

@@ -158,6 +158,7 @@ abstract class BackupWorld {
     int mostListed;
     boolean isLeader;
     boolean hasLeader = true;
+    CompletableFuture<Void> caughtUp = CompletableFuture.completedFuture(null);
     boolean isCutOff;
     boolean losesResponses;
     boolean refusesWrites;
@@ -245,7 +246,7 @@ abstract class BackupWorld {
 
     @Override
     public CompletableFuture<?> catchUp() {
-      return CompletableFuture.completedFuture(null);
+      return caughtUp;
     }
 
     @Override
