@@ -8,15 +8,14 @@ import java.util.function.LongSupplier;
 /// Makes a store's background work yield to writes: snapshots, hashes, compaction and
 /// defragmentation.
 ///
-/// The work runs in short slices. After a slice it pauses until no write is in progress, but for at
-/// most four times as long as the slice took. So it gets all the idle time, and a fifth of the time
-/// under contention, which concurrent jobs share. The cause of the contention does not matter: a
-/// busy CPU, a slow fsync and a full memtable all keep writes in progress for longer.
+/// The work runs in short slices. After a slice it pauses until no write waits for this member's
+/// disk or CPU, but for at most four times as long as the slice took. So it gets all the idle time,
+/// and a fifth of the time under contention, which concurrent jobs share.
 ///
 /// Thread-safe.
 public final class BackgroundPacer {
   /// A job that pauses checks this often whether it may go on.
-  private static final long POLL_NANOS = 1_000_000;
+  private static final long POLL_NANOS = 200_000;
 
   private static final int PAUSE_PER_SLICE = 4;
 

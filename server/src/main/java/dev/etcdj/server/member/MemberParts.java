@@ -199,7 +199,7 @@ final class MemberParts {
     storage
         .backend()
         .pacer()
-        .yieldTo(() -> raft.hasWritesInProgress(machine.applier().appliedIndex()));
+        .yieldTo(() -> raft.hasWaitingWrites(machine.applier().appliedIndex()));
     SnapshotTaker taker = new SnapshotTaker(machine.applyLoop(), machine.state());
     laterTaker.set(taker);
     this.versionMonitor =

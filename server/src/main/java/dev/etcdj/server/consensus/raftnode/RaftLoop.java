@@ -75,6 +75,9 @@ public final class RaftLoop implements Agent, RaftHandle {
   /// Whether all entries are durable and committed. Written by raft-loop, read by clients.
   private volatile boolean idle;
 
+  /// Whether entries wait for the WAL. Written by raft-loop, read by background work.
+  private volatile boolean syncing;
+
   /// When the loop ticks.
   ///
   /// @param nanoClock monotonic
@@ -161,6 +164,9 @@ public final class RaftLoop implements Agent, RaftHandle {
     if (mayPropose() && takeProposals()) {
       worked = true;
       handleReady();
+    }
+    if (syncing == pump.isDurable()) {
+      syncing = !pump.isDurable();
     }
     boolean nowIdle = pump.isDurable() && node.isCommitted();
     if (idle != nowIdle) {
@@ -475,11 +481,10 @@ public final class RaftLoop implements Agent, RaftHandle {
     return taken;
   }
 
-  /// Whether a write is on its way through this member's log: not durable, committed or applied
-  /// yet. Without a leader none is, because none can finish. Any thread.
-  public boolean hasWritesInProgress(long appliedIndex) {
-    RaftView seen = view;
-    return seen.hasLeader() && (!idle || appliedIndex < seen.committed());
+  /// Whether a write waits for this member: for its WAL, or to be applied. One that waits only for
+  /// the other members does not count. Any thread.
+  public boolean hasWaitingWrites(long appliedIndex) {
+    return syncing || appliedIndex < view.committed();
   }
 
   /// A lone client's thread takes its proposal through raft itself. While others are on their way
