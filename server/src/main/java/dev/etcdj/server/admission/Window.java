@@ -45,6 +45,10 @@ public final class Window {
   /// Sending a byte to a watcher takes this many times less work than writing it.
   static final int EVENT_DISCOUNT = 8;
 
+  /// The bound keeps members busy that are this close. Each further such time between them needs
+  /// another window of writes in flight.
+  private static final long NEAR_NANOS = 4_000_000;
+
   /// On a slow member writes cost more, so that a full window is about this much work.
   private static final long WORK_NANOS = 250_000_000L;
 
@@ -97,6 +101,9 @@ public final class Window {
   /// Whether a write waits or a backlog is known. Written under the lock; read by every write,
   /// which otherwise needs no lock.
   private volatile boolean contended;
+
+  /// See [#setRoundTrip]. Written by timers, read by every write.
+  private volatile double windowsInFlight = 1;
 
   @GuardedBy("this")
   private final FairQueue<Ticket> flows = new FairQueue<>();
@@ -252,7 +259,9 @@ public final class Window {
   /// cost. No write costs more than half the bound, so that it leaves the others their share.
   private long cost(long bytes, long watchers) {
     long apply = applyNanosPerEntry.getAsLong() * limits.bytes() / WORK_NANOS;
-    long cost = Math.max(bytes + Math.max(WRITE_COST, apply), eventCost(bytes, watchers));
+    // The number of writes at most doubles, so that the leader's queue has room for all members.
+    long each = Math.max((long) (WRITE_COST / Math.min(windowsInFlight, 2)), apply);
+    long cost = Math.max((long) (bytes / windowsInFlight) + each, eventCost(bytes, watchers));
     return Math.min(cost, limits.bytes() / 2);
   }
 
@@ -449,6 +458,17 @@ public final class Window {
     while (!waiting.isEmpty() && now - waiting.getFirst().sinceNanos > nanos) {
       fail(waiting.getFirst(), error, calls);
     }
+  }
+
+  /// Lowers the cost of writes by the part of their time that they spend on the network, where they
+  /// delay no other write. The latency of proposals cannot tell that part: it grows with the
+  // window.
+  ///
+  /// @param nanos between the members
+  /// @param maxBytes what the memory allows to be in flight
+  public void setRoundTrip(long nanos, long maxBytes) {
+    double most = (double) maxBytes / limits.bytes();
+    windowsInFlight = Math.max(1, Math.min((double) nanos / NEAR_NANOS, most));
   }
 
   /// The cost of all writes that are outstanding.

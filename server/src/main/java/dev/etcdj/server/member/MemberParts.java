@@ -2,6 +2,7 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.server.admission.Window;
 import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.agent.AgentThreads;
@@ -60,6 +61,7 @@ import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -252,6 +254,12 @@ final class MemberParts {
             machine.reads()::ready,
             nanoClock);
     var _ = machine.timers().every(RevisionSampler.PERIOD_NANOS, revisions::sample);
+    Window window = context.admission().window();
+    Runnable followDistance =
+        () ->
+            window.setRoundTrip(
+                transport.roundTripNanos(raft.view().leader()), memory.maxWindowBytes());
+    var _ = machine.timers().every(TimeUnit.SECONDS.toNanos(1), followDistance);
     inspect.revisionTimes.connect(slowWork.reports(), _ -> revisions.report());
 
     // The ports and the threads.

@@ -249,4 +249,19 @@ final class WindowTest {
     write("/a/k").leave(8);
     assertEquals(0, window.outstanding());
   }
+
+  @Test
+  void distanceLetsMoreBytesBeInFlightAsFarAsTheMemoryAllows() {
+    long bound = 8 * Window.WRITE_COST;
+    List<Long> costs = new ArrayList<>();
+    for (long millis : List.of(0L, 2L, 16L, 400L)) {
+      window.setRoundTrip(millis * 1_000_000, 10 * bound);
+      Window.Ticket ticket = write("", "k", 2_000);
+      costs.add(window.outstanding());
+      ticket.leave(0);
+    }
+    assertEquals(List.of(3_024L, 3_024L, 1_012L, 712L), costs);
+    contend();
+    assertEquals(16, fill("k").size());
+  }
 }

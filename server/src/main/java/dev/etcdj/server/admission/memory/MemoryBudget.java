@@ -51,6 +51,12 @@ public final class MemoryBudget {
     return heapPercent(3);
   }
 
+  /// The most bytes in a full window of writes. It can fill twice, and its entries must then fit
+  /// into the reserve for proposals.
+  public long maxWindowBytes() {
+    return proposalBytes() / 8;
+  }
+
   /// The reserve for the raft log in memory.
   public long raftLogBytes() {
     return Math.min(heapPercent(5), 128L << 20);

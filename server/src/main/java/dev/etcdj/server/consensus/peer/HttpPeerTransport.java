@@ -142,6 +142,16 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
     return peer == null ? 0 : peer.activeSince();
   }
 
+  /// The longest round trip that a write has to make: to the leader, or to the nearer half of the
+  /// peers. It is 0 until it is known. Any thread.
+  public long roundTripNanos(long leader) {
+    long[] all = Arrays.stream(peers).mapToLong(peer -> peer.roundTripNanos).sorted().toArray();
+    RemotePeer leading = find(leader);
+    return Math.max(
+        all.length == 0 ? 0 : all[(all.length - 1) / 2],
+        leading == null ? 0 : leading.roundTripNanos);
+  }
+
   /// The peer of that id, member or remote, or null.
   @Nullable RemotePeer find(long id) {
     for (RemotePeer peer : peers) {

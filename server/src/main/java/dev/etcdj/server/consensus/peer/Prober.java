@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Asks a peer for the time every 4 s (LIM-51): its answer gives the round trip, and a warning
-/// when the clocks are more than a second apart. Decides nothing.
+/// when the clocks are more than a second apart.
 final class Prober {
   private static final Logger log = LoggerFactory.getLogger(Prober.class);
   static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(4);
@@ -30,6 +30,7 @@ final class Prober {
   private @Nullable Future<?> ticking;
   private boolean waiting;
   private boolean healthy = true;
+  private long lastRoundTripNanos = Long.MAX_VALUE;
 
   Prober(RemotePeer peer, PeerContext context) {
     this.peer = peer;
@@ -76,6 +77,9 @@ final class Prober {
       return;
     }
     peer.metrics().roundTrip(roundTripNanos);
+    // One probe may include a handshake or a pause.
+    peer.roundTripNanos = Math.min(roundTripNanos, lastRoundTripNanos);
+    lastRoundTripNanos = roundTripNanos;
     Matcher now = NOW.matcher(new String(response.body(), StandardCharsets.UTF_8));
     if (now.find()) {
       compareClocks(now.group(1), roundTripNanos);

@@ -28,6 +28,10 @@ final class RemotePeer {
   private final Map<StreamKind, StreamReader> readers = new EnumMap<>(StreamKind.class);
   private final Map<StreamKind, String> lastDialFailure = new EnumMap<>(StreamKind.class);
   private @Nullable Prober prober;
+
+  /// It is 0 until it is known. Written by the prober, read by timers.
+  volatile long roundTripNanos;
+
   private int readersUp;
   private boolean stopped;
   private boolean removed;

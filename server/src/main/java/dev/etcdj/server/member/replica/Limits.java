@@ -29,12 +29,11 @@ public record Limits(
   private static final int SMALL_RESPONSE_BYTES = 64 << 10;
 
   /// The bound on outstanding writes. A larger one adds to the latency of a quiet flow beside a
-  /// flood, and a smaller one limits the throughput over slow disks and networks.
+  /// flood, and a smaller one limits the throughput over slow disks.
   private static final long WINDOW_BYTES = 2 << 20;
 
-  /// The window can fill twice, and its entries must then fit into the reserve for proposals.
   private static long windowBytes(MemoryBudget budget) {
-    return Math.min(WINDOW_BYTES, budget.proposalBytes() / 8);
+    return Math.min(WINDOW_BYTES, budget.maxWindowBytes());
   }
 
   /// Half of what a cache may hold, because previous values come on top.
