@@ -30,6 +30,10 @@ public interface Backend extends AutoCloseable {
   /// [WriteBatch#publish].
   WriteBatch begin();
 
+  /// Saves the commit the work of compressing `value`. The caller must put that very array into
+  /// [Bucket#KEY] next. Any thread.
+  default void offerCompressed(byte[] value, CompressedRow compressed) {}
+
   /// A consistent view of everything published so far. Takes the memtables first and the disk
   /// snapshot second, so nothing falls between. Close it soon: a pinned one makes the file grow.
   ReadView read();

@@ -110,6 +110,11 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   }
 
   @Override
+  public final void offerCompressed(byte[] value, CompressedRow compressed) {
+    state.engine.offerCompressed(value, compressed);
+  }
+
+  @Override
   public final ReadView read() {
     while (true) {
       checkOpen();

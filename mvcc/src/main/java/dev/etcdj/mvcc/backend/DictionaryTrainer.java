@@ -4,6 +4,8 @@ import com.github.luben.zstd.ZstdDictCompress;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 
 /// Trains dictionaries on samples of the values that a store writes. Owned by the committer.
@@ -31,6 +33,11 @@ final class DictionaryTrainer {
   private final Dictionaries dictionaries;
 
   private final List<byte[]> samples = new ArrayList<>();
+
+  /// The results of [#adopt], by the identity of its argument.
+  @SuppressWarnings("ArrayAsKeyOfSetOrMap")
+  private final Map<byte[], Integer> adopted = new WeakHashMap<>();
+
   private long intervalBytes;
   private long seenBytes;
   private long sampledBytes;
@@ -51,6 +58,24 @@ final class DictionaryTrainer {
       current = new ZstdDictCompress(dictionaries.bytes(dictionaries.count()), ZstdLibrary.LEVEL);
     }
     return current;
+  }
+
+  /// Returns the number of another store's dictionary in this store, and adds it if necessary. It
+  /// returns -1 rather than take one of the last half of the numbers, which training needs.
+  int adopt(byte[] dictionary) {
+    int known = adopted.getOrDefault(dictionary, 0);
+    for (int number = dictionaries.count(); known == 0 && number > 0; number--) {
+      known = Arrays.equals(dictionaries.bytes(number), dictionary) ? number : 0;
+    }
+    if (known == 0 && dictionaries.count() >= Dictionaries.MAX_COUNT / 2) {
+      known = -1;
+    } else if (known == 0) {
+      close();
+      dictionaries.add(dictionary);
+      known = dictionaries.count();
+    }
+    adopted.put(dictionary, known);
+    return known;
   }
 
   /// Takes note of bytes that could be compressed, and trains when the interval ends with them.

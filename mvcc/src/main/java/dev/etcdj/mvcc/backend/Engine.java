@@ -40,6 +40,9 @@ interface Engine {
     return 0;
   }
 
+  /// See [Backend#offerCompressed].
+  default void offerCompressed(byte[] value, CompressedRow compressed) {}
+
   /// The durable state now.
   DurableState durableState();
 

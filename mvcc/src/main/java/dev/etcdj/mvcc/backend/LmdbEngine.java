@@ -306,4 +306,9 @@ final class LmdbEngine implements Engine {
   public boolean isReleased() {
     return released;
   }
+
+  @Override
+  public void offerCompressed(byte[] value, CompressedRow compressed) {
+    writer.offer(value, compressed);
+  }
 }

@@ -146,4 +146,11 @@ final class LmdbWriter {
       packed.close();
     }
   }
+
+  /// Any thread.
+  void offer(byte[] value, CompressedRow compressed) {
+    if (packed != null) {
+      packed.offer(value, compressed);
+    }
+  }
 }

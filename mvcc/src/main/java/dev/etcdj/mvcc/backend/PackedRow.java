@@ -96,6 +96,11 @@ record PackedRow(
         .putInt(storedCrc);
   }
 
+  PackedRow withDictionary(int number) {
+    return new PackedRow(
+        compressed, number, valueLength, valueCrc, headLength, bodyOffset, storedLength, storedCrc);
+  }
+
   int bodyLength() {
     return valueLength - headLength;
   }

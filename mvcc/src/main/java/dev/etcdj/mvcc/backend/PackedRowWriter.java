@@ -75,4 +75,9 @@ final class PackedRowWriter {
   void close() {
     packer.close();
   }
+
+  /// Any thread.
+  void offer(byte[] value, CompressedRow compressed) {
+    packer.offer(value, compressed);
+  }
 }

@@ -2,6 +2,8 @@ package dev.etcdj.mvcc.backend;
 
 import com.google.protobuf.CodedInputStream;
 import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /// Turns values into [PackedRow]s. Owned by the committer, so that the apply loop never compresses.
@@ -16,6 +18,10 @@ final class RowPacker {
 
   /// Null when compression is off.
   private final @Nullable DictionaryTrainer trainer;
+
+  /// By the identity of values that wait in a memtable, which bounds them.
+  @SuppressWarnings("ArrayAsKeyOfSetOrMap")
+  private final Map<byte[], CompressedRow> offered = new ConcurrentHashMap<>();
 
   private byte[] row = {};
   private int length;
@@ -43,6 +49,10 @@ final class RowPacker {
     int capacity = PackedRow.HEADER_BYTES + ZstdLibrary.bound(value.length);
     if (row.length < capacity) {
       row = new byte[capacity];
+    }
+    PackedRow reused = offered.isEmpty() ? null : reuse(offered.remove(value));
+    if (reused != null) {
+      return reused;
     }
     findBody(value);
     if (bodyLength <= PackedRow.SMALL_BODY_BYTES) {
@@ -75,6 +85,26 @@ final class RowPacker {
             PackedRow.crc(row, bodyAt, storedLength));
     header.write(row);
     length = header.packedLength();
+    return header;
+  }
+
+  /// See [Backend#offerCompressed]. Any thread.
+  void offer(byte[] value, CompressedRow compressed) {
+    offered.put(value, compressed);
+  }
+
+  private @Nullable PackedRow reuse(@Nullable CompressedRow theirs) {
+    if (theirs == null || trainer == null) {
+      return null;
+    }
+    int number = theirs.dictionary == null ? Dictionaries.NONE : trainer.adopt(theirs.dictionary);
+    if (number < 0) {
+      return null;
+    }
+    length = theirs.row.length;
+    System.arraycopy(theirs.row, 0, row, 0, length);
+    PackedRow header = theirs.header.withDictionary(number);
+    header.write(row);
     return header;
   }
 

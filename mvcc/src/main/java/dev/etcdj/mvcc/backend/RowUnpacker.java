@@ -2,6 +2,7 @@ package dev.etcdj.mvcc.backend;
 
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Turns the rows of another store's [ReadView#scanPacked] back into values. Any thread.
 public final class RowUnpacker implements AutoCloseable {
@@ -18,6 +19,21 @@ public final class RowUnpacker implements AutoCloseable {
   /// @throws IllegalArgumentException when the row or its dictionary is damaged
   public byte[] unpack(byte[] packed, int length) {
     return unpack(packed, length, dictionaries);
+  }
+
+  /// Returns null unless `packed`, which [#unpack] has verified, is compressed.
+  public @Nullable CompressedRow compressed(byte[] packed, int length) {
+    if (PackedRow.isPlain(packed, length)) {
+      return null;
+    }
+    PackedRow header = PackedRow.parse(packed, length);
+    int number = header.dictionary();
+    return header.compressed()
+        ? new CompressedRow(
+            Arrays.copyOf(packed, length),
+            header,
+            number == Dictionaries.NONE ? null : dictionaries.bytes(number))
+        : null;
   }
 
   static byte[] unpack(byte[] packed, int length, Dictionaries dictionaries) {

@@ -3,6 +3,7 @@ package dev.etcdj.server.durable.snapshot;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.etcdj.mvcc.backend.Bucket;
+import dev.etcdj.mvcc.backend.CompressedRow;
 import dev.etcdj.mvcc.backend.RowUnpacker;
 import dev.etcdj.mvcc.backend.ZstdLibrary;
 import dev.etcdj.proto.check.StorageException;
@@ -93,7 +94,11 @@ final class PackedContents implements SnapshotStore.Contents {
     private long offset = PackedFormat.MAGIC.length;
     private boolean ended;
     private byte[] key = {};
+
+    /// All records share the array. The present one is in its first `valueBytes`.
     private byte[] value = {};
+
+    private int valueBytes;
 
     RecordReader(boolean packed) throws IOException {
       this.packed = packed;
@@ -117,7 +122,6 @@ final class PackedContents implements SnapshotStore.Contents {
           byte kind = read();
           switch (kind) {
             case PackedFormat.ROW -> {
-              value = packed ? unpacker.unpack(value, value.length) : value;
               return true;
             }
             case PackedFormat.DICTIONARY -> useDictionary(ByteBuffer.wrap(key).getInt());
@@ -133,7 +137,7 @@ final class PackedContents implements SnapshotStore.Contents {
 
     private void useDictionary(int place) {
       dictionaries.subList(place, dictionaries.size()).clear();
-      dictionaries.add(value);
+      dictionaries.add(Arrays.copyOf(value, valueBytes));
       RowUnpacker before = unpacker;
       unpacker = new RowUnpacker(dictionaries);
       before.close();
@@ -143,7 +147,7 @@ final class PackedContents implements SnapshotStore.Contents {
     private byte read() throws IOException {
       in.readFully(head.array());
       int keyBytes = head.getInt(1);
-      int valueBytes = head.getInt(1 + Integer.BYTES);
+      valueBytes = head.getInt(1 + Integer.BYTES);
       long end = offset + PackedFormat.HEAD_BYTES + keyBytes + valueBytes + Integer.BYTES;
       // A damaged length must not exhaust the heap.
       if (keyBytes < 0
@@ -152,9 +156,9 @@ final class PackedContents implements SnapshotStore.Contents {
         throw new EOFException("a record of " + keyBytes + " and " + valueBytes + " bytes");
       }
       key = new byte[keyBytes];
-      value = new byte[valueBytes];
+      value = value.length < valueBytes ? new byte[valueBytes] : value;
       in.readFully(key);
-      in.readFully(value);
+      in.readFully(value, 0, valueBytes);
       if (in.readInt() != PackedFormat.checksum(head.array(), key, value, valueBytes)) {
         throw new StorageException(file, offset, "a record with its checksum", "a damaged one");
       }
@@ -169,7 +173,16 @@ final class PackedContents implements SnapshotStore.Contents {
 
     @Override
     public byte[] value() {
-      return value;
+      try {
+        return packed ? unpacker.unpack(value, valueBytes) : Arrays.copyOf(value, valueBytes);
+      } catch (IllegalArgumentException e) {
+        throw new StorageException(file, offset, "cannot be read: " + e, e);
+      }
+    }
+
+    @Override
+    public @Nullable CompressedRow compressed() {
+      return packed ? unpacker.compressed(value, valueBytes) : null;
     }
   }
 }

@@ -27,6 +27,9 @@ public final class SnapshotFiles implements SnapshotStore {
 
   private final Path folder;
 
+  /// The index of the last snapshot that was checked as it came. Read by the apply loop.
+  private volatile long checkedIndex = -1;
+
   /// @param folder exists already; the store lies in it too
   public SnapshotFiles(Path folder) {
     this.folder = folder;
@@ -82,6 +85,7 @@ public final class SnapshotFiles implements SnapshotStore {
     long synced = nanoClock.getAsLong();
     Files.move(file, file(index), StandardCopyOption.ATOMIC_MOVE);
     syncFolder();
+    checkedIndex = index;
     return synced - began;
   }
 
@@ -93,7 +97,10 @@ public final class SnapshotFiles implements SnapshotStore {
   @Override
   public Contents open(long index, Runnable step) {
     Path file = file(index);
-    FileDigest.check(file, step);
+    // Its records have checksums, which cover the moment between the check and the install.
+    if (index != checkedIndex || !PackedContents.isPacked(file)) {
+      FileDigest.check(file, step);
+    }
     return contents(file);
   }
 

@@ -1,6 +1,8 @@
 package dev.etcdj.server.durable.snapshot;
 
 import dev.etcdj.mvcc.backend.Bucket;
+import dev.etcdj.mvcc.backend.CompressedRow;
+import org.jspecify.annotations.Nullable;
 
 /// Durable snapshots of leaders, by index, kept until the store has taken them over.
 public interface SnapshotStore {
@@ -32,5 +34,10 @@ public interface SnapshotStore {
     byte[] key();
 
     byte[] value();
+
+    /// The form in which the snapshot holds [#value], if it is compressed.
+    default @Nullable CompressedRow compressed() {
+      return null;
+    }
   }
 }

@@ -3,6 +3,7 @@ package dev.etcdj.server.durable.snapshot;
 import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.Bucket;
+import dev.etcdj.mvcc.backend.CompressedRow;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.mvcc.schema.KeyRows;
@@ -144,6 +145,10 @@ public final class StoreReplacement {
       byte[] value = rows.value();
       if (checksKeys && bucket == Bucket.KEY) {
         var _ = KeyRows.parse(key, value, value.length);
+      }
+      CompressedRow compressed = rows.compressed();
+      if (compressed != null) {
+        backend.offerCompressed(value, compressed);
       }
       if (named) {
         NamedRows.put(unit, bucket, ByteString.copyFrom(key), value);

@@ -217,4 +217,27 @@ class PackedSnapshotTest {
     }
     assertFalse(files.has(STATE.index()));
   }
+
+  @Test
+  void anInstallKeepsTheSendersCompressionUnderItsOwnDictionaryNumbers(@TempDir Path other)
+      throws IOException {
+    PackedSnapshotTest follower = new PackedSnapshotTest(other, folder);
+    try {
+      follower.random.setSeed(2);
+      follower.put(500);
+      put(500);
+      receive(packed());
+      new SnapshotInstall(follower.backend, files, follower.backend::doWork)
+          .install(STATE.index(), STATE.term());
+    } finally {
+      follower.close();
+    }
+    try (LmdbBackend reopened = LmdbBackend.open(other, LmdbOptions.DEFAULT, OPTIONS);
+        ReadView theirs = reopened.read();
+        ReadView ours = backend.read()) {
+      assertArrayEquals(bbolt(backend), bbolt(reopened));
+      assertEquals(1, ours.dictionaries().size());
+      assertArrayEquals(ours.dictionaries().getFirst(), theirs.dictionaries().get(1));
+    }
+  }
 }
