@@ -107,8 +107,8 @@ public final class Admission {
   ///
   /// @param loop queues a task for that loop
   /// @throws EtcdException `too many requests`
-  public Permit acquire(
-      RequestClass kind, ConnectionCalls connection, Executor loop, Permit.Owner call) {
+  public Account acquire(
+      RequestClass kind, ConnectionCalls connection, Executor loop, Account.Owner call) {
     if (!holder(kind, connection, loop).makeRoom(MemoryBudget.CALL_BYTES, 0)) {
       throw RefusalReason.OPEN_CALLS.exception();
     }
@@ -117,11 +117,11 @@ public final class Admission {
 
   /// Admits a call that an admitted call makes, such as the transaction of a lock. It is never
   /// refused.
-  public Permit acquireNested(
-      RequestClass kind, ConnectionCalls connection, Executor loop, Permit.Owner call) {
-    Permit permit = new Permit(holder(kind, connection, loop), call);
-    permit.add(MemoryBudget.CALL_BYTES);
-    return permit;
+  public Account acquireNested(
+      RequestClass kind, ConnectionCalls connection, Executor loop, Account.Owner call) {
+    Account account = new Account(this, holder(kind, connection, loop), call);
+    account.add(MemoryBudget.CALL_BYTES);
+    return account;
   }
 
   private OpenCalls.Holder holder(RequestClass kind, ConnectionCalls connection, Executor loop) {
@@ -132,9 +132,28 @@ public final class Admission {
     return limits.pool();
   }
 
+  /// The heap that one read may take for sorting. Up to four sort at a time.
+  public long sortBytes() {
+    return pool().freeBytes() / 6;
+  }
+
+  /// The heap that applying one write may take. The index, open calls and watchers always leave
+  /// enough to delete some keys.
+  ///
+  /// @param storedBytes the heap of the index and the leases
+  public long revisionBytes(long storedBytes) {
+    SizeLimits sizes = sizes();
+    // A few calls fit beside the largest write, so that its limit does not change with each of
+    // them.
+    long calls = Math.max(0, pool().heldBytes(Use.CALLS) - sizes.revisionBytes() / 2);
+    return Math.max(
+        sizes.revisionBytes() + sizes.indexBytes() - storedBytes - calls,
+        sizes.revisionBytes() / 4);
+  }
+
   /// Whether a proposal goes through the [#window]. Those that repair the cluster do not.
-  public boolean needsWindow(Permit permit, boolean revokesLease) {
-    return revokesLease ? !revokesFirst : permit.holder.requestClass == RequestClass.WRITE;
+  public boolean needsWindow(Account account, boolean revokesLease) {
+    return revokesLease ? !revokesFirst : account.holder.requestClass == RequestClass.WRITE;
   }
 
   public Window window() {
@@ -229,7 +248,7 @@ public final class Admission {
   }
 
   /// Runs `action` for each open call, on that call's loop.
-  public void forEachCall(Consumer<Permit.Owner> action) {
+  public void forEachCall(Consumer<Account.Owner> action) {
     openCalls.forEach(action);
   }
 }

@@ -85,7 +85,7 @@ public record Flow(String user, ByteString prefix) {
   }
 
   /// At most the first `length` bytes of `key`, in an array of their own.
-  static ByteString copy(ByteString key, int length) {
+  public static ByteString copy(ByteString key, int length) {
     return UnsafeByteOperations.unsafeWrap(
         key.substring(0, Math.min(length, key.size())).toByteArray());
   }

@@ -3,7 +3,6 @@ package dev.etcdj.server.admission;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.memory.MemoryPool.Use;
-import dev.etcdj.server.transport.call.RequestBudget;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -30,6 +29,9 @@ public final class MemoryQueue {
     /// The responses that already wait take too much of the heap for another one.
     OVERFLOW
   }
+
+  /// Netty keeps the direct memory that it has used once, so a large pool is not filled with lists.
+  private static final long MAX_WHOLE_LIST_BYTES = 400L << 20;
 
   private final MemoryPool pool;
   private final Use use;
@@ -68,11 +70,6 @@ public final class MemoryQueue {
     return pool.availableBytes(use) / 2;
   }
 
-  /// Whether a new reservation of `bytes` would be granted at once.
-  public synchronized boolean hasRoom(long bytes) {
-    return due.isEmpty() && fits(pool.heldBytes(use), bytes);
-  }
-
   /// An empty reservation for one call.
   ///
   /// @param flow is asked only if the call has to wait
@@ -81,7 +78,7 @@ public final class MemoryQueue {
   }
 
   /// The memory of one call. The lock of the [MemoryQueue] guards its fields.
-  public final class Reservation implements RequestBudget.Rest {
+  public final class Reservation {
     private final Object connection;
     private final Waiter waiter;
     private long bytes;
@@ -102,7 +99,10 @@ public final class MemoryQueue {
     /// Reserves memory that the call can do without, and so only while memory is plentiful.
     public boolean reserveIfPlentiful(long wanted) {
       synchronized (MemoryQueue.this) {
-        boolean plentiful = due.isEmpty() && pool.isPlentiful(use, wanted - bytes);
+        boolean plentiful =
+            due.isEmpty()
+                && pool.isPlentiful(use, wanted - bytes)
+                && (use != Use.LARGE_READS || usedBytes() + wanted <= MAX_WHOLE_LIST_BYTES);
         if (plentiful) {
           hold(this, wanted);
         }
@@ -110,7 +110,6 @@ public final class MemoryQueue {
       }
     }
 
-    @Override
     public boolean reserve(long wanted) {
       return reserve(wanted, 0);
     }
@@ -125,7 +124,7 @@ public final class MemoryQueue {
     }
 
     /// As [#reserve], for a response that cannot be built again and stays in the heap meanwhile.
-    /// The caller counts that heap in its [Permit].
+    /// The caller counts that heap in its [Account].
     public Outcome resizeBuilt(long wanted) {
       return reserve(wanted, 0, true);
     }
@@ -166,7 +165,6 @@ public final class MemoryQueue {
     }
 
     /// Gives the memory back, or stops waiting for it.
-    @Override
     public void release() {
       synchronized (MemoryQueue.this) {
         stopWaiting(this);

@@ -38,7 +38,7 @@ final class OpenCalls {
   /// The calls of one class on one connection. Their loop owns it.
   final class Holder {
     final RequestClass requestClass;
-    final SequencedSet<Permit> permits = new LinkedHashSet<>();
+    final SequencedSet<Account> accounts = new LinkedHashSet<>();
     private final Executor loop;
     private final AtomicLong held = new AtomicLong();
 
@@ -89,26 +89,26 @@ final class OpenCalls {
     /// The newest of its larger calls pay first.
     private void pay() {
       long left = owed.getAndSet(0);
-      long mean = held.get() / Math.max(1, permits.size());
+      long mean = held.get() / Math.max(1, accounts.size());
       // Calls leave the set as they pay. A few are nearly always enough, so only those are copied.
-      List<Permit> newest = larger(mean).limit(FIRST_PAYERS).toList();
+      List<Account> newest = larger(mean).limit(FIRST_PAYERS).toList();
       left = shed(newest, left);
       if (left > 0) {
-        Set<Permit> asked = Set.copyOf(newest);
-        var _ = shed(larger(mean).filter(permit -> !asked.contains(permit)).toList(), left);
+        Set<Account> asked = Set.copyOf(newest);
+        var _ = shed(larger(mean).filter(account -> !asked.contains(account)).toList(), left);
       }
     }
 
-    private Stream<Permit> larger(long minBytes) {
-      return permits.reversed().stream().filter(permit -> permit.bytes() >= minBytes);
+    private Stream<Account> larger(long minBytes) {
+      return accounts.reversed().stream().filter(account -> account.bytes() >= minBytes);
     }
 
     /// @return what is still owed
-    private static long shed(List<Permit> payers, long bytes) {
+    private static long shed(List<Account> payers, long bytes) {
       long left = bytes;
-      for (Permit permit : payers) {
-        if (left > 0 && permit.bytes() > 0) {
-          left -= permit.owner.shed(left);
+      for (Account account : payers) {
+        if (left > 0 && account.bytes() > 0) {
+          left -= account.owner.shed(left);
         }
       }
       return left;
@@ -146,9 +146,10 @@ final class OpenCalls {
     }
   }
 
-  void forEach(Consumer<Permit.Owner> action) {
+  void forEach(Consumer<Account.Owner> action) {
     for (Holder each : holders) {
-      each.loop.execute(() -> List.copyOf(each.permits).forEach(call -> action.accept(call.owner)));
+      each.loop.execute(
+          () -> List.copyOf(each.accounts).forEach(call -> action.accept(call.owner)));
     }
   }
 }

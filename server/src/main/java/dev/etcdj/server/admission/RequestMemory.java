@@ -6,6 +6,7 @@ import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import dev.etcdj.server.transport.call.RequestBudget;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /// The memory for requests that a transport is reading. The rest of a long request waits unread
 /// until all of it has room, so that two partial reads cannot deadlock. When the first bytes of
@@ -27,27 +28,63 @@ public final class RequestMemory implements RequestBudget {
   }
 
   @Override
-  public boolean begin(long bytes) {
-    boolean full = isFull();
-    pool.add(Use.ARRIVING_REQUESTS, bytes);
-    return !full
-        || (pool.freeBytes(Use.ARRIVING_REQUESTS) > 0
-            && queue.shed(0, RefusalReason.REQUEST_MEMORY));
+  public Request newRequest(Object connection) {
+    return new Held(connection);
   }
 
-  @Override
-  public void end(long bytes) {
-    pool.add(Use.ARRIVING_REQUESTS, -bytes);
+  private final class Held implements Request {
+    private final Object connection;
+    private long arriving;
+    private MemoryQueue.@Nullable Reservation rest;
+
+    Held(Object connection) {
+      this.connection = connection;
+    }
+
+    @Override
+    public boolean setArriving(long bytes) {
+      boolean full = bytes > arriving && isFull();
+      if (bytes != arriving) {
+        pool.add(Use.ARRIVING_REQUESTS, bytes - arriving);
+        arriving = bytes;
+      }
+      return !full
+          || (pool.freeBytes(Use.ARRIVING_REQUESTS) > 0
+              && queue.shed(0, RefusalReason.REQUEST_MEMORY));
+    }
+
+    @Override
+    public long arriving() {
+      return arriving;
+    }
+
+    @Override
+    public boolean reserve(long bytes, ByteString key, Runnable granted, Runnable refused) {
+      if (rest == null) {
+        rest =
+            queue.newReservation(connection, () -> Flow.of("", key), new Reader(granted, refused));
+      }
+      return rest.reserve(bytes);
+    }
+
+    @Override
+    public boolean hasReservation() {
+      return rest != null;
+    }
+
+    @Override
+    public void release() {
+      var _ = setArriving(0);
+      if (rest != null) {
+        rest.release();
+        rest = null;
+      }
+    }
   }
 
   private boolean isFull() {
     return pool.heldBytes(Use.ARRIVING_REQUESTS)
         > Math.max(pool.availableBytes(Use.ARRIVING_REQUESTS) / 4 * 3, pool.capacityBytes() / 64);
-  }
-
-  @Override
-  public Rest newRest(Object connection, ByteString key, Runnable granted, Runnable refused) {
-    return queue.newReservation(connection, () -> Flow.of("", key), new Reader(granted, refused));
   }
 
   private record Reader(Runnable resume, Runnable refuse) implements Waiter {

@@ -1,7 +1,7 @@
 /// Decides whether the member has capacity for a call, for every transport.
 ///
 /// Read in this order: [dev.etcdj.server.admission.Admission] (all decisions),
-/// [dev.etcdj.server.admission.Permit] (what one call holds),
+/// [dev.etcdj.server.admission.Account] (what one call holds),
 /// [dev.etcdj.server.admission.Flow] and [dev.etcdj.server.admission.FairQueue] (whose turn it is),
 /// [dev.etcdj.server.admission.Window] (the bound on writes),
 /// [dev.etcdj.server.admission.WatchBacklog] (which events are late); then the users of the pool:
@@ -10,7 +10,7 @@
 ///
 /// | thread        | does                                                     | may block on |
 /// |---------------|----------------------------------------------------------|--------------|
-/// | a call's loop | acquires and releases its permit and its window's ticket | nothing      |
+/// | a call's loop | acquires and releases its account and its window's ticket | nothing      |
 /// | timers        | samples the watch streams, ends waits                    | nothing      |
 /// | a peer's loop | hands the backlogs of another member to the window       | nothing      |
 /// | big-reads     | resizes the reservation of a large read                  | the store    |

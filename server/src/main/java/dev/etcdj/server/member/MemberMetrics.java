@@ -9,7 +9,6 @@ import dev.etcdj.raft.message.ReadConfirmation;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.memory.MemoryBudget;
-import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.api.service.ServiceContext;
 import dev.etcdj.server.consensus.raftnode.RaftLoop;
 import dev.etcdj.server.consensus.raftnode.TransferReason;
@@ -85,8 +84,8 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
     memory
         .maxBytesByLabel()
         .forEach((use, max) -> server.memoryShareBytes.with(use).bind(() -> max));
-    server.memoryPoolFreeBytes.bind(
-        () -> Math.max(0, memory.pool().freeBytes(MemoryPool.Use.CALLS)));
+    server.memoryPoolFreeBytes.bind(() -> memory.pool().freeBytes());
+    server.memoryPoolCallBytes.bind(() -> Math.max(0, memory.pool().callBytes()));
     server.proposalsFailed.bind(machine.proposer()::failedTotal);
     server.leaderChangesSeen.bind(() -> raft.view().leaderChanges());
     server.slowReadIndexes.bind(machine.reads()::slowTotal);

@@ -411,7 +411,7 @@ final class MemberParts {
       implements ConnectionCounts {
     @Override
     public void open(int change) {
-      pool.add(MemoryPool.Use.CALLS, (long) change * MemoryBudget.CONNECTION_BYTES);
+      pool.addConnections(change);
       counts.open(change);
     }
 

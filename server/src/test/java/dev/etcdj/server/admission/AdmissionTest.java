@@ -42,16 +42,16 @@ class AdmissionTest {
   }
 
   /// A call that stays open until it has to pay.
-  private final class Call implements Permit.Owner {
-    final Permit permit;
+  private final class Call implements Account.Owner {
+    final Account account;
 
     Call(RequestClass requestClass, ConnectionCalls client) {
-      permit = admission.acquire(requestClass, client, Runnable::run, this);
+      account = admission.acquire(requestClass, client, Runnable::run, this);
     }
 
     @Override
     public long shed(long bytes) {
-      permit.release();
+      account.close();
       return CALL_BYTES;
     }
   }
@@ -67,7 +67,7 @@ class AdmissionTest {
   }
 
   private static long stillOpen(List<Call> calls) {
-    return calls.stream().filter(call -> call.permit.bytes() > 0).count();
+    return calls.stream().filter(call -> call.account.bytes() > 0).count();
   }
 
   @Test
@@ -78,8 +78,8 @@ class AdmissionTest {
     assertEquals(447, stillOpen(second));
     assertEquals(449, stillOpen(first));
     assertEquals(449, stillOpen(first.subList(0, 449)));
-    first.forEach(call -> call.permit.release());
-    second.forEach(call -> call.permit.release());
+    first.forEach(call -> call.account.close());
+    second.forEach(call -> call.account.close());
     assertEquals(0, admission.pool().heldBytes(Use.CALLS));
   }
 
@@ -88,7 +88,7 @@ class AdmissionTest {
     Call writer = new Call(RequestClass.WRITE, connection);
     var _ = new Call(RequestClass.WRITE, connection);
     List<Call> watches = openUntilRefused(RequestClass.WATCH, connection);
-    var _ = writer.permit.tryAdd(300L * CALL_BYTES);
+    var _ = writer.account.tryAdd(300L * CALL_BYTES);
     int kept = watches.size() - 300;
     assertEquals(kept, stillOpen(watches));
     assertEquals(kept, stillOpen(watches.subList(0, kept)));
@@ -101,7 +101,7 @@ class AdmissionTest {
     for (int i = 0; i < 100; i++) {
       assertEquals("admitted", outcome(() -> new Call(RequestClass.CONTROL, connection)));
     }
-    assertEquals(CALL_BYTES, watch.permit.bytes());
+    assertEquals(CALL_BYTES, watch.account.bytes());
   }
 
   @Test
@@ -114,10 +114,10 @@ class AdmissionTest {
 
   @Test
   void aRequestMayExceedThePoolOnlyOnceAndWhileItIsAlone() {
-    Permit first = new Call(RequestClass.WRITE, connection).permit;
-    Permit second = new Call(RequestClass.WRITE, connection).permit;
+    Account first = new Call(RequestClass.WRITE, connection).account;
+    Account second = new Call(RequestClass.WRITE, connection).account;
     assertFalse(first.tryAdd(4 << 20));
-    second.release();
+    second.close();
     assertTrue(first.tryAdd(4 << 20));
     assertFalse(first.tryAdd(1));
     assertEquals("admitted", outcome(() -> new Call(RequestClass.CONTROL, connection)));
@@ -126,8 +126,8 @@ class AdmissionTest {
   /// KV-24.
   @Test
   void repairsNeedNoWindowAndRevocationsOnlyWithoutPriority() {
-    Permit control = new Call(RequestClass.CONTROL, connection).permit;
-    assertTrue(admission.needsWindow(new Call(RequestClass.WRITE, connection).permit, false));
+    Account control = new Call(RequestClass.CONTROL, connection).account;
+    assertTrue(admission.needsWindow(new Call(RequestClass.WRITE, connection).account, false));
     assertFalse(admission.needsWindow(control, false));
     assertTrue(admission.needsWindow(control, true));
     assertFalse(admission(true).needsWindow(control, true));

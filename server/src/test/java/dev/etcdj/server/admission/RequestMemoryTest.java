@@ -15,14 +15,13 @@ class RequestMemoryTest {
   private final RequestMemory memory = new RequestMemory(200);
   private final List<String> outcomes = new ArrayList<>();
 
-  private RequestMemory.Rest rest(String connection, String key, int bytes) {
-    RequestMemory.Rest rest =
-        memory.newRest(
-            connection,
-            ByteString.copyFromUtf8(key),
-            () -> outcomes.add(key),
-            () -> outcomes.add("refused " + key));
-    if (rest.reserve(bytes)) {
+  private RequestMemory.Request rest(String connection, String key, int bytes) {
+    RequestMemory.Request rest = memory.newRequest(connection);
+    if (rest.reserve(
+        bytes,
+        ByteString.copyFromUtf8(key),
+        () -> outcomes.add(key),
+        () -> outcomes.add("refused " + key))) {
       outcomes.add(key);
     }
     return rest;
@@ -30,7 +29,7 @@ class RequestMemoryTest {
 
   @Test
   void flowsOnOneConnectionTakeTurns() {
-    RequestMemory.Rest first = rest("a", "first", 100);
+    RequestMemory.Request first = rest("a", "first", 100);
     List.of("/flood/1", "/flood/2", "/flood/3", "/quiet/1").forEach(key -> rest("a", key, 40));
     assertTrue(memory.isWanted());
     first.release();
@@ -41,7 +40,7 @@ class RequestMemoryTest {
   @Test
   void aRequestThatStopsWaitingMakesWay() {
     rest("a", "a", 50);
-    RequestMemory.Rest large = rest("b", "b", 90);
+    RequestMemory.Request large = rest("b", "b", 90);
     rest("c", "c", 50);
     assertEquals(List.of("a"), outcomes, "there is room for c, but b was first");
     large.release();
@@ -50,7 +49,7 @@ class RequestMemoryTest {
 
   @Test
   void oneLargerThanTheLimitIsLetInAlone() {
-    RequestMemory.Rest huge = rest("a", "huge", 1_000);
+    RequestMemory.Request huge = rest("a", "huge", 1_000);
     rest("b", "b", 1);
     assertEquals(List.of("huge"), outcomes);
     huge.release();
@@ -61,9 +60,9 @@ class RequestMemoryTest {
   void theLongestQueueMakesRoomForWhatArrives() {
     rest("a", "first", 100);
     List.of("/flood/1", "/flood/2", "/quiet/1").forEach(key -> rest("a", key, 40));
-    assertTrue(memory.begin(80));
-    assertTrue(memory.begin(10));
+    assertTrue(memory.newRequest(this).setArriving(80));
+    assertTrue(memory.newRequest(this).setArriving(10));
     assertEquals(List.of("first", "refused /flood/2"), outcomes);
-    assertFalse(memory.begin(20), "the pool is empty");
+    assertFalse(memory.newRequest(this).setArriving(20), "the pool is empty");
   }
 }

@@ -341,4 +341,14 @@ class ArchitectureTest {
           .callMethod(Thread.class, "ofPlatform")
           .orShould()
           .callMethod(Thread.class, "ofVirtual");
+
+  /// Calls use the pool through their accounts, which give everything back when they are closed.
+  @ArchTest
+  static final ArchRule ONLY_ADMISSION_COMPUTES_WITH_THE_POOL =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("dev.etcdj.server.admission..")
+          .should()
+          .dependOnClassesThat()
+          .haveFullyQualifiedName("dev.etcdj.server.admission.memory.MemoryPool$Use");
 }

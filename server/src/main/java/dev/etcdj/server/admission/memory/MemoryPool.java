@@ -1,7 +1,11 @@
 package dev.etcdj.server.admission.memory;
 
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// The memory that the index does not use. Everything whose size a client decides is counted here.
 ///
@@ -30,12 +34,16 @@ public final class MemoryPool {
     DELAYED_MESSAGES
   }
 
+  private static final Logger LOG = LoggerFactory.getLogger(MemoryPool.class);
+
   /// The slot for the sum of all uses but [Use#CALLS].
   private static final int BUFFERED = Use.values().length;
 
   private final long totalBytes;
   private final long bufferBytes;
   private final AtomicLongArray held = new AtomicLongArray(BUFFERED + 1);
+  private final AtomicLong connectionBytes = new AtomicLong();
+  private final AtomicBoolean wasNegative = new AtomicBoolean();
 
   /// Set while the member is assembled, read by every thread.
   private volatile LongSupplier indexBytes = () -> 0;
@@ -64,6 +72,23 @@ public final class MemoryPool {
     return use == Use.CALLS ? free : Math.min(free, bufferBytes - buffered);
   }
 
+  /// What neither the index nor clients hold.
+  public long freeBytes() {
+    return Math.max(0, freeBytes(Use.CALLS));
+  }
+
+  /// What requests, responses and watchers hold. It is 0 while no call is open.
+  public long callBytes() {
+    return heldBytes(Use.CALLS) + held.get(BUFFERED) - connectionBytes.get();
+  }
+
+  /// Counts connections that clients have opened. A negative number counts closed ones.
+  public void addConnections(int count) {
+    long bytes = (long) count * MemoryBudget.CONNECTION_BYTES;
+    add(Use.CALLS, bytes);
+    connectionBytes.addAndGet(bytes);
+  }
+
   public long heldBytes(Use use) {
     return held.get(use.ordinal());
   }
@@ -76,7 +101,7 @@ public final class MemoryPool {
   /// What one cache may hold at the moment. Caches are not counted: they live in the free memory,
   /// and trim themselves to this size whenever they grow and on a timer.
   public long cacheBytes() {
-    return Math.max(0, freeBytes(Use.CALLS) / 4);
+    return freeBytes() / 4;
   }
 
   /// Whether `use` can take `bytes` more and stay within a quarter of what is available to it.
@@ -95,7 +120,14 @@ public final class MemoryPool {
 
   /// Counts `bytes` whether or not there is room. A negative number gives memory back.
   public void add(Use use, long bytes) {
-    held.addAndGet(use.ordinal(), bytes);
+    long now = held.addAndGet(use.ordinal(), bytes);
+    if (now < 0 && !wasNegative.getAndSet(true)) {
+      LOG.atError()
+          .addKeyValue("use", use)
+          .setCause(new IllegalStateException(now + " bytes"))
+          .log("the memory pool got back more than it gave; please report this bug");
+    }
+    assert now >= 0 : use;
     if (use != Use.CALLS) {
       held.addAndGet(BUFFERED, bytes);
     }

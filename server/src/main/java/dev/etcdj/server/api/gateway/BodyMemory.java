@@ -1,24 +1,22 @@
 package dev.etcdj.server.api.gateway;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.api.service.Call;
 import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.http.Route;
-import org.jspecify.annotations.Nullable;
 
 /// Reads the body of one call no faster than there is memory for it. As with gRPC, the first bytes
 /// of a request are counted, and the rest of a long one waits in the socket until it has room.
 @OwnedBy("event-loop")
 final class BodyMemory {
-  private final RequestBudget budget;
+  private final RequestBudget.Request memory;
   private final JsonBody body;
   private final Call call;
   private final GatewayOrigin origin;
   private final Route.Exchange exchange;
 
-  private long countedBytes;
-  private RequestBudget.@Nullable Rest rest;
   private boolean waiting;
 
   /// Numbers the requests of a stream, so that a late grant is not taken for the next one's.
@@ -30,7 +28,7 @@ final class BodyMemory {
       Call call,
       GatewayOrigin origin,
       Route.Exchange exchange) {
-    this.budget = budget;
+    this.memory = budget.newRequest(call.connection());
     this.body = body;
     this.call = call;
     this.origin = origin;
@@ -55,19 +53,24 @@ final class BodyMemory {
       body.clear();
       release();
     }
-    if (rest == null && count(bufferedBytes) && arrived >= RequestBudget.WINDOW_BYTES / 2) {
-      int number = request;
-      rest =
-          budget.newRest(
-              call.connection(),
-              body.firstKey(),
-              () -> call.loop().enqueue(() -> endWait(number, this::resume)),
-              () -> call.loop().enqueue(() -> endWait(number, this::refuse)));
+    if (!memory.hasReservation()
+        && count(bufferedBytes)
+        && arrived >= RequestBudget.WINDOW_BYTES / 2) {
       // The body's array grows by doubling.
-      waiting = !rest.reserve(Math.min(2L * origin.contentLength(), body.maxBytes()));
+      waiting = !reserve(body.firstKey(), Math.min(2L * origin.contentLength(), body.maxBytes()));
     }
-    origin.limitSilence(call, !waiting && (rest != null || arrived > RequestBudget.LIGHT_BYTES));
+    origin.limitSilence(
+        call, !waiting && (memory.hasReservation() || arrived > RequestBudget.LIGHT_BYTES));
     return !waiting && !call.hasEnded();
+  }
+
+  private boolean reserve(ByteString key, long bytes) {
+    int number = request;
+    return memory.reserve(
+        bytes,
+        key,
+        () -> call.loop().enqueue(() -> endWait(number, this::resume)),
+        () -> call.loop().enqueue(() -> endWait(number, this::refuse)));
   }
 
   /// [#read] would give the memory back if the transport holds all that has arrived.
@@ -91,12 +94,10 @@ final class BodyMemory {
       return false;
     }
     long bytes = (long) body.heapBytes() + bufferedBytes;
-    long more = bytes - countedBytes;
-    if (rest == null && bytes > RequestBudget.LIGHT_BYTES && more > 0) {
-      countedBytes = bytes;
-      if (!budget.begin(more)) {
-        refuse();
-      }
+    if (!memory.hasReservation()
+        && bytes > Math.max(RequestBudget.LIGHT_BYTES, memory.arriving())
+        && !memory.setArriving(bytes)) {
+      refuse();
     }
     return !call.hasEnded();
   }
@@ -107,27 +108,18 @@ final class BodyMemory {
 
   /// The request of a unary call is parsed. Its `bytes` live on in the proposal.
   void parsed(int bytes) {
-    if (rest == null || waiting) {
+    if (!memory.hasReservation() || waiting) {
       release();
     } else {
-      uncount();
-      var _ = rest.reserve(bytes);
+      var _ = memory.setArriving(0);
+      var _ = reserve(ByteString.EMPTY, bytes);
     }
   }
 
   /// A request of a stream was delivered, or the call has ended.
   void release() {
-    uncount();
     request++;
     waiting = false;
-    if (rest != null) {
-      rest.release();
-      rest = null;
-    }
-  }
-
-  private void uncount() {
-    budget.end(countedBytes);
-    countedBytes = 0;
+    memory.release();
   }
 }

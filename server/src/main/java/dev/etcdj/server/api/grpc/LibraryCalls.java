@@ -3,8 +3,8 @@ package dev.etcdj.server.api.grpc;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.Account;
 import dev.etcdj.server.admission.Admission;
-import dev.etcdj.server.admission.Permit;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.RequestClass;
 import dev.etcdj.server.admission.memory.MemoryBudget;
@@ -38,15 +38,15 @@ final class LibraryCalls implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     Tracked<Q, R> tracked = new Tracked<>(call);
-    Permit.Owner owner =
+    Account.Owner owner =
         _ -> {
           EtcdException refusal = admission.record(RefusalReason.OPEN_CALLS.exception());
           tracked.close(Statuses.of(refusal), new Metadata());
           return MemoryBudget.CALL_BYTES;
         };
-    Permit permit;
+    Account account;
     try {
-      permit =
+      account =
           admission.acquire(
               RequestClass.CONTROL,
               CallMetadata.connectionCalls(call),
@@ -66,14 +66,14 @@ final class LibraryCalls implements ServerInterceptor {
       @Override
       public void onComplete() {
         open.remove(tracked);
-        permit.release();
+        account.close();
         super.onComplete();
       }
 
       @Override
       public void onCancel() {
         open.remove(tracked);
-        permit.release();
+        account.close();
         super.onCancel();
       }
     };

@@ -39,9 +39,6 @@ public final class BigReads {
 
   private static final int MAX_RUNNING = 4;
 
-  /// Netty keeps the direct memory that it has used once, so a large pool is not filled with lists.
-  private static final long MAX_WHOLE_BYTES = 400L << 20;
-
   /// @param maxResponseBytes the largest response on a transport that cannot send it in pieces
   /// @param cachedStoreBytes a larger store may not be in the page cache, so that each value that a
   ///     read touches may have to come from the disk
@@ -267,10 +264,7 @@ public final class BigReads {
 
     private boolean isSentInPieces(WireMessage response) {
       int bytes = response.serializedSize();
-      return call.canPace()
-          && bytes > PIECE_BYTES
-          && (memory.usedBytes() + bytes > MAX_WHOLE_BYTES
-              || !reservation.reserveIfPlentiful(bytes));
+      return call.canPace() && bytes > PIECE_BYTES && !reservation.reserveIfPlentiful(bytes);
     }
 
     private boolean reserve(long bytes) {

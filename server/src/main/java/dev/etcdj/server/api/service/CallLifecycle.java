@@ -3,9 +3,9 @@ package dev.etcdj.server.api.service;
 import com.google.common.net.InetAddresses;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.admission.Account;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.ConnectionCalls;
-import dev.etcdj.server.admission.Permit;
 import dev.etcdj.server.admission.RequestClass;
 import java.net.InetSocketAddress;
 import java.util.Objects;
@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// An adapter calls [#admit] when the call opens and [#close] when the transport is done with it.
 @OwnedBy("event-loop")
-public abstract sealed class CallLifecycle implements Call, Permit.Owner
+public abstract sealed class CallLifecycle implements Call, Account.Owner
     permits UnaryLifecycle, StreamLifecycle {
   final Pipeline pipeline;
   private final Operation<?> operation;
   private final CallOrigin origin;
-  private @Nullable Permit permit;
+  private @Nullable Account account;
   private @Nullable Runnable onClose;
   private String user = "";
 
@@ -40,12 +40,12 @@ public abstract sealed class CallLifecycle implements Call, Permit.Owner
     this.origin = origin;
   }
 
-  /// Acquires the call's permit.
+  /// Acquires the call's account.
   ///
   /// @return false if the call was refused, and the error is sent
   public final boolean admit() {
     try {
-      permit =
+      account =
           pipeline
               .admission()
               .acquire(operation.requestClass(), connectionCalls(), loop()::enqueue, this);
@@ -58,13 +58,17 @@ public abstract sealed class CallLifecycle implements Call, Permit.Owner
 
   /// Admits a call that runs within another call.
   final void admitNested(RequestClass requestClass) {
-    permit =
+    account =
         pipeline.admission().acquireNested(requestClass, connectionCalls(), loop()::enqueue, this);
   }
 
-  /// The permit of a call that was admitted.
-  public final Permit permit() {
-    return Objects.requireNonNull(permit, "the call was not admitted");
+  final boolean wasAdmitted() {
+    return account != null;
+  }
+
+  /// The account of a call that was admitted.
+  public final Account account() {
+    return Objects.requireNonNull(account, "the call was not admitted");
   }
 
   /// Service and method, such as `etcdserverpb.KV/Put`.
@@ -106,13 +110,12 @@ public abstract sealed class CallLifecycle implements Call, Permit.Owner
   public final void close() {
     var _ = finish();
     release();
-    releaseSent();
-    releasePermit();
+    closeAccount();
   }
 
-  final void releasePermit() {
-    if (permit != null) {
-      permit.release();
+  final void closeAccount() {
+    if (account != null) {
+      account.close();
     }
   }
 
@@ -133,9 +136,6 @@ public abstract sealed class CallLifecycle implements Call, Permit.Owner
 
   /// Ends what the call waits for and runs [#runCloseActions]. May be called again.
   abstract void release();
-
-  /// Gives back the memory of what the transport was sending. May be called again.
-  abstract void releaseSent();
 
   final void runCloseActions() {
     Runnable actions = onClose;

@@ -69,7 +69,7 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
       return;
     }
     if (heldBytes < pending.size() * PENDING_BYTES) {
-      if (!call.hold(PENDING_BYTES)) {
+      if (!call.account().tryAdd(PENDING_BYTES)) {
         return;
       }
       heldBytes += PENDING_BYTES;
@@ -94,7 +94,7 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
     int surplus = heldBytes - pending.size() * PENDING_BYTES;
     if (surplus > 0) {
       heldBytes -= surplus;
-      call.unhold(surplus);
+      call.account().add(-surplus);
     }
     if (draining && pending.isEmpty()) {
       call.complete();

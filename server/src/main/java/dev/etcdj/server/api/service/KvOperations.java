@@ -20,7 +20,6 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.RefusalReason;
-import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.auth.Permission;
 import dev.etcdj.server.statemachine.auth.Permissions;
@@ -65,9 +64,8 @@ final class KvOperations {
     return Math.min(2 * ReadSize.SMALL_BYTES, context.readBytes());
   }
 
-  /// Up to four reads sort at a time, in the memory that the pool has free.
   private static long sortBytes(ServiceContext context) {
-    return Math.max(context.readBytes(), context.admission().pool().freeBytes(Use.CALLS) / 6);
+    return Math.max(context.readBytes(), context.admission().sortBytes());
   }
 
   private static EtcdException readTooLarge(ServiceContext context) {

@@ -3,8 +3,8 @@ package dev.etcdj.server.api.service;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.Account;
 import dev.etcdj.server.admission.Admission;
-import dev.etcdj.server.admission.Permit;
 import dev.etcdj.server.api.login.Credentials;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 
@@ -47,7 +47,7 @@ public final class Pipeline {
         .onShedding(
             sheds -> {
               if (sheds) {
-                context.admission().forEachCall(Permit.Owner::endIfMemberSheds);
+                context.admission().forEachCall(Account.Owner::endIfMemberSheds);
               }
             });
     this.writeSizes = new WriteSizes(context);

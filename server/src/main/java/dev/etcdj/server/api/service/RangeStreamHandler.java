@@ -95,7 +95,7 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
       return;
     }
     who = admitted;
-    flow = call.flow(received.getKey());
+    flow = call.reads(received.getKey());
     call.open();
     query = Commands.query(received);
     from = received.getKey();

@@ -2,13 +2,21 @@ package dev.etcdj.server.api.service;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.wire.WireMessage;
+import dev.etcdj.server.admission.Account;
 import dev.etcdj.server.admission.Flow;
+import dev.etcdj.server.admission.StreamMessages;
 import org.jspecify.annotations.Nullable;
 
 /// A call that sends many messages. What it receives goes to its [StreamHandler].
 public interface StreamCall extends Call {
-  /// The flow of the caller's requests for `key`.
-  Flow flow(ByteString key);
+  /// Says which key the stream reads from now on, and returns the caller's flow for it.
+  Flow reads(ByteString key);
+
+  /// What the call holds of the memory pool.
+  Account account();
+
+  /// The part of [#account] for messages.
+  StreamMessages unread();
 
   /// Lets `count` more requests come in; none comes unasked.
   void request(int count);
@@ -34,14 +42,6 @@ public interface StreamCall extends Call {
 
   /// The handler has no use for what it has reserved and not sent.
   void releaseUnused();
-
-  /// Counts heap that the handler keeps, such as a watcher, until [#unhold] or the end of the call.
-  ///
-  /// @return false if the pool is empty, and this client is its largest holder
-  boolean hold(long bytes);
-
-  /// Gives back a part of what [#hold] has counted.
-  void unhold(long bytes);
 
   /// Sends a message.
   void send(WireMessage message);

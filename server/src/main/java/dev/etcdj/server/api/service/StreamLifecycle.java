@@ -7,8 +7,7 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.RefusalReason;
-import dev.etcdj.server.admission.memory.MemoryPool;
-import dev.etcdj.server.admission.memory.MemoryPool.Use;
+import dev.etcdj.server.admission.StreamMessages;
 import org.jspecify.annotations.Nullable;
 
 /// A streaming call from its admission to its last byte, on every transport. It stands between the
@@ -16,20 +15,33 @@ import org.jspecify.annotations.Nullable;
 /// ends this call only.
 @OwnedBy("event-loop")
 public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
-    implements StreamCall {
+    implements StreamCall, StreamMessages.Stream {
+  private enum Stage {
+    /// No response headers were sent yet.
+    NEW,
+    OPEN,
+    ENDED,
+    /// The status waits behind messages that the client has not read.
+    ENDED_UNREAD
+  }
+
   private final StreamOperation<Q> operation;
   private final StreamTransport transport;
-  private final UnreadMessages unread;
   private final Messages messages;
   private final StreamRecords records;
 
-  /// Null before the stream is served and after it has ended.
-  private @Nullable StreamHandler<Q> handler;
+  private Stage stage = Stage.NEW;
+  private StreamHandler<Q> handler = new NoHandler<>();
+  private ByteString key = ByteString.EMPTY;
 
-  private boolean headersSent;
+  /// Stands in before the stream is served and after it has ended.
+  private record NoHandler<Q extends MessageLite>() implements StreamHandler<Q> {
+    @Override
+    public void onRequest(Q request) {}
 
-  /// Whether the call has ended behind messages that the client had not read.
-  private boolean statusWaits;
+    @Override
+    public void onHalfClose() {}
+  }
 
   public StreamLifecycle(
       Pipeline pipeline,
@@ -39,9 +51,8 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
     super(pipeline, operation, origin);
     this.operation = operation;
     this.transport = transport;
-    this.unread = new UnreadMessages(pipeline.admission(), this, this::tellReady);
     this.records = new StreamRecords(this, operation.takesOneRequest());
-    this.messages = new Messages(unread, records, pipeline.admission().pool());
+    this.messages = new Messages(this);
   }
 
   // ---- from the adapter -------------------------------------------------------------------------
@@ -68,7 +79,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
   /// A request that the handler has asked for has arrived.
   public void onRequest(Q request) {
     try {
-      if (handler != null) {
+      if (!hasEnded()) {
         records.received(request);
         handler.onRequest(request);
       }
@@ -80,9 +91,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
   /// The client sends no more requests.
   public void onHalfClose() {
     try {
-      if (handler != null) {
-        handler.onHalfClose();
-      }
+      handler.onHalfClose();
     } catch (RuntimeException e) {
       thrown(e);
     }
@@ -90,15 +99,16 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
 
   /// The transport has room for a message again.
   public void onReady() {
-    unread.drained();
-    tellReady();
+    if (wasAdmitted()) {
+      unread().drained();
+      onMemory();
+    }
   }
 
-  private void tellReady() {
+  @Override
+  public void onMemory() {
     try {
-      if (handler != null) {
-        handler.onReady();
-      }
+      handler.onReady();
     } catch (RuntimeException e) {
       thrown(e);
     }
@@ -108,12 +118,10 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
   void release() {
     records.end(RequestRecord.CLIENT_GONE);
     StreamHandler<Q> ending = handler;
-    handler = null;
+    handler = new NoHandler<>();
     messages.putBack = null;
     runCloseActions();
-    if (ending != null) {
-      ending.onEnd();
-    }
+    ending.onEnd();
   }
 
   /// The stream ends as at a shutdown, after which clients resume on another member.
@@ -125,25 +133,18 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
   }
 
   @Override
-  void releaseSent() {
-    unread.release();
-  }
-
-  @Override
   boolean awaitsClient() {
-    return hasEnded() || (unread.holdsMemory() && !transport.isReady());
+    return hasEnded() || (unread().holdsMemory() && !transport.isReady());
   }
 
   @Override
   public long shed(long bytes) {
-    long held = permit().bytes();
-    if (handler != null) {
-      handler.shed(bytes);
+    long held = account().bytes();
+    handler.shed(bytes);
+    if (account().bytes() < held) {
+      return held - account().bytes();
     }
-    if (permit().bytes() < held) {
-      return held - permit().bytes();
-    }
-    if (statusWaits) {
+    if (stage == Stage.ENDED_UNREAD) {
       disconnect();
     } else if (hasEnded()) {
       // The next flush closes it. To disconnect would end the connection's other calls too.
@@ -173,8 +174,8 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
 
   @Override
   public void open() {
-    if (!headersSent && !hasEnded()) {
-      headersSent = true;
+    if (stage == Stage.NEW && !hasEnded()) {
+      stage = Stage.OPEN;
       records.opened();
       transport.sendHeaders();
     }
@@ -197,29 +198,40 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
 
   @Override
   public boolean reserve(long bytes) {
-    return !hasEnded() && unread.reserve(bytes);
+    return !hasEnded() && unread().reserve(bytes);
   }
 
   @Override
-  public boolean hold(long bytes) {
-    return permit().tryAdd(bytes);
+  public StreamMessages unread() {
+    return account().messages(this);
   }
 
   @Override
-  public void unhold(long bytes) {
-    permit().add(-bytes);
+  public Flow reads(ByteString first) {
+    key = Flow.copy(first, Flow.MAX_PREFIX_BYTES);
+    return flow(key);
+  }
+
+  @Override
+  public ByteString key() {
+    return key;
+  }
+
+  @Override
+  public void enqueue(Runnable task) {
+    loop().enqueue(task);
   }
 
   @Override
   public void releaseUnused() {
-    unread.releaseCredit();
+    unread().releaseCredit();
   }
 
   @Override
   public void send(WireMessage message) {
     if (!hasEnded()) {
       open();
-      unread.add(message.serializedSize());
+      unread().add(message.serializedSize());
       records.sent(message);
       transport.send(message);
       written();
@@ -242,7 +254,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
   /// The write may have closed the call, after which nothing would give its memory back.
   private void written() {
     if (!hasEnded()) {
-      unread.written();
+      unread().written();
     }
   }
 
@@ -263,7 +275,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
 
   private void end(@Nullable EtcdException error) {
     if (finish()) {
-      statusWaits = !transport.isReady();
+      stage = transport.isReady() ? Stage.ENDED : Stage.ENDED_UNREAD;
       records.end(error);
       release();
       transport.sendStatus(error == null ? null : pipeline.admission().record(error));
@@ -275,14 +287,10 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
     private @Nullable MessageSource source;
     private @Nullable WireMessage putBack;
 
-    private final UnreadMessages unread;
-    private final StreamRecords records;
-    private final MemoryPool pool;
+    private final StreamLifecycle<?> call;
 
-    private Messages(UnreadMessages unread, StreamRecords records, MemoryPool pool) {
-      this.unread = unread;
-      this.records = records;
-      this.pool = pool;
+    private Messages(StreamLifecycle<?> call) {
+      this.call = call;
     }
 
     @Override
@@ -294,16 +302,15 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
       }
       WireMessage next = source.poll();
       if (next != null) {
-        unread.add(next.serializedSize());
-        records.sent(next);
+        call.unread().add(next.serializedSize());
+        call.records.sent(next);
       }
       return next;
     }
 
     @Override
     public boolean mayFollow() {
-      // While memory is short, a client that does not read gets one message and not a batch.
-      return source != null && source.mayFollow() && pool.isPlentiful(Use.STREAM_MESSAGES, 0);
+      return source != null && source.mayFollow() && call.unread().mayBatch();
     }
 
     /// Keeps a message that did not fit; the next write begins with it.

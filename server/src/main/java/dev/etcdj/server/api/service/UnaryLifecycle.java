@@ -9,10 +9,8 @@ import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.Flow;
-import dev.etcdj.server.admission.MemoryQueue;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.Window;
-import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
 import dev.etcdj.server.consensus.propose.Proposal;
 import dev.etcdj.server.statemachine.state.ApplyResult;
@@ -27,14 +25,29 @@ import org.jspecify.annotations.Nullable;
 /// error that leaves the outcome unknown, never with one that tells the client to try again.
 @OwnedBy("event-loop")
 public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
-    implements UnaryCall<Q>, Window.Write, Runnable {
+    implements UnaryCall<Q>, Window.Write {
+  /// How far the call has come. It may end in any stage.
+  private sealed interface Stage {}
+
+  private enum Step implements Stage {
+    /// The request has not arrived yet.
+    RECEIVING,
+    /// The request is in the pipeline, and has changed nothing that the call knows of.
+    SERVING,
+    /// A proposal of the call was applied.
+    APPLIED
+  }
+
+  /// A response that cannot be built again waits for memory, in the heap.
+  private record Responding(WireMessage response, Stage before) implements Stage {}
+
   final UnaryOperation<Q> operation;
   private final UnaryTransport transport;
   private final RequestRecord record = new RequestRecord(this);
   private @Nullable Q request;
   private byte @Nullable [] requestBytes;
   private @Nullable Proposal proposal;
-  private boolean applied;
+  private Stage stage = Step.RECEIVING;
 
   /// The heap of the parsed request beside its bytes.
   private long parsedBytes;
@@ -43,17 +56,6 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   private Window.@Nullable Ticket ticket;
 
   private PrefixQuotas.@Nullable Reservation quota;
-  private MemoryQueue.@Nullable Reservation reservation;
-
-  /// What the response holds of [Use#SMALL_RESPONSES].
-  private int smallResponseBytes;
-
-  /// A response that waits for memory.
-  private @Nullable WireMessage waitingResponse;
-
-  // Written by other threads, one at a time, and handed over by the loop's queue.
-  private @Nullable ApplyResult result;
-  private @Nullable EtcdException error;
 
   public UnaryLifecycle(
       Pipeline pipeline, UnaryOperation<Q> operation, CallOrigin origin, UnaryTransport transport) {
@@ -73,6 +75,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
 
   /// Serves a request whose preconditions hold.
   void start(Q received, byte @Nullable [] bytes) {
+    stage = Step.SERVING;
     request = received;
     requestBytes = bytes;
     try {
@@ -96,7 +99,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
 
   /// Whether a proposal of this call was applied.
   boolean isApplied() {
-    return applied;
+    return (stage instanceof Responding waiting ? waiting.before() : stage) == Step.APPLIED;
   }
 
   public RequestRecord record() {
@@ -128,25 +131,21 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     if (ticket == null) {
       record.closed();
     }
-    waitingResponse = null;
+    dropResponse();
     runCloseActions();
   }
 
-  @Override
-  void releaseSent() {
-    if (reservation != null) {
-      reservation.release();
-    }
-    if (smallResponseBytes > 0) {
-      pipeline.admission().pool().add(Use.SMALL_RESPONSES, -smallResponseBytes);
-      smallResponseBytes = 0;
+  private void dropResponse() {
+    if (stage instanceof Responding waiting) {
+      stage = waiting.before();
+      account().add(-waiting.response().serializedSize());
     }
   }
 
   /// Counts the request. The transport has reserved what lies beyond its first window.
   void holdRequest() {
     parsedBytes = operation.heapCost(request());
-    if (!permit().tryAdd(Math.min(requestSize(), RequestBudget.WINDOW_BYTES) + parsedBytes)) {
+    if (!account().tryAdd(Math.min(requestSize(), RequestBudget.WINDOW_BYTES) + parsedBytes)) {
       throw RefusalReason.REQUEST_MEMORY.exception();
     }
   }
@@ -160,13 +159,13 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   /// lock. The others give their memory back by themselves.
   @Override
   public long shed(long bytes) {
-    long held = permit().bytes();
-    if (request == null) {
+    long held = account().bytes();
+    if (stage == Step.RECEIVING) {
       fail(RefusalReason.OPEN_CALLS.exception());
     } else if (operation instanceof ComposedOperation) {
       fail(CallErrors.outcomeUnknown());
     }
-    return held - permit().bytes();
+    return held - account().bytes();
   }
 
   /// A write is left to its outcome or its timeout, because it may be in the log. So is a call that
@@ -202,7 +201,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
 
   @Override
   public void markApplied() {
-    applied = true;
+    stage = Step.APPLIED;
     proposal = null;
   }
 
@@ -211,8 +210,8 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     if (finish()) {
       // An error needs no flow-control window, and in a flood the errors that wait for a flush
       // would fill the pool.
-      releasePermit();
-      boolean misleading = applied && CallErrors.meansNothingHappened(why);
+      closeAccount();
+      boolean misleading = isApplied() && CallErrors.meansNothingHappened(why);
       EtcdException sent =
           misleading ? CallErrors.outcomeUnknown() : pipeline.admission().record(why);
       record.end(sent);
@@ -223,7 +222,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   // ---- the window -------------------------------------------------------------------------------
 
   boolean needsWindow() {
-    return pipeline.admission().needsWindow(permit(), operation.revokesLease());
+    return pipeline.admission().needsWindow(account(), operation.revokesLease());
   }
 
   /// @return false if the call has to wait; it then resumes in the pipeline
@@ -241,7 +240,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
 
   @Override
   public long waitingBytes() {
-    return permit().bytes();
+    return account().bytes();
   }
 
   private void leaveWindow(long revision) {
@@ -286,11 +285,11 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   /// @return false if the call has to wait; it then resumes in the pipeline
   boolean reserveResponse() {
     Admission admission = pipeline.admission();
-    if (reservation != null) {
+    if (account().hasResponse()) {
       return true;
     }
     long bound = operation.responseCost(request(), false);
-    if (!admission.isLargeResponse(bound) || reservation().reserveIfPlentiful(bound)) {
+    if (!admission.isLargeResponse(bound) || account().response(this).reserveIfPlentiful(bound)) {
       return true;
     }
     long expected = operation.responseCost(request(), true);
@@ -303,7 +302,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   }
 
   private boolean reserve(long bytes, long maxWaitNanos) {
-    if (reservation().reserve(bytes, maxWaitNanos)) {
+    if (account().response(this).reserve(bytes, maxWaitNanos)) {
       return true;
     }
     Admission admission = pipeline.admission();
@@ -311,18 +310,11 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     return false;
   }
 
-  private MemoryQueue.Reservation reservation() {
-    if (reservation == null) {
-      reservation = pipeline.admission().responses().newReservation(connection(), this::flow, this);
-    }
-    return reservation;
-  }
-
   @Override
   public boolean reserveIfPlentiful(int bytes) {
-    boolean reserved = reservation().reserveIfPlentiful(bytes);
+    boolean reserved = account().response(this).reserveIfPlentiful(bytes);
     if (!reserved) {
-      reservation().release();
+      account().response(this).release();
     }
     return reserved;
   }
@@ -335,12 +327,9 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     int bytes = response.serializedSize();
     if (bytes == Integer.MAX_VALUE) {
       fail(CallErrors.responseTooLarge());
-    } else if (takeSmallResponse(bytes)) {
-      if (reservation != null) {
-        reservation.release();
-      }
+    } else if (account().tryAddSmallResponse(bytes)) {
       send(response);
-    } else if (!applied && operation.isRepeatable(request())) {
+    } else if (!isApplied() && operation.isRepeatable(request())) {
       // A read that has to wait drops its response, and reads again when there is room.
       if (reserve(bytes, 0)) {
         send(response);
@@ -350,37 +339,21 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     }
   }
 
-  /// @return whether the response may be sent without a reservation
-  private boolean takeSmallResponse(int bytes) {
-    Admission admission = pipeline.admission();
-    if (admission.isLargeResponse(bytes)) {
-      return false;
+  private void replyWhenThereIsRoom(WireMessage response, int bytes) {
+    switch (account().response(this).resizeBuilt(bytes)) {
+      case RESERVED -> send(response);
+      case WAITING -> awaitMemory(response);
+      case OVERFLOW -> fail(CallErrors.outcomeUnknown());
     }
-    if (bytes > Admission.UNCOUNTED_BYTES) {
-      if (!admission.pool().tryAcquire(Use.SMALL_RESPONSES, bytes)) {
-        return false;
-      }
-      smallResponseBytes = bytes;
-    } else {
-      permit().add(bytes);
-    }
-    return true;
   }
 
-  private void replyWhenThereIsRoom(WireMessage response, int bytes) {
-    waitingResponse = response;
-    switch (reservation().resizeBuilt(bytes)) {
-      case RESERVED -> send(response);
-      case WAITING -> permit().add(bytes);
-      case OVERFLOW -> {
-        waitingResponse = null;
-        fail(CallErrors.outcomeUnknown());
-      }
-    }
+  private void awaitMemory(WireMessage response) {
+    stage = new Responding(response, stage);
+    account().add(response.serializedSize());
   }
 
   private void send(WireMessage response) {
-    waitingResponse = null;
+    dropResponse();
     if (finish()) {
       record.responded(response);
       record.end(null);
@@ -423,8 +396,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   @Override
   public void done(ApplyResult outcome) {
     record.decided(outcome);
-    result = outcome;
-    loop().execute(this);
+    loop().execute(() -> decided(outcome));
   }
 
   /// A limiter calls this for one call after the other, and a call that goes on may release memory
@@ -432,52 +404,51 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   @Override
   public void granted() {
     record.admitted();
-    loop().enqueue(this);
+    loop().enqueue(this::resume);
   }
 
   @Override
   public void ready() {
     record.readIndexReached();
-    loop().execute(this);
+    loop().execute(this::resume);
   }
 
   @Override
   public void failed(EtcdException why) {
-    error = why;
-    loop().execute(this);
+    loop().execute(() -> fail(why));
   }
 
-  /// Goes on with what the call has waited for.
-  @Override
-  public void run() {
-    ApplyResult outcome = result;
-    result = null;
+  private void decided(ApplyResult outcome) {
     if (outcome instanceof ApplyResult.Refused(EtcdException why)
         && proposal != null
         && CallErrors.isTimeout(why)) {
       pipeline.admission().window().proposalTimedOut(proposal.proposedNanos(), why);
     }
-    if (outcome != null) {
-      leaveWindow(outcome instanceof ApplyResult.Executed done ? revisionOf(done.result()) : 0);
-    }
+    leaveWindow(outcome instanceof ApplyResult.Executed done ? revisionOf(done.result()) : 0);
     releaseQuota(outcome);
-    if (hasEnded()) {
-      if (outcome != null) {
+    try {
+      if (hasEnded()) {
         record.closed();
+      } else if (outcome instanceof ApplyResult.Refused refused) {
+        fail(refused.error());
+      } else {
+        markApplied();
+        operation.applied(this, outcome);
       }
+    } catch (RuntimeException e) {
+      thrown(e);
+    }
+  }
+
+  /// Goes on after a wait for the read index, a token, the window or memory.
+  private void resume() {
+    releaseQuota(null);
+    if (hasEnded()) {
       return;
     }
     try {
-      if (error != null) {
-        fail(error);
-      } else if (outcome instanceof ApplyResult.Refused refused) {
-        fail(refused.error());
-      } else if (outcome != null) {
-        markApplied();
-        operation.applied(this, outcome);
-      } else if (waitingResponse != null) {
-        permit().add(-waitingResponse.serializedSize());
-        send(waitingResponse);
+      if (stage instanceof Responding waiting) {
+        send(waiting.response());
       } else {
         pipeline.resume(this);
       }

@@ -10,8 +10,6 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.WatchBacklog;
-import dev.etcdj.server.admission.memory.MemoryPool;
-import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import dev.etcdj.server.consensus.read.ReadCallback;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.wire.WatchReply;
@@ -20,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /// One `Watch` stream. It takes messages from its [WatchStream] in turns, and a turn begins only
 /// when the client has room. So a client that does not read holds the messages of one turn, which
-/// [#turnBytes] bounds. Requests are taken one by one, and not while their responses wait.
+/// its account bounds. Requests are taken one by one, and not while their responses wait.
 final class WatchHandler
     implements StreamHandler<WatchRequest>,
         StreamCall.MessageSource,
@@ -55,10 +53,6 @@ final class WatchHandler
 
   /// Bytes of all messages that were taken from the stream.
   private long polledBytes;
-
-  /// What the last turn has added to a full queue. The handler counts it in the pool until the
-  /// transport has room, because the call does not count short messages.
-  private long extraBytes;
 
   /// What [#runIfReading] saw last.
   private long sendProgress;
@@ -99,12 +93,12 @@ final class WatchHandler
 
   @Override
   public boolean hold(long bytes) {
-    return call.hold(bytes);
+    return call.account().tryAdd(bytes);
   }
 
   @Override
   public void unhold(long bytes) {
-    call.unhold(bytes);
+    call.account().add(-bytes);
   }
 
   @Override
@@ -211,7 +205,7 @@ final class WatchHandler
           throw refusal;
         }
       }
-      flow = call.flow(create.getKey());
+      flow = call.reads(create.getKey());
       stream.readHistoryAs(flow.top());
       stream.create(spec(create));
     } catch (EtcdException e) {
@@ -273,7 +267,7 @@ final class WatchHandler
   /// it at once: waits for its turn instead.
   @Override
   public void onReady() {
-    holdExtra(0);
+    call.unread().setBatchBytes(0);
     backlog.clientReady();
     if (stream.isBehind()) {
       // Through wake(), the turn would miss the next slice and wait for one more poll.
@@ -314,7 +308,7 @@ final class WatchHandler
 
   /// @return whether there may be more. If not, the stream wakes this handler when there is
   private boolean sendTurn() {
-    holdExtra(0);
+    call.unread().setBatchBytes(0);
     long turnBegin = polledBytes;
     do {
       if (!call.sendNext(this)) {
@@ -323,31 +317,15 @@ final class WatchHandler
     } while (call.isReady() && polledBytes - turnBegin < MAX_TURN_BYTES);
 
     long fullAt = polledBytes;
-    long allowed = turnBytes();
+    long allowed = Math.min(call.unread().maxBatchBytes(), MAX_TURN_BYTES);
     boolean more = true;
     while (more && polledBytes - turnBegin < allowed && !call.hasEnded()) {
       more = call.sendNext(this);
     }
     if (!call.hasEnded()) {
-      holdExtra(Math.min(polledBytes - fullAt, allowed));
+      call.unread().setBatchBytes(Math.min(polledBytes - fullAt, allowed));
     }
     return more;
-  }
-
-  private void holdExtra(long bytes) {
-    if (bytes != extraBytes) {
-      context.admission().pool().add(Use.STREAM_MESSAGES, bytes - extraBytes);
-      extraBytes = bytes;
-    }
-  }
-
-  /// What a turn may add to a full queue, so that many events share one flush. All streams together
-  /// use an eighth of the available memory for that, and a turn gets a 32nd of what is left of it,
-  /// because a client that stops reading keeps its last turn.
-  private long turnBytes() {
-    MemoryPool pool = context.admission().pool();
-    long left = pool.availableBytes(Use.STREAM_MESSAGES) / 8 - pool.heldBytes(Use.STREAM_MESSAGES);
-    return Math.clamp(left / 32, 0, MAX_TURN_BYTES);
   }
 
   @Override
@@ -387,7 +365,6 @@ final class WatchHandler
 
   @Override
   public void onEnd() {
-    holdExtra(0);
     backlog.close();
     progress.close();
     stream.close();

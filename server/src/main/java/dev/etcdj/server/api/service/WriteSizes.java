@@ -17,7 +17,6 @@ import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RequestOp;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.server.admission.RefusalReason;
-import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import dev.etcdj.server.admission.memory.SizeLimits;
 import dev.etcdj.server.statemachine.auth.AuthState;
 import dev.etcdj.server.statemachine.state.LeaseStore;
@@ -69,15 +68,9 @@ final class WriteSizes {
     }
   }
 
-  /// The index, open calls and watchers always leave enough to delete some keys.
   private long revisionLimit() {
     long stored = context.stores().kv().indexBytes() + context.stores().leases().heapBytes();
-    // A few calls fit beside the largest write, so that its limit does not change with each of
-    // them.
-    long calls =
-        Math.max(0, context.admission().pool().heldBytes(Use.CALLS) - limits.revisionBytes() / 2);
-    return Math.max(
-        limits.revisionBytes() + limits.indexBytes() - stored - calls, limits.revisionBytes() / 4);
+    return context.admission().revisionBytes(stored);
   }
 
   private void checkRevision(long bytes) {

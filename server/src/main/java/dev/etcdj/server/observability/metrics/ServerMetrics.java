@@ -33,6 +33,7 @@ public final class ServerMetrics {
   public final Vec<Gauge> memoryShareBytes;
   /// What neither the index nor clients hold of the memory pool.
   public final Gauge memoryPoolFreeBytes;
+  public final Gauge memoryPoolCallBytes;
   /// Applies slower than warning-apply-duration.
   public final Counter slowApply;
   /// Requests that the slow log has counted.
@@ -177,6 +178,10 @@ public final class ServerMetrics {
         registry.gauge(
             "etcdj_server_memory_pool_free_bytes",
             "What neither the index nor clients hold of the memory pool.");
+    memoryPoolCallBytes =
+        registry.gauge(
+            "etcdj_server_memory_pool_call_bytes",
+            "What the requests, responses and watchers of open calls hold of the memory pool.");
     slowRequests =
         registry.counter(
             "etcdj_server_slow_requests_total",

@@ -14,29 +14,33 @@ public interface RequestBudget {
   /// The initial flow-control window of a stream.
   int WINDOW_BYTES = 64 << 10;
 
-  /// The memory for the part of one request that lies beyond the initial window.
-  interface Rest {
-    /// Sets its size.
-    ///
-    /// @return false if the request must wait
-    boolean reserve(long bytes);
+  /// The flow-control window of a connection.
+  int CONNECTION_WINDOW_BYTES = 8 << 20;
 
-    /// Returns the memory, or cancels the wait.
+  /// What one request holds. It belongs to the event loop of its connection.
+  interface Request {
+    /// Sets how much the client has sent, or may send, without a reservation.
+    ///
+    /// @return false if that has grown beyond the memory, so that the port must reset the stream
+    boolean setArriving(long bytes);
+
+    long arriving();
+
+    /// Reserves memory for the whole request, or changes the size of its reservation. A wait ends
+    /// with `granted` or `refused`, on any thread.
+    ///
+    /// @param key the first key of the request, which decides its flow; empty if it is not known
+    /// @return false if the request must wait
+    boolean reserve(long bytes, ByteString key, Runnable granted, Runnable refused);
+
+    /// Whether it has a reservation, or waits for one.
+    boolean hasReservation();
+
+    /// Gives everything back and stops waiting. It can then serve the stream's next request.
     void release();
   }
 
-  /// Charges bytes of an initial window, whatever the result.
-  ///
-  /// @return false if the port must reset the stream
-  boolean begin(long bytes);
-
-  /// Returns the bytes that [#begin] charged.
-  void end(long bytes);
-
-  /// Makes an empty reservation. A wait ends with `granted` or `refused`, on any thread.
-  ///
-  /// @param key the first key of the request, which decides its flow; empty if it is not known
-  Rest newRest(Object connection, ByteString key, Runnable granted, Runnable refused);
+  Request newRequest(Object connection);
 
   /// Whether other requests need memory, so that a stalled request must be reset.
   boolean isWanted();

@@ -50,8 +50,9 @@ final class HttpStreamChannel extends AbstractChannel {
   private final ChannelHandlerContext context;
   private final GrpcCodec codec;
   private final Http2Stream stream;
-  private final @Nullable RequestBudget memory;
-  private long chargedBytes;
+  private final RequestBudget budget;
+  private final RequestBudget.Request memory;
+  private final boolean counted;
 
   /// On the heap, so it needs no release.
   private ByteBuf unread = Unpooled.EMPTY_BUFFER;
@@ -68,17 +69,20 @@ final class HttpStreamChannel extends AbstractChannel {
   private volatile boolean open = true;
 
   /// @param context of the connection's codec
-  /// @param memory is charged with what the stream holds; null if that is not counted
+  /// @param counted whether `budget` is charged with what the stream holds
   HttpStreamChannel(
       ChannelHandlerContext context,
       GrpcCodec codec,
       Http2Stream stream,
-      @Nullable RequestBudget memory) {
+      RequestBudget budget,
+      boolean counted) {
     super(context.channel(), context.channel().id());
     this.context = context;
     this.codec = codec;
     this.stream = stream;
-    this.memory = memory;
+    this.budget = budget;
+    this.memory = budget.newRequest(codec);
+    this.counted = counted;
   }
 
   /// Registers the channel. Call it first.
@@ -122,7 +126,7 @@ final class HttpStreamChannel extends AbstractChannel {
   protected void doBeginRead() {
     readRequested = true;
     if (open && started) {
-      refund(unread.readableBytes());
+      var _ = memory.setArriving(Math.max(0, memory.arriving() - unread.readableBytes()));
       deliverBody();
     }
   }
@@ -152,28 +156,17 @@ final class HttpStreamChannel extends AbstractChannel {
 
   /// @return false if the budget is used up; the stream is then reset with `code`
   private boolean charge(int bytes, Http2Error code) {
-    if (memory == null) {
+    if (!counted || memory.setArriving(memory.arriving() + bytes)) {
       return true;
     }
-    chargedBytes += bytes;
-    if (memory.begin(bytes)) {
-      return true;
-    }
-    memory.countReset();
+    budget.countReset();
     reset(code);
     unsafe().close(unsafe().voidPromise());
     return false;
   }
 
-  private void refund(long bytes) {
-    if (memory != null && bytes > 0) {
-      chargedBytes -= bytes;
-      memory.end(bytes);
-    }
-  }
-
   void streamClosed() {
-    refund(chargedBytes);
+    memory.release();
     unsafe().close(unsafe().voidPromise());
   }
 

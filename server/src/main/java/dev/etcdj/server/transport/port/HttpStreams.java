@@ -153,8 +153,7 @@ final class HttpStreams extends Http2FrameListenerDecorator {
   private HttpStreamChannel open(
       ChannelHandlerContext ctx, Http2Stream stream, Http2Headers headers) {
     var channel =
-        new HttpStreamChannel(
-            ctx, codec, stream, ++openStreams > UNCOUNTED_STREAMS ? memory : null);
+        new HttpStreamChannel(ctx, codec, stream, memory, ++openStreams > UNCOUNTED_STREAMS);
     stream.setProperty(channelKey, channel);
     int headerBytes = headers.path() == null ? 0 : headers.path().length();
     for (Map.Entry<CharSequence, CharSequence> field : headers) {

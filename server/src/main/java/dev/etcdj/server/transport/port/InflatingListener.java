@@ -1,6 +1,7 @@
 package dev.etcdj.server.transport.port;
 
 import com.google.common.io.ByteStreams;
+import com.google.protobuf.ByteString;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.transport.call.ConnectionAttributes;
@@ -38,10 +39,8 @@ final class InflatingListener extends SimpleForwardingServerCallListener<Object>
   private final ServerCall<?, ?> call;
   private final Function<InputStream, Object> parser;
   private final int maxBytes;
-  private final RequestBudget memory;
+  private final RequestBudget.Request memory;
   private @Nullable Compressed held;
-  private RequestBudget.@Nullable Rest reserved;
-  private int chargedBytes;
   private boolean ended;
 
   /// @param next takes what `parser` returns, or an [Unreadable]
@@ -55,7 +54,9 @@ final class InflatingListener extends SimpleForwardingServerCallListener<Object>
     this.call = call;
     this.parser = parser;
     this.maxBytes = maxBytes;
-    this.memory = memory;
+    this.memory =
+        memory.newRequest(
+            Objects.requireNonNull(call.getAttributes().get(ConnectionAttributes.STREAMS)));
   }
 
   @Override
@@ -85,7 +86,7 @@ final class InflatingListener extends SimpleForwardingServerCallListener<Object>
     int length = measure(request);
     Runnable serve =
         () -> {
-          refund();
+          var _ = memory.setArriving(0);
           deliver(request, length);
           if (!ended) {
             super.onHalfClose();
@@ -104,17 +105,11 @@ final class InflatingListener extends SimpleForwardingServerCallListener<Object>
   private boolean reserve(Compressed request, int length, Runnable granted) {
     LoopScheduler loop = LoopScheduler.current();
     Runnable refused = () -> refuse(Statuses.of(RpcError.REQUEST_TOO_MANY_REQUESTS.exception()));
-    reserved =
-        memory.newRest(
-            Objects.requireNonNull(call.getAttributes().get(ConnectionAttributes.STREAMS)),
-            FirstKey.of(ByteBuffer.wrap(inflate(request, START_BYTES))),
-            () -> loop.enqueue(granted),
-            () -> loop.enqueue(refused));
-    if (reserved.reserve(length)) {
+    ByteString key = FirstKey.of(ByteBuffer.wrap(inflate(request, START_BYTES)));
+    if (memory.reserve(length, key, () -> loop.enqueue(granted), () -> loop.enqueue(refused))) {
       return true;
     }
-    chargedBytes = request.bytes.length;
-    if (!memory.begin(chargedBytes)) {
+    if (!memory.setArriving(request.bytes.length)) {
       refused.run();
     }
     return false;
@@ -186,17 +181,6 @@ final class InflatingListener extends SimpleForwardingServerCallListener<Object>
   private void end() {
     ended = true;
     held = null;
-    refund();
-    if (reserved != null) {
-      reserved.release();
-      reserved = null;
-    }
-  }
-
-  private void refund() {
-    if (chargedBytes > 0) {
-      memory.end(chargedBytes);
-      chargedBytes = 0;
-    }
+    memory.release();
   }
 }

@@ -36,7 +36,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
 
   /// grpc-netty refills the window of the connection when bytes arrive, consumed or not. So streams
   /// that wait hold only their own windows, and block no other call.
-  private static final int CONNECTION_WINDOW_BYTES = 8 << 20;
+  private static final int CONNECTION_WINDOW_BYTES = RequestBudget.CONNECTION_WINDOW_BYTES;
 
   /// Of each message: whether it is compressed, and its length (gRPC over HTTP/2).
   private static final int PREFIX_BYTES = 5;
@@ -166,7 +166,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     if (body != null) {
       bodies--;
       body.waits = false;
-      body.forget();
+      body.held.release();
     }
   }
 
@@ -209,8 +209,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     /// Of the present message, its prefix aside.
     private long missingBytes;
 
-    private long begunBytes;
-    private RequestBudget.@Nullable Rest rest;
+    private final RequestBudget.Request held = memory.newRequest(RequestFlow.this);
     private boolean waits;
     private int withheldBytes;
     private boolean ended;
@@ -242,15 +241,15 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
         }
       }
       if (ended && missingBytes == 0) {
-        // From here on the call's permit counts these bytes.
-        endBegun();
+        // From here on the call's account counts these bytes.
+        var _ = held.setArriving(0);
       }
     }
 
     /// The first byte of the prefix, which tells of compression, has left `length` by now.
     private void begin(long bytes, ByteBuf start) throws Http2Exception {
       missingBytes = bytes;
-      if (begunBytes > 0 && stream.getProperty(unaryKey) != null) {
+      if (held.arriving() > 0 && stream.getProperty(unaryKey) != null) {
         // The call keeps its first message until this one is whole, and then fails. To wait for
         // more memory meanwhile could deadlock.
         if (bytes > RequestBudget.LIGHT_BYTES) {
@@ -259,12 +258,11 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
         }
         return;
       }
-      forget();
+      held.release();
       if (bytes <= RequestBudget.LIGHT_BYTES || (ended && bytes == start.readableBytes())) {
         return;
       }
-      begunBytes = Math.min(bytes, WINDOW_BYTES);
-      if (!memory.begin(begunBytes)) {
+      if (!held.setArriving(Math.min(bytes, WINDOW_BYTES))) {
         waits = true;
         refuseLater();
         return;
@@ -272,9 +270,13 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
       // A longer message is refused at its prefix, so it must not take memory from others.
       if (bytes > WINDOW_BYTES && bytes - ClientPort.REFUSED_BYTES <= maxMessageBytes) {
         ByteString key = FirstKey.of(start.nioBuffer());
-        rest = memory.newRest(RequestFlow.this, key, this::admitted, this::refuseLater);
         // The inflated length is known only when the message is whole.
-        waits = !rest.reserve(compressed ? bytes + maxMessageBytes : bytes);
+        waits =
+            !held.reserve(
+                compressed ? bytes + maxMessageBytes : bytes,
+                key,
+                this::admitted,
+                this::refuseLater);
         if (!waits) {
           open();
         }
@@ -328,27 +330,11 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
       windows.incrementWindowSize(stream, Math.max(window, WINDOW_BYTES));
     }
 
-    private void endBegun() {
-      if (begunBytes > 0) {
-        memory.end(begunBytes);
-        begunBytes = 0;
-      }
-    }
-
-    private void forget() {
-      endBegun();
-      RequestBudget.Rest held = rest;
-      if (held != null) {
-        rest = null;
-        held.release();
-      }
-    }
-
     private void sweep(ChannelHandlerContext ctx) {
       boolean awaitsEnd = stream.getProperty(unaryKey) != null && stream.state().remoteSideOpen();
       boolean whole = missingBytes == 0 && prefixBytes == 0 && !awaitsEnd;
       if (whole && !ended) {
-        forget();
+        held.release();
       } else if (!whole && !waits && silent && memory.isWanted()) {
         // Not from within the visit of all streams, which it would change.
         ChannelTasks.execute(ctx.channel(), () -> refuse(ctx));

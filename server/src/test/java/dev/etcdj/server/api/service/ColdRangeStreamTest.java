@@ -41,6 +41,7 @@ class ColdRangeStreamTest implements StreamTransport, CallOrigin, CallExecutor {
     }
     var operation = new KvOperations.RangeStream(cold(fixture));
     var call = new StreamLifecycle<>(fixture.pipeline(), operation, this, this);
+    assertTrue(call.admit());
     call.start();
     call.onRequest(
         RangeRequest.newBuilder()
@@ -76,6 +77,7 @@ class ColdRangeStreamTest implements StreamTransport, CallOrigin, CallExecutor {
     int streams = 3 * ColdChunkReads.MAX_CHUNKS;
     for (int i = 0; i < streams; i++) {
       var call = new StreamLifecycle<>(fixture.pipeline(), operation, this, this);
+      assertTrue(call.admit());
       call.start();
       call.onRequest(request);
       call.onHalfClose();

@@ -272,7 +272,7 @@ class UnaryLifecycleTest {
 
   @Test
   void aFloodThatHasUsedUpTheMemoryForRequestsRefusesNoOtherWrite() {
-    member.admission.requests().begin(2 << 20);
+    member.admission.requests().newRequest(this).setArriving(2 << 20);
     assertNotNull(putAndGet("/b/1", 10_000, "x").response);
   }
 

@@ -26,7 +26,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -305,18 +304,21 @@ final class WatchHandlerTest {
   }
 
   @Test
-  void aLargeValuePassesTheSlowWatchersOfALargeRevision() {
-    Admission larger =
-        new Admission(
-            new Admission.Limits(new MemoryPool(80 << 20, 80 << 20), 1_000, 1, SizeLimits.NONE),
-            false,
-            new Admission.Load(() -> 0, () -> 0, _ -> {}),
-            new Admission.Clock(() -> 0, (_, _) -> {}));
-    List<Boolean> reserved =
-        Stream.of(30 << 20, 30 << 20, 3 << 20, 3 << 20, 3 << 20, 500 << 10)
-            .map(bytes -> new UnreadMessages(larger, new Client().call, () -> {}).reserve(bytes))
-            .toList();
-    assertEquals(List.of(true, false, true, true, false, true), reserved);
+  void frozenWatchersOfOneKeyDelayNoEventOfAnother() {
+    ByteString config = ByteString.copyFromUtf8("config");
+    for (int i = 0; i < 200; i++) {
+      var _ = new Client(config, 0);
+    }
+    Client healthy = new Client();
+    write(config, 50_000);
+    runTasks();
+    assertTrue(admission.streamMessages().waiting() > 100);
+    for (int bytes : List.of(5_000, 50_000, 400_000)) {
+      write(bytes);
+      runTasks();
+      assertTrue(healthy.queuedBytes > bytes, "an event of " + bytes + " bytes");
+      healthy.read();
+    }
   }
 
   @Test

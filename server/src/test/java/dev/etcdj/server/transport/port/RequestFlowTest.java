@@ -166,8 +166,8 @@ class RequestFlowTest {
   @Test
   void requestsThatWaitForMemoryDoNotBlockTheirConnection() throws Exception {
     open(64 << 20);
-    RequestBudget.Rest allMemory = memory.newRest(this, ByteString.EMPTY, () -> {}, () -> {});
-    assertTrue(allMemory.reserve(32 << 20));
+    RequestBudget.Request allMemory = memory.newRequest(this);
+    assertTrue(allMemory.reserve(32 << 20, ByteString.EMPTY, () -> {}, () -> {}));
     List<ListenableFuture<PutResponse>> waiting = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
       waiting.add(put(0, 70_000));

@@ -132,7 +132,7 @@ final class Mutants {
           Mutant.of(
               "refuse an applied write whose response has no room",
               SERVER + "api/service/UnaryLifecycle.java",
-              "case WAITING -> permit().add(bytes);",
+              "case WAITING -> awaitMemory(response);",
               "case WAITING -> { if (finish()) transport.sendError("
                   + "dev.etcdj.server.admission.RefusalReason.RESPONSE_MEMORY.exception()); }"),
           Mutant.of(

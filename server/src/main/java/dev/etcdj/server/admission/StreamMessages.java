@@ -1,11 +1,8 @@
-package dev.etcdj.server.api.service;
+package dev.etcdj.server.admission;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.admission.Admission;
-import dev.etcdj.server.admission.MemoryQueue;
-import dev.etcdj.server.admission.Waiter;
 import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import org.jspecify.annotations.Nullable;
@@ -13,20 +10,41 @@ import org.jspecify.annotations.Nullable;
 /// The memory of one stream's messages, from before they are made until the transport has room
 /// again.
 ///
-/// While memory is plentiful a short message is only counted. Otherwise it waits in
-/// [Admission#streamMessages].
+/// A message that is small beside the free memory is only counted, so clients that do not read
+/// their large messages leave room for smaller ones. The others wait in
+/// [Admission#streamMessages], where the streams of one key get no turn while they hold more than
+/// is left for other keys.
 @OwnedBy("event-loop")
-final class UnreadMessages implements Waiter {
-  /// A longer message tries the queue first. Slow clients hold such messages for long, and would
-  /// use up the memory with which ordinary events pass the queue.
-  private static final int MAX_SHORT_BYTES = 512 << 10;
+public final class StreamMessages implements Waiter {
+  /// What this class needs of its call.
+  public interface Stream {
+    /// The key that it watches or lists.
+    ByteString key();
 
-  /// Enough for a fragment, or for the largest default value with its previous one.
-  private static final int MAX_PASSING_BYTES = 4 << 20;
+    Flow flow(ByteString key);
+
+    /// Whether the transport has room.
+    boolean isReady();
+
+    /// Queues a task for the call's loop. Any thread.
+    void enqueue(Runnable task);
+
+    /// A reservation that failed may be tried again.
+    void onMemory();
+
+    /// Ends the call. Any thread.
+    void failed(EtcdException why);
+  }
+
+  /// A message passes the queue while this many of its size would fit.
+  private static final int PASSING_MESSAGES = 8;
 
   private final Admission admission;
-  private final StreamCall call;
-  private final Runnable room;
+  private final MemoryPool pool;
+  private final Stream call;
+
+  /// See [#setBatchBytes].
+  private long batchBytes;
 
   private MemoryQueue.@Nullable Reservation reservation;
   private boolean waiting;
@@ -47,22 +65,24 @@ final class UnreadMessages implements Waiter {
   /// Whether [#reserve] has refused because of that message.
   private boolean deferred;
 
-  /// @param room tells the handler that it may try again
-  UnreadMessages(Admission admission, StreamCall call, Runnable room) {
+  StreamMessages(Admission admission, Stream call) {
     this.admission = admission;
+    this.pool = admission.pool();
     this.call = call;
-    this.room = room;
   }
 
-  /// See [StreamCall#reserve].
-  boolean reserve(long bytes) {
+  /// Reserves memory for a message that is about to be made.
+  ///
+  /// @return false if the stream has to wait for [Stream#onMemory]
+  public boolean reserve(long bytes) {
     if (bytes <= Admission.UNCOUNTED_BYTES || bytes <= creditBytes) {
       return true;
     }
     if (waiting) {
       return false;
     }
-    if (mayPassQueue(bytes) && admission.pool().tryAcquire(Use.STREAM_MESSAGES, bytes)) {
+    if (PASSING_MESSAGES * bytes <= leftOf(4)) {
+      pool.add(Use.STREAM_MESSAGES, bytes);
       countedBytes += bytes;
       creditBytes += bytes;
       return true;
@@ -72,9 +92,8 @@ final class UnreadMessages implements Waiter {
       return false;
     }
     release();
-    // Each stream takes its own turns: one that is stalled must not hold up its connection.
-    reservation =
-        admission.streamMessages().newReservation(this, () -> call.flow(ByteString.EMPTY), this);
+    ByteString key = call.key();
+    reservation = admission.streamMessages().newReservation(key, () -> call.flow(key), this);
     wantedBytes = bytes;
     waiting = true;
     if (reservation.reserve(bytes)) {
@@ -84,22 +103,35 @@ final class UnreadMessages implements Waiter {
     return !waiting;
   }
 
-  /// Slow watchers of a large revision can fill the queue for long. A large value then passes it,
-  /// but leaves short messages half of their memory.
-  private boolean mayPassQueue(long bytes) {
-    if (bytes <= MAX_SHORT_BYTES) {
-      return true;
+  /// What all streams have left of `eighths` of the memory that is available to them.
+  private long leftOf(int eighths) {
+    return pool.availableBytes(Use.STREAM_MESSAGES) / 8 * eighths
+        - pool.heldBytes(Use.STREAM_MESSAGES);
+  }
+
+  /// Whether several messages may share one write. While memory is short, a client that does not
+  /// read gets one message and not a batch.
+  public boolean mayBatch() {
+    return leftOf(4) > 0;
+  }
+
+  /// What the stream may add to a full send queue, so that many messages share one flush. It is a
+  /// small part of what is left, because a client that stops reading keeps it.
+  public long maxBatchBytes() {
+    return Math.max(0, leftOf(1) / 32);
+  }
+
+  /// Counts what the stream has added to a full send queue, in place of what it added before.
+  public void setBatchBytes(long bytes) {
+    if (bytes != batchBytes) {
+      pool.add(Use.STREAM_MESSAGES, bytes - batchBytes);
+      batchBytes = bytes;
     }
-    MemoryPool pool = admission.pool();
-    long left = pool.availableBytes(Use.STREAM_MESSAGES) / 8 - pool.heldBytes(Use.STREAM_MESSAGES);
-    return !unread
-        && bytes <= Math.min(left, MAX_PASSING_BYTES)
-        && !admission.streamMessages().hasRoom(bytes);
   }
 
   @Override
   public void granted() {
-    call.loop().enqueue(this::useGrant);
+    call.enqueue(this::useGrant);
   }
 
   private void useGrant() {
@@ -109,7 +141,7 @@ final class UnreadMessages implements Waiter {
     waiting = false;
     creditBytes = wantedBytes;
     if (call.isReady()) {
-      room.run();
+      call.onMemory();
     } else {
       releaseCredit();
     }
@@ -121,7 +153,7 @@ final class UnreadMessages implements Waiter {
   }
 
   /// A message is on its way to the transport.
-  void add(int bytes) {
+  public void add(int bytes) {
     long used = bytes <= Admission.UNCOUNTED_BYTES ? 0 : Math.min(bytes, creditBytes);
     creditBytes -= used;
     uncountedBytes += bytes - used;
@@ -129,7 +161,7 @@ final class UnreadMessages implements Waiter {
   }
 
   /// The messages of [#add] are with the transport.
-  void written() {
+  public void written() {
     long bytes = uncountedBytes;
     uncountedBytes = 0;
     if (bytes <= Admission.UNCOUNTED_BYTES && !unread && creditBytes == 0) {
@@ -142,12 +174,12 @@ final class UnreadMessages implements Waiter {
     if (!unread) {
       releaseCredit();
     }
-    admission.pool().add(Use.STREAM_MESSAGES, bytes);
+    pool.add(Use.STREAM_MESSAGES, bytes);
     countedBytes += bytes;
   }
 
   /// The transport has room again. Credit that is left stays, for the fragments that follow.
-  void drained() {
+  public void drained() {
     unread = false;
     if (creditBytes <= Admission.UNCOUNTED_BYTES && !waiting) {
       release();
@@ -156,12 +188,12 @@ final class UnreadMessages implements Waiter {
     }
     if (deferred) {
       deferred = false;
-      call.loop().enqueue(room);
+      call.enqueue(call::onMemory);
     }
   }
 
-  /// See [StreamCall#releaseUnused].
-  void releaseCredit() {
+  /// Gives back what was reserved and not used.
+  public void releaseCredit() {
     if (creditBytes == 0) {
       return;
     }
@@ -172,12 +204,17 @@ final class UnreadMessages implements Waiter {
     creditBytes = 0;
   }
 
-  boolean holdsMemory() {
+  public boolean holdsMemory() {
     return countedBytes > 0 || (reservation != null && !waiting);
   }
 
-  /// Gives everything back, and stops waiting.
-  void release() {
+  void close() {
+    setBatchBytes(0);
+    release();
+  }
+
+  /// Gives the memory of messages back, and stops waiting.
+  private void release() {
     giveBack(countedBytes);
     endReservation();
     creditBytes = 0;
@@ -186,7 +223,7 @@ final class UnreadMessages implements Waiter {
 
   private void giveBack(long bytes) {
     if (bytes > 0) {
-      admission.pool().add(Use.STREAM_MESSAGES, -bytes);
+      pool.add(Use.STREAM_MESSAGES, -bytes);
       countedBytes -= bytes;
     }
   }
