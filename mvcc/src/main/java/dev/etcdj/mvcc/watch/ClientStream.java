@@ -61,6 +61,10 @@ final class ClientStream implements WatchStream {
   private boolean closed;
   private final WatchHub hub;
   private final StreamMemory memory;
+  private final QueuedMessages queued;
+
+  /// Whether the next message is made for `queued`.
+  private boolean queueing;
 
   /// Whether `memory` has refused a message in this poll.
   private boolean waitsForMemory;
@@ -76,6 +80,7 @@ final class ClientStream implements WatchStream {
   ClientStream(
       WatchHub hub, long number, Runnable wake, StreamMemory memory, long progressIntervalNanos) {
     this.memory = memory;
+    this.queued = new QueuedMessages(memory);
     this.hub = hub;
     this.group = hub.group;
     this.inbox = new StreamInbox(wake);
@@ -218,13 +223,38 @@ final class ClientStream implements WatchStream {
   @Override
   public @Nullable WatchMessage poll() {
     assert owner.isCurrent() : owner;
+    WatchMessage message = queued.isEmpty() ? make() : queued.poll();
+    if (message != null) {
+      hub.sent(message.eventCount());
+    }
+    return message;
+  }
+
+  @Override
+  public void queueEvents() {
+    assert owner.isCurrent() : owner;
+    queueing = true;
+    try {
+      for (WatchMessage next; queued.hasRoom() && (next = make()) != null; ) {
+        queued.add(next);
+      }
+    } finally {
+      queueing = false;
+    }
+  }
+
+  /// History is read only for a client that has room.
+  private boolean needsRoom() {
+    return queueing && unsyncedSender.hasWork();
+  }
+
+  private @Nullable WatchMessage make() {
     inbox.disarm();
     waitsForMemory = false;
-    while (!closed) {
+    while (!closed && !needsRoom()) {
       long told = marked.marked();
       WatchMessage message = isPaused() ? fragments.next() : next();
       if (message != null) {
-        hub.sent(message.eventCount());
         return message;
       }
       inbox.arm();
@@ -249,12 +279,12 @@ final class ClientStream implements WatchStream {
 
   @Override
   public boolean hasUnsent() {
-    return marked.pending() > 0 || unsyncedSender.hasFollowing();
+    return marked.pending() > 0 || unsyncedSender.hasFollowing() || !queued.isEmpty();
   }
 
   /// Any thread.
   long pendingEvents() {
-    return marked.pending();
+    return marked.pending() + queued.eventCount();
   }
 
   /// Lets the stream renew the [HistoryHolds] that it needs. Thread watch-sync.
@@ -280,8 +310,9 @@ final class ClientStream implements WatchStream {
 
   @Override
   public void forEachBehind(Visitor visitor) {
+    Map<Long, Long> first = queued.firstRevisions();
     for (StoreWatcher watcher : watchers.values()) {
-      watcher.visitIfBehind(visitor);
+      watcher.visitIfBehind(first.getOrDefault(watcher.id, Long.MAX_VALUE), visitor);
     }
   }
 
@@ -344,7 +375,7 @@ final class ClientStream implements WatchStream {
   }
 
   private @Nullable WatchMessage nextUnsynced() {
-    WatchMessage message = unsyncedSender.next();
+    WatchMessage message = needsRoom() ? null : unsyncedSender.next();
     if (!unsyncedSender.hasWork()) {
       requestedProgress.caughtUp();
     }
@@ -393,7 +424,7 @@ final class ClientStream implements WatchStream {
   }
 
   boolean reserve(long bytes) {
-    waitsForMemory = !memory.reserve(bytes);
+    waitsForMemory = !(queueing ? memory.mayQueue(bytes) : memory.reserve(bytes));
     return !waitsForMemory;
   }
 
@@ -442,6 +473,7 @@ final class ClientStream implements WatchStream {
     hub.streamClosed(this);
     inbox.close();
     group.leaveAll(watchers.values());
+    queued.clear();
     byAge.clear();
     watchers.clear();
     periodicProgress.close();

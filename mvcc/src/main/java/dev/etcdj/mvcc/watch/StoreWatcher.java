@@ -68,9 +68,9 @@ final class StoreWatcher {
 
   /// Any thread. The fields are read without synchronization, which the sending of each event would
   /// pay for. A value that is out of date only makes the watcher seem to be where it just was.
-  void visitIfBehind(UnsentEvents.Visitor visitor) {
+  void visitIfBehind(long firstQueued, UnsentEvents.Visitor visitor) {
     SyncedEntry marks = entry;
-    long from = firstUnsent(marks);
+    long from = Math.min(firstQueued, firstUnsent(marks));
     if (from != Long.MAX_VALUE) {
       WatchRange range = filter.range();
       visitor.behind(range.key, range.rangeEnd(), from, marks != null || following);

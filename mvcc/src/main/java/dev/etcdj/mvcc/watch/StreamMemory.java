@@ -24,4 +24,12 @@ public interface StreamMemory {
   /// Runs `task` on the stream's event loop if the client has room, or has taken bytes since the
   /// last call. The member keeps history only for such a client. Any thread.
   default void runIfReading(Runnable task) {}
+
+  /// Whether `bytes` more may be kept for a client that has no room.
+  default boolean mayQueue(long bytes) {
+    return true;
+  }
+
+  /// Counts such bytes. A negative number gives them back.
+  default void addQueued(long bytes) {}
 }

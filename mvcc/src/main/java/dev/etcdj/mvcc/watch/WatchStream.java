@@ -39,6 +39,10 @@ public interface WatchStream extends UnsentEvents, AutoCloseable {
   /// not read stops calling; nothing is prepared for it until it calls again.
   @Nullable WatchMessage poll();
 
+  /// Keeps the events that are due for a client that has no room, so that a compaction does not end
+  /// its watchers. [#poll] returns them first. While more fit, a new event wakes the stream.
+  void queueEvents();
+
   /// Names the group of streams in whose turns history is read for this one. Groups are compared
   /// with `equals`; by default all streams are in one.
   void readHistoryAs(Object group);

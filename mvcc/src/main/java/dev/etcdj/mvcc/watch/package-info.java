@@ -8,8 +8,8 @@
 ///
 /// A watcher is synced, unsynced or ended. It holds no events: every message is made when its
 /// stream polls, out of a ring or a chunk that all watchers share. So a stream that does not poll
-/// costs positions only: its watchers leave the synced group after 128 marks and are not looked at
-/// again until it polls.
+/// costs its `QueuedMessages` and positions: its watchers then leave the synced group after 128
+/// marks and are not looked at again until it polls.
 ///
 /// A delivery costs its events plus its deliveries. A commit finds watchers in `WatcherIndex`, and
 /// a watcher finds its events through `KeyBlocks` in a revision and through the index of a

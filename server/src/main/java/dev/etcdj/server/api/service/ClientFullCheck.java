@@ -30,18 +30,22 @@ final class ClientFullCheck implements Runnable {
 
   private final StreamCall call;
   private final WatchBacklog.Stream stream;
+  private final Runnable whileFull;
 
   /// Counts the turns, so that the timer of an earlier turn has no effect.
   private long turn;
 
   private boolean started;
+  private boolean found;
   private boolean awaitsPoll;
   private long pollsLeft;
   private int pollsBehindLeft;
   private long readPauses;
   private long periodNanos;
 
-  ClientFullCheck(StreamCall call, WatchBacklog.Stream stream) {
+  /// @param whileFull runs when the client is found to have no room, and at each later [#start]
+  ClientFullCheck(StreamCall call, WatchBacklog.Stream stream, Runnable whileFull) {
+    this.whileFull = whileFull;
     this.call = call;
     this.stream = stream;
     queued(0);
@@ -50,6 +54,7 @@ final class ClientFullCheck implements Runnable {
   /// The stream has queued a turn of messages. The check starts over for them.
   void queued(long bytes) {
     turn++;
+    found = false;
     started = false;
     pollsLeft = bytes / BYTES_PER_POLL;
     pollsBehindLeft = MAX_POLLS_BEHIND;
@@ -58,6 +63,9 @@ final class ClientFullCheck implements Runnable {
 
   /// The send queue is full.
   void start() {
+    if (found) {
+      whileFull.run();
+    }
     if (!started) {
       started = true;
       awaitPoll();
@@ -90,6 +98,8 @@ final class ClientFullCheck implements Runnable {
   }
 
   private void reportFull() {
+    found = true;
+    whileFull.run();
     long thisTurn = turn;
     Runnable again =
         () -> {

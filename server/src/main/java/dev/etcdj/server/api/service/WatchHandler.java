@@ -76,7 +76,7 @@ final class WatchHandler
     this.access = access;
     this.stream = context.watches().openStream(this::wake, this);
     this.backlog = context.admission().watchBacklog().open(stream);
-    this.fullCheck = new ClientFullCheck(call, backlog);
+    this.fullCheck = new ClientFullCheck(call, backlog, stream::queueEvents);
     this.progress = context.progress().open(call.connection(), call.loop(), stream);
     operation.opened(call, stream, backlog);
     call.limitQueuedBytes(QUEUED_BYTES);
@@ -99,6 +99,16 @@ final class WatchHandler
   @Override
   public void unhold(long bytes) {
     call.account().add(-bytes);
+  }
+
+  @Override
+  public boolean mayQueue(long bytes) {
+    return call.account().isPlentiful(bytes);
+  }
+
+  @Override
+  public void addQueued(long bytes) {
+    call.account().add(bytes);
   }
 
   @Override

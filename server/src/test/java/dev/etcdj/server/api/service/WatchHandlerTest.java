@@ -82,6 +82,7 @@ final class WatchHandlerTest {
     final StreamLifecycle<WatchRequest> call =
         new StreamLifecycle<>(pipeline, operation, this, this);
     final List<WatchResponse> cancellations = new ArrayList<>();
+    int events;
     int limitBytes;
     long queuedBytes;
     long takenBytes;
@@ -142,6 +143,7 @@ final class WatchHandlerTest {
     public void send(WireMessage message) {
       queuedBytes += message.serializedSize();
       WatchResponse response = InProcessClient.parse(message, WatchResponse.parser());
+      events += response.getEventsCount();
       if (response.getCanceled()) {
         cancellations.add(response);
       }
@@ -319,6 +321,26 @@ final class WatchHandlerTest {
       assertTrue(healthy.queuedBytes > bytes, "an event of " + bytes + " bytes");
       healthy.read();
     }
+  }
+
+  /// The writes of the other key push every event out of the ring, and no history is ever read.
+  @Test
+  void aPausedClientKeepsItsEventsWithoutHistoryUpToALimit() {
+    Client paused = new Client();
+    long idleBytes = admission.pool().callBytes();
+    for (int i = 0; i < 400; i++) {
+      write(VALUE_BYTES);
+      runTasks();
+      poll();
+    }
+    write(ByteString.copyFromUtf8("other"), 2 << 20);
+    int sent = paused.events;
+    assertTrue(admission.pool().callBytes() > 256 * VALUE_BYTES);
+    for (int i = 0; i < 100; i++) {
+      paused.read();
+    }
+    assertEquals(sent + 256, paused.events);
+    assertEquals(idleBytes, admission.pool().callBytes());
   }
 
   @Test
