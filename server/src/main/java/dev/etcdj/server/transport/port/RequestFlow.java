@@ -61,6 +61,11 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
 
   private boolean sweeping;
 
+  /// What all of them have received, and how much of it at the last sweep.
+  private long receivedBytes;
+
+  private long sweptBytes;
+
   private RequestFlow(
       GrpcCodec codec,
       RequestBudget memory,
@@ -138,6 +143,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
       bodies++;
       sweepLater();
     }
+    receivedBytes += data.readableBytes();
     body.receive(data, endOfStream);
   }
 
@@ -196,6 +202,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     } catch (Http2Exception failure) {
       grpc.onError(ctx, false, failure);
     }
+    sweptBytes = receivedBytes;
     sweepLater();
   }
 
@@ -213,7 +220,11 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     private boolean waits;
     private int withheldBytes;
     private boolean ended;
-    private boolean silent;
+
+    /// The sweeps since this stream last received bytes or a window, and `receivedBytes` then.
+    private int silentSweeps;
+
+    private long silentFromBytes;
 
     Body(Http2Stream stream) {
       this.stream = stream;
@@ -221,7 +232,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
 
     void receive(ByteBuf data, boolean endOfStream) throws Http2Exception {
       ended = endOfStream;
-      silent = false;
+      heard();
       int at = data.readerIndex();
       int end = data.writerIndex();
       while (at < end) {
@@ -313,7 +324,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
         return;
       }
       waits = false;
-      silent = false;
+      heard();
       try {
         windows.consumeBytes(stream, withheldBytes);
         withheldBytes = 0;
@@ -335,11 +346,25 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
       boolean whole = missingBytes == 0 && prefixBytes == 0 && !awaitsEnd;
       if (whole && !ended) {
         held.release();
-      } else if (!whole && !waits && silent && memory.isWanted()) {
+      } else if (!whole && !waits && isStalled() && memory.isWanted()) {
         // Not from within the visit of all streams, which it would change.
         ChannelTasks.execute(ctx.channel(), () -> refuse(ctx));
       }
-      silent = true;
+      silentSweeps++;
+    }
+
+    private void heard() {
+      silentSweeps = 0;
+      silentFromBytes = receivedBytes;
+    }
+
+    /// On a slow link its bytes may be behind those of other streams, but not behind more than a
+    /// window of the connection and one turn of each stream.
+    private boolean isStalled() {
+      long passed = receivedBytes - silentFromBytes;
+      return silentSweeps > 0
+          && (receivedBytes == sweptBytes
+              || passed > CONNECTION_WINDOW_BYTES + (long) bodies * WINDOW_BYTES);
     }
   }
 

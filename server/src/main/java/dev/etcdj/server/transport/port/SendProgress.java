@@ -32,7 +32,15 @@ final class SendProgress extends Http2FrameListenerDecorator implements Connecti
   private final Http2Connection connection;
   private final Http2RemoteFlowController windows;
   private final Http2Connection.PropertyKey grantedKey;
+  private final Http2Connection.PropertyKey blockedKey;
   private long polls;
+
+  /// The largest window that the connection has had. What is missing of it has not reached the
+  /// client.
+  private int largestWindow = Http2CodecUtil.DEFAULT_WINDOW_SIZE;
+
+  /// A stream has used up its window after `streamBytes`, and `connectionBytes` of all streams.
+  private record Blocked(long streamBytes, long connectionBytes) {}
 
   private SendProgress(GrpcCodec codec, Channel channel) {
     super(codec.handler().decoder().frameListener());
@@ -40,6 +48,7 @@ final class SendProgress extends Http2FrameListenerDecorator implements Connecti
     this.channel = channel;
     this.connection = codec.handler().connection();
     this.windows = codec.handler().encoder().flowController();
+    this.blockedKey = connection.newKey();
     this.grantedKey = connection.newKey();
   }
 
@@ -55,6 +64,7 @@ final class SendProgress extends Http2FrameListenerDecorator implements Connecti
       throws Http2Exception {
     Http2Stream stream = connection.stream(id);
     stream.setProperty(grantedKey, granted(stream) + bytes);
+    largestWindow = Math.max(largestWindow, windows.windowSize(connection.connectionStream()));
     listener.onWindowUpdateRead(ctx, id, bytes);
   }
 
@@ -78,11 +88,20 @@ final class SendProgress extends Http2FrameListenerDecorator implements Connecti
       return --polls;
     }
     int window = windows.windowSize(stream);
-    if (window <= 0) {
-      return windows.initialWindowSize() + granted(stream) - window;
-    }
     Http2Stream all = connection.connectionStream();
-    return Http2CodecUtil.DEFAULT_WINDOW_SIZE + granted(all) - windows.windowSize(all);
+    long allowed = Http2CodecUtil.DEFAULT_WINDOW_SIZE + granted(all);
+    long written = allowed - windows.windowSize(all);
+    if (window > 0) {
+      return written;
+    }
+    long own = windows.initialWindowSize() + granted(stream) - window;
+    Blocked blocked = stream.getProperty(blockedKey);
+    if (blocked == null || blocked.streamBytes != own) {
+      blocked = new Blocked(own, written);
+      stream.setProperty(blockedKey, blocked);
+    }
+    // On a slow link the client cannot read the stream before it has the bytes ahead of it.
+    return own + Math.min(allowed - largestWindow, blocked.connectionBytes);
   }
 
   @Override

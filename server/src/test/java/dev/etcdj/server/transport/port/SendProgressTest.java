@@ -81,6 +81,14 @@ class SendProgressTest {
       assertEquals(stalled, progress(3));
       assertNotEquals(slow, progress(1));
 
+      // The client confirms the bytes that were ahead of the stalled stream, and then later ones.
+      for (boolean wereAhead : new boolean[] {true, false}) {
+        stalled = progress(3);
+        client.write(RawHttp2.WINDOW_UPDATE, 0, 0, Ints.toByteArray(WINDOW_BYTES));
+        take(client, 1);
+        assertEquals(wereAhead, stalled != progress(3));
+      }
+
       started.get(3).abort(3);
       assertEquals(3, client.await(RawHttp2.RST_STREAM).stream());
       take(client, 1);
