@@ -15,6 +15,7 @@ public final class RequestMemory implements RequestBudget {
   final MemoryQueue queue;
   final AtomicLong resets = new AtomicLong();
   private final MemoryPool pool;
+  private final AtomicLong wideBytes = new AtomicLong();
 
   /// For a port without a member, with a pool of its own.
   public RequestMemory(long poolBytes) {
@@ -97,6 +98,20 @@ public final class RequestMemory implements RequestBudget {
     public void failed(EtcdException why) {
       refuse.run();
     }
+  }
+
+  @Override
+  public boolean tryWiden() {
+    boolean fits =
+        pool.isPlentiful(Use.ARRIVING_REQUESTS, wideBytes.get() + CONNECTION_WINDOW_BYTES)
+            && pool.isPlentiful(Use.LARGE_REQUESTS, 0);
+    wideBytes.addAndGet(fits ? CONNECTION_WINDOW_BYTES : 0);
+    return fits;
+  }
+
+  @Override
+  public void narrowed() {
+    wideBytes.addAndGet(-CONNECTION_WINDOW_BYTES);
   }
 
   @Override

@@ -42,6 +42,12 @@ public interface RequestBudget {
 
   Request newRequest(Object connection);
 
+  /// Whether one more connection may send [#CONNECTION_WINDOW_BYTES] without a reservation. If so,
+  /// [#narrowed] has to follow.
+  boolean tryWiden();
+
+  void narrowed();
+
   /// Whether other requests need memory, so that a stalled request must be reset.
   boolean isWanted();
 

@@ -179,6 +179,12 @@ final class AnswerWriter implements Runnable {
     return writeHeaders(stream, stream.isHeadersSent() ? trailers : trailers.add(HEADERS), true);
   }
 
+  /// Whether the port has opened the stream's window for a long request, which has its memory then.
+  boolean hasOpened(Http2Stream stream) {
+    var received = codec.decoder().flowController();
+    return received.initialWindowSize(stream) > received.initialWindowSize();
+  }
+
   /// Lets the client send `bytes` more.
   void giveWindow(Http2Stream stream, int bytes) {
     try {

@@ -61,15 +61,16 @@ final class RequestReader {
     unread = Unpooled.EMPTY_BUFFER;
   }
 
-  /// Allocates a long message's full length only when bytes beyond the first window arrive. The
-  /// port grants that window only after it has reserved memory for the whole message.
+  /// Allocates a long message's full length only after the port has reserved memory for it.
   private void append(ByteBuf data) {
     int needed = unread.readableBytes() + data.readableBytes();
     if (data.readableBytes() > unread.writableBytes()) {
       if (needed > expectedBytes) {
         resize(needed + Math.min(needed, RequestBudget.LIGHT_BYTES));
-      } else if (needed > RequestBudget.WINDOW_BYTES) {
+      } else if (call instanceof DirectUnaryCall && call.answers.hasOpened(call.stream)) {
         resize(expectedBytes);
+      } else if (needed > RequestBudget.WINDOW_BYTES) {
+        resize((int) Math.min(expectedBytes, 2L * needed));
       } else {
         resize(Math.min(Math.min(expectedBytes, 4 * needed), RequestBudget.WINDOW_BYTES));
       }

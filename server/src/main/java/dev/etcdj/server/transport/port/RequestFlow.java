@@ -18,6 +18,7 @@ import io.netty.handler.codec.http2.Http2FrameWriter;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// in memory until it is whole, and gives the sender a new window for each part that it has
 /// gathered. So each stream begins with a small window, and the window for the rest of a longer
 /// message is held back until [RequestBudget] has room for it. The sender's other calls go on.
+///
+/// [StreamWindows] saves that round trip while memory is plentiful.
 ///
 /// The rest stays reserved until the call has ended, because the bytes live on in the proposal.
 /// In a streaming call it is forgotten when it is whole. A unary request is served only at the end
@@ -54,6 +57,10 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
   private final Http2Connection.PropertyKey httpKey;
   private final Http2Connection.PropertyKey unaryKey;
   private @Nullable ChannelHandlerContext context;
+
+  /// Made for the first long request.
+  private @Nullable StreamWindows initialWindows;
+
   private boolean widened;
 
   /// Streams with a [Body].
@@ -129,6 +136,12 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     if (stream == null) {
       return;
     }
+    if (initialWindows != null) {
+      initialWindows.received(data.readableBytes());
+      if (windows.unconsumedBytes(stream) > WINDOW_BYTES) {
+        initialWindows.narrow();
+      }
+    }
     if (!widened) {
       widened = true;
       windows.incrementWindowSize(connection.connectionStream(), CONNECTION_WINDOW_BYTES);
@@ -176,6 +189,34 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     }
   }
 
+  private void adaptWindows(boolean wide) {
+    if (initialWindows == null) {
+      initialWindows = new StreamWindows(grpc, memory, Objects.requireNonNull(context));
+    }
+    if (wide) {
+      initialWindows.widen();
+    } else {
+      initialWindows.narrow();
+    }
+  }
+
+  /// The client has acknowledged a new size.
+  @Override
+  public void initialWindowSize(int bytes) throws Http2Exception {
+    boolean narrows = bytes < windows.initialWindowSize();
+    windows.initialWindowSize(bytes);
+    if (narrows && initialWindows != null) {
+      initialWindows.narrowAcknowledged();
+      // Netty sends a WINDOW_UPDATE only when bytes are consumed, and a stream may now have no
+      // window.
+      connection.forEachActiveStream(
+          stream -> {
+            windows.incrementWindowSize(stream, 0);
+            return true;
+          });
+    }
+  }
+
   private void sweepLater() {
     ChannelHandlerContext ctx = context;
     if (!sweeping && ctx != null) {
@@ -212,6 +253,11 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     private int prefixBytes;
     private int length;
     private boolean compressed;
+
+    /// What the present message has asked to reserve.
+    private long wantedBytes;
+
+    private long messageBytes;
 
     /// Of the present message, its prefix aside.
     private long missingBytes;
@@ -251,15 +297,39 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
           }
         }
       }
-      if (ended && missingBytes == 0) {
+      if (waits && held.hasReservation()) {
+        countUnasked();
+      } else if (ended && missingBytes == 0 && (wantedBytes == 0 || held.hasReservation())) {
         // From here on the call's account counts these bytes.
         var _ = held.setArriving(0);
       }
     }
 
+    /// Counts what a wide window has let through before the reservation. The message's buffer grows
+    /// by doubling. A whole message is served, so it stops waiting and stays counted here.
+    private void countUnasked() throws Http2Exception {
+      long arrived = messageBytes - missingBytes;
+      long bytes = arrived <= WINDOW_BYTES ? WINDOW_BYTES : Math.min(2 * arrived, messageBytes);
+      if (missingBytes == 0) {
+        bytes = wantedBytes;
+        held.release();
+        stopWaiting();
+      }
+      if (!held.setArriving(bytes)) {
+        refuseLater();
+      }
+    }
+
+    private void stopWaiting() throws Http2Exception {
+      waits = false;
+      windows.consumeBytes(stream, withheldBytes);
+      withheldBytes = 0;
+    }
+
     /// The first byte of the prefix, which tells of compression, has left `length` by now.
     private void begin(long bytes, ByteBuf start) throws Http2Exception {
       missingBytes = bytes;
+      messageBytes = bytes;
       if (held.arriving() > 0 && stream.getProperty(unaryKey) != null) {
         // The call keeps its first message until this one is whole, and then fails. To wait for
         // more memory meanwhile could deadlock.
@@ -269,7 +339,11 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
         }
         return;
       }
+      if (waits && held.hasReservation()) {
+        stopWaiting();
+      }
       held.release();
+      wantedBytes = 0;
       if (bytes <= RequestBudget.LIGHT_BYTES || (ended && bytes == start.readableBytes())) {
         return;
       }
@@ -282,15 +356,12 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
       if (bytes > WINDOW_BYTES && bytes - ClientPort.REFUSED_BYTES <= maxMessageBytes) {
         ByteString key = FirstKey.of(start.nioBuffer());
         // The inflated length is known only when the message is whole.
-        waits =
-            !held.reserve(
-                compressed ? bytes + maxMessageBytes : bytes,
-                key,
-                this::admitted,
-                this::refuseLater);
+        wantedBytes = compressed ? bytes + maxMessageBytes : bytes;
+        waits = !held.reserve(wantedBytes, key, this::admitted, this::refuseLater);
         if (!waits) {
           open();
         }
+        adaptWindows(!waits && !compressed);
       }
     }
 
@@ -320,14 +391,12 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     }
 
     private void goOn(ChannelHandlerContext ctx) {
-      if (!waits) {
+      if (!waits || !held.hasReservation()) {
         return;
       }
-      waits = false;
       heard();
       try {
-        windows.consumeBytes(stream, withheldBytes);
-        withheldBytes = 0;
+        stopWaiting();
         open();
         ctx.flush();
       } catch (Http2Exception failure) {
@@ -385,11 +454,6 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
   @Override
   public int unconsumedBytes(Http2Stream stream) {
     return windows.unconsumedBytes(stream);
-  }
-
-  @Override
-  public void initialWindowSize(int bytes) throws Http2Exception {
-    windows.initialWindowSize(bytes);
   }
 
   @Override

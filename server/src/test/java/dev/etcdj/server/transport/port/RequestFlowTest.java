@@ -30,6 +30,7 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -259,6 +260,65 @@ class RequestFlowTest {
       assertEquals(RawHttp2.ENHANCE_YOUR_CALM, client.await(longSecond).resetCode);
     }
     awaitNothingHeld();
+  }
+
+  @Test
+  void aWideWindowLetsOnlyOneConnectionWindowPassTheMemory() throws Exception {
+    open(64 << 20);
+    assertNotNull(put(0, 100_000).get());
+    awaitNothingHeld();
+    RequestBudget.Request allMemory = memory.newRequest(this);
+    assertTrue(allMemory.reserve(32 << 20, ByteString.EMPTY, () -> {}, () -> {}));
+    List<ListenableFuture<PutResponse>> burst = new ArrayList<>();
+    for (int i = 0; i < 60; i++) {
+      burst.add(put(0, 1_000_000));
+    }
+    assertNotNull(put(0, 60_000).get());
+    assertTrue(kv.served.get() <= 11, kv.served + " were served");
+    assertTrue(memory.bytes() < 52 << 20, memory.bytes() + " bytes");
+    allMemory.release();
+    assertEquals(60, Futures.allAsList(burst).get().size());
+    awaitNothingHeld();
+  }
+
+  private static byte[] prefix(int length) {
+    return ByteBuffer.allocate(5).put((byte) 0).putInt(length).array();
+  }
+
+  @Test
+  void aLongRequestWidensTheWindowsOfLaterOnesUntilOneHasToWait() throws Exception {
+    open(64 << 20);
+    try (FrameClient client = new FrameClient(port)) {
+      var headers = FrameClient.grpc("etcdserverpb.KV/Put");
+      var _ = client.exchange(headers, prefix(0));
+      for (int expected : List.of(StreamWindows.WIDE_BYTES, RequestBudget.WINDOW_BYTES)) {
+        client.frames.write(RawHttp2.DATA, 0, client.open(headers, false), prefix(100_000));
+        client.frames.flush();
+        assertEquals(
+            expected, ByteBuffer.wrap(client.frames.await(RawHttp2.SETTINGS).payload()).getInt(2));
+        var _ = memory.newRequest(this).reserve(32 << 20, ByteString.EMPTY, () -> {}, () -> {});
+      }
+    }
+  }
+
+  /// The first stream has the memory, and its bytes are behind those of the second for two sweeps.
+  @Test
+  @EnabledIfSystemProperty(named = "slow", matches = ".*")
+  void aStreamIsNotSilentWhileItsConnectionDeliversOtherRequests() throws Exception {
+    open(LIMIT);
+    try (FrameClient client = new FrameClient(port)) {
+      var headers = FrameClient.grpc("etcdserverpb.KV/Put");
+      int first = client.open(headers, false);
+      int second = client.open(headers, false);
+      client.frames.write(RawHttp2.DATA, 0, first, prefix(900_000));
+      client.frames.write(RawHttp2.DATA, 0, second, prefix(800_000));
+      for (int i = 0; i < 55; i++) {
+        client.frames.write(RawHttp2.DATA, 0, second, new byte[100]);
+        client.frames.flush();
+        Thread.sleep(200);
+      }
+      assertEquals(900_000, memory.admittedBytes());
+    }
   }
 
   /// Clients that are gone leave nothing behind.
