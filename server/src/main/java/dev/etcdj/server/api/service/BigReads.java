@@ -62,7 +62,7 @@ public final class BigReads {
   private final MemoryQueue threads;
   private final Executor executor;
   private final ListSpool spool;
-  private final ColdChunkReads coldChunks = new ColdChunkReads();
+  private final ColdReads coldReads = new ColdReads();
   private final BackgroundTurns turns = new BackgroundTurns();
 
   @GuardedBy("this")
@@ -91,8 +91,8 @@ public final class BigReads {
     return turns;
   }
 
-  ColdChunkReads coldChunks() {
-    return coldChunks;
+  ColdReads coldReads() {
+    return coldReads;
   }
 
   /// Responds to `call` with what `read` builds, when its turn comes. From here on nothing else

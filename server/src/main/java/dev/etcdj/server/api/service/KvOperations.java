@@ -32,6 +32,7 @@ import dev.etcdj.server.statemachine.wire.ResponseHeaders;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// `etcdserverpb.KV`.
@@ -40,7 +41,34 @@ final class KvOperations {
 
   // ---- reads ------------------------------------------------------------------------------------
 
-  /// Responds with what `read` builds on the event loop.
+  /// Serves a read on the event loop, off it if it may wait for the disk, or else as a large one.
+  ///
+  /// @param isSmall gets whether the store may be cold
+  private static void serve(
+      ServiceContext context,
+      UnaryCall<?> call,
+      Predicate<Boolean> isSmall,
+      Supplier<WireMessage> small,
+      Runnable large) {
+    Consumer<Supplier<WireMessage>> respond =
+        read -> {
+          if (!replied(call, read)) {
+            large.run();
+          }
+        };
+    boolean cold = context.mayBeCold();
+    if (isSmall.test(cold)) {
+      respond.accept(small);
+    } else if (cold && isSmall.test(false)) {
+      ColdReads reads = context.bigReads().coldReads();
+      call.onClose(() -> reads.cancel(call));
+      reads.submit(call, call.flow(), small, respond);
+    } else {
+      large.run();
+    }
+  }
+
+  /// Responds with what `read` returns.
   ///
   /// @return false if the read was only estimated to be small, or should be sent in pieces
   private static boolean replied(UnaryCall<?> call, Supplier<WireMessage> read) {
@@ -112,12 +140,16 @@ final class KvOperations {
     @Override
     void read(UnaryCall<RangeRequest> call, AuthInfo who) {
       RangeQuery query = Commands.query(call.request());
-      if (!ReadSize.isSmall(context.stores().kv(), query, context.mayBeCold())
-          || !replied(call, () -> read(query, who))) {
-        context
-            .bigReads()
-            .submit(call, send -> readInPlace(query, who, send), () -> readInPages(query, who));
-      }
+      serve(
+          context,
+          call,
+          cold -> ReadSize.isSmall(context.stores().kv(), query, cold),
+          () -> read(query, who),
+          () ->
+              context
+                  .bigReads()
+                  .submit(
+                      call, send -> readInPlace(query, who, send), () -> readInPages(query, who)));
     }
 
     private WireMessage read(RangeQuery query, AuthInfo who) {
@@ -360,12 +392,15 @@ final class KvOperations {
     void read(UnaryCall<TxnRequest> call, AuthInfo who) {
       var txn = Commands.convert(call.request());
       KvStore kv = context.stores().kv();
-      boolean cold = context.mayBeCold();
-      if (!ReadSize.isSmall(kv, txn, cold) || !replied(call, () -> read(txn, who))) {
-        context
-            .bigReads()
-            .submit(call, send -> readInPlace(txn, who, send), () -> readInPages(txn, who));
-      }
+      serve(
+          context,
+          call,
+          cold -> ReadSize.isSmall(kv, txn, cold),
+          () -> read(txn, who),
+          () ->
+              context
+                  .bigReads()
+                  .submit(call, send -> readInPlace(txn, who, send), () -> readInPages(txn, who)));
     }
 
     private WireMessage read(dev.etcdj.mvcc.txn.Txn txn, AuthInfo who) {

@@ -128,32 +128,15 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
     Supplier<RangeResult> read = () -> store.rangeChunk(chunk, maxBytes, counts);
     if (context.mayBeCold()) {
       reading = true;
-      context.bigReads().coldChunks().submit(() -> readOffLoop(asked, read));
+      context.bigReads().coldReads().submit(call, flow, read, result -> send(asked, result));
     } else {
       send(asked, read);
     }
   }
 
-  /// The loop has other clients, and must not wait for the disk.
-  private void readOffLoop(RangeQuery asked, Supplier<RangeResult> read) {
-    try {
-      RangeResult result = read.get();
-      finishOnLoop(() -> send(asked, () -> result));
-    } catch (RuntimeException e) {
-      finishOnLoop(() -> CallErrors.thrown(call, operation.name(), e));
-    }
-  }
-
-  private void finishOnLoop(Runnable step) {
-    call.loop()
-        .enqueue(
-            () -> {
-              try {
-                step.run();
-              } finally {
-                context.bigReads().coldChunks().done();
-              }
-            });
+  @Override
+  public void onEnd() {
+    context.bigReads().coldReads().cancel(call);
   }
 
   private void send(RangeQuery asked, Supplier<RangeResult> read) {

@@ -11,9 +11,12 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RangeStreamResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
+import dev.etcdj.server.integration.TestMember;
+import dev.etcdj.server.statemachine.auth.AuthInfo;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -74,7 +77,7 @@ class ColdRangeStreamTest implements StreamTransport, CallOrigin, CallExecutor {
             .setKey(ByteString.copyFromUtf8("k"))
             .setSerializable(true)
             .build();
-    int streams = 3 * ColdChunkReads.MAX_CHUNKS;
+    int streams = 3 * ColdReads.MAX_READS;
     for (int i = 0; i < streams; i++) {
       var call = new StreamLifecycle<>(fixture.pipeline(), operation, this, this);
       assertTrue(call.admit());
@@ -87,9 +90,29 @@ class ColdRangeStreamTest implements StreamTransport, CallOrigin, CallExecutor {
     }
     while (chunks.size() < streams) {
       Runnable next = tasks.take();
-      assertTrue(resultsFromOtherThreads.get() <= chunks.size() + ColdChunkReads.MAX_CHUNKS);
+      assertTrue(resultsFromOtherThreads.get() <= chunks.size() + ColdReads.MAX_READS);
       next.run();
     }
+  }
+
+  /// The threads of large reads are busy for good.
+  @Test
+  void aSmallRangeDoesNotWaitBehindLargeLists() throws Exception {
+    ServiceFixture fixture = new ServiceFixture();
+    for (int i = 0; i < 50; i++) {
+      var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k" + i));
+      fixture.commit(InternalRaftRequest.newBuilder().setPut(put).build());
+    }
+    RangeRequest request =
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("k"))
+            .setRangeEnd(ByteString.copyFromUtf8("l"))
+            .build();
+    List<WireMessage> sent = new CopyOnWriteArrayList<>();
+    new KvOperations.Range(cold(fixture))
+        .read(new RecordingCall<>(1, request, sent), AuthInfo.NONE);
+    TestMember.await(() -> !sent.isEmpty());
+    assertEquals(50, sent.getFirst().keyCount());
   }
 
   private static ServiceContext cold(ServiceFixture fixture) {
@@ -104,7 +127,7 @@ class ColdRangeStreamTest implements StreamTransport, CallOrigin, CallExecutor {
         base.timers(),
         base.headers(),
         new BigReads(
-            limits, fixture.admission.largeReads(), fixture.admission.listThreads(), Runnable::run),
+            limits, fixture.admission.largeReads(), fixture.admission.listThreads(), _ -> {}),
         base.admission(),
         base.snapshots(),
         base.watchTimes());
