@@ -17,6 +17,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,11 +25,17 @@ import org.slf4j.LoggerFactory;
 /// its SHA-256 (MAINT-15..18).
 ///
 /// A thread of its own reads the file and is [#CHUNKS_AHEAD] messages ahead of the caller at most.
-/// A caller that takes nothing for [#STALL_NANOS], or up to twice as long, loses the call: the rest
-/// of its file may wait on this member's disk, and only a few backups run at once.
+/// A caller that takes nothing for [#STALL_NANOS] loses the call, because the rest of its
+/// file may wait on this member's disk. Only a few backups run at once, but one whose caller pauses
+/// makes way for the next while memory is plentiful.
 final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallback {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotHandler.class);
   private static final long STALL_NANOS = TimeUnit.MINUTES.toNanos(5);
+  private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /// The buffers and threads of one backup.
+  private static final int HELD_BYTES = 4 << 20;
+
   private static final int CHUNK_BYTES = 32 << 10;
   private static final int CHUNKS_AHEAD = 16;
 
@@ -45,8 +52,10 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
   /// Sent while there was no room in the transport. On the call's loop.
   private int unread;
 
-  /// Whether a message was sent since the last look. On the call's loop.
-  private boolean moved;
+  /// For how long the caller has had no room. On the call's loop.
+  private long stalledNanos;
+
+  private final AtomicBoolean hasSlot = new AtomicBoolean(true);
 
   /// Written on the call's loop, read by the thread that sends.
   private volatile boolean ended;
@@ -107,7 +116,7 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
             .whenComplete(
                 (source, failure) -> {
                   if (failure != null) {
-                    operation.queue.end();
+                    releaseSlot();
                     call.failed(CallErrors.stopped());
                   } else {
                     lookLater();
@@ -115,23 +124,34 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
                     // its carrier from other backups.
                     if (!WorkerThreads.tryStart("snapshot-save", () -> send(source))) {
                       call.failed(RefusalReason.MAINTENANCE.exception());
-                      operation.queue.end();
+                      releaseSlot();
                       source.close();
                     }
                   }
                 });
   }
 
+  /// Any thread.
+  private void releaseSlot() {
+    if (hasSlot.getAndSet(false)) {
+      operation.queue.end();
+    }
+  }
+
   private void lookLater() {
-    var _ = context.timers().after(STALL_NANOS, () -> call.loop().execute(this::endIfStalled));
+    var _ = context.timers().after(CHECK_NANOS, () -> call.loop().execute(this::endIfStalled));
   }
 
   private void endIfStalled() {
     if (call.hasEnded()) {
       return;
     }
-    if (moved) {
-      moved = false;
+    stalledNanos += call.isReady() ? 0 : CHECK_NANOS;
+    if (stalledNanos > CHECK_NANOS && hasSlot.get() && call.account().isPlentiful(HELD_BYTES)) {
+      call.account().add(HELD_BYTES);
+      releaseSlot();
+    }
+    if (stalledNanos < STALL_NANOS) {
       lookLater();
     } else {
       giveUp(RpcError.Code.DEADLINE_EXCEEDED, "the receiver has taken nothing for 5 minutes");
@@ -164,7 +184,7 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
         giveUp(RpcError.Code.INTERNAL, String.valueOf(failure.getMessage()));
       }
     } finally {
-      operation.queue.end();
+      releaseSlot();
     }
   }
 
@@ -261,7 +281,7 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
         return;
       }
       call.send(message);
-      moved = true;
+      stalledNanos = 0;
       if (call.isReady()) {
         room.release();
       } else {
