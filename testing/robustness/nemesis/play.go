@@ -255,6 +255,7 @@ func (r *run) judge(serves bool) {
 		r.plane.Stop()
 		r.plane = nil
 	}
+	r.report(checkPools(r.members))
 	// A learner refuses to tell its hash.
 	if learner := r.cluster.learner; learner != nil {
 		err := learner.promote()

@@ -173,6 +173,25 @@ func (r *monitor) checkBounds() check.Result {
 	return check.Result{Name: "the members keep their bounds", Err: errors.Join(errs...), Detail: "at most " + r.peak.describe(liveHeapKiB)}
 }
 
+// checkPools requires the memory pools to be at their baseline after the clients have ended. A pool that
+// becomes negative logs an error, which checkLogs finds.
+func checkPools(members []*member) check.Result {
+	err := each(members, func(m *member) error {
+		if m.realEtcd {
+			return nil
+		}
+		return eventually("find the pool empty", func(ctx context.Context) error {
+			page, pageErr := m.get(ctx, "/metrics")
+			held, err := metric(page, "etcdj_server_memory_pool_call_bytes")
+			if held != 0 {
+				return fmt.Errorf("calls hold %.0f bytes on %s", held, m.name)
+			}
+			return errors.Join(pageErr, err)
+		})
+	})
+	return check.Result{Name: "closed calls hold no memory", Err: err, Detail: fmt.Sprint(len(members), " members")}
+}
+
 // checkGrowth compares the medians of the first and the last third of the series. Medians ignore the
 // connections and files that a fault leaves for a short time.
 func checkGrowth(series []usage) check.Result {

@@ -10,6 +10,7 @@ import dev.etcdj.server.api.service.UnaryLifecycle;
 import dev.etcdj.server.api.service.UnaryOperation;
 import dev.etcdj.server.api.service.UnaryTransport;
 import dev.etcdj.simulation.world.Member;
+import dev.etcdj.simulation.world.OpenCallCount;
 import dev.etcdj.simulation.world.Origin;
 import dev.etcdj.simulation.world.World;
 import java.util.function.Consumer;
@@ -22,6 +23,7 @@ final class PipelinePut implements UnaryTransport {
   private final Consumer<PutResponse> onResponse;
   private final Consumer<EtcdException> onError;
   private UnaryLifecycle<PutRequest> call;
+  private OpenCallCount calls;
 
   private PipelinePut(
       World world,
@@ -46,6 +48,8 @@ final class PipelinePut implements UnaryTransport {
     var operation = (UnaryOperation<PutRequest>) pipeline.operations().named("etcdserverpb.KV/Put");
     PipelinePut put = new PipelinePut(world, readNanos, onResponse, onError);
     put.call = new UnaryLifecycle<>(pipeline, operation, new Origin(member, false), put);
+    put.calls = member.calls();
+    put.calls.opened();
     if (put.call.admit()) {
       put.call.onRequest(request, request.toByteArray());
     }
@@ -58,12 +62,12 @@ final class PipelinePut implements UnaryTransport {
     } catch (InvalidProtocolBufferException e) {
       throw new AssertionError(e);
     }
-    world.time().after(readNanos, () -> call.loop().enqueue(call::close));
+    world.time().after(readNanos, () -> call.loop().enqueue(() -> calls.close(call)));
   }
 
   @Override
   public void sendError(EtcdException error) {
     onError.accept(error);
-    call.close();
+    calls.close(call);
   }
 }

@@ -19,10 +19,12 @@ final class IdleStreams {
 
   private final Member member;
   private final Pipeline pipeline;
+  private final OpenCallCount calls;
   private final List<IdleCall> open = new ArrayList<>();
 
   IdleStreams(Member member) {
     this.member = member;
+    this.calls = member.calls();
     this.pipeline = member.pipeline();
     for (var operation : pipeline.operations().served()) {
       if (operation instanceof StreamOperation<?> stream && !stream.takesOneRequest()) {
@@ -48,6 +50,7 @@ final class IdleStreams {
 
     void begin() {
       open.add(this);
+      calls.opened();
       if (call.admit()) {
         call.onOpen();
       }
@@ -59,7 +62,7 @@ final class IdleStreams {
       Broken.unless(error.code() == RpcError.Code.UNAVAILABLE, CHECK, () -> "not " + error.code());
       open.remove(this);
       member.world().stats().endedStreams++;
-      call.close();
+      calls.close(call);
     }
 
     @Override

@@ -65,6 +65,7 @@ public final class Member {
   private ServiceContext services;
   private Pipeline pipeline;
   private IdleStreams streams;
+  private OpenCallCount calls;
   private long wallOriginMillis = 1_700_000_000_000L;
   private MemberStorage storage;
   private int life;
@@ -157,6 +158,7 @@ public final class Member {
     }
     pipeline = newPipeline();
     streams = null;
+    calls = new OpenCallCount(pipeline.admission().pool());
     boolean hasStreams = random.nextInt(4) == 0;
     int thisLife = life;
     replica.start(
@@ -633,5 +635,9 @@ public final class Member {
         Member.this.failed(cause);
       }
     }
+  }
+
+  public OpenCallCount calls() {
+    return calls;
   }
 }
