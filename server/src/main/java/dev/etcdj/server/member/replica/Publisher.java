@@ -9,6 +9,8 @@ import dev.etcdj.server.consensus.propose.Proposer;
 import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.statemachine.state.ApplyResult;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,6 +26,11 @@ final class Publisher {
   private final Timers timers;
   private final Runnable published;
 
+  /// Only the latest attempt is repeated when it fails.
+  private final AtomicLong attempts = new AtomicLong();
+
+  private final AtomicBoolean done = new AtomicBoolean();
+
   /// @param published runs once, on the apply loop; must not block
   Publisher(ServerConfig config, long self, Proposer proposer, Timers timers, Runnable published) {
     this.config = config;
@@ -33,7 +40,14 @@ final class Publisher {
     this.published = published;
   }
 
+  /// Does nothing once the member is published. Call it again after a snapshot is installed: if
+  // that
+  /// holds the entry, the proposal gets no result before its timeout. The request is repeatable.
   void publish() {
+    if (done.get()) {
+      return;
+    }
+    long attempt = attempts.incrementAndGet();
     var request =
         ClusterMemberAttrSetRequest.newBuilder()
             .setMemberID(self)
@@ -44,10 +58,15 @@ final class Publisher {
             .build();
     var _ =
         proposer.propose(
-            InternalRaftRequest.CLUSTER_MEMBER_ATTR_SET_FIELD_NUMBER, request, this::outcome);
+            InternalRaftRequest.CLUSTER_MEMBER_ATTR_SET_FIELD_NUMBER,
+            request,
+            result -> outcome(attempt, result));
   }
 
-  private void outcome(ApplyResult result) {
+  private void outcome(long attempt, ApplyResult result) {
+    if (done.get() || (attempt != attempts.get() && result instanceof ApplyResult.Refused)) {
+      return;
+    }
     if (result instanceof ApplyResult.Refused(var error)) {
       LOG.atWarn()
           .addKeyValue("local-member-id", MemberIds.hex(self))
@@ -56,6 +75,7 @@ final class Publisher {
       var _ = timers.after(PAUSE_NANOS, this::publish);
       return;
     }
+    done.set(true);
     LOG.atInfo()
         .addKeyValue("local-member-id", MemberIds.hex(self))
         .addKeyValue("local-member-attributes", config.identity().name())

@@ -45,14 +45,12 @@ import dev.etcdj.server.durable.snapshot.StoreInstaller;
 import dev.etcdj.server.membership.PeerDirectory;
 import dev.etcdj.server.statemachine.apply.ApplyLoop;
 import dev.etcdj.server.statemachine.apply.ApplyTask;
-import dev.etcdj.server.statemachine.space.StoreSpace;
+import dev.etcdj.server.statemachine.apply.SnapshotInstaller;
 import dev.etcdj.server.statemachine.state.ClusterMembership;
 import dev.etcdj.server.statemachine.state.LeaseStore;
 import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.server.statemachine.wire.ResponseHeaders;
 import dev.etcdj.wal.WalWriter;
-import dev.etcdj.wal.io.FullDisk;
-import dev.etcdj.wal.segment.SegmentPreparer;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -90,6 +88,7 @@ public final class Replica implements AutoCloseable {
   private final ReplicaRaftEvents events;
   private final RaftLoop raft;
   private final StateMachine machine;
+  private volatile Runnable afterInstall = () -> {};
   private final ClusterWatchBacklog watchBacklog;
   private final Admission admission;
   private final MemberHealth health;
@@ -176,7 +175,7 @@ public final class Replica implements AutoCloseable {
                 storage.backend(),
                 DataDir.of(config.storage()).db(),
                 this::openKv,
-                state -> new StoreInstaller(storage.install(), state, watches),
+                state -> announcing(new StoreInstaller(storage.install(), state, watches)),
                 new DiskOfLog(storage.log().wal().preparer(), wakeups.segments())),
             new StateMachine.Others(raft, directory, seams.peers()::activeSince),
             new StateMachine.Drive(clock, wakeups.apply(), wakeups.timers()),
@@ -411,8 +410,18 @@ public final class Replica implements AutoCloseable {
           var _ = machine.timers().after(0, rollbacks::report);
           published.run();
         };
-    new Publisher(config, membership().self(), machine.proposer(), machine.timers(), known)
-        .publish();
+    Publisher publisher =
+        new Publisher(config, membership().self(), machine.proposer(), machine.timers(), known);
+    afterInstall = () -> machine.timers().after(0, publisher::publish);
+    publisher.publish();
+  }
+
+  private SnapshotInstaller announcing(StoreInstaller installer) {
+    return snapshot -> {
+      boolean installed = installer.install(snapshot);
+      afterInstall.run();
+      return installed;
+    };
   }
 
   /// Hands what other members have sent to raft. Any thread.
@@ -544,22 +553,6 @@ public final class Replica implements AutoCloseable {
     catchUpLog.close();
     machine.state().kv().close();
     storage.backend().close();
-  }
-
-  /// The log says itself what it lacks.
-  private record DiskOfLog(SegmentPreparer segments, Runnable wake) implements StoreSpace.LogDisk {
-    @Override
-    public @Nullable String shortage() {
-      FullDisk full = segments.shortage();
-      return full == null ? null : full.toString();
-    }
-
-    @Override
-    public void lookAgain() {
-      if (segments.isOutOfRoom()) {
-        wake.run();
-      }
-    }
   }
 
   /// Nobody is talked to before everything stands. Its lock is held by nobody who waits: a member
