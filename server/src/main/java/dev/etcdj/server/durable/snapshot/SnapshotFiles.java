@@ -22,13 +22,10 @@ import java.util.function.LongSupplier;
 public final class SnapshotFiles implements SnapshotStore {
   private static final String SUFFIX = ".snap.db";
 
-  /// Received between two syncs. Gigabytes of unsynced pages would stall the syncs of the WAL.
-  private static final long SYNC_BYTES = 4 << 20;
+  /// The most that is unsynced. Gigabytes of unsynced pages would stall the syncs of the WAL.
+  private static final long SYNC_BYTES = 64 << 20;
 
   private final Path folder;
-
-  /// The index of the last snapshot that was checked as it came. Read by the apply loop.
-  private volatile long checkedIndex = -1;
 
   /// @param folder exists already; the store lies in it too
   public SnapshotFiles(Path folder) {
@@ -55,7 +52,8 @@ public final class SnapshotFiles implements SnapshotStore {
   private static byte[] copy(InputStream contents, Path to) throws IOException {
     MessageDigest digest = FileDigest.sha256();
     byte[] part = new byte[BulkIo.SLICE_BYTES];
-    try (FileChannel channel = FileChannel.open(to, StandardOpenOption.WRITE)) {
+    try (FileChannel channel = FileChannel.open(to, StandardOpenOption.WRITE);
+        BackgroundSync sync = new BackgroundSync(to)) {
       for (int bytes; (bytes = contents.readNBytes(part, 0, part.length)) > 0; ) {
         digest.update(part, 0, bytes);
         for (ByteBuffer rest = ByteBuffer.wrap(part, 0, bytes); rest.hasRemaining(); ) {
@@ -65,6 +63,7 @@ public final class SnapshotFiles implements SnapshotStore {
           channel.force(false);
         }
       }
+      sync.finish();
     }
     return digest.digest();
   }
@@ -85,7 +84,6 @@ public final class SnapshotFiles implements SnapshotStore {
     long synced = nanoClock.getAsLong();
     Files.move(file, file(index), StandardCopyOption.ATOMIC_MOVE);
     syncFolder();
-    checkedIndex = index;
     return synced - began;
   }
 
@@ -97,8 +95,12 @@ public final class SnapshotFiles implements SnapshotStore {
   @Override
   public Contents open(long index, Runnable step) {
     Path file = file(index);
-    // Its records have checksums, which cover the moment between the check and the install.
-    if (index != checkedIndex || !PackedContents.isPacked(file)) {
+    if (PackedContents.isPacked(file)) {
+      // Its records have checksums, which are much faster. Earlier releases check the digest.
+      try (Contents contents = contents(file)) {
+        readAll(contents, step);
+      }
+    } else {
       FileDigest.check(file, step);
     }
     return contents(file);
@@ -129,14 +131,18 @@ public final class SnapshotFiles implements SnapshotStore {
         throw new IOException(
             file + ": expected entries up to " + index + ", found those up to " + contained);
       }
-      for (Bucket bucket : Bucket.values()) {
-        Rows rows = contents.rows(bucket);
-        while (rows.next()) {
-          // The reader checks each page or record that it comes to.
-        }
-      }
+      readAll(contents, () -> {});
     } catch (StorageException e) {
       throw new IOException(e.getMessage(), e);
+    }
+  }
+
+  /// The reader checks each page or record that it comes to.
+  private static void readAll(Contents contents, Runnable step) {
+    for (Bucket bucket : Bucket.values()) {
+      for (Rows rows = contents.rows(bucket); rows.next(); ) {
+        step.run();
+      }
     }
   }
 
