@@ -70,9 +70,12 @@ public final class MemoryDisk implements AutoCloseable {
         new SnapshotInstall(opened, new SnapshotFiles(dir.snap()), () -> {}));
   }
 
-  /// Forgets everything. No member runs on it any more.
+  /// Forgets everything. No member runs on it any more. A second call does nothing.
   @Override
   public void close() {
+    if (Files.notExists(folder)) {
+      return;
+    }
     try (Stream<Path> left = Files.walk(folder)) {
       for (Path file : left.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);
