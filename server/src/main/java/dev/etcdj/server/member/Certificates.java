@@ -126,8 +126,10 @@ final class Certificates implements AutoCloseable {
     return peers;
   }
 
-  /// Lets `metrics` tell how long the certificates still hold.
+  /// Lets `metrics` tell how long the certificates still hold, and how many are refused.
   void bind(Metrics metrics) {
+    clients.onCertificateFailure(metrics.network().certificateFailures.with("client")::increment);
+    peers.onCertificateFailure(metrics.network().certificateFailures.with("peer")::increment);
     metrics.beforeScrape(
         () -> {
           clients

@@ -76,6 +76,7 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
     server.proposalsCommitted.bind(() -> raft.view().committed());
     server.proposalsApplied.bind(machine.applier()::appliedIndex);
     server.proposalsPending.bind(machine.proposer()::pending);
+    server.walStall.bind(() -> raft.syncStallNanos() / 1e9);
     Admission admission = services.admission();
     for (RefusalReason reason : RefusalReason.values()) {
       server.requestsRefused.with(reason.label()).bind(() -> admission.refusedTotal(reason));

@@ -38,7 +38,14 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
       InstantSource wallClock) {
     this.context =
         new PeerContext(
-            identity, events, metrics, dialer, new PeerClient(dialer), nanoClock, wallClock);
+            new ClusterMismatches(identity, metrics, nanoClock),
+            identity,
+            events,
+            metrics,
+            dialer,
+            new PeerClient(dialer),
+            nanoClock,
+            wallClock);
     this.snapshots = new SnapshotSender(context);
   }
 

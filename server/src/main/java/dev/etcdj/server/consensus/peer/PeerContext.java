@@ -8,6 +8,7 @@ import java.util.function.LongSupplier;
 /// @param nanoClock for durations
 /// @param wallClock for telling the time to peers and comparing clocks, nothing else
 record PeerContext(
+    ClusterMismatches mismatches,
     PeerIdentity identity,
     PeerEvents events,
     PeerMetrics metrics,

@@ -9,6 +9,9 @@ public interface PeerMetrics {
   /// keeps what it is given for as long as it knows the peer.
   ForPeer peer(long id);
 
+  /// A request or a response came from a member of another cluster.
+  default void clusterMismatch() {}
+
   /// Counters of one peer.
   interface ForPeer {
     default void sentBytes(long bytes) {}

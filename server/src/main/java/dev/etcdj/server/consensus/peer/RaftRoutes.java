@@ -88,8 +88,13 @@ final class RaftRoutes {
     }
   }
 
+  private String refusal(HttpHeaders headers) {
+    context.mismatches().check(headers, headers.get(PeerIdentity.PEER_URLS, ""));
+    return context.identity().refusal(headers);
+  }
+
   private @Nullable HttpReply checkPost(HttpRequest head) {
-    String refusal = context.identity().refusal(head.headers());
+    String refusal = refusal(head.headers());
     if (!refusal.isEmpty()) {
       return named(HttpReply.error(412, refusal));
     }
@@ -151,7 +156,7 @@ final class RaftRoutes {
   }
 
   private Route.Body openStream(Route.HttpExchange exchange, HttpRequest head) {
-    String refusal = context.identity().refusal(head.headers());
+    String refusal = refusal(head.headers());
     if (!refusal.isEmpty()) {
       return refuse(exchange, 412, refusal);
     }

@@ -183,6 +183,7 @@ final class StreamReader {
         return;
       }
       reason = "answered with status " + status;
+      context.mismatches().check(head.headers(), String.valueOf(url));
       if (status == 410) {
         peer.removedByPeer();
       }

@@ -21,6 +21,10 @@ public final class NetworkMetrics implements PeerMetrics {
   /// Days until a certificate ends, by the kind of port and what it is shown for.
   public final Vec<Gauge> certificateDays;
 
+  /// TLS handshakes that failed because of a certificate, by the kind of port.
+  public final Vec<Counter> certificateFailures;
+
+  private final Counter clusterMismatches;
   private final String local;
   private final Vec<Gauge> active;
   private final Vec<Gauge> known;
@@ -51,6 +55,15 @@ public final class NetworkMetrics implements PeerMetrics {
         registry.counter(
             net + "client_grpc_received_bytes_total",
             "The total number of bytes received from grpc clients.");
+    certificateFailures =
+        registry.counters(
+            "etcdj_tls_certificate_failures_total",
+            "The total number of accepted connections whose TLS handshake failed because of a certificate.",
+            "endpoint");
+    clusterMismatches =
+        registry.counter(
+            "etcdj_network_cluster_mismatches_total",
+            "The total number of Raft requests and responses that came from a member of another cluster.");
     certificateDays =
         registry.gauges(
             "etcdj_tls_certificate_expiry_days",
@@ -134,6 +147,11 @@ public final class NetworkMetrics implements PeerMetrics {
             Histogram.SECONDS,
             TRANSFER,
             "From");
+  }
+
+  @Override
+  public void clusterMismatch() {
+    clusterMismatches.increment();
   }
 
   @Override

@@ -26,6 +26,9 @@ public final class ServerMetrics {
   public final Gauge proposalsApplied;
   /// Proposals waiting for commit.
   public final Gauge proposalsPending;
+
+  /// How long the WAL has kept the member waiting.
+  public final Gauge walStall;
   /// Proposals that failed or timed out.
   public final Counter proposalsFailed;
   public final Vec<Counter> requestsRefused;
@@ -157,6 +160,10 @@ public final class ServerMetrics {
     proposalsPending =
         registry.gauge(
             "etcd_server_proposals_pending", "The current number of pending proposals to commit.");
+    walStall =
+        registry.gauge(
+            "etcdj_disk_wal_stall_seconds",
+            "How long the member has been waiting for its WAL to sync; 0 if it is not waiting.");
     proposalsFailed =
         registry.counter(
             "etcd_server_proposals_failed_total", "The total number of failed proposals seen.");

@@ -1,5 +1,6 @@
 package dev.etcdj.server.transport.tls;
 
+import com.google.common.base.Throwables;
 import dev.etcdj.proto.x509.HandshakeLimits;
 import dev.etcdj.server.transport.call.LoopClock;
 import io.netty.channel.Channel;
@@ -38,10 +39,12 @@ final class Handshake extends ChannelInboundHandlerAdapter {
   private static int omitted;
 
   private final String endpoint;
+  private final Runnable onCertificateFailure;
 
   /// @param endpoint `client` or `peer`
-  Handshake(String endpoint) {
+  Handshake(String endpoint, Runnable onCertificateFailure) {
     this.endpoint = endpoint;
+    this.onCertificateFailure = onCertificateFailure;
   }
 
   @Override
@@ -51,6 +54,9 @@ final class Handshake extends ChannelInboundHandlerAdapter {
         ctx.pipeline().remove(this);
       } else {
         logRejection(endpoint, ctx.channel(), completion.cause());
+        if (isAboutCertificate(completion.cause())) {
+          onCertificateFailure.run();
+        }
       }
     }
     ctx.fireUserEventTriggered(event);
@@ -110,6 +116,13 @@ final class Handshake extends ChannelInboundHandlerAdapter {
       omitted = 0;
       return before;
     }
+  }
+
+  /// Either side may have refused the other's certificate, or the client may have sent none.
+  private static boolean isAboutCertificate(Throwable failure) {
+    return describe(failure).contains("certificate")
+        || Throwables.getCausalChain(failure).stream()
+            .anyMatch(CertificateException.class::isInstance);
   }
 
   private static String textOf(Channel channel) {

@@ -38,6 +38,9 @@ public final class Tls {
   private static final byte HANDSHAKE_RECORD = 22;
   private static final Duration BETWEEN_EXPIRY_WARNINGS = Duration.ofHours(1);
 
+  // Set before a port listens, and read by the event loops.
+  private volatile Runnable onCertificateFailure = () -> {};
+
   private final Kind kind;
   private final LargeHandshakes largeHandshakes;
   private final TlsConfig config;
@@ -232,7 +235,7 @@ public final class Tls {
                 takeTurns(pipeline, handler),
                 largeHandshakes.handler(handler),
                 handler,
-                new Handshake(kind.text())));
+                new Handshake(kind.text(), onCertificateFailure)));
     if (kind == Kind.PEER && config.asksForCertificate() && !config.skipClientSanVerification()) {
       handlers.add(new PeerAddressCheck(PeerAddresses.ofSystem(), Tls::lookUpAside));
     }
@@ -343,5 +346,10 @@ public final class Tls {
       }
     }
     return hosts;
+  }
+
+  /// Runs `action` whenever the handshake of an accepted connection fails because of a certificate.
+  public void onCertificateFailure(Runnable action) {
+    onCertificateFailure = action;
   }
 }
