@@ -3,18 +3,20 @@ package dev.etcdj.etcdctl.doctor;
 import dev.etcdj.etcdctl.doctor.Finding.Kind;
 import dev.etcdj.etcdctl.doctor.Finding.Severity;
 import dev.etcdj.etcdctl.doctor.MemberCheckup.Detail;
-import dev.etcdj.etcdctl.history.BackupProblem;
 import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.proto.etcdjpb.BackupResponse;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /// Finds a continuous backup that is stale, damaged, or another cluster's.
 final class BackupRules {
   static final String BREAKS = "etcdj_backup_breaks_total";
+
+  /// As the alert `etcdjBackupOld`.
+  private static final long STALE_MILLIS = 60_000;
 
   private final NextSteps next;
 
@@ -40,31 +42,43 @@ final class BackupRules {
             "backup snapshot", "find what deletes or changes objects; older states may be lost"));
   }
 
+  /// The backup is good if any member says so; the others may only not have heard of it.
   private Optional<Finding> backup(List<MemberCheckup> members) {
-    return BackupProblem.of(
-            members.stream()
-                .filter(one -> one.has(Detail.BACKUP))
-                .map(one -> Map.entry(one.name(), one.get(Detail.BACKUP)))
-                .toList())
-        .map(this::backup);
+    if (members.stream().anyMatch(one -> one.get(Detail.BACKUP).getState().equals("healthy"))) {
+      return Optional.empty();
+    }
+    return members.stream()
+        .filter(one -> one.has(Detail.BACKUP) && !isStarting(one.get(Detail.BACKUP)))
+        .min(Comparator.comparingLong(one -> one.get(Detail.BACKUP).getAgeMillis()))
+        .map(this::stale);
   }
 
-  private Finding backup(BackupProblem problem) {
-    BackupResponse backup = problem.status();
+  private static boolean isStarting(BackupResponse backup) {
+    boolean noSnapshotYet = backup.getState().equals("unrestorable") && backup.getRevision() == 0;
+    return (backup.getState().equals("waiting") || noSnapshotYet)
+        && backup.getAgeMillis() < STALE_MILLIS;
+  }
+
+  private Finding stale(MemberCheckup member) {
+    BackupResponse backup = member.get(Detail.BACKUP);
+    List<String> evidence = new ArrayList<>();
+    evidence.add(
+        SafeText.of(
+            "%s reports the state %s: %s."
+                .formatted(member.name(), backup.getState(), backup.getReason())));
+    if (!backup.getRemedy().isEmpty()) {
+      evidence.add(SafeText.of("Its remedy: " + backup.getRemedy() + "."));
+    }
     boolean hasState = backup.getRevision() != 0;
     return new Finding(
-        Severity.criticalIf(problem.isCritical()),
+        Severity.criticalIf(!hasState || backup.getAgeMillis() >= STALE_MILLIS),
         backup.getState().equals("refused") ? Kind.BACKUP_REFUSED : Kind.BACKUP_STALE,
         "",
         hasState
             ? "The backup is stale: a restore would lose the writes of the last %s."
                 .formatted(Units.seconds(backup.getAgeMillis() / 1e3))
             : "The members know no state that can be restored from the backup.",
-        List.of(
-            SafeText.of(
-                "%s reports the state %s: %s."
-                    .formatted(problem.member(), backup.getState(), backup.getReason())),
-            SafeText.of("Its remedy: " + backup.getRemedy() + ".")),
+        evidence,
         // The member advises a claim only if no other cluster uploads.
         backup.getRemedy().contains("backup claim")
             ? next.change("backup claim", "only if this cluster has the data that you want")

@@ -15,6 +15,7 @@ import dev.etcdj.etcdctl.inspect.Report;
 import dev.etcdj.etcdctl.slow.SlowReport;
 import dev.etcdj.etcdctl.text.ErrorText;
 import dev.etcdj.proto.etcdjpb.HistoryResponse;
+import dev.etcdj.proto.etcdjpb.HistorySample;
 import dev.etcdj.proto.status.EtcdException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -100,10 +101,16 @@ final class Bundle {
                                   : response)));
     }
     for (MemberHistory member : report.timeline().history().members()) {
+      HistoryResponse.Builder history =
+          HistoryResponse.newBuilder().addAllPeriods(member.periods());
+      // As text, the readings would take about 10 MB for each member.
+      history
+          .getPeriodsBuilderList()
+          .forEach(
+              period ->
+                  period.getSamplesBuilderList().forEach(HistorySample.Builder::clearReading));
       files.put(
-          "history-%x.txt".formatted(member.id()),
-          TextFormat.printer()
-              .printToString(HistoryResponse.newBuilder().addAllPeriods(member.periods())));
+          "history-%x.txt".formatted(member.id()), TextFormat.printer().printToString(history));
     }
     try (ZipOutputStream zip = new ZipOutputStream(out)) {
       for (Map.Entry<String, String> file : files.entrySet()) {

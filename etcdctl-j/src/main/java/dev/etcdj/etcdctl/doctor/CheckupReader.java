@@ -6,6 +6,7 @@ import dev.etcdj.client.maintenance.StatusResponse;
 import dev.etcdj.etcdctl.doctor.MemberCheckup.Detail;
 import dev.etcdj.etcdctl.doctor.MemberCheckup.Probes;
 import dev.etcdj.etcdctl.doctor.MemberCheckup.Sample;
+import dev.etcdj.etcdctl.history.MemberHistory;
 import dev.etcdj.etcdctl.inspect.MemberInspector;
 import dev.etcdj.etcdctl.inspect.MetricsPage;
 import dev.etcdj.etcdctl.inspect.Reply;
@@ -60,6 +61,9 @@ final class CheckupReader {
               start(Detail.MEMBERS, this::memberList),
               start(Detail.BACKUP, member::backup),
               start(Detail.QUOTAS, member::quotas),
+              start(
+                  Detail.TRAFFIC,
+                  () -> MemberHistory.currentTraffic(member.history().getPeriodsList())),
               start(Detail.WATCHES, () -> member.watchStreams(LISTED)),
               start(Detail.CLIENTS_BY_REQUESTS, () -> top(Group.CLIENT, Order.REQUESTS)),
               start(Detail.CLIENTS_BY_BYTES, () -> top(Group.CLIENT, Order.BYTES)),

@@ -27,6 +27,7 @@ final class ConsensusRules {
   /// @param diskIsSlow whether a slow disk explains why nothing commits
   List<Finding> check(List<MemberCheckup> members, boolean diskIsSlow) {
     List<Finding> findings = new ArrayList<>();
+    secondCluster(members).ifPresent(findings::add);
     findings.addAll(noLeader(members));
     elections(members).ifPresent(findings::add);
     if (!diskIsSlow) {
@@ -39,7 +40,8 @@ final class ConsensusRules {
             .max(Comparator.comparingLong(member -> member.status().position().raftTerm()));
     for (MemberCheckup member : members) {
       transfer(member).ifPresent(findings::add);
-      if (member.hasStatus() && member.last().hasLeader()) {
+      // A member that has just started is expected to catch up.
+      if (member.hasStatus() && member.first().hasLeader() && member.last().hasLeader()) {
         leader.flatMap(known -> lagging(member, known)).ifPresent(findings::add);
       }
     }
@@ -73,6 +75,25 @@ final class ConsensusRules {
                 known.subList(0, 1),
                 "",
                 "examines one of them; give each client the endpoints of only one")));
+  }
+
+  Optional<Finding> secondCluster(List<MemberCheckup> members) {
+    return Finding.ifAny(
+        Severity.CRITICAL,
+        Kind.SECOND_CLUSTER,
+        "",
+        "A second cluster runs beside this one, and both may take writes.",
+        members.stream()
+            .flatMap(
+                member ->
+                    member
+                        .counted(
+                            "etcdj_network_cluster_mismatches_total",
+                            member.name() + " got %s messages with another cluster ID")
+                        .stream())
+            .toList(),
+        next.after(
+            "you have stopped the cluster that lacks your data; search the logs for \"cluster ID mismatch\""));
   }
 
   private List<Finding> noLeader(List<MemberCheckup> members) {

@@ -21,6 +21,11 @@ final class DiskRules {
   private static final double VERY_SLOW_FSYNC_SECONDS = 0.256;
   private static final double SLOW_COMMIT_SECONDS = 1.024;
 
+  /// One such fsync can cost a leader its role.
+  private static final double LONG_FSYNC_SECONDS = 1.024;
+
+  private static final double STALL_SECONDS = 2;
+
   /// As the alerts `etcdHighFsyncDurations` and `etcdHighCommitDurations`.
   private static final double FSYNC_P99_SECONDS = 0.5;
 
@@ -65,6 +70,18 @@ final class DiskRules {
 
   /// An fsync that has not returned is in no histogram yet.
   private static Optional<Symptom> stalled(MemberCheckup member, List<MemberCheckup> members) {
+    double waited = member.metric("etcdj_disk_wal_stall_seconds");
+    if (waited < STALL_SECONDS) {
+      return member.probes().passive() ? Optional.empty() : withoutFsyncs(member, members);
+    }
+    String evidence = "It has waited for a WAL fsync for " + Units.seconds(waited) + ".";
+    return Optional.of(
+        new Symptom(Kind.STALLED_WAL, Severity.CRITICAL, "stalled", List.of(evidence)));
+  }
+
+  /// etcd does not report a stall, but the probes of a checkup must cause fsyncs.
+  private static Optional<Symptom> withoutFsyncs(
+      MemberCheckup member, List<MemberCheckup> members) {
     boolean hadEntries =
         member.isLeader()
             ? member.probes().timedOut() > 0 || member.probes().committed() >= MIN_FSYNCS
@@ -127,7 +144,7 @@ final class DiskRules {
     boolean mostAreSlow =
         slow > fsyncs.total() / 2 && (fsyncs.total() >= MIN_FSYNCS || verySlowSeconds > 0);
     boolean mostlyBlocked = verySlowSeconds >= Math.max(1, member.seconds() / 2);
-    if (!mostAreSlow && !mostlyBlocked) {
+    if (!mostAreSlow && !mostlyBlocked && fsyncs.countAbove(LONG_FSYNC_SECONDS) == 0) {
       return slowTail(member, Kind.SLOW_WAL, fsyncs, FSYNC_P99_SECONDS, "WAL fsyncs");
     }
     List<String> evidence = new ArrayList<>();

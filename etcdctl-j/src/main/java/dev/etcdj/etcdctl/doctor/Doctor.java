@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Reads all members and applies the rules.
 public final class Doctor {
@@ -92,18 +93,20 @@ public final class Doctor {
     return members;
   }
 
-  /// Applies all rules, and returns the worst finding first.
+  /// Applies all rules, and returns the worst finding first. [PastFindings] calls it too.
   static List<Finding> findings(List<MemberCheckup> members, Instant now, NextSteps next) {
     ConsensusRules consensus = new ConsensusRules(next);
     Optional<Finding> mixed = consensus.differentClusters(members);
     if (mixed.isPresent()) {
       // The command of any other finding, such as a compaction, could reach the wrong cluster.
-      return List.of(mixed.get());
+      return Stream.concat(mixed.stream(), consensus.secondCluster(members).stream()).toList();
     }
     List<Finding> findings = new ArrayList<>(new DiskRules(next).check(members));
     findings.addAll(consensus.check(members, !findings.isEmpty()));
     findings.addAll(new PeerRules(next).check(members));
     findings.addAll(new LoadRules(next).check(members, List.copyOf(findings)));
+    findings.addAll(new TrafficRules(next).check(members));
+    findings.addAll(new AccessRules(next).check(members));
     findings.addAll(new SpaceRules(next).check(members, now));
     findings.addAll(new PrefixQuotaRules(next).check(members));
     findings.addAll(new BackupRules(next).check(members));

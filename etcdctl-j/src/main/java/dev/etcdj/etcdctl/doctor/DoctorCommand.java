@@ -7,7 +7,6 @@ import dev.etcdj.etcdctl.doctor.Doctor.Examination;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.history.ClusterHistory;
-import dev.etcdj.etcdctl.history.Timeline;
 import dev.etcdj.etcdctl.inspect.ClusterInspector;
 import dev.etcdj.etcdctl.output.Printer;
 import dev.etcdj.etcdctl.text.GoDuration;
@@ -88,7 +87,7 @@ public final class DoctorCommand implements CtlCommand {
             ? ClusterHistory.none(since)
             : ClusterHistory.read(cluster, since);
     DoctorReport report =
-        new DoctorReport(examination.diagnosis(), Timeline.of(history, commands::ctl));
+        new DoctorReport(examination.diagnosis(), PastFindings.timeline(history, commands::ctl));
     printer.report(report);
     if (arguments.has("bundle")) {
       writeBundle(arguments.text("bundle"), examination, report, cluster);

@@ -16,8 +16,6 @@ import java.util.TreeMap;
 final class ErrorRules {
   static final String AUDIT_DROPPED = "etcdj_audit_dropped_lines_total";
 
-  private static final String HANDLED = "grpc_server_handled_total";
-
   /// The codes and shares are those of the alert `etcdHighNumberOfFailedGRPCRequests`.
   private static final Set<String> FAILURES =
       Set.of(
@@ -48,6 +46,7 @@ final class ErrorRules {
     List<Finding> findings = new ArrayList<>();
     for (MemberCheckup member : members) {
       if (!explained) {
+        timeouts(member).ifPresent(findings::add);
         failedRequests(member).ifPresent(findings::add);
       }
       refusedConnections(member).ifPresent(findings::add);
@@ -63,10 +62,27 @@ final class ErrorRules {
             .contains(finding.check());
   }
 
+  /// A client whose deadline passes mostly cancels its call before the member's own timer fires.
+  private Optional<Finding> timeouts(MemberCheckup member) {
+    long unanswered = member.calls(MemberCheckup.DATA_METHODS, MemberCheckup.UNANSWERED::contains);
+    return Finding.ifAny(
+        Severity.WARNING,
+        Kind.TIMEOUTS,
+        member.name(),
+        "Requests time out on " + member.name() + ".",
+        member.areMany(unanswered)
+            ? List.of(
+                member.lately(
+                    Units.count(unanswered)
+                        + " requests passed their deadline, or their clients gave up"))
+            : List.of(),
+        next.ranking(member, "slow", "if it lists nothing, the clients' timeouts are too short"));
+  }
+
   private Optional<Finding> failedRequests(MemberCheckup member) {
     Map<String, Map<String, Long>> codesByMethod = new TreeMap<>();
     member
-        .increases(HANDLED)
+        .increases(MemberCheckup.HANDLED)
         .forEach(
             (labels, count) -> {
               if (isJudged(labels, member)) {
@@ -108,12 +124,14 @@ final class ErrorRules {
             member, "top --by client", "the log of the client that sends them has the error"));
   }
 
-  /// The calls of a checkup are left out. Streams fail whenever a client goes away, so they count
-  /// only in a long checkup.
+  /// The calls of a checkup are left out. Streams fail whenever a client goes away, and a script
+  /// repeats a change of members until it is safe, so those count only in a long checkup.
   private static boolean isJudged(Map<String, String> labels, MemberCheckup member) {
     return !labels.getOrDefault("grpc_service", "").startsWith("etcdjpb.")
         && !"Alarm".equals(labels.get("grpc_method"))
-        && ("unary".equals(labels.get("grpc_type")) || member.isLong());
+        && (("unary".equals(labels.get("grpc_type"))
+                && !"etcdserverpb.Cluster".equals(labels.get("grpc_service")))
+            || member.isLong());
   }
 
   private static long sum(Map<String, Long> counts) {

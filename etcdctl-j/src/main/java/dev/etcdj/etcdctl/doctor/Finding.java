@@ -11,15 +11,31 @@ import java.util.Optional;
 /// @param summary one sentence
 /// @param evidence the measurements behind it, a sentence each
 /// @param next the command to run next; a shell comment may follow it
+/// @param subject the key, prefix or client that it is about; empty if there is none
 public record Finding(
     Severity severity,
     Kind kind,
     String member,
     String summary,
     List<String> evidence,
-    String next) {
+    String next,
+    String subject) {
   static final Comparator<Finding> WORST_FIRST =
       Comparator.comparing(Finding::severity).thenComparing(Finding::check);
+
+  Finding(
+      Severity severity,
+      Kind kind,
+      String member,
+      String summary,
+      List<String> evidence,
+      String next) {
+    this(severity, kind, member, summary, evidence, next, "");
+  }
+
+  Finding about(String name) {
+    return new Finding(severity, kind, member, summary, evidence, next, name);
+  }
 
   /// Returns a finding if there is evidence for it.
   static Optional<Finding> ifAny(
@@ -80,6 +96,7 @@ public record Finding(
     CLOCKS,
     NETWORK,
     ERRORS,
+    ACCESS,
     AUDIT,
     FRAGMENTATION,
     SECURITY;
@@ -91,9 +108,10 @@ public record Finding(
   }
 
   /// What exactly was found. `IncidentCoverageTest` requires a test for each that causes it on real
-  /// members and ends it with the printed commands.
+  /// members, ends it with the printed commands, and then finds it in the history.
   public enum Kind {
     DIFFERENT_CLUSTERS(Check.DIFFERENT_CLUSTERS),
+    SECOND_CLUSTER(Check.DIFFERENT_CLUSTERS),
     NO_LEADER(Check.NO_LEADER),
     CUT_OFF(Check.NO_LEADER),
     NOSPACE(Check.ALARM),
@@ -111,11 +129,15 @@ public record Finding(
     LEADER_TRANSFER(Check.ELECTIONS),
     STORE_QUOTA(Check.QUOTA),
     INDEX_MEMORY(Check.QUOTA),
+    GROWTH(Check.QUOTA),
     PREFIX_NEARLY_FULL(Check.PREFIX_QUOTA),
     PREFIX_REFUSES(Check.PREFIX_QUOTA),
     QUOTA_FILE(Check.PREFIX_QUOTA),
     DOMINANT_CLIENT(Check.DOMINANT_CLIENT),
+    REPEATED_LISTS(Check.DOMINANT_CLIENT),
     HOT_KEY(Check.HOT_KEY),
+    FREQUENT_WRITES(Check.HOT_KEY),
+    GC_PAUSES(Check.OVERLOAD),
     REFUSED_REQUESTS(Check.OVERLOAD),
     REFUSED_CONNECTIONS(Check.OVERLOAD),
     SLOW_REQUESTS(Check.OVERLOAD),
@@ -132,6 +154,10 @@ public record Finding(
     BROKEN_LINK(Check.NETWORK),
     SLOW_LINK(Check.NETWORK),
     FAILED_REQUESTS(Check.ERRORS),
+    TIMEOUTS(Check.ERRORS),
+    REFUSED_LOGINS(Check.ACCESS),
+    PERMISSION_DENIED(Check.ACCESS),
+    REFUSED_CERTIFICATES(Check.ACCESS),
     AUDIT_DROPPED(Check.AUDIT),
     FRAGMENTATION(Check.FRAGMENTATION),
     OPEN_PEER_PORT(Check.SECURITY);

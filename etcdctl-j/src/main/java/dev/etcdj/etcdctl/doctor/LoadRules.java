@@ -28,6 +28,7 @@ final class LoadRules {
 
   private static final double SLOW_REQUEST_SECONDS = 0.512;
   private static final int MIN_SLOW_REQUESTS = 10;
+  private static final double MIN_GC_SECONDS = 0.5;
   private static final long STALL_MILLIS = 5_000;
 
   /// As the alert `etcdGRPCRequestsSlow`.
@@ -54,6 +55,7 @@ final class LoadRules {
     for (MemberCheckup member : members) {
       Optional<Finding> overload = overload(member);
       overload.ifPresent(findings::add);
+      garbageCollection(member).ifPresent(findings::add);
       // On a healthy member it is normal that one client, such as an API server, sends the most.
       if (overload.isPresent() || others.stream().anyMatch(other -> troubles(other, member))) {
         dominant(member, Detail.CLIENTS_BY_BYTES, Order.BYTES, Kind.DOMINANT_CLIENT)
@@ -73,6 +75,22 @@ final class LoadRules {
   private static boolean troubles(Finding finding, MemberCheckup member) {
     return TROUBLE.contains(finding.check())
         && (finding.member().isEmpty() || finding.member().equals(member.name()));
+  }
+
+  private Optional<Finding> garbageCollection(MemberCheckup member) {
+    double paused = member.increase("jvm_gc_pause_seconds_sum");
+    return Finding.ifAny(
+        Severity.WARNING,
+        Kind.GC_PAUSES,
+        member.name(),
+        "Garbage collection slows " + member.name() + " down.",
+        paused < Math.max(MIN_GC_SECONDS, member.seconds() / 5)
+            ? List.of()
+            : List.of(member.lately("it paused for " + Units.seconds(paused))),
+        next.ranking(
+            member,
+            "top --by client --sort bytes",
+            "throttle the busiest client, or raise --memory-limit"));
   }
 
   private Optional<Finding> overload(MemberCheckup member) {
@@ -95,6 +113,10 @@ final class LoadRules {
       evidence.add(
           "In the last %s, %s of its %s requests took over half a second."
               .formatted(window, Units.count((long) slow), Units.count((long) requests.total())));
+    }
+    long logged = Math.round(member.increase("etcdj_server_slow_requests_total"));
+    if (member.areMany(logged)) {
+      evidence.add(member.lately("its slow log counted " + Units.count(logged) + " requests"));
     }
     evidence.addAll(slowMethods(member));
     if (evidence.isEmpty()) {
@@ -179,15 +201,16 @@ final class LoadRules {
     }
     return Optional.of(
         new Finding(
-            Severity.WARNING,
-            Kind.STALLED_WATCHER,
-            member.name(),
-            stalled.size() == 1
-                ? "The client %s does not read its watch events from %s."
-                    .formatted(SafeText.of(stalled.getFirst().getAddress()), member.name())
-                : "Several clients do not read their watch events from " + member.name() + ".",
-            stalled.stream().map(LoadRules::describe).toList(),
-            next.read("top --by watcher", "restart the clients that are stalled")));
+                Severity.WARNING,
+                Kind.STALLED_WATCHER,
+                member.name(),
+                stalled.size() == 1
+                    ? "The client %s does not read its watch events from %s."
+                        .formatted(SafeText.of(stalled.getFirst().getAddress()), member.name())
+                    : "Several clients do not read their watch events from " + member.name() + ".",
+                stalled.stream().map(LoadRules::describe).toList(),
+                next.read("top --by watcher", "restart the clients that are stalled"))
+            .about(stalled.getFirst().getAddress()));
   }
 
   private static String describe(WatchStreamInfo stream) {

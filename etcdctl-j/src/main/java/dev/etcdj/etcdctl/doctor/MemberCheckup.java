@@ -9,6 +9,7 @@ import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.proto.etcdjpb.BackupResponse;
 import dev.etcdj.proto.etcdjpb.CertificateInfo;
 import dev.etcdj.proto.etcdjpb.DescribeResponse;
+import dev.etcdj.proto.etcdjpb.HistoryPeriod;
 import dev.etcdj.proto.etcdjpb.QuotasResponse;
 import dev.etcdj.proto.etcdjpb.TopResponse;
 import dev.etcdj.proto.etcdjpb.UsageResponse;
@@ -19,6 +20,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +39,20 @@ record MemberCheckup(
     Probes probes,
     Map<Detail<?>, Message> details) {
   static final String HAS_LEADER = "etcd_server_has_leader";
+  static final String HANDLED = "grpc_server_handled_total";
+  static final String START_TIME = "process_start_time_seconds";
+
+  /// Stands for the method where a history has not recorded it.
+  static final String ANY_DATA_METHOD = "KV and Lease";
+
+  /// The calls that applications make, and a checkup does not.
+  static final Set<String> DATA_METHODS =
+      Set.of("Range", "Put", "DeleteRange", "Txn", "LeaseGrant", "LeaseRevoke", ANY_DATA_METHOD);
+
+  /// The codes of a call whose client stopped waiting.
+  static final Set<String> UNANSWERED = Set.of("Canceled", "DeadlineExceeded");
+
+  private static final int MANY_REQUESTS = 10;
 
   /// In a shorter checkup, one pause of a member decides a 99th percentile.
   private static final double LONG_SECONDS = 60;
@@ -73,6 +90,14 @@ record MemberCheckup(
       return !metrics.series().isEmpty();
     }
 
+    long calls(Set<String> methods, Predicate<String> code) {
+      return metrics.series().getOrDefault(HANDLED, List.of()).stream()
+          .filter(one -> methods.contains(one.labels().getOrDefault("grpc_method", "")))
+          .filter(one -> code.test(one.labels().getOrDefault("grpc_code", "")))
+          .mapToLong(one -> Math.round(one.value()))
+          .sum();
+    }
+
     /// A peer that has never been connected has no series.
     boolean lacksConnectionTo(long peer) {
       return hasMetrics()
@@ -84,8 +109,14 @@ record MemberCheckup(
   }
 
   /// The outcome of the requests that were sent through this member's Raft log between the samples.
-  record Probes(int committed, int timedOut) {
+  ///
+  /// @param passive whether they were those of the member's clients, as in a history
+  record Probes(int committed, int timedOut, boolean passive) {
     static final Probes NONE = new Probes(0, 0);
+
+    Probes(int committed, int timedOut) {
+      this(committed, timedOut, false);
+    }
   }
 
   /// Names a response of a member.
@@ -118,6 +149,10 @@ record MemberCheckup(
     static final Detail<TopResponse> CLIENTS_BY_BYTES = top("clients-by-bytes");
     static final Detail<TopResponse> KEYS_BY_REQUESTS = top("keys-by-requests");
     static final Detail<TopResponse> PREFIXES_BY_BYTES = top("prefixes-by-bytes");
+
+    /// The rankings of the last minute, and the samples up to its end.
+    static final Detail<HistoryPeriod> TRAFFIC =
+        new Detail<>("traffic", HistoryPeriod.class, HistoryPeriod.getDefaultInstance());
 
     private static Detail<TopResponse> top(String name) {
       return new Detail<>(name, TopResponse.class, TopResponse.getDefaultInstance());
@@ -217,10 +252,9 @@ record MemberCheckup(
 
   /// Whether both samples have metrics, and of the same process.
   boolean hasChanges() {
-    String start = "process_start_time_seconds";
     return first.hasMetrics()
         && last.hasMetrics()
-        && Math.abs(first.metrics.sum(start) - metric(start)) < 1;
+        && Math.abs(first.metrics.sum(START_TIME) - metric(START_TIME)) < 1;
   }
 
   /// Returns how much a metric has grown between the samples.
@@ -241,6 +275,16 @@ record MemberCheckup(
       added.values().removeIf(count -> count <= 0);
     }
     return added;
+  }
+
+  /// Returns how many calls of these methods ended with such a code between the samples.
+  long calls(Set<String> methods, Predicate<String> code) {
+    return hasChanges() ? last.calls(methods, code) - first.calls(methods, code) : 0;
+  }
+
+  /// Whether that is at least ten requests, and a tenth of those of the applications.
+  boolean areMany(long requests) {
+    return requests >= MANY_REQUESTS && requests >= calls(DATA_METHODS, _ -> true) / 10;
   }
 
   /// Returns what a histogram has recorded between the samples.

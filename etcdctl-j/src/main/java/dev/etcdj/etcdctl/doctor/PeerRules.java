@@ -112,7 +112,9 @@ final class PeerRules {
 
   private Optional<Finding> disconnected(ClusterMember peer, List<MemberCheckup> members) {
     List<MemberCheckup> without =
-        members.stream().filter(one -> one.last().lacksConnectionTo(peer.id())).toList();
+        members.stream()
+            .filter(one -> one.id() != 0 && one.last().lacksConnectionTo(peer.id()))
+            .toList();
     if (without.isEmpty()) {
       return Optional.empty();
     }

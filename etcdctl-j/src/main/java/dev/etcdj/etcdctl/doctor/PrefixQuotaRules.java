@@ -86,15 +86,16 @@ final class PrefixQuotaRules {
                     "The prefix uses %s of %s."
                         .formatted(Units.count(quota.getUsed()), Units.count(quota.getLimit()))));
     return new Finding(
-        Severity.CRITICAL,
-        Kind.PREFIX_REFUSES,
-        "",
-        "The quota %s refuses writes to %s."
-            .formatted(
-                SafeText.of(limit.resource),
-                limit.prefix.isEmpty() ? "all keys" : SafeText.of(limit.prefix)),
-        evidence,
-        remedy(limit));
+            Severity.CRITICAL,
+            Kind.PREFIX_REFUSES,
+            "",
+            "The quota %s refuses writes to %s."
+                .formatted(
+                    SafeText.of(limit.resource),
+                    limit.prefix.isEmpty() ? "all keys" : SafeText.of(limit.prefix)),
+            evidence,
+            remedy(limit))
+        .about(limit.prefix);
   }
 
   private String remedy(Limit limit) {
@@ -110,23 +111,24 @@ final class PrefixQuotaRules {
 
   private Finding prefixQuota(QuotaUsage quota) {
     return new Finding(
-        Severity.criticalIf(quota.getEnforced() && usedShare(quota) >= PREFIX_FULL),
-        Kind.PREFIX_NEARLY_FULL,
-        "",
-        "The prefix %s is at %s of its quota %s."
-            .formatted(
-                SafeText.of(quota.getPrefix()),
-                Units.percent(usedShare(quota), 1),
-                SafeText.of(quota.getResource())),
-        List.of(
-            "It uses %s of %s. %s"
+            Severity.criticalIf(quota.getEnforced() && usedShare(quota) >= PREFIX_FULL),
+            Kind.PREFIX_NEARLY_FULL,
+            "",
+            "The prefix %s is at %s of its quota %s."
                 .formatted(
-                    Units.count(quota.getUsed()),
-                    Units.count(quota.getLimit()),
-                    quota.getEnforced()
-                        ? "Writes beyond the limit are refused."
-                        : "The limit is only observed.")),
-        remedy(Limit.of(quota)));
+                    SafeText.of(quota.getPrefix()),
+                    Units.percent(usedShare(quota), 1),
+                    SafeText.of(quota.getResource())),
+            List.of(
+                "It uses %s of %s. %s"
+                    .formatted(
+                        Units.count(quota.getUsed()),
+                        Units.count(quota.getLimit()),
+                        quota.getEnforced()
+                            ? "Writes beyond the limit are refused."
+                            : "The limit is only observed.")),
+            remedy(Limit.of(quota)))
+        .about(Limit.of(quota).prefix);
   }
 
   private Optional<Finding> quotaFile(MemberCheckup member) {

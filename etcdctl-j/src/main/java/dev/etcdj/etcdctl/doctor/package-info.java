@@ -5,6 +5,9 @@
 /// read no clock. They judge counters by their change during the checkup, never by their totals, so
 /// that trouble that is over is not reported and new trouble is not averaged away. `Notes` says
 /// what they could not judge. `NextSteps` and `CommandLines` write the commands of the findings.
+///
+/// `PastFindings` runs the same rules over the history, which `RecordedCheckups` turns into
+/// checkups.
 @NullMarked
 package dev.etcdj.etcdctl.doctor;
 

@@ -11,9 +11,9 @@ import java.util.Map;
 
 /// Joins the observations of one trouble, which come from successive samples or from several
 /// members, into one entry. Not thread-safe.
-final class Episodes {
+public final class Episodes {
   /// Trouble that returns within this time is the same episode.
-  static final Duration GAP = Duration.ofSeconds(15);
+  public static final Duration GAP = Duration.ofSeconds(15);
 
   private record Subject(TimelineEntry.Kind kind, String member, Object name) {}
 
@@ -22,14 +22,14 @@ final class Episodes {
   private final Map<Subject, List<Observation>> observations = new LinkedHashMap<>();
 
   /// @param name tells apart troubles of one kind and member, such as two hot keys
-  /// @param weight an episode has the text of its observation with the highest weight
-  void add(Object name, long weight, TimelineEntry entry) {
+  /// @param weight an episode has the text of its last observation with the highest weight
+  public void add(Object name, long weight, TimelineEntry entry) {
     observations
         .computeIfAbsent(new Subject(entry.kind(), entry.member(), name), _ -> new ArrayList<>())
         .add(new Observation(entry, weight));
   }
 
-  List<TimelineEntry> entries() {
+  public List<TimelineEntry> entries() {
     List<TimelineEntry> entries = new ArrayList<>();
     for (List<Observation> ofSubject : observations.values()) {
       ofSubject.sort(Comparator.comparing(one -> one.entry.start()));
@@ -48,7 +48,7 @@ final class Episodes {
   }
 
   private static Observation join(Observation first, Observation second) {
-    Observation worst = second.weight > first.weight ? second : first;
+    Observation worst = second.weight >= first.weight ? second : first;
     Instant one = first.entry.end();
     Instant other = second.entry.end();
     Instant end = one == null || other == null ? null : Collections.max(List.of(one, other));

@@ -48,7 +48,7 @@ public final class HistoryTimes {
   }
 
   /// Returns the arguments of the command that shows a ranking of the time just before `endMillis`.
-  static String topBefore(long endMillis, String ranking) {
+  public static String topBefore(long endMillis, String ranking) {
     return "top --at "
         + format(Instant.ofEpochMilli(endMillis).minusSeconds(4))
         + " --by "

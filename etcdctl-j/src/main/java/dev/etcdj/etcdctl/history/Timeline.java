@@ -32,23 +32,24 @@ public record Timeline(
   private static final Set<Kind> ABSENCES =
       Set.of(Kind.STOP, Kind.CRASH, Kind.PAUSE, Kind.MEMBERSHIP);
 
-  /// Applies the rules. The next commands have no flags for the connection.
-  public static Timeline of(ClusterHistory history) {
-    return of(history, arguments -> "etcdctl-j " + arguments);
-  }
+  /// States whose start and end the members record as events, to the second. Their findings get no
+  /// entries of their own, so a sample that falls into a planned restart shows no trouble.
+  private static final Set<Kind> TIMED_BY_EVENTS =
+      Set.of(Kind.NO_LEADER, Kind.UNREACHABLE, Kind.ALARM);
 
-  /// Applies the rules.
-  public static Timeline of(ClusterHistory history, UnaryOperator<String> commands) {
-    Episodes episodes = new Episodes();
-    for (MemberHistory member : history.members()) {
-      SampleRules.check(member, episodes);
-      TrafficRules.check(member, episodes);
-    }
-    BackupProblem.check(history, episodes);
-    List<TimelineEntry> all = new ArrayList<>(EventRules.check(history, episodes));
-    all.addAll(episodes.entries());
-    all.addAll(LossRules.check(history));
-    all.addAll(ElectionRules.check(history, all));
+  /// Merges the members' events with what `doctor`'s rules have found in their samples.
+  public static Timeline of(
+      ClusterHistory history, List<TimelineEntry> findings, UnaryOperator<String> commands) {
+    List<TimelineEntry> events = EventEntries.of(history);
+    List<TimelineEntry> all = new ArrayList<>();
+    events.forEach(event -> all.add(event.withFindings(findingsOf(event, findings))));
+    findings.stream()
+        .filter(
+            finding ->
+                !TIMED_BY_EVENTS.contains(finding.kind()) && !isRollingRestart(finding, events))
+        .forEach(all::add);
+    all.addAll(LossEntries.of(history));
+    all.addAll(ElectionEntries.of(history, all));
     return new Timeline(
         history,
         all.stream()
@@ -57,6 +58,32 @@ public record Timeline(
             .sorted(Comparator.comparing(TimelineEntry::start).thenComparing(TimelineEntry::kind))
             .toList(),
         commands);
+  }
+
+  private static List<String> findingsOf(TimelineEntry event, List<TimelineEntry> findings) {
+    Kind kind =
+        event.kind() == Kind.CRASH || event.kind() == Kind.PAUSE ? Kind.UNREACHABLE : event.kind();
+    return findings.stream()
+        .filter(
+            finding ->
+                finding.kind() == kind && TIMED_BY_EVENTS.contains(kind) && finding.overlaps(event))
+        .filter(
+            finding ->
+                finding.member().isEmpty()
+                    ? kind == event.kind()
+                    : finding.member().equals(event.member()))
+        .flatMap(finding -> finding.findings().stream())
+        .distinct()
+        .toList();
+  }
+
+  /// Each leader that is shut down hands over, so a fast rolling restart has several elections.
+  private static boolean isRollingRestart(TimelineEntry finding, List<TimelineEntry> events) {
+    return finding.kind() == Kind.ELECTION
+        && finding.member().isEmpty()
+        && events.stream()
+            .anyMatch(
+                event -> event.kind() == Kind.STOP && finding.isNear(event.start(), PEER_DELAY));
   }
 
   /// Whether the unreachable member is known to have been away from the start to the end.
@@ -92,6 +119,7 @@ public record Timeline(
   private JsonObject json(TimelineEntry entry) {
     JsonObject json = new JsonObject();
     json.addProperty("kind", entry.kind().word());
+    json.add("findings", Report.array(entry.findings()));
     json.addProperty("trouble", entry.kind().isTrouble());
     json.addProperty("member", entry.member());
     json.addProperty("start", HistoryTimes.format(entry.start()));

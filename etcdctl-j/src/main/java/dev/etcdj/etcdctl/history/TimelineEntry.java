@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// @param evidence the measurements behind it, a sentence each
 /// @param next arguments of `etcdctl-j` that show more, or of `etcdutl-j undo` for lost keys; empty
 ///     if there are none
+/// @param findings the kinds of `doctor`'s findings that it stands for, as in JSON
 public record TimelineEntry(
     Kind kind,
     String member,
@@ -21,24 +22,29 @@ public record TimelineEntry(
     @Nullable Instant end,
     String summary,
     List<String> evidence,
-    String next) {
+    String next,
+    List<String> findings) {
   /// What happened. Entries of the same time are listed in this order, causes before their effects.
   public enum Kind {
     START(false),
     STOP(false),
     CRASH(true),
     PAUSE(true),
+    SECOND_CLUSTER(true),
     UNREACHABLE(true),
     SLOW_DISK(true),
     GC(true),
     HOT_KEY(true),
     REPEATED_LISTS(true),
+    DOMINANT_CLIENT(true),
     GROWTH(true),
+    SPACE(true),
     KEYS_LOST(true),
     STALLED_WATCHER(true),
     NO_LEADER(true),
     ELECTION(true),
     LEADER_TRANSFER(false),
+    REPLICATION(true),
     ALARM(true),
     PREFIX_QUOTA(true),
     OVERLOAD(true),
@@ -46,6 +52,8 @@ public record TimelineEntry(
     ERRORS(true),
     DENIED(true),
     BACKUP(true),
+    CERTIFICATE(true),
+    AUDIT(true),
     MEMBERSHIP(false),
     COMPACTION(false),
     DEFRAGMENTATION(false),
@@ -81,18 +89,28 @@ public record TimelineEntry(
         Instant.ofEpochMilli(endMillis),
         summary,
         List.of(),
-        "");
+        "",
+        List.of());
   }
 
   TimelineEntry with(List<String> sentences, String arguments) {
-    return new TimelineEntry(kind, member, start, end, summary, sentences, arguments);
+    return new TimelineEntry(kind, member, start, end, summary, sentences, arguments, findings);
   }
 
   TimelineEntry during(Instant from, @Nullable Instant to) {
-    return new TimelineEntry(kind, member, from, to, summary, evidence, next);
+    return new TimelineEntry(kind, member, from, to, summary, evidence, next, findings);
   }
 
-  TimelineEntry notOverIf(boolean condition) {
+  TimelineEntry withFindings(List<String> kinds) {
+    return new TimelineEntry(kind, member, start, end, summary, evidence, next, kinds);
+  }
+
+  boolean overlaps(TimelineEntry other) {
+    return isNear(other.start, Duration.ZERO) || other.isNear(start, Duration.ZERO);
+  }
+
+  /// Returns it without an end if the condition holds.
+  public TimelineEntry notOverIf(boolean condition) {
     return condition ? during(start, null) : this;
   }
 

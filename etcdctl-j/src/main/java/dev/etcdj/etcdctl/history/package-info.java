@@ -1,7 +1,8 @@
 /// Reads the last hour from the members, and tells what happened in it.
 ///
-/// Read in this order: [ClusterHistory], [MemberHistory], [Timeline], then the rules. They are
-/// functions of the histories: `SampleRules`, `TrafficRules`, `EventRules` and `ElectionRules`.
+/// Read in this order: [ClusterHistory], [MemberHistory], [Timeline], then `EventEntries`,
+/// `ElectionEntries` and `LossEntries`, which put the recorded events into words. The rules that
+/// judge the samples are those of the `doctor` package.
 @NullMarked
 package dev.etcdj.etcdctl.history;
 

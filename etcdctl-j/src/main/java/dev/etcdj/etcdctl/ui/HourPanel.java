@@ -2,8 +2,8 @@ package dev.etcdj.etcdctl.ui;
 
 import com.google.gson.JsonObject;
 import dev.etcdj.etcdctl.doctor.CommandLines;
+import dev.etcdj.etcdctl.doctor.PastFindings;
 import dev.etcdj.etcdctl.history.ClusterHistory;
-import dev.etcdj.etcdctl.history.Timeline;
 import dev.etcdj.etcdctl.inspect.ClusterInspector;
 import dev.etcdj.etcdctl.top.Rankings;
 import dev.etcdj.proto.etcdjpb.HistoryLatency;
@@ -97,7 +97,7 @@ final class HourPanel {
         cluster.members().stream()
             .map(member -> samples(history, member.name(), member.id()))
             .toList(),
-        Timeline.of(history, commands::ctl).json());
+        PastFindings.timeline(history, commands::ctl).json());
   }
 
   private static MemberSamples samples(ClusterHistory history, String name, long id) {

@@ -7,11 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.doctor.PastFindings;
 import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.etcdctl.top.Rankings;
 import dev.etcdj.proto.etcdjpb.HistoryEvent;
 import dev.etcdj.proto.etcdjpb.HistoryEvent.Kind;
 import dev.etcdj.proto.etcdjpb.HistoryPeriod;
+import dev.etcdj.proto.etcdjpb.HistoryReading;
 import dev.etcdj.proto.etcdjpb.HistoryResponse;
 import dev.etcdj.proto.etcdjpb.HistorySample;
 import dev.etcdj.proto.etcdjpb.TopRequest;
@@ -60,8 +62,9 @@ class TimelineTest {
           response.getHeaderBuilder().setMemberId(id);
           members.add(MemberHistory.of("m" + id, response.build(), NOW, BEGIN));
         });
-    return Timeline.of(
-        new ClusterHistory(BEGIN, NOW, members, ClusterHistory.names(members), List.of()));
+    return PastFindings.timeline(
+        new ClusterHistory(BEGIN, NOW, members, ClusterHistory.names(members), List.of()),
+        words -> "etcdctl-j " + words);
   }
 
   private void assertTrouble(String... expected) {
@@ -80,7 +83,7 @@ class TimelineTest {
 
   private void theOthersLoseTheLeader() {
     for (int member : List.of(2, 3)) {
-      event(member, 100, Kind.PEER_LOST).setMember(1).setDetail("m1");
+      event(member, 98 + member, Kind.PEER_LOST).setMember(1).setDetail("m1");
       event(member, 100, Kind.LEADER_LOST).setMember(1);
       event(member, 101, Kind.LEADER_ELECTED).setMember(2).setNumber(5).setPreviousLeader(1);
     }
@@ -88,6 +91,7 @@ class TimelineTest {
 
   private void itReturns() {
     event(1, 200, Kind.STARTED);
+    event(1, 201, Kind.LEADER_ELECTED);
     event(2, 201, Kind.PEER_CONNECTED).setMember(1);
     event(3, 201, Kind.PEER_CONNECTED).setMember(1);
   }
@@ -146,7 +150,9 @@ class TimelineTest {
     sample(10).getBackupBuilder().setState("waiting").setAgeMillis(10_000);
     sample(100).getBackupBuilder().setState("failing").setRevision(5).setAgeMillis(30_000);
     String stale =
-        " The backup was stale: a restore would have lost the writes of " + Units.seconds(30) + ".";
+        " The backup is stale: a restore would lose the writes of the last "
+            + Units.seconds(30)
+            + ".";
     assertTrouble("90.." + stale);
     sample(110).getBackupBuilder().setState("healthy");
     assertTrouble("90..100" + stale);
@@ -160,10 +166,64 @@ class TimelineTest {
 
   @Test
   void lockedOutClientsAreToldButNotAMistypedPassword() {
-    sample(100).setRefusedLogins(3).setRequests(50).putErrors("Unauthenticated", 20);
-    sample(200).setRefusedLogins(20);
-    sample(300).setRequests(50).putErrors("PermissionDenied", 20);
-    assertTrouble("190..200 m1 denied clients access.", "290.. m1 denied clients access.");
+    reading(90);
+    reading(100)
+        .putMetrics(handled("Authenticate", "InvalidArgument"), 3)
+        .putMetrics(handled("Put", "Unauthenticated"), 50);
+    reading(110).putMetrics(handled("Authenticate", "InvalidArgument"), 23);
+    reading(120).putMetrics(handled("Put", "PermissionDenied"), 20);
+    assertTrouble(
+        "100..110 m1 refuses logins.", "110.. m1 denies requests that have no permission.");
+  }
+
+  private HistoryReading.Builder reading(int second) {
+    HistoryReading.Builder reading =
+        sample(second).getReadingBuilder().putMetrics("etcdj_version", 1);
+    reading.getStatusBuilder().setLeader(1).getHeaderBuilder().setMemberId(1);
+    return reading;
+  }
+
+  private static String handled(String method, String code) {
+    return "grpc_server_handled_total{grpc_method=\"%s\",grpc_code=\"%s\"}".formatted(method, code);
+  }
+
+  @Test
+  void countersBeginAtZeroAfterAStartAndAreUnknownAfterAGap() {
+    reading(100).putMetrics(handled("Put", "Canceled"), 500);
+    event(1, 200, Kind.STARTED);
+    event(1, 201, Kind.LEADER_ELECTED);
+    reading(210).putMetrics(handled("Put", "Canceled"), 20);
+    reading(300).putMetrics(handled("Put", "Canceled"), 900);
+    assertTrouble("200..210 Requests time out on m1.");
+  }
+
+  @Test
+  void aSampleInTheMiddleOfAnElectionIsNoTrouble() {
+    reading(90);
+    reading(100).getStatusBuilder().setLeader(0);
+    event(1, 100, Kind.LEADER_LOST);
+    HistoryEvent.Builder elected = event(1, 101, Kind.LEADER_ELECTED);
+    assertTrouble();
+    elected.setTimeMillis(clock(1, 108));
+    assertTrouble("100..108 m1 had no leader.");
+    assertEquals(List.of("no-leader"), timeline().entries().getFirst().findings());
+  }
+
+  @Test
+  void aMemberReportsNoStateForTheTimeThatItWasDown() {
+    event(1, 0, Kind.STARTED);
+    event(1, 10, Kind.PEER_LOST).setMember(2).setDetail("m2");
+    event(1, 100, Kind.STOPPED);
+    itReturns();
+    assertTrouble("0..100 m1 had no leader.", "10..100 m1 lost its connection to m2.");
+  }
+
+  @Test
+  void aLeaderThatWasJustAddedIsNotSaidToBeRemoved() {
+    event(2, 98, Kind.MEMBER_ADDED).setMember(1);
+    event(2, 101, Kind.LEADER_ELECTED).setMember(2).setNumber(5).setPreviousLeader(1);
+    assertTrouble(
+        "101..101 m2 was elected in term 5, after the leader 1 lost its role for a cause that no history shows.");
   }
 
   @Test
@@ -189,6 +249,7 @@ class TimelineTest {
   void anAlarmLastsFromBeforeTheHourAndThroughARestart() {
     event(1, -100, Kind.ALARM_RAISED).setMember(1).setDetail("NOSPACE");
     event(1, 50, Kind.STARTED);
+    event(1, 51, Kind.LEADER_ELECTED);
     event(1, 51, Kind.ALARM_RAISED).setMember(1).setDetail("NOSPACE");
     assertTrouble("-100.. m1 had the alarm NOSPACE.");
     event(1, 70, Kind.ALARM_CLEARED).setMember(1).setDetail("NOSPACE");
@@ -196,7 +257,7 @@ class TimelineTest {
   }
 
   @Test
-  void samplesJoinIntoEpisodes() {
+  void samplesOfRelease030JoinIntoEpisodes() {
     sample(-10).putRefusals("open_calls", 5);
     sample(10).putRefusals("open_calls", 50).putErrors("ResourceExhausted", 50);
     sample(20).putRefusals("open_calls", 5);
@@ -204,14 +265,16 @@ class TimelineTest {
     sample(40).putQuotaRefusals("/a\033/", 1);
     sample(50).putErrors("Unavailable", 50);
     sample(60).setGcPauseMillis(4_000).setSlowRequests(20);
+    sample(70).getFsyncsBuilder().setCount(9).setP50Micros(50_000);
     sample(100).putRefusals("open_calls", 5);
     assertTrouble(
-        "0..20 m1 refused requests.",
-        "30..40 The quota of /a\\x1b/ refused writes on m1.",
-        "40..50 Requests failed on m1.",
-        "50..60 Garbage collection slowed m1 down.",
-        "50..60 m1 responded slowly.",
-        "90.. m1 refused requests.");
+        "0..20 m1 refuses requests.",
+        "30..40 The quota by prefix refuses writes to /a\\x1b/.",
+        "40..50 Requests fail on m1.",
+        "50..60 Garbage collection slows m1 down.",
+        "50..60 m1 responds slowly.",
+        "60..70 The disk of m1 is slow.",
+        "90.. m1 refuses requests.");
   }
 
   @Test
@@ -219,12 +282,14 @@ class TimelineTest {
     listPods(1);
     assertTrouble();
     listPods(5);
-    assertTrouble("40..100 The client host:1 read the same keys again and again.");
+    assertTrouble("80..90 The client host:1 reads the same keys again and again.");
   }
 
   private void listPods(int passes) {
     long bytes = 1_500_000_000;
     HistoryPeriod.Builder period = period(1).clear().setRankedMillis(clock(1, 100));
+    sample(90);
+    sample(100);
     period.addUsageBuilder().setPrefix(copyFromUtf8("/registry/pods/")).setLiveBytes(bytes);
     Map.of(TopRequest.Group.CLIENT, "host:1", TopRequest.Group.PREFIX, "/registry/pods/")
         .forEach(

@@ -14,6 +14,7 @@ import dev.etcdj.server.observability.history.HistoryFile;
 import dev.etcdj.server.observability.history.HistoryRecorder;
 import dev.etcdj.server.observability.history.HistoryRing;
 import dev.etcdj.server.observability.history.KeyLosses;
+import dev.etcdj.server.observability.history.MemberReadings;
 import dev.etcdj.server.observability.history.MemberSampler;
 import dev.etcdj.server.observability.history.StateChanges;
 import dev.etcdj.server.observability.metrics.Metrics;
@@ -69,6 +70,7 @@ final class HistoryWiring {
       HttpPeerTransport transport,
       Metrics metrics,
       InspectOperations inspect,
+      MemberReadings readings,
       DeleteCounter deletes,
       SlowWork slowWork,
       LongSupplier nanoClock) {
@@ -90,7 +92,8 @@ final class HistoryWiring {
             inspect,
             () -> state.kv().usage(),
             changes,
-            KeyLosses.of(deletes, state::kv, nanoClock));
+            KeyLosses.of(deletes, state::kv, nanoClock),
+            readings);
     this.reports = slowWork.reports();
     this.ring = new HistoryRing(file, slowWork.historyFile());
     this.recorder = new HistoryRecorder(ring, sampler, nanoClock, InstantSource.system());

@@ -23,14 +23,20 @@ final class MemberDescription {
 
   static DescribeResponse of(
       ServerConfig config, Certificates certificates, StatusReporter status, Metrics metrics) {
+    return withoutMetrics(config, certificates, status).toBuilder()
+        .setMetrics(metrics.print())
+        .setTimeMillis(System.currentTimeMillis())
+        .build();
+  }
+
+  static DescribeResponse withoutMetrics(
+      ServerConfig config, Certificates certificates, StatusReporter status) {
     return DescribeResponse.newBuilder()
         .setName(config.identity().name())
         .putAllSettings(sharedSettings(config))
         .addAllCertificates(certificates("", config.clients().tls(), certificates.clients()))
         .addAllCertificates(certificates("peer-", config.peers().tls(), certificates.peers()))
-        .setMetrics(metrics.print())
         .setShortage(Objects.requireNonNullElse(status.shortage(), ""))
-        .setTimeMillis(System.currentTimeMillis())
         .build();
   }
 

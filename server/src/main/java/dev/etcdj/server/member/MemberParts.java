@@ -49,6 +49,7 @@ import dev.etcdj.server.member.replica.StateMachine;
 import dev.etcdj.server.member.replica.Wakeups;
 import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.observability.history.DeleteCounter;
+import dev.etcdj.server.observability.history.MemberReadings;
 import dev.etcdj.server.observability.metrics.BackupMetrics;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.observability.tracing.RequestTracing;
@@ -305,6 +306,12 @@ final class MemberParts {
             transport,
             metrics,
             inspect,
+            new MemberReadings(
+                metrics,
+                inspect,
+                machine.membership(),
+                status::status,
+                () -> MemberDescription.withoutMetrics(config, certificates, status)),
             deletes,
             slowWork,
             nanoClock);

@@ -185,7 +185,7 @@ class HistoryCommandsTest {
               .build());
       walDisk.reportSyncsOf(TimeUnit.MILLISECONDS.toNanos(100));
       await(
-          "(?s)^(?=.*did not read its watch)(?=.*was slow\\. Not over)",
+          "(?s)^(?=.*watch events from default\\. Not over)(?=.*is slow\\. Not over)",
           () -> {
             for (int i = 0; i < 5; i++) {
               KVGrpc.newBlockingStub(writer).put(put("/slow", 1));
@@ -205,10 +205,10 @@ class HistoryCommandsTest {
     String all =
         Stream.of(
                 "were added to the prefix /app/reports/",
-                "The key /app/hot was written very often",
-                "The client 127.0.0.1:\\d+ read the same keys again and again",
-                "The client 127.0.0.1:\\d+ did not read its watch events from default",
-                "The disk of default was slow")
+                "The key /app/hot is written very often",
+                "The client 127.0.0.1:\\d+ reads the same keys again and again",
+                "The client 127.0.0.1:\\d+ does not read its watch events from default",
+                "The disk of default, the leader, is slow")
             .map(culprit -> "(?=.*" + culprit + "\\. Over at)")
             .collect(Collectors.joining("", "(?s)^", ""));
     await(all, () -> run(DOCTOR));
@@ -270,7 +270,7 @@ class HistoryCommandsTest {
       List.of("user add root:secret", "user grant-role root root", "auth enable")
           .forEach(this::run);
       await(
-          "(?s)^(?=.*reported the state failing)(?=.*\\d\\d logins failed)",
+          "(?s)The history(?=.*reports the state failing)(?=.*\\d logins failed)",
           () -> {
             for (int i = 0; i < 10; i++) {
               run("get k --user nobody:wrong");

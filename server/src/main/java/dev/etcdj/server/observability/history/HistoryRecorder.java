@@ -29,10 +29,14 @@ import java.util.function.LongSupplier;
 public final class HistoryRecorder {
   public static final long TICK_MILLIS = 1_000;
 
-  /// Ten ticks, even if the last one comes early.
-  private static final long SAMPLE_MILLIS = 10 * TICK_MILLIS - TICK_MILLIS / 2;
+  /// Tests that wait for many samples of real members lower it, which also shortens the history.
+  private final int sampleTicks =
+      Math.clamp(Integer.getInteger("etcdj.history.sampleTicks", 10), 1, 10);
 
-  private static final long PERIOD_MILLIS = 5 * SAMPLE_MILLIS;
+  /// The last tick of a sample may come early.
+  private final long sampleMillis = sampleTicks * TICK_MILLIS - TICK_MILLIS / 2;
+
+  private final long periodMillis = 5 * sampleMillis;
 
   /// The least time that a ranking covers.
   private static final long RANKING_MILLIS = 55_000;
@@ -80,7 +84,7 @@ public final class HistoryRecorder {
   /// Records the changes, and a sample if one is due. Call it every [#TICK_MILLIS].
   public void tick() {
     if (isRecording()) {
-      collect(now() - sampledMillis >= SAMPLE_MILLIS);
+      collect(now() - sampledMillis >= sampleMillis);
     }
   }
 
@@ -157,7 +161,7 @@ public final class HistoryRecorder {
     startMillis = last.getEndMillis() + Math.max(1, startMillis - slot.wallMillis());
     sequence = slot.sequence();
     // The starts of a crash loop share periods, or they would push its cause out of the ring.
-    if (kinds.contains(Kind.STARTED) && startMillis - last.getStartMillis() < PERIOD_MILLIS) {
+    if (kinds.contains(Kind.STARTED) && startMillis - last.getStartMillis() < periodMillis) {
       period = last.toBuilder();
     } else {
       beginPeriod(startMillis);
@@ -186,15 +190,21 @@ public final class HistoryRecorder {
     if (samples || !changes.isEmpty()) {
       save(now);
     }
-    if (samples && now - period.getStartMillis() >= PERIOD_MILLIS) {
+    if (samples && now - period.getStartMillis() >= periodMillis) {
       beginPeriod(now);
     }
   }
 
   private void sample(long now) {
     HistoryPeriod.Builder ranked = HistoryPeriod.newBuilder().setRankedMillis(now);
-    period.addSamples(
-        source.sample(ranked).setTimeMillis(now).setDurationMillis(now - sampledMillis));
+    HistorySample.Builder sample =
+        source.sample(ranked).setTimeMillis(now).setDurationMillis(now - sampledMillis);
+    if (sample.hasReading()) {
+      period.setReadings(
+          PackedReadings.append(
+              period.getReadings(), sample.getReadingBuilder().setTimeMillis(now).build()));
+    }
+    period.addSamples(sample.clearReading());
     sampledMillis = now;
     // Of two processes that share a period, the busier one keeps its rankings.
     if (period.getRankedMillis() >= startMillis || rankedBytes(ranked) >= rankedBytes(period)) {

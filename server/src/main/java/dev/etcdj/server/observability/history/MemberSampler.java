@@ -14,7 +14,6 @@ import dev.etcdj.proto.etcdjpb.TopRequest.Order;
 import dev.etcdj.proto.etcdjpb.TopResponse;
 import dev.etcdj.proto.etcdjpb.WatchStreamInfo;
 import dev.etcdj.proto.etcdjpb.WatchStreamsRequest;
-import dev.etcdj.proto.etcdserverpb.AuthGrpc;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
 import dev.etcdj.server.api.service.InspectOperations;
@@ -23,7 +22,6 @@ import dev.etcdj.server.observability.metrics.StorageMetrics;
 import dev.etcdj.server.observability.requests.RequestText;
 import dev.etcdj.server.observability.requests.RequestedRange;
 import dev.etcdj.server.observability.usage.UsageReports;
-import io.grpc.Status;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +45,7 @@ public final class MemberSampler implements HistoryRecorder.Source {
   private final Supplier<StoreUsage> store;
   private final StateChanges changes;
   private final KeyLosses losses;
+  private final MemberReadings readings;
   private final PrefixGrowth growth;
   private final Increases increases = new Increases();
   private Map<String, Long> quotaRefusals = Map.of();
@@ -59,12 +58,14 @@ public final class MemberSampler implements HistoryRecorder.Source {
       InspectOperations inspect,
       Supplier<StoreUsage> store,
       StateChanges changes,
-      KeyLosses losses) {
+      KeyLosses losses,
+      MemberReadings readings) {
     this.metrics = metrics;
     this.inspect = inspect;
     this.store = store;
     this.changes = changes;
     this.losses = losses;
+    this.readings = readings;
     this.growth = new PrefixGrowth(store.get());
   }
 
@@ -83,6 +84,7 @@ public final class MemberSampler implements HistoryRecorder.Source {
     StorageMetrics storage = metrics.storage();
     HistorySample.Builder sample =
         HistorySample.newBuilder()
+            .setReading(readings.take())
             .setSlowRequests(increases.of("slow", metrics.server().slowRequests.value()))
             .setReads(
                 increases.of("reads", metrics.server().rangeDuration.with("true").distribution()))
@@ -116,12 +118,6 @@ public final class MemberSampler implements HistoryRecorder.Source {
   }
 
   private void addRequests(HistorySample.Builder sample) {
-    sample.setRefusedLogins(
-        increases.of(
-            "logins",
-            metrics
-                .grpc()
-                .handled(AuthGrpc.getAuthenticateMethod(), Status.Code.INVALID_ARGUMENT)));
     metrics
         .grpc()
         .handledByCode(SERVICES)

@@ -139,11 +139,6 @@ public final class StateChanges {
 
   private void pollStore(List<HistoryEvent.Builder> events) {
     StorageMetrics storage = metrics.storage();
-    long compacted = (long) storage.mvccCompactRevision.value();
-    if (compacted > compactedRevision) {
-      compactedRevision = compacted;
-      events.add(event(Kind.COMPACTED).setNumber(compacted));
-    }
     Map.of(
             Kind.DEFRAGMENTED,
             storage.diskBackendDefragDuration,
@@ -157,6 +152,13 @@ public final class StateChanges {
                 events.add(event(kind));
               }
             });
+    long compacted = (long) storage.mvccCompactRevision.value();
+    // A snapshot brings the result of a compaction that may have run long ago.
+    if (compacted > compactedRevision
+        && events.stream().noneMatch(event -> event.getKind() == Kind.SNAPSHOT_RECEIVED)) {
+      events.add(event(Kind.COMPACTED).setNumber(compacted));
+    }
+    compactedRevision = Math.max(compactedRevision, compacted);
   }
 
   private HistoryEvent.Builder about(Kind kind, long member) {

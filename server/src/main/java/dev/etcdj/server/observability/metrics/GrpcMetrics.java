@@ -154,12 +154,6 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
     return counts;
   }
 
-  /// The calls of one method that have ended with a code.
-  public long handled(MethodDescriptor<?, ?> method, Status.Code code) {
-    var counters = methods.get(method.getFullMethodName());
-    return counters == null ? 0 : counters.handled[code.value()].value();
-  }
-
   private static String typeOf(MethodDescriptor<?, ?> method) {
     return switch (method.getType()) {
       case UNARY -> "unary";

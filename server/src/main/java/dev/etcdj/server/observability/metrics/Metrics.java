@@ -1,5 +1,6 @@
 package dev.etcdj.server.observability.metrics;
 
+import com.google.common.base.Splitter;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
 import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.transport.http.ConnectionCounts;
@@ -18,12 +19,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.ObjDoubleConsumer;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
@@ -245,6 +248,24 @@ public final class Metrics implements HealthCounts, AutoCloseable {
     StringBuilder out = new StringBuilder(256 << 10);
     registry.print(out);
     return out.append(jvm.scrape()).toString();
+  }
+
+  /// Passes each series of these metrics, with its labels, to `action`. It leaves out counters that
+  /// are 0.
+  public void forEachSeries(Set<String> names, ObjDoubleConsumer<String> action) {
+    beforeScrape.forEach(Runnable::run);
+    for (Registry.Family family : registry.families()) {
+      if (names.contains(family.name())) {
+        StringBuilder text = new StringBuilder();
+        family.samples().accept(text);
+        for (String line : Splitter.on('\n').omitEmptyStrings().split(text)) {
+          if (!family.type().equals(Registry.COUNTER) || !line.endsWith(" 0")) {
+            int space = line.lastIndexOf(' ');
+            action.accept(line.substring(0, space), Double.parseDouble(line.substring(space + 1)));
+          }
+        }
+      }
+    }
   }
 
   /// Serves `/metrics`, by any method. Printing takes long enough to have a thread of its own.

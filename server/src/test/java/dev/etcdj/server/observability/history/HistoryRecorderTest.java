@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.etcdj.proto.etcdjpb.HistoryEvent;
 import dev.etcdj.proto.etcdjpb.HistoryEvent.Kind;
 import dev.etcdj.proto.etcdjpb.HistoryPeriod;
+import dev.etcdj.proto.etcdjpb.HistoryReading;
+import dev.etcdj.proto.etcdjpb.HistoryReadings;
 import dev.etcdj.proto.etcdjpb.HistoryResponse;
 import dev.etcdj.proto.etcdjpb.HistorySample;
 import dev.etcdj.proto.etcdjpb.TopResponse;
@@ -20,9 +22,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -40,6 +44,7 @@ class HistoryRecorderTest {
   private long memberId = 2;
   private int eventsPerTick;
   private int names = 1;
+  private int series;
   private HistoryRecorder recorder;
 
   private final class Load implements HistoryRecorder.Source {
@@ -58,7 +63,11 @@ class HistoryRecorderTest {
       for (int i = 0; i < names; i++) {
         top.addEntriesBuilder().setName(copyFromUtf8("client-" + i)).setExample("e".repeat(i * 20));
       }
-      return HistorySample.newBuilder().setRequests(7);
+      HistorySample.Builder sample = HistorySample.newBuilder().setRequests(7);
+      new Random(nanos)
+          .longs(series)
+          .forEach(name -> sample.getReadingBuilder().putMetrics("m" + name, 1));
+      return sample;
     }
   }
 
@@ -137,6 +146,24 @@ class HistoryRecorderTest {
     assertEquals("client-0", firstRanking().getEntries(0).getName().toStringUtf8());
     assertTrue(history.getSerializedSize() <= 3 << 19);
     assertTrue(files.contents(FILE).length <= 3 << 19);
+  }
+
+  @Test
+  void aPeriodKeepsTheNewestReadingsThatFit() throws Exception {
+    series = 300;
+    start();
+    run(40);
+    start();
+    run(10);
+    HistoryPeriod period = recorder.report().getPeriods(0);
+    HistoryReadings kept =
+        HistoryReadings.parseFrom(new GZIPInputStream(period.getReadings().newInput()));
+    assertEquals(
+        period.getSamplesList().subList(3, 5).stream().map(HistorySample::getTimeMillis).toList(),
+        kept.getReadingsList().stream().map(HistoryReading::getTimeMillis).toList());
+    series = 3_000;
+    run(10);
+    assertEquals(6, samples());
   }
 
   @Test

@@ -15,7 +15,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /// Finds the changes of leader, and looks for each one's cause in what happened to the old leader.
-final class ElectionRules {
+final class ElectionEntries {
   /// Covers an election, and the second that each member may take to record its part.
   private static final Duration MARGIN = Duration.ofSeconds(5);
 
@@ -45,10 +45,10 @@ final class ElectionRules {
           "corruption",
           "because its data was corrupt");
 
-  private ElectionRules() {}
+  private ElectionEntries() {}
 
   /// @param others all other entries
-  static List<TimelineEntry> check(ClusterHistory history, List<TimelineEntry> others) {
+  static List<TimelineEntry> of(ClusterHistory history, List<TimelineEntry> others) {
     Map<Long, HistoryEvent> firstByTerm = new TreeMap<>();
     history.members().stream()
         .flatMap(member -> member.events().stream())
@@ -103,6 +103,7 @@ final class ElectionRules {
   private static Optional<String> cause(String leader, Instant time, List<TimelineEntry> others) {
     Set<Kind> seen =
         others.stream()
+            .filter(entry -> entry.kind() != Kind.MEMBERSHIP || isRemoval(entry))
             .filter(entry -> entry.member().equals(leader) && entry.isNear(time, MARGIN))
             .map(TimelineEntry::kind)
             .collect(Collectors.toSet());
@@ -110,5 +111,9 @@ final class ElectionRules {
         .filter(cause -> seen.contains(cause.getKey()))
         .map(Map.Entry::getValue)
         .findFirst();
+  }
+
+  private static boolean isRemoval(TimelineEntry change) {
+    return change.summary().endsWith(EventEntries.REMOVED);
   }
 }

@@ -4,44 +4,57 @@ import dev.etcdj.etcdctl.history.TimelineEntry.Kind;
 import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.proto.etcdjpb.HistoryEvent;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 
 /// Turns the members' events into entries. What several members have seen becomes one entry.
-final class EventRules {
+final class EventEntries {
+  static final String REMOVED = " was removed from the cluster.";
+
   /// A member has no leader for a moment in every election.
   private static final long MIN_LEADERLESS_MILLIS = 2_500;
 
+  /// The members of a cluster do not start at the same moment.
+  private static final long MIN_LEADERLESS_START_MILLIS = 30_000;
+
+  /// After these, a member no longer observes the state that it has reported.
+  private static final Set<HistoryEvent.Kind> INTERRUPTIONS =
+      Set.of(
+          HistoryEvent.Kind.STOPPED,
+          HistoryEvent.Kind.FAILED,
+          HistoryEvent.Kind.CRASHED,
+          HistoryEvent.Kind.STARTED);
+
   private final ClusterHistory history;
-  private final Episodes episodes;
+  private final Episodes episodes = new Episodes();
   private final List<TimelineEntry> entries = new ArrayList<>();
 
   /// A member that catches up reports the cluster's changes late, so the first report counts.
   private final Map<String, TimelineEntry> changes = new HashMap<>();
 
-  private EventRules(ClusterHistory history, Episodes episodes) {
+  private EventEntries(ClusterHistory history) {
     this.history = history;
-    this.episodes = episodes;
   }
 
-  /// Returns the single events, and adds what lasts to `episodes`.
-  static List<TimelineEntry> check(ClusterHistory history, Episodes episodes) {
-    EventRules rules = new EventRules(history, episodes);
+  static List<TimelineEntry> of(ClusterHistory history) {
+    EventEntries collected = new EventEntries(history);
     for (MemberHistory member : history.members()) {
       List<HistoryEvent> events = member.events();
       for (int i = 0; i < events.size(); i++) {
-        rules.add(member.name(), events.get(i), events.subList(i + 1, events.size()));
+        collected.add(member.name(), events.get(i), events.subList(i + 1, events.size()));
       }
     }
-    rules.entries.addAll(rules.changes.values());
-    return rules.entries;
+    collected.entries.addAll(collected.changes.values());
+    collected.entries.addAll(collected.episodes.entries());
+    return collected.entries;
   }
 
   private void add(String member, HistoryEvent event, List<HistoryEvent> later) {
@@ -49,7 +62,10 @@ final class EventRules {
     String other = history.name(event.getMember());
     String detail = SafeText.of(event.getDetail());
     switch (event.getKind()) {
-      case STARTED -> addEvent(Kind.START, member, time, "started, with etcd-j " + detail);
+      case STARTED -> {
+        addEvent(Kind.START, member, time, "started, with etcd-j " + detail);
+        addLeaderless(member, time, later, MIN_LEADERLESS_START_MILLIS);
+      }
       case STOPPED -> addDowntime(Kind.STOP, member, time, later, "was shut down");
       case FAILED -> addDowntime(Kind.CRASH, member, time, later, "stopped by itself: " + detail);
       case CRASHED ->
@@ -66,11 +82,12 @@ final class EventRules {
                   time,
                   "%s was paused or got no CPU for over %s."
                       .formatted(member, Units.seconds(event.getNumber() / 1e3))));
-      case LEADER_LOST -> addLeaderless(member, time, later);
+      case LEADER_LOST -> addLeaderless(member, time, later, MIN_LEADERLESS_MILLIS);
+      // The entry names the member that noticed first.
       case PEER_LOST ->
           episodes.add(
               "",
-              0,
+              -time,
               until(
                   TimelineEntry.event(
                       Kind.UNREACHABLE,
@@ -105,7 +122,7 @@ final class EventRules {
               Kind.MEMBERSHIP,
               other,
               time,
-              "%s (%x) was removed from the cluster.".formatted(other, event.getMember()));
+              "%s (%x)".formatted(other, event.getMember()) + REMOVED);
       case COMPACTED ->
           addChange(
               Kind.COMPACTION,
@@ -117,7 +134,7 @@ final class EventRules {
           addEvent(Kind.SNAPSHOT, member, time, "took a snapshot for a client, a backup or a peer");
       case SNAPSHOT_RECEIVED ->
           addEvent(Kind.SNAPSHOT, member, time, "received a snapshot from the leader");
-      // These end another entry, have rules of their own, or are of a later release.
+      // These end another entry, have a class of their own, or are of a later release.
       case PEER_CONNECTED,
           ALARM_CLEARED,
           LEADER_ELECTED,
@@ -148,27 +165,25 @@ final class EventRules {
         BinaryOperator.minBy(Comparator.comparing(TimelineEntry::start)));
   }
 
-  private void addLeaderless(String member, long time, List<HistoryEvent> later) {
+  private void addLeaderless(String member, long time, List<HistoryEvent> later, long minMillis) {
     TimelineEntry entry =
         until(
             TimelineEntry.event(Kind.NO_LEADER, member, time, member + " had no leader."),
             later,
-            end ->
-                end.getKind() == HistoryEvent.Kind.LEADER_ELECTED
-                    || end.getKind() == HistoryEvent.Kind.STOPPED);
-    if (entry.isNear(Instant.ofEpochMilli(time + MIN_LEADERLESS_MILLIS), Duration.ZERO)) {
+            end -> end.getKind() == HistoryEvent.Kind.LEADER_ELECTED);
+    if (Objects.requireNonNullElse(entry.end(), history.to()).toEpochMilli() - time >= minMillis) {
       episodes.add("", 0, entry);
     }
   }
 
-  /// Lets an entry last until the event that ends it, or until the member's next start, which
+  /// Lets an entry last until the event that ends it, or until the member stops. Its next start
   /// reports again what still holds.
   private static TimelineEntry until(
       TimelineEntry entry, List<HistoryEvent> later, Predicate<HistoryEvent> ends) {
     return entry.during(
         entry.start(),
         later.stream()
-            .filter(ends.or(event -> event.getKind() == HistoryEvent.Kind.STARTED))
+            .filter(ends.or(event -> INTERRUPTIONS.contains(event.getKind())))
             .findFirst()
             .map(event -> Instant.ofEpochMilli(event.getTimeMillis()))
             .orElse(null));

@@ -1,7 +1,10 @@
-package dev.etcdj.etcdctl.history;
+package dev.etcdj.etcdctl.doctor;
 
 import com.google.protobuf.ByteString;
-import dev.etcdj.etcdctl.history.TimelineEntry.Kind;
+import dev.etcdj.etcdctl.doctor.Finding.Kind;
+import dev.etcdj.etcdctl.doctor.Finding.Severity;
+import dev.etcdj.etcdctl.doctor.MemberCheckup.Detail;
+import dev.etcdj.etcdctl.history.MemberHistory;
 import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.proto.etcdjpb.HistoryPeriod;
@@ -21,7 +24,7 @@ import java.util.Optional;
 
 /// Finds clients that do harm even while a member keeps up with them: a hot key, lists in a loop,
 /// and a prefix that grows fast. The load of a healthy control plane matches none of the rules.
-record TrafficRules(MemberHistory member, Episodes episodes) {
+final class TrafficRules {
   /// Ten a second, for the minute of a ranking. A leader's lease is written every two seconds.
   private static final long HOT_WRITES = 600;
 
@@ -38,17 +41,29 @@ record TrafficRules(MemberHistory member, Episodes episodes) {
   private static final long MIN_GROWTH_BYTES = 16_000_000;
   private static final int MIN_GROWTH_PERCENT = 2;
 
-  static void check(MemberHistory member, Episodes episodes) {
-    TrafficRules rules = new TrafficRules(member, episodes);
-    for (HistoryPeriod period : member.periods()) {
-      rules.hotKeys(period);
-      rules.lists(period);
-    }
-    rules.growth();
+  private final NextSteps next;
+
+  TrafficRules(NextSteps next) {
+    this.next = next;
   }
 
-  private void hotKeys(HistoryPeriod period) {
-    TopResponse top = MemberHistory.top(period, Group.KEY, Order.REQUESTS);
+  List<Finding> check(List<MemberCheckup> members) {
+    List<Finding> findings = new ArrayList<>();
+    for (MemberCheckup member : members) {
+      findings.addAll(hotKeys(member));
+      lists(member).ifPresent(findings::add);
+    }
+    // All members see the store grow, but only those that took the writes can name the prefix.
+    members.stream()
+        .flatMap(member -> growth(member).stream())
+        .max(Comparator.comparingInt(finding -> finding.subject().length()))
+        .ifPresent(findings::add);
+    return findings;
+  }
+
+  private List<Finding> hotKeys(MemberCheckup member) {
+    List<Finding> findings = new ArrayList<>();
+    TopResponse top = MemberHistory.top(member.get(Detail.TRAFFIC), Group.KEY, Order.REQUESTS);
     for (TopEntry key : top.getEntriesList()) {
       if (key.getWrites() >= Math.max(HOT_WRITES, top.getTotal().getWrites() / 50)) {
         String evidence =
@@ -59,22 +74,23 @@ record TrafficRules(MemberHistory member, Episodes episodes) {
                     Units.count(top.getTotal().getWrites()),
                     member.name(),
                     SafeText.of(key.getExample()));
-        episodes.add(
-            key.getName(),
-            key.getWrites(),
-            ranked(
-                    Kind.HOT_KEY,
-                    period,
-                    key,
-                    "The key " + SafeText.of(key.getName()) + " was written very often.")
-                .with(List.of(evidence), HistoryTimes.topBefore(period.getRankedMillis(), "key")));
+        String name = SafeText.of(key.getName());
+        findings.add(
+            warning(
+                    Kind.FREQUENT_WRITES,
+                    "The key " + name + " is written very often.",
+                    List.of(evidence),
+                    "key")
+                .about(name));
       }
     }
+    return findings;
   }
 
   /// A client's bytes include its watch events, and those of a prefix include all its clients. So
   /// both must be several times what the prefix holds.
-  private void lists(HistoryPeriod period) {
+  private Optional<Finding> lists(MemberCheckup member) {
+    HistoryPeriod period = member.get(Detail.TRAFFIC);
     TopResponse clients = MemberHistory.top(period, Group.CLIENT, Order.BYTES);
     Optional<TopEntry> lister =
         clients.getEntriesList().stream()
@@ -92,7 +108,7 @@ record TrafficRules(MemberHistory member, Episodes episodes) {
     if (lister.isEmpty()
         || listed.isEmpty()
         || lister.get().getResponseBytes() < repeatedBytes(listed.get())) {
-      return;
+      return Optional.empty();
     }
     TopEntry client = lister.get();
     List<String> evidence =
@@ -106,18 +122,14 @@ record TrafficRules(MemberHistory member, Episodes episodes) {
                     describe(listed.get().getPrefix()),
                     Units.bytes(listed.get().getLiveBytes())),
             "One of its requests: " + SafeText.of(client.getExample()));
-    episodes.add(
-        client.getName(),
-        client.getResponseBytes(),
-        ranked(
+    String name = SafeText.of(client.getName());
+    return Optional.of(
+        warning(
                 Kind.REPEATED_LISTS,
-                period,
-                client,
-                "The client "
-                    + SafeText.of(client.getName())
-                    + " read the same keys again and again.")
-            .with(
-                evidence, HistoryTimes.topBefore(period.getRankedMillis(), "client --sort bytes")));
+                "The client " + name + " reads the same keys again and again.",
+                evidence,
+                "client --sort bytes")
+            .about(name));
   }
 
   private static boolean hasLargeReads(TopEntry entry) {
@@ -144,43 +156,21 @@ record TrafficRules(MemberHistory member, Episodes episodes) {
     return Math.max(rows, largestSum);
   }
 
-  private TimelineEntry ranked(Kind kind, HistoryPeriod period, TopEntry entry, String summary) {
-    long end = period.getRankedMillis();
-    // A steady load has at least a twelfth of its requests in the recent part of a ranking.
-    boolean continues = entry.getRecentRequests() * 24 > entry.getReads() + entry.getWrites();
-    return TimelineEntry.lasting(kind, "", MemberHistory.rankedFrom(period), end, summary)
-        .notOverIf(continues && isLatest(end));
-  }
-
-  private boolean isLatest(long millis) {
-    List<HistorySample> samples = member.samples();
-    return !samples.isEmpty()
-        && samples.getLast().getTimeMillis() == millis
-        && !member.startedAfter(millis);
-  }
-
-  private void growth() {
-    List<HistorySample> run = new ArrayList<>();
-    for (HistorySample sample : member.samples()) {
-      if (sample.getGrownBytes() * 1_000 > GROWTH_BYTES_PER_SECOND * sample.getDurationMillis()) {
-        run.add(sample);
-      } else {
-        addGrowth(run);
-        run.clear();
-      }
-    }
-    addGrowth(run);
-  }
-
-  /// All members see the store grow, but only those that took the writes can name the prefix. So
-  /// the longest name is used.
-  private void addGrowth(List<HistorySample> run) {
+  private Optional<Finding> growth(MemberCheckup member) {
+    List<HistorySample> run =
+        member.get(Detail.TRAFFIC).getSamplesList().reversed().stream()
+            .takeWhile(
+                sample ->
+                    sample.getGrownBytes() * 1_000
+                        > GROWTH_BYTES_PER_SECOND * sample.getDurationMillis())
+            .toList()
+            .reversed();
     Map<ByteString, Long> grown = new HashMap<>();
     run.forEach(sample -> grown.merge(sample.getGrownPrefix(), sample.getGrownBytes(), Long::sum));
     long total = run.stream().mapToLong(HistorySample::getGrownBytes).sum();
     if (total < MIN_GROWTH_BYTES
         || total * 100 < run.getLast().getLiveBytes() * MIN_GROWTH_PERCENT) {
-      return;
+      return Optional.empty();
     }
     Map.Entry<ByteString, Long> most =
         Collections.max(grown.entrySet(), Map.Entry.comparingByValue());
@@ -195,12 +185,20 @@ record TrafficRules(MemberHistory member, Episodes episodes) {
                 Units.bytes(total),
                 Units.seconds((end - start) / 1e3),
                 Units.bytes(run.getLast().getLiveBytes()));
-    episodes.add(
+    return Optional.of(
+        warning(Kind.GROWTH, summary, List.of(evidence), "prefix --sort bytes")
+            .about(SafeText.of(most.getKey())));
+  }
+
+  private Finding warning(Kind kind, String summary, List<String> evidence, String ranking) {
+    return new Finding(
+        Severity.WARNING,
+        kind,
         "",
-        most.getKey().size(),
-        TimelineEntry.lasting(Kind.GROWTH, "", start, end, summary)
-            .notOverIf(isLatest(end))
-            .with(List.of(evidence), HistoryTimes.topBefore(end, "prefix --sort bytes")));
+        summary,
+        evidence,
+        next.read(
+            "top --by " + ranking, "unless you expect this load, throttle or stop its sender"));
   }
 
   private static String describe(ByteString prefix) {

@@ -11,7 +11,7 @@ import java.util.List;
 
 /// Tells each loss of keys once, with the arguments of `undo` for it. Every member reports a loss,
 /// again while it grows, and for nested prefixes.
-final class LossRules {
+final class LossEntries {
   /// @param client empty unless it called the reporting member
   private record Observation(HistoryLoss loss, long startMillis, String client) {
     /// Returns the Kubernetes namespace of the prefix, or an empty text.
@@ -38,9 +38,9 @@ final class LossRules {
     }
   }
 
-  private LossRules() {}
+  private LossEntries() {}
 
-  static List<TimelineEntry> check(ClusterHistory history) {
+  static List<TimelineEntry> of(ClusterHistory history) {
     List<Observation> all =
         history.members().stream()
             .flatMap(member -> member.events().stream())
