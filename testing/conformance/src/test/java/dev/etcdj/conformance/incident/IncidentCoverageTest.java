@@ -12,7 +12,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Guarantee: each kind of finding has a test that causes and ends it, and a row in the manual.
+/// Guarantee: each kind of finding has a test that causes it, ends it and finds it in the history,
+/// and a row in the manual.
 class IncidentCoverageTest {
   @Test
   void everyFindingHasATest() {
@@ -21,10 +22,13 @@ class IncidentCoverageTest {
             SpaceIncidentTest.class,
             SetupIncidentTest.class,
             NetworkIncidentTest.class,
-            ResourceIncidentTest.class)
+            ResourceIncidentTest.class,
+            ClientIncidentTest.class)
         .flatMap(tests -> Stream.of(tests.getDeclaredMethods()))
         .filter(test -> test.isAnnotationPresent(Test.class))
-        .flatMap(test -> Stream.of(test.getAnnotation(Ends.class).value()))
+        .map(test -> test.getAnnotation(Ends.class))
+        .filter(Ends::history)
+        .flatMap(ends -> Stream.of(ends.value()))
         .forEach(missing::remove);
     assertEquals(Set.of(), missing);
   }

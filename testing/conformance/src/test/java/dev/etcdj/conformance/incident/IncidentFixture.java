@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,20 @@ import org.junit.jupiter.api.io.TempDir;
 /// fsyncs, so a test looks only at the kinds that it names, and repeats what fails for a while.
 abstract class IncidentFixture {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
+
+  /// These describe a setting of a member, its machine or the caller. Only etcd has the last.
+  private static final Set<Kind> NOT_IN_HISTORY =
+      Set.of(
+          Kind.SETTINGS,
+          Kind.CLIENT_URL,
+          Kind.OPEN_PEER_PORT,
+          Kind.CLOCKS,
+          Kind.DIFFERENT_CLUSTERS,
+          Kind.SLOW_WATCHERS);
+
+  /// A member samples every second, so that an incident need not last for twenty. With
+  /// `-DsampleTicks=10` it samples as in production.
+  static final String SAMPLE_TICKS = "etcdj.history.sampleTicks";
 
   final OperatorShell shell = new OperatorShell();
 
@@ -41,17 +56,48 @@ abstract class IncidentFixture {
   private final Deque<AutoCloseable> resources = new ArrayDeque<>();
   private final Set<String> followed = new TreeSet<>();
 
+  /// The findings that the history must show in the end, and those that it has not shown yet.
+  private final Set<String> expectedInHistory = new TreeSet<>();
+  private final Set<String> unrecorded = new TreeSet<>();
+
   interface Action {
     void run() throws Exception;
   }
 
   record Found(String kind, String member, String summary, List<String> evidence, String next) {}
 
-  record Report(List<String> members, List<Found> findings, List<String> notes) {
+  record PastEntry(
+      String kind,
+      List<String> findings,
+      boolean trouble,
+      boolean over,
+      String summary,
+      List<String> evidence) {}
+
+  record Past(List<String> members, List<PastEntry> entries) {
+    List<PastEntry> of(String finding) {
+      // A member knows that a peer is down only from their connection.
+      String observed = finding.equals(Kind.MEMBER_DOWN.word()) ? Kind.PEER_DOWN.word() : finding;
+      return entries.stream().filter(entry -> entry.findings.contains(observed)).toList();
+    }
+  }
+
+  record Report(List<String> members, List<Found> findings, List<String> notes, Past history) {
     List<Found> of(Kind... kinds) {
       List<String> words = Stream.of(kinds).map(Kind::word).toList();
       return findings.stream().filter(found -> words.contains(found.kind)).toList();
     }
+  }
+
+  @BeforeEach
+  void prepareTheHistory(TestInfo test) {
+    System.setProperty(SAMPLE_TICKS, System.getProperty("sampleTicks", "1"));
+    closedLater(() -> System.clearProperty(SAMPLE_TICKS));
+    Ends ends = test.getTestMethod().orElseThrow().getAnnotation(Ends.class);
+    Stream.of(ends.value())
+        .filter(kind -> ends.history() && !NOT_IN_HISTORY.contains(kind))
+        .forEach(kind -> expectedInHistory.add(kind.word()));
+    unrecorded.addAll(expectedInHistory);
   }
 
   @AfterEach
@@ -62,6 +108,15 @@ abstract class IncidentFixture {
         assertTrue(followed.contains(kind.word()), () -> kind + " is not among " + followed);
       }
       awaitEnd(kinds);
+      await(
+          () -> {
+            Past past = history();
+            for (String kind : expectedInHistory) {
+              assertTrue(
+                  past.of(kind).stream().anyMatch(PastEntry::over),
+                  () -> kind + " is not over in " + past);
+            }
+          });
     } finally {
       for (AutoCloseable resource : resources) {
         resource.close();
@@ -164,8 +219,26 @@ abstract class IncidentFixture {
   }
 
   Report doctor() throws Exception {
+    return doctor(options + " --since 0");
+  }
+
+  private Report doctor(String flags) throws Exception {
     return new Gson()
-        .fromJson(run("etcdctl-j " + connection + " doctor -w json " + options), Report.class);
+        .fromJson(run("etcdctl-j " + connection + " doctor -w json " + flags), Report.class);
+  }
+
+  Past history() throws Exception {
+    return doctor("--window 100ms --since 10m").history;
+  }
+
+  /// An incident must last until a member has sampled it.
+  private void assertRecorded(Found found) throws Exception {
+    if (unrecorded.contains(found.kind)) {
+      Past past = history();
+      assertFalse(past.of(found.kind).isEmpty(), () -> found.kind + " is not in " + past);
+      System.out.println(past.of(found.kind));
+      unrecorded.remove(found.kind);
+    }
   }
 
   /// Waits for a finding that contains `text`, and runs its command while the incident lasts.
@@ -178,6 +251,7 @@ abstract class IncidentFixture {
               report.of(kind).stream().filter(one -> one.toString().contains(text)).toList();
           assertFalse(matching.isEmpty(), () -> "no " + kind + " with " + text + " in " + report);
           seen.add(matching.getFirst());
+          await(() -> assertRecorded(seen.getLast()));
           follow(seen.getLast());
         });
     return seen.getLast();
@@ -195,6 +269,7 @@ abstract class IncidentFixture {
         () -> {
           List<Found> left = examined().of(kinds);
           if (!left.isEmpty()) {
+            assertRecorded(left.getFirst());
             follow(left.getFirst());
           }
           assertEquals(List.of(), left);

@@ -89,6 +89,10 @@ final class IncidentMember implements AutoCloseable {
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "@../../bin/lib/jvm-access.options",
             "-Xmx128m",
+            "-D"
+                + IncidentFixture.SAMPLE_TICKS
+                + "="
+                + System.getProperty(IncidentFixture.SAMPLE_TICKS),
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
             "-cp",

@@ -47,6 +47,7 @@ class NetworkIncidentTest extends IncidentFixture {
   @Ends(Kind.NO_COMMITS)
   void aFollowerOnlyReceives() throws Exception {
     network.fault = (from, _) -> from.equals(m3.peerUrl()) ? Integer.MAX_VALUE : 0;
+    repeat(1, 100, () -> m3.tryPut("k", 1));
     follow(Kind.NO_COMMITS, "on m3");
     network.heal();
     m3.put("k", 1);

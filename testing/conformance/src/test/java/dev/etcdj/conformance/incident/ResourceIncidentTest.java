@@ -2,12 +2,18 @@ package dev.etcdj.conformance.incident;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.etcdctl.doctor.Finding.Kind;
+import dev.etcdj.proto.etcdserverpb.KVGrpc;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.testkit.SmallDisk;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -23,7 +29,9 @@ class ResourceIncidentTest extends IncidentFixture {
   }
 
   @Test
-  @Ends({Kind.SLOW_WAL, Kind.STALLED_WAL})
+  @Ends(
+      value = {Kind.SLOW_WAL, Kind.STALLED_WAL},
+      history = false)
   void theDiskOfAnEtcdLeaderIsSlow() throws Exception {
     IncidentMember m1 = member("m1").asEtcd();
     IncidentMember m2 = member("m2").asEtcd();
@@ -60,7 +68,14 @@ class ResourceIncidentTest extends IncidentFixture {
   }
 
   @Test
-  @Ends({Kind.SLOW_REQUESTS, Kind.DOMINANT_CLIENT, Kind.HOT_KEY, Kind.SLOW_STORE})
+  @Ends({
+    Kind.SLOW_REQUESTS,
+    Kind.DOMINANT_CLIENT,
+    Kind.HOT_KEY,
+    Kind.SLOW_STORE,
+    Kind.SLOW_WAL,
+    Kind.TIMEOUTS
+  })
   void clientsLoadASlowDisk() throws Exception {
     IncidentMember member = member("m1").asProcess().start();
     try (AutoCloseable _ = repeat(120, 100, () -> member.tryPut("/hot", 1));
@@ -68,6 +83,22 @@ class ResourceIncidentTest extends IncidentFixture {
       follow(Kind.SLOW_REQUESTS, " slow ");
       follow(Kind.DOMINANT_CLIENT, "127.0.0.1");
       follow(Kind.HOT_KEY, "/hot");
+    }
+    ManagedChannel impatient =
+        NettyChannelBuilder.forAddress("127.0.0.1", member.clientPort).usePlaintext().build();
+    closedLater(impatient::shutdownNow);
+    PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
+    try (AutoCloseable _ =
+            repeat(
+                1,
+                30,
+                () ->
+                    KVGrpc.newFutureStub(impatient)
+                        .withDeadlineAfter(200, TimeUnit.MILLISECONDS)
+                        .put(put));
+        AutoCloseable _ = member.delaySyncs(500)) {
+      follow(Kind.TIMEOUTS, "time out on m1");
+      follow(Kind.SLOW_WAL, "of m1");
     }
     repeat(1, 100, () -> member.tryPut("k", 1));
     try (AutoCloseable _ = member.delaySyncs(2_100, "-P" + member.data.resolve("member/snap/db"))) {
@@ -137,12 +168,23 @@ class ResourceIncidentTest extends IncidentFixture {
   @Test
   @Ends(Kind.FAILED_REQUESTS)
   void aClientRepeatsARequestThatFails() throws Exception {
-    for (IncidentMember member : List.of(member("m1"), member("m2").asEtcd())) {
+    IncidentMember ours = member("m1");
+    for (IncidentMember member : List.of(ours, member("m2").asEtcd())) {
       connectByEnvironment(member.start());
       try (AutoCloseable _ = repeat(1, 50, () -> member.call("auth/role/add", "{'name':'r'}"))) {
         follow(Kind.FAILED_REQUESTS, "RoleAdd ended with FailedPrecondition");
       }
       awaitEnd(Kind.FAILED_REQUESTS);
+    }
+    connectByEnvironment(ours);
+  }
+
+  @Test
+  @Ends(Kind.GC_PAUSES)
+  void theCollectorRunsAllTheTime() throws Exception {
+    member("m1").start();
+    try (AutoCloseable _ = repeat(1, 10, System::gc)) {
+      follow(Kind.GC_PAUSES, "slows m1 down");
     }
   }
 

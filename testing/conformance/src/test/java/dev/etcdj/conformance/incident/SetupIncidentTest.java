@@ -1,5 +1,6 @@
 package dev.etcdj.conformance.incident;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -19,6 +20,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
@@ -45,7 +49,9 @@ class SetupIncidentTest extends IncidentFixture {
   }
 
   @Test
-  @Ends({Kind.NO_LEADER, Kind.NOSPACE})
+  @Ends(
+      value = {Kind.NO_LEADER, Kind.NOSPACE},
+      history = false)
   void theOperatorIsAUser() throws Exception {
     IncidentMember m1 = member("m1").set("bcrypt-cost", 4);
     IncidentMember m2 = member("m2").set("bcrypt-cost", 4);
@@ -69,7 +75,7 @@ class SetupIncidentTest extends IncidentFixture {
   void aMemberIsDown() throws Exception {
     IncidentMember m1 = member("m1");
     IncidentMember m2 = member("m2").asEtcd();
-    IncidentMember m3 = member("m3");
+    IncidentMember m3 = member("m3").asProcess();
     startCluster(m1, m2, m3);
     connectByEnvironment(m1);
     m3.close();
@@ -104,8 +110,88 @@ class SetupIncidentTest extends IncidentFixture {
     connectByEnvironment(m1);
   }
 
+  /// As after a total loss: m1 is restored alone, and the others start first.
   @Test
-  @Ends(Kind.CERTIFICATE)
+  @Ends(Kind.SECOND_CLUSTER)
+  void emptyMembersFormASecondCluster() throws Exception {
+    IncidentMember m1 = member("m1").asProcess();
+    try (IncidentMember m2 = member("m2");
+        IncidentMember m3 = member("m3")) {
+      m2.set("initial-cluster", initialCluster(m1, m2, m3)).launch();
+      m3.set("initial-cluster", initialCluster(m1, m2, m3)).start();
+      m1.start();
+      follow(Kind.SECOND_CLUSTER, "m1 got");
+      assertTrue(Files.readString(folder.resolve("m1.log")).contains("a second cluster runs"));
+      connectByEnvironment(m2);
+      follow(Kind.SECOND_CLUSTER, "m2 got");
+    }
+    connectByEnvironment(m1);
+  }
+
+  @Test
+  @Ends({})
+  void routineWorkIsNoTrouble() throws Exception {
+    IncidentMember m1 = member("m1");
+    IncidentMember m2 = member("m2");
+    IncidentMember m3 = member("m3");
+    IncidentMember m4 = member("m4");
+    startCluster(m1, m2, m3);
+    assertTrue(m1.call("lease/grant", "{'ID':'7','TTL':'3'}").has("header"));
+    String events =
+        IntStream.range(0, 120)
+            .mapToObj(
+                i ->
+                    "{'requestPut':{'key':'%s','lease':'7'}}"
+                        .formatted(IncidentMember.base64("/registry/events/shop/" + i)))
+            .collect(Collectors.joining(","));
+    assertTrue(m1.call("kv/txn", "{'success':[" + events + "]}").has("header"));
+    await(() -> assertFalse(m1.call("lease/leases", "{}").has("leases")));
+    for (IncidentMember member : List.of(m1, m2, m3)) {
+      member.start();
+    }
+    makeLeader(m1, m2, m3);
+    ctl("member remove " + Long.toHexString(m3.id()));
+    m3.close();
+    ctl("member add m4 --learner --peer-urls " + m4.peerUrl());
+    m4.set("initial-cluster", initialCluster(m1, m2, m4))
+        .set("initial-cluster-state", "existing")
+        .launch();
+    await(() -> assertTrue(m4.call("maintenance/status", "{}").has("leader")));
+    ctl("member promote " + Long.toHexString(m4.id()));
+    awaitEnd(Kind.values());
+    // A compaction is recorded with a sample, so the samples then cover all of the above.
+    ctl("compaction 2");
+    await(() -> assertTrue(history().toString().contains("compacted to revision 2")));
+
+    List<PastEntry> entries = history().entries();
+    Set<String> ofABusyMachine = Set.of("pause", "gc", "slow-disk", "slow-requests");
+    assertEquals(
+        List.of(),
+        entries.stream()
+            .filter(
+                one ->
+                    one.trouble()
+                        && !ofABusyMachine.contains(one.kind())
+                        && !one.findings().contains("slow-link"))
+            .toList(),
+        entries::toString);
+    assertEquals(
+        List.of(
+            "m1 was shut down.",
+            "m2 was shut down.",
+            "m3 was removed from the cluster.",
+            "m4 was added to the cluster."),
+        entries.stream()
+            .filter(
+                one ->
+                    Set.of("stop", "membership").contains(one.kind()) && one.findings().isEmpty())
+            .map(one -> one.summary().replaceFirst(" \\(.*\\)", ""))
+            .sorted()
+            .toList());
+  }
+
+  @Test
+  @Ends({Kind.CERTIFICATE, Kind.REFUSED_CERTIFICATES})
   void aCertificateExpires() throws Exception {
     TestAuthority authority = new TestAuthority("ca");
     Path ca = folder.resolve("the ca.pem");
@@ -118,8 +204,14 @@ class SetupIncidentTest extends IncidentFixture {
         .write(cert, key);
     IncidentMember member = member("m1").set("cert-file", cert).set("key-file", key);
     String url = member.url.replace("http:", "https:");
+    member.set("trusted-ca-file", ca);
     member.set("listen-client-urls", url).set("advertise-client-urls", url).launch();
-    connection = "--endpoints %s --cacert '%s'".formatted(url, ca);
+    connection = "--endpoints %s --cacert '%s' --cert %s --key %s".formatted(url, ca, cert, key);
+    try (AutoCloseable _ =
+        repeat(
+            2, 50, () -> shell.run("curl -s --noproxy '*' --cacert '%s' %s".formatted(ca, url)))) {
+      follow(Kind.REFUSED_CERTIFICATES, "on its client port");
+    }
     assertTrue(run(follow(Kind.CERTIFICATE, "--cert-file").next()).contains("expires"));
     authority.issue("m1", "127.0.0.1").write(cert, key);
   }

@@ -25,7 +25,9 @@ class SpaceIncidentTest extends IncidentFixture {
   }
 
   @Test
-  @Ends({Kind.NOSPACE, Kind.STORE_QUOTA})
+  @Ends(
+      value = {Kind.NOSPACE, Kind.STORE_QUOTA},
+      history = false)
   void etcdIsFull() throws Exception {
     IncidentMember member = smallMember().asEtcd().start();
     connectByEnvironment(member);
