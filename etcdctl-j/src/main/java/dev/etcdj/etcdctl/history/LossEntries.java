@@ -8,6 +8,7 @@ import dev.etcdj.proto.etcdjpb.HistoryLoss;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /// Tells each loss of keys once, with the arguments of `undo` for it. Every member reports a loss,
 /// again while it grows, and for nested prefixes.
@@ -121,8 +122,20 @@ final class LossEntries {
       evidence.add("Stop every kube-controller-manager before the undo, and start them after it.");
       return entry.with(evidence, state + "--overwrite --namespace " + largest.namespace());
     }
+    return entry.with(evidence, state + selection(loss.getPrefix().toStringUtf8()));
+  }
+
+  /// An argument must be UTF-8, and a shell cuts it at a NUL. So a pattern narrows such a prefix.
+  private static String selection(String prefix) {
+    String plain = prefix.split("[\\x00\\x{fffd}]", -1)[0];
+    String match =
+        plain.equals(prefix)
+            ? ""
+            : prefix
+                .codePoints()
+                .mapToObj(point -> "\\x{" + Integer.toHexString(point) + "}")
+                .collect(Collectors.joining("", "--match '^", "' "));
     // A prefix must not pass for a flag.
-    String separator = loss.getPrefix().toStringUtf8().startsWith("-") ? "-- " : "";
-    return entry.with(evidence, state + separator + SafeText.shellWord(loss.getPrefix()));
+    return match + (plain.startsWith("-") ? "-- " : "") + SafeText.shellWord(plain);
   }
 }

@@ -138,6 +138,14 @@ class TimelineTest {
   }
 
   @Test
+  void aPrefixThatAShellWouldCutIsNarrowedByAPattern() {
+    loss(1, "n\0/", 900, 50);
+    assertEquals(
+        "--revision 49 --last-values --match '^\\x{6e}\\x{0}\\x{2f}' n",
+        timeline().entries().getFirst().next());
+  }
+
+  @Test
   void oneDeleteIsToldForItsWidestPrefix() {
     loss(1, "/registry/pods/shop/", 800, 50);
     loss(1, "", 900, 50);
