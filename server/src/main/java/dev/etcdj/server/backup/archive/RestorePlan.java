@@ -117,6 +117,7 @@ public final class RestorePlan {
     throw unreachable(
         oldest == null || timeline != 0
             ? "the backup has no intact snapshot that leads there"
+                + (oldest == null ? "; check --backup-url" : "")
             : "no snapshot leads there; the oldest one is at " + oldest.point());
   }
 
