@@ -140,6 +140,14 @@ final class UtlUndo implements UtlCommand {
       long planned = preview.count(Outcome.ACCEPTED);
       if (planned == 0) {
         root.out.print("There is nothing to write.\n");
+        if (source.isGiven()
+            && preview.count(Outcome.NOT_ASKED) == 0
+            && preview.count(Outcome.LEASE_ENDED) == 0) {
+          root.out.print(
+              preview.hasMatch()
+                  ? "If keys are still missing, choose an earlier state.\n"
+                  : "No key matches, in that state or now. Check the spelling and --endpoints, or choose an earlier state.\n");
+        }
       } else {
         confirm(root, planned);
         // A resumed plan also covers what the earlier runs have written.

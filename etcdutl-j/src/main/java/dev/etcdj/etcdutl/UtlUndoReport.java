@@ -41,6 +41,10 @@ final class UtlUndoReport implements UndoListener {
   private long terminatingObjects;
   private long droppedWrites;
   private long droppedKeys;
+  private long keysDeletedAgain;
+  private long firstOfRepeatedDeletes = Long.MAX_VALUE;
+  private boolean staysTerminating;
+  private boolean hasMatch;
   private long seen;
   private long printedNanos = nanoClock.getAsLong();
 
@@ -55,7 +59,11 @@ final class UtlUndoReport implements UndoListener {
   @Override
   public void on(Outcome outcome, KeyChange change) {
     long number = ++counts[outcome.ordinal()][change.kind().ordinal()];
-    if (outcome == Outcome.CONFLICT || outcome == Outcome.TOO_LARGE) {
+    hasMatch = hasMatch || chosen.contains(change.key());
+    if (outcome == Outcome.IGNORED) {
+      staysTerminating |=
+          change.key().equals(chosen.namespaceKey()) && ObjectPreview.isMarked(change.before());
+    } else if (outcome == Outcome.CONFLICT || outcome == Outcome.TOO_LARGE) {
       list(outcome == Outcome.CONFLICT ? "changed meanwhile" : "too large", change);
     } else if (outcome == Outcome.UNKNOWN) {
       list("outcome unknown", change);
@@ -104,6 +112,19 @@ final class UtlUndoReport implements UndoListener {
     }
   }
 
+  @Override
+  public void deletedAgain(ByteString key, long firstRevision) {
+    firstOfRepeatedDeletes = Math.min(firstOfRepeatedDeletes, firstRevision);
+    if (++keysDeletedAgain <= LISTED_KEYS || listsAll) {
+      root.out.print("  deleted more than once  " + text(key) + "\n");
+    }
+  }
+
+  /// Whether the source or the cluster has any of the chosen keys.
+  boolean hasMatch() {
+    return hasMatch;
+  }
+
   private void list(String label, KeyChange change) {
     root.out.print("  " + label + "  " + text(change.key()) + "\n");
   }
@@ -149,6 +170,15 @@ final class UtlUndoReport implements UndoListener {
       root.out.printf(
           "Dropped: %s later %s to %s. With --last-values, a key that is gone gets its last value.\n",
           droppedWrites, droppedWrites == 1 ? "write" : "writes", keys(droppedKeys));
+    }
+    if (keysDeletedAgain > 0) {
+      root.out.printf(
+          "Deleted more than once: %s. The plan has the values from before the last delete. For those from before the first, give --revision %s without --last-values.\n",
+          keys(keysDeletedAgain), firstOfRepeatedDeletes - 1);
+    }
+    if (staysTerminating) {
+      root.out.print(
+          "The namespace stays marked for deletion, so Kubernetes would delete all of its objects again.\n");
     }
     if (markedObjects > 0) {
       root.out.printf(

@@ -1,6 +1,7 @@
 package dev.etcdj.etcdutl;
 
 import dev.etcdj.client.transport.ResponseHeader;
+import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdutl.UtlUndoVersions.Extent;
@@ -108,7 +109,11 @@ final class UtlUndoSource {
     UtlUndo.require(
         !hasSince || (backupUrl != null && !hasPoint()),
         "--since is for the list of a backup's changes; to go back, give --time");
-    listStart = UtlBackupTime.parse(since, now, ZoneId.systemDefault());
+    try {
+      listStart = UtlBackupTime.parse(since, now, ZoneId.systemDefault());
+    } catch (Failure refusal) {
+      throw new Failure(refusal.exitCode(), refusal.text().replace("--time", "--since"));
+    }
     UtlUndo.require(backupUrl == null || !backupUrl.isEmpty(), "--backup-url is empty");
     UtlUndo.require(
         backupUrl != null
@@ -208,12 +213,18 @@ final class UtlUndoSource {
       keys.requireSameWrites(extent.oldest(), extent.newest());
       addLaterChanges(root, cluster, keys, extent.newest());
     }
-    choose(root, keys, chosen);
+    choose(root, keys, chosen, extent.oldest());
   }
 
-  private void choose(UtlRoot root, KeyHistories keys, long chosen) {
+  private void choose(UtlRoot root, KeyHistories keys, long chosen, long oldest)
+      throws IOException {
     if (takesLastValues) {
       long after = keys.chooseLastValues(chosen);
+      if (after < chosen && after < oldest) {
+        throw new IOException(
+            "the deletion of the namespace began before this history, which starts at revision %d: give --revision %d with --backup-url or an older --snapshot-file. Without --last-values, you get what was left"
+                .formatted(oldest, after));
+      }
       root.out.printf(
           "The keys that were deleted after revision %s%s get their last values.\n",
           after, after < chosen ? ", when the deletion of the namespace began," : "");

@@ -38,6 +38,7 @@ class UtlUndoTest {
     "/a --last-values --revision 2 --delete, not both",
     "/a --other-cluster, needs --backup-url",
     "/a --since 5m, list of a backup",
+    "/a --backup-url /b --since yesterday, --since must be",
     "--namespace=, name of a Kubernetes namespace",
     "/a --namespace shop, --kubernetes-prefix",
     "/a --revision 2 --timeline 1, need --backup-url",

@@ -20,7 +20,8 @@ public final class KeyHistories implements Closeable {
   ///
   /// @param laterWrites the puts after that state, other than those with a deletion mark
   /// @param lastLease the lease of the last put
-  record Choice(KeyValue wanted, long laterWrites, long lastLease) {}
+  /// @param earlierDelete the revision of the first delete, if it removed another value; else 0
+  record Choice(KeyValue wanted, long laterWrites, long lastLease, long earlierDelete) {}
 
   /// The source is not of the cluster that the undo would write to.
   public static final class OtherClusterException extends IOException {
@@ -161,6 +162,10 @@ public final class KeyHistories implements Closeable {
     /// What `last` was at the latest delete after `revision`.
     private KeyValue deleted;
 
+    /// The first delete after `revision`, or 0, and the value that it removed.
+    private long firstDelete;
+
+    private ByteString firstDeletedValue = ByteString.EMPTY;
     private long putsSinceRevision;
     private long putsSinceDelete;
 
@@ -174,6 +179,10 @@ public final class KeyHistories implements Closeable {
       boolean isLater = version.modRevision() > revision;
       if (version.version() == 0) {
         deleted = isLater && last.version() != 0 ? last : deleted;
+        if (firstDelete == 0 && deleted.version() != 0) {
+          firstDelete = version.modRevision();
+          firstDeletedValue = deleted.value();
+        }
         last = KeyChange.absent(version.key());
         putsSinceDelete = 0;
       } else if ((isLater || takesLastValues) && ObjectPreview.isMarked(version)) {
@@ -188,17 +197,21 @@ public final class KeyHistories implements Closeable {
 
     Choice state() {
       return new Choice(
-          atRevision, putsSinceRevision, (last.version() == 0 ? deleted : last).lease());
+          atRevision, putsSinceRevision, (last.version() == 0 ? deleted : last).lease(), 0);
     }
 
     Choice lastValue(KeyValue live) {
       // The source may end before the delete.
       if (last.version() != 0 && (live.version() == 0 || ObjectPreview.isMarked(live))) {
-        return new Choice(last, 0, 0);
+        return new Choice(last, 0, 0, earlierDelete(last));
       }
       return deleted.version() == 0
-          ? new Choice(live, 0, 0)
-          : new Choice(deleted, putsSinceDelete, 0);
+          ? new Choice(live, 0, 0, 0)
+          : new Choice(deleted, putsSinceDelete, 0, earlierDelete(deleted));
+    }
+
+    private long earlierDelete(KeyValue wanted) {
+      return wanted.value().equals(firstDeletedValue) ? 0 : firstDelete;
     }
   }
 

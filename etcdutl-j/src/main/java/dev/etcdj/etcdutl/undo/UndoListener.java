@@ -27,4 +27,9 @@ public interface UndoListener {
 
   /// The result of the plan lacks this many later puts of a key.
   default void drops(ByteString key, long writes) {}
+
+  /// A key was deleted again with another value, and the plan has that later value.
+  ///
+  /// @param firstRevision of the first delete
+  default void deletedAgain(ByteString key, long firstRevision) {}
 }

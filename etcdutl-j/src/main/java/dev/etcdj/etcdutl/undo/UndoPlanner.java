@@ -55,6 +55,9 @@ public final class UndoPlanner {
                 || (state.version() == 0 && !hasEnded(choice.lastLease())))) {
           listener.drops(state.key(), choice.laterWrites());
         }
+        if (outcome == Outcome.ACCEPTED && choice.earlierDelete() > 0) {
+          listener.deletedAgain(state.key(), choice.earlierDelete());
+        }
         current = state.version() == 0 ? current : live.next();
       }
       plan.finish();

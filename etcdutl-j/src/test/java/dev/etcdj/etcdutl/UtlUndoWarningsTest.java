@@ -1,0 +1,121 @@
+package dev.etcdj.etcdutl;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.etcdj.client.Client;
+import dev.etcdj.client.kv.DeleteRequest;
+import dev.etcdj.client.kv.KeyRange;
+import dev.etcdj.client.kv.PutRequest;
+import dev.etcdj.server.embed.EtcdServer;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Guarantee: `undo` says so when its plan would not bring back what the operator has lost.
+/// Method: the command and a real member.
+class UtlUndoWarningsTest {
+  private static final String NAMESPACE =
+      "{\"apiVersion\":\"v1\",\"kind\":\"Namespace\",\"metadata\":{%s}}";
+
+  @TempDir private Path folder;
+  private EtcdServer server;
+  private Client client;
+
+  @BeforeEach
+  void start() throws Exception {
+    server =
+        EtcdServer.builder()
+            .settings(all -> all.storage(storage -> storage.unsafeNoFsync(true)))
+            .start();
+    client = Client.open(server.endpoint());
+  }
+
+  @AfterEach
+  void stop() {
+    client.close();
+    server.close();
+  }
+
+  @Test
+  void aNamespaceWhoseDeletionBeganBeforeTheHistoryNeedsAnotherSource() {
+    put("/registry/namespaces/shop", NAMESPACE.formatted(""));
+    put("/registry/secrets/shop/a", "secret");
+    long before = put("/registry/pods/shop/a", "pod");
+    put(
+        "/registry/namespaces/shop",
+        NAMESPACE.formatted("\"deletionTimestamp\":\"2026-01-01T00:00:00Z\""));
+    long during = delete("/registry/secrets/");
+    client.kv().compact(during, true).join();
+    delete("/registry/pods/");
+
+    String line = "--namespace shop --overwrite --yes --revision " + during;
+    assertUndo(line + " --last-values", 1, "give --revision " + before + " with --backup-url");
+    assertUndo(line, 0, "The namespace stays marked", "Written: 1 created");
+  }
+
+  @Test
+  void aSecondDeleteDoesNotHideTheValueOfTheFirst() {
+    put("/once", "mine");
+    put("/same", "mine");
+    long before = put("/twice", "mine");
+    delete("/");
+    put("/same", "mine");
+    put("/twice", "default");
+    delete("/");
+
+    assertUndo(
+        "/ --last-values --revision 2",
+        1,
+        "deleted more than once  /twice",
+        "Deleted more than once: 1 key.",
+        "--revision " + before + " without --last-values");
+  }
+
+  @Test
+  void anEmptyPlanSaysWhatToCheck() {
+    put("/app/a", "1");
+    long before = put("/app/b", "1");
+    long after = delete("/app/b");
+
+    assertUndo("/ap/ --revision " + before, 0, "No key matches");
+    assertUndo("/app/ --match typo --revision " + before, 0, "No key matches");
+    assertUndo("/app/ --revision " + after, 0, "still missing, choose an earlier state");
+  }
+
+  @Test
+  void aMistypedBackupUrlIsNamedAsACause() {
+    assertUndo("/ --revision 1 --backup-url " + folder.resolve("typo"), 1, "check --backup-url");
+  }
+
+  private long put(String key, String value) {
+    PutRequest request = PutRequest.of(copyFromUtf8(key), copyFromUtf8(value));
+    return client.kv().put(request).join().header().revision();
+  }
+
+  private long delete(String prefix) {
+    DeleteRequest request = DeleteRequest.of(KeyRange.prefix(copyFromUtf8(prefix)));
+    return client.kv().delete(request).join().header().revision();
+  }
+
+  private void assertUndo(String arguments, int status, String... texts) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    PrintStream out = new PrintStream(bytes, true, UTF_8);
+    String line =
+        "undo %s --command-timeout=1m --endpoints=%s --scratch-dir=%s"
+            .formatted(arguments, server.endpoint(), folder);
+    int actual = new Etcdutl(out, out).run(List.of(line.split(" ")));
+    String output = bytes.toString(UTF_8);
+    assertEquals(status, actual, output);
+    for (String text : texts) {
+      assertTrue(output.contains(text), text + " is not in\n" + output);
+    }
+  }
+}
