@@ -1,18 +1,12 @@
 package dev.etcdj.server.durable.snapshot;
 
-import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
-import static java.nio.file.StandardOpenOption.READ;
-import static java.nio.file.StandardOpenOption.WRITE;
 
-import dev.etcdj.mvcc.backend.BulkIo;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +16,7 @@ import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Log entries in a temporary file, which is gone after [#close] or a crash.
+/// Log entries in a [SpoolFile], which is gone after [#close] or a crash.
 ///
 /// ```
 /// entry │ u64 term │ u64 index │ u8 type │ u32 length │ data │
@@ -42,7 +36,7 @@ public final class EntryFile {
   private CompletableFuture<?> lastOperation = CompletableFuture.completedFuture(null);
 
   // Only the operations use these.
-  private @Nullable FileChannel channel;
+  private @Nullable SpoolFile file;
   private long size;
 
   /// The first write creates the file in `folder`.
@@ -64,8 +58,8 @@ public final class EntryFile {
     var _ =
         enqueue(
             () -> {
-              if (channel != null) {
-                BulkIo.free(channel);
+              if (file != null) {
+                file.close();
               }
               return true;
             });
@@ -77,44 +71,38 @@ public final class EntryFile {
     return result;
   }
 
-  private FileChannel open() throws IOException {
-    if (channel == null) {
-      Path file = Files.createTempFile(folder, "tmp-log-", "");
-      channel = FileChannel.open(file, READ, WRITE, DELETE_ON_CLOSE);
+  private SpoolFile open() throws IOException {
+    if (file == null) {
+      file = new SpoolFile(folder);
     }
-    return channel;
+    return file;
   }
 
   private Extent append(ByteBuffer bytes) {
-    Extent extent = new Extent(size, bytes.limit(), checksum(bytes));
     try {
-      FileChannel file = open();
-      if (Spool.usableBytes(folder) - Spool.SPARED_BYTES < size + extent.bytes) {
+      SpoolFile opened = open();
+      if (SpoolFile.usableBytes(folder) - SpoolFile.SPARED_BYTES < size + bytes.limit()) {
         throw new IOException("the file would take more than half of the free disk");
       }
-      while (bytes.hasRemaining()) {
-        file.write(bytes, size + bytes.position());
-      }
-      // Unsynced pages would pile up and delay a later sync of the WAL.
-      file.force(false);
+      Extent extent = new Extent(opened.append(bytes), bytes.limit(), checksum(bytes));
+      size = extent.offset + extent.bytes;
+      return extent;
     } catch (IOException e) {
       throw new StorageException(folder, size, "cannot keep log entries: " + e.getMessage(), e);
     }
-    size += extent.bytes;
-    return extent;
   }
 
   private ByteBuffer load(Extent extent) {
     ByteBuffer bytes = ByteBuffer.allocate(extent.bytes);
     try {
-      while (bytes.hasRemaining() && open().read(bytes, extent.offset + bytes.position()) >= 0) {}
+      open().read(extent.offset, bytes.array(), extent.bytes);
     } catch (IOException e) {
       throw new StorageException(folder, extent.offset, "cannot read kept log entries", e);
     }
-    if (bytes.hasRemaining() || checksum(bytes) != extent.checksum) {
+    if (checksum(bytes) != extent.checksum) {
       throw new StorageException(folder, extent.offset, "kept log entries are damaged");
     }
-    return bytes.flip();
+    return bytes;
   }
 
   private static int checksum(ByteBuffer bytes) {

@@ -1,22 +1,14 @@
 package dev.etcdj.server.durable.snapshot;
 
-import static java.nio.file.StandardOpenOption.CREATE_NEW;
-import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
-import static java.nio.file.StandardOpenOption.READ;
-import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.CodedOutputStream;
 import dev.etcdj.mvcc.CompactionHold;
-import dev.etcdj.mvcc.backend.BulkIo;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
@@ -29,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Lets a response that is read in pages outlast a compaction. The compaction waits while the
-/// response is copied to an unnamed file, from which its client then continues.
+/// response is copied to a [SpoolFile], from which its client then continues.
 ///
 /// The files take at most a quarter of the disk's free space. Without a file the compaction waits
 /// for a minute, and then the call fails as compacted. Thread-safe.
@@ -102,13 +94,13 @@ public final class ListSpool {
     private final CompactionHold hold;
     private int polls;
     private boolean triedCopy;
-    private @Nullable FileChannel opened;
+    private @Nullable SpoolFile opened;
 
     /// Set by the sender, read by `list-spool`.
     private volatile boolean sent;
 
     /// The whole response. Set before the hold is closed, and read by the sender.
-    private volatile @Nullable FileChannel copy;
+    private volatile @Nullable SpoolFile copy;
 
     Response(WireMessage pages, CompactionHold hold) {
       this.pages = pages;
@@ -131,14 +123,16 @@ public final class ListSpool {
       try {
         pages.writeTo(out);
       } catch (EtcdException failure) {
-        FileChannel file = copy;
+        SpoolFile file = copy;
         if (file == null || !failure.text().equals(RpcError.COMPACTED.text())) {
           throw failure;
         }
-        file.position(out.getTotalBytesWritten() - (long) start);
-        ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
-        while (file.read(buffer.clear()) > 0) {
-          out.writeRawBytes(buffer.array(), 0, buffer.position());
+        byte[] buffer = new byte[BUFFER_BYTES];
+        for (int at = out.getTotalBytesWritten() - start; at < serializedSize(); ) {
+          int bytes = Math.min(buffer.length, serializedSize() - at);
+          file.read(at, buffer, bytes);
+          out.writeRawBytes(buffer, 0, bytes);
+          at += bytes;
         }
       }
     }
@@ -153,19 +147,19 @@ public final class ListSpool {
       } else if (!triedCopy
           && folder != null
           && files < MAX_FILES
-          && fileBytes + serializedSize() <= folder.toFile().getUsableSpace() / 4) {
+          && fileBytes + serializedSize() <= SpoolFile.usableBytes(folder) / 4) {
         triedCopy = true;
-        copyTo(folder.resolve("tmp-list-" + System.identityHashCode(this)));
+        copyTo(folder);
       }
     }
 
-    private void copyTo(Path path) {
+    private void copyTo(Path directory) {
       try {
-        FileChannel file = FileChannel.open(path, CREATE_NEW, READ, WRITE, DELETE_ON_CLOSE);
+        SpoolFile file = new SpoolFile(directory);
         opened = file;
         files++;
         fileBytes += serializedSize();
-        CodedOutputStream out = CodedOutputStream.newInstance(new Synced(file), BUFFER_BYTES);
+        CodedOutputStream out = CodedOutputStream.newInstance(file, BUFFER_BYTES);
         pages.writeTo(out);
         out.flush();
         copy = file;
@@ -182,38 +176,10 @@ public final class ListSpool {
 
     private void deleteFile() {
       if (opened != null) {
-        BulkIo.free(opened);
+        opened.close();
         opened = null;
         files--;
         fileBytes -= serializedSize();
-      }
-    }
-  }
-
-  /// Syncs in small steps, so that no large write-back holds up the WAL.
-  private static final class Synced extends OutputStream {
-    private final FileChannel file;
-    private long unsyncedBytes;
-
-    Synced(FileChannel file) {
-      this.file = file;
-    }
-
-    @Override
-    public void write(int one) throws IOException {
-      write(new byte[] {(byte) one}, 0, 1);
-    }
-
-    @Override
-    public void write(byte[] bytes, int from, int length) throws IOException {
-      for (int done = 0; done < length; ) {
-        done +=
-            file.write(ByteBuffer.wrap(bytes, from + done, Math.min(BUFFER_BYTES, length - done)));
-      }
-      unsyncedBytes += length;
-      if (unsyncedBytes >= BulkIo.SLICE_BYTES) {
-        unsyncedBytes = 0;
-        file.force(false);
       }
     }
   }

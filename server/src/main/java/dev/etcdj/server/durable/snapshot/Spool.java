@@ -1,9 +1,5 @@
 package dev.etcdj.server.durable.snapshot;
 
-import static java.nio.file.StandardOpenOption.CREATE_NEW;
-import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
-import static java.nio.file.StandardOpenOption.READ;
-import static java.nio.file.StandardOpenOption.WRITE;
 
 import dev.etcdj.mvcc.SlicedView;
 import dev.etcdj.mvcc.backend.BulkIo;
@@ -11,7 +7,6 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -20,7 +15,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Carries bytes from one thread to another without making the writer wait long. They go through a
-/// ring in memory while the reader keeps up, and through a file without a name once it has not.
+/// ring in memory while the reader keeps up, and through a [SpoolFile] once it has not.
 ///
 /// While it holds up a compaction, the writer waits for `patienceNanos` at a time at most, and in
 /// all for that and a second for each 20 MB. Otherwise the reader sets the pace.
@@ -30,10 +25,7 @@ final class Spool {
   private static final long POLL_NANOS = 100_000_000;
   private static final long NANOS_PER_BYTE = 50;
 
-  /// What the file leaves of its disk: the member needs it for two segments of its log.
-  static final long SPARED_BYTES = 128 << 20;
-
-  private final Path path;
+  private final Path folder;
   private final LongSupplier freeBytes;
   private final long patienceNanos;
   private final BooleanSupplier isUrgent;
@@ -53,17 +45,17 @@ final class Spool {
   private long written;
 
   /// Set by the writer alone.
-  private @Nullable FileChannel file;
+  private @Nullable SpoolFile file;
 
   private @Nullable IOException ended;
   private boolean complete;
 
-  /// @param path where the file is made, if one is needed
+  /// @param folder where the file is made, if one is needed
   /// @param freeBytes of the disk there
   /// @param isUrgent whether the writer's waiting holds up something else
-  Spool(Path path, LongSupplier freeBytes, long patienceNanos, BooleanSupplier isUrgent) {
+  Spool(Path folder, LongSupplier freeBytes, long patienceNanos, BooleanSupplier isUrgent) {
     this.isUrgent = isUrgent;
-    this.path = path;
+    this.folder = folder;
     this.freeBytes = freeBytes;
     this.patienceNanos = patienceNanos;
     this.patienceLeftNanos = patienceNanos;
@@ -72,38 +64,29 @@ final class Spool {
   /// For the walk over `taken`. Its file, if it needs one, is in `folder`.
   static Spool of(Path folder, AppliedSnapshot taken, long patienceNanos) {
     return new Spool(
-        StoreSnapshot.fileIn(folder, taken.metadata(), taken.view()),
-        () -> usableBytes(folder),
+        folder,
+        () -> SpoolFile.usableBytes(folder),
         patienceNanos,
         taken.view() instanceof SlicedView sliced ? sliced::delaysCompaction : () -> true);
-  }
-
-  /// A file system without a size, such as ramfs, reports 0 free bytes but is never full.
-  static long usableBytes(Path folder) {
-    long usable = folder.toFile().getUsableSpace();
-    return usable == 0 && folder.toFile().getTotalSpace() == 0 ? Long.MAX_VALUE : usable;
   }
 
   /// Takes all of `slice`, which is [BulkIo#SLICE_BYTES] long at most.
   ///
   /// @throws IOException when the file cannot be written, or after [#end]
   void write(ByteBuffer slice) throws IOException {
-    FileChannel to = file;
+    SpoolFile to = file;
     if (to == null) {
       if (offer(slice)) {
         return;
       }
-      to = FileChannel.open(path, CREATE_NEW, READ, WRITE, DELETE_ON_CLOSE);
+      to = new SpoolFile(folder);
       file = to;
     }
     int bytes = slice.remaining();
-    if (freeBytes.getAsLong() - bytes < SPARED_BYTES) {
+    if (freeBytes.getAsLong() - bytes < SpoolFile.SPARED_BYTES) {
       throw new IOException("the receiver is slow, and the disk has no room for what waits for it");
     }
-    while (slice.hasRemaining()) {
-      to.write(slice);
-    }
-    to.force(false);
+    to.append(slice);
     lock.lock();
     try {
       requireOpen();
@@ -167,7 +150,7 @@ final class Spool {
   /// @return how many were put at the beginning of `into`; -1 after the last
   /// @throws IOException when the file cannot be read, or after [#end]
   int read(byte[] into) throws IOException {
-    FileChannel from;
+    SpoolFile from;
     long offset;
     int bytes;
     lock.lock();
@@ -189,11 +172,7 @@ final class Spool {
     } finally {
       lock.unlock();
     }
-    for (ByteBuffer rest = ByteBuffer.wrap(into, 0, bytes); rest.hasRemaining(); ) {
-      if (from.read(rest, offset + rest.position()) < 0) {
-        throw new IOException(path + " became shorter while it was read");
-      }
-    }
+    from.read(offset, into, bytes);
     return bytes;
   }
 
@@ -227,7 +206,7 @@ final class Spool {
 
   /// The writer's last call. If there is a file, it waits for [#end] and gives the room back.
   void release() {
-    FileChannel held = file;
+    SpoolFile held = file;
     if (held == null) {
       return;
     }
@@ -239,6 +218,6 @@ final class Spool {
     } finally {
       lock.unlock();
     }
-    BulkIo.free(held);
+    held.close();
   }
 }

@@ -53,8 +53,8 @@ public final class StoreSnapshot implements SnapshotSource {
       Path folder, AppliedSnapshot taken, Backend store, boolean packed) {
     try (ReadView view = taken.view()) {
       long needed =
-          Spool.SPARED_BYTES + (packed ? store.sizeInUseBytes() : store.logicalSizeBytes());
-      long usable = Spool.usableBytes(folder);
+          SpoolFile.SPARED_BYTES + (packed ? store.sizeInUseBytes() : store.logicalSizeBytes());
+      long usable = SpoolFile.usableBytes(folder);
       if (usable < needed) {
         throw new StorageException(
             folder,

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 class SpoolTest {
   @Test
   void theFileStopsBeforeTheDiskIsFull(@TempDir Path folder) throws IOException {
-    AtomicLong free = new AtomicLong(Spool.SPARED_BYTES + BulkIo.SLICE_BYTES);
-    Spool spool = new Spool(folder.resolve("rest"), free::get, 0, () -> true);
+    AtomicLong free = new AtomicLong(SpoolFile.SPARED_BYTES + BulkIo.SLICE_BYTES);
+    Spool spool = new Spool(folder, free::get, 0, () -> true);
     // Four fit into memory.
     for (int i = 0; i < 5; i++) {
       spool.write(ByteBuffer.allocate(BulkIo.SLICE_BYTES));
@@ -44,7 +44,7 @@ class SpoolTest {
           writerWaits.countDown();
           return false;
         };
-    Spool spool = new Spool(folder.resolve("missing/rest"), () -> 0, 0, isUrgent);
+    Spool spool = new Spool(folder.resolve("missing"), () -> 0, 0, isUrgent);
     ByteArrayOutputStream read = new ByteArrayOutputStream();
     try (ExecutorService reader = Executors.newSingleThreadExecutor()) {
       Future<?> done =
