@@ -1,6 +1,5 @@
 package dev.etcdj.server.durable.snapshot;
 
-
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Entry;

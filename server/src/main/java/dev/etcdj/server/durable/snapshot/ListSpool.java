@@ -1,6 +1,5 @@
 package dev.etcdj.server.durable.snapshot;
 
-
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.CodedOutputStream;

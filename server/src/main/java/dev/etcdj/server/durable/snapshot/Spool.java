@@ -1,6 +1,5 @@
 package dev.etcdj.server.durable.snapshot;
 
-
 import dev.etcdj.mvcc.SlicedView;
 import dev.etcdj.mvcc.backend.BulkIo;
 import java.io.IOException;
