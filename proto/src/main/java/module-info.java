@@ -8,6 +8,7 @@ module dev.etcdj.proto {
   requires static transitive com.google.errorprone.annotations;
   requires static transitive org.jspecify;
   requires com.google.common;
+  requires java.naming;
 
   exports dev.etcdj.proto.authpb;
   exports dev.etcdj.proto.check;
@@ -23,6 +24,8 @@ module dev.etcdj.proto {
   exports dev.etcdj.proto.v3electionpb;
   exports dev.etcdj.proto.v3lockpb;
   exports dev.etcdj.proto.walpb;
+  exports dev.etcdj.proto.host to
+      dev.etcdj.client;
   exports dev.etcdj.proto.x509 to
       dev.etcdj.client;
 }

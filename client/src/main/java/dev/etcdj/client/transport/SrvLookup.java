@@ -1,12 +1,9 @@
 package dev.etcdj.client.transport;
 
+import dev.etcdj.proto.host.SrvRecords;
 import java.util.ArrayList;
-import java.util.Hashtable;
 import java.util.List;
-import javax.naming.NamingEnumeration;
 import javax.naming.NamingException;
-import javax.naming.directory.Attribute;
-import javax.naming.directory.InitialDirContext;
 
 /// Finds endpoints by the DNS records `_etcd-client-ssl._tcp.<domain>` and
 /// `_etcd-client._tcp.<domain>`, once. To follow changes of the records, give the client the SRV
@@ -51,26 +48,9 @@ public final class SrvLookup {
   }
 
   /// The targets of the records called `name`, each as `scheme` followed by `host:port`.
-  @SuppressWarnings("BanJNDI") // the provider for DNS makes texts of what comes, no objects
   List<String> lookUp(String name, String scheme) throws NamingException {
-    Hashtable<String, String> settings = new Hashtable<>(); // what JNDI takes
-    settings.put("java.naming.factory.initial", "com.sun.jndi.dns.DnsContextFactory");
-    settings.put("java.naming.provider.url", server);
-    InitialDirContext dns = new InitialDirContext(settings);
-    try {
-      Attribute records = dns.getAttributes(name, new String[] {"SRV"}).get("SRV");
-      List<String> endpoints = new ArrayList<>();
-      if (records != null) {
-        NamingEnumeration<?> all = records.getAll();
-        while (all.hasMore()) {
-          // priority, weight, port, host with a dot behind it
-          String[] fields = all.next().toString().split(" ", 4);
-          endpoints.add(scheme + fields[3].replaceAll("\\.$", "") + ":" + fields[2]);
-        }
-      }
-      return endpoints;
-    } finally {
-      dns.close();
-    }
+    return SrvRecords.query(name, server).stream()
+        .map(found -> scheme + found.target() + ":" + found.port())
+        .toList();
   }
 }

@@ -1,8 +1,8 @@
 package dev.etcdj.server.main;
 
+import dev.etcdj.proto.host.SrvRecords;
 import dev.etcdj.proto.x509.Pem;
 import dev.etcdj.server.config.flags.GatewayFlags;
-import dev.etcdj.server.membership.discovery.SrvRecords;
 import dev.etcdj.server.transport.tcpproxy.ProxyTarget;
 import dev.etcdj.server.transport.tcpproxy.TcpProxy;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package dev.etcdj.server.membership.discovery;
 
+import dev.etcdj.proto.host.SrvRecords;
 import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.IdentityConfig;
 import dev.etcdj.server.config.Urls;

@@ -1,4 +1,4 @@
-package dev.etcdj.server.membership.discovery;
+package dev.etcdj.proto.host;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -12,6 +12,7 @@ import javax.naming.NamingEnumeration;
 import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
 import javax.naming.directory.InitialDirContext;
+import org.jspecify.annotations.Nullable;
 
 /// Asks the system's name servers for SRV records. The JVM's property `java.naming.provider.url`
 /// names others, as `dns://host:port`.
@@ -21,29 +22,41 @@ public final class SrvRecords {
 
   private SrvRecords() {}
 
-  /// The records of `name`, those to be preferred first. Blocks. The DNS provider makes nothing but
-  /// text of what it receives, so the danger of which the compiler warns is none here.
+  /// Returns the records of `name` in the order of their priority. Blocks.
   ///
-  /// @throws IOException when there are none, or nobody tells
-  @SuppressWarnings("BanJNDI")
+  /// @throws IOException if there are none, or the lookup fails
   public static List<Record> of(String name) throws IOException {
-    Hashtable<String, String> settings = new Hashtable<>();
-    settings.put(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");
     try {
-      InitialDirContext dns = new InitialDirContext(settings);
-      try {
-        Attribute found = dns.getAttributes(name, new String[] {"SRV"}).get("SRV");
-        if (found == null) {
-          throw new IOException("no such host");
-        }
-        return read(found);
-      } finally {
-        dns.close();
+      List<Record> records = query(name, null);
+      if (records.isEmpty()) {
+        throw new IOException("no such host");
       }
+      return records;
     } catch (NameNotFoundException e) {
       throw new IOException("no such host", e);
     } catch (NamingException e) {
       throw new IOException(e.getMessage(), e);
+    }
+  }
+
+  /// As [#of], but the list is empty if `name` has only records of other types.
+  ///
+  /// @param providerUrl replaces the JVM's property, unless it is null
+  /// @throws NamingException if `name` does not exist, or the lookup fails
+  @SuppressWarnings("BanJNDI") // The DNS provider returns text and deserializes no objects.
+  public static List<Record> query(String name, @Nullable String providerUrl)
+      throws NamingException {
+    Hashtable<String, String> settings = new Hashtable<>();
+    settings.put(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");
+    if (providerUrl != null) {
+      settings.put(Context.PROVIDER_URL, providerUrl);
+    }
+    InitialDirContext dns = new InitialDirContext(settings);
+    try {
+      Attribute found = dns.getAttributes(name, new String[] {"SRV"}).get("SRV");
+      return found == null ? List.of() : read(found);
+    } finally {
+      dns.close();
     }
   }
 
