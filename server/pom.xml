@@ -232,6 +232,15 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <configuration>
+          <sources>
+            <source>../wal/src/fixtures/java</source>
+          </sources>
+        </configuration>
+      </plugin>
     </plugins>
   </build>
 </project>

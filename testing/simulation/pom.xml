@@ -39,6 +39,15 @@
           <redirectTestOutputToFile>false</redirectTestOutputToFile>
         </configuration>
       </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <configuration>
+          <sources>
+            <source>../../wal/src/fixtures/java</source>
+          </sources>
+        </configuration>
+      </plugin>
     </plugins>
   </build>
 </project>

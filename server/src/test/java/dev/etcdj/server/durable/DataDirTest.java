@@ -2,6 +2,7 @@ package dev.etcdj.server.durable;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.etcdj.wal.FaultyFileStore;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -27,6 +27,7 @@ import dev.etcdj.server.durable.snapshot.SnapshotInstall;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.statemachine.state.ClusterMembership;
 import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
+import dev.etcdj.wal.FaultyFileStore;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
 import dev.etcdj.wal.WalRecovery;

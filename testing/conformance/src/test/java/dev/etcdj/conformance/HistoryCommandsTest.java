@@ -28,6 +28,7 @@ import dev.etcdj.server.embed.EtcdCluster;
 import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.server.embed.MovableClock;
 import dev.etcdj.server.member.RunningMember;
+import dev.etcdj.wal.FaultyFileStore;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
 import io.grpc.CallOptions;

@@ -13,7 +13,7 @@ import dev.etcdj.proto.etcdjpb.HistoryReadings;
 import dev.etcdj.proto.etcdjpb.HistoryResponse;
 import dev.etcdj.proto.etcdjpb.HistorySample;
 import dev.etcdj.proto.etcdjpb.TopResponse;
-import dev.etcdj.server.durable.FaultyFileStore;
+import dev.etcdj.wal.FaultyFileStore;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,7 +3,7 @@ package dev.etcdj.simulation.disaster;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.simulation.disk.Disk;
-import dev.etcdj.simulation.disk.FaultyFileStore;
+import dev.etcdj.wal.FaultyFileStore;
 import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.io.StoredFile;
 import java.io.IOException;

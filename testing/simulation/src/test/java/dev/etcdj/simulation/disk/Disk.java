@@ -4,6 +4,7 @@ import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.BackendSpace;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.testkit.disk.FaultyDevice;
+import dev.etcdj.wal.FaultyFileStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
