@@ -1,4 +1,4 @@
-# Runs .ci/run on each change, and its long form each night.
+# Runs .ci/run on each change and before a release, and its long form each night.
 name: ci
 
 on:
@@ -8,6 +8,7 @@ on:
   schedule:
     - cron: "17 1 * * *"
   workflow_dispatch:
+  workflow_call:
 
 permissions:
   contents: read
@@ -26,8 +27,26 @@ jobs:
         with: {go-version-file: testing/oracle/go.mod, cache: false}
       - uses: mamba-org/setup-micromamba@v2
         with: {init-shell: none}
+      # The downloads belong to root, whose home the action cannot read, so it caches an archive of them.
+      - id: downloads
+        uses: actions/cache@v4
+        with:
+          path: ${{ runner.temp }}/downloads.tar
+          key: downloads-${{ hashFiles('**/pom.xml', '**/go.sum', '**/package-lock.json', '.ci/tools/*.txt', '.ci/steps') }}
+          restore-keys: downloads-
+      - name: Unpack the downloads
+        working-directory: ${{ runner.temp }}
+        run: if [ -e downloads.tar ]; then sudo tar -C /root -xf downloads.tar && rm downloads.tar; fi
       # The steps install packages, mount file systems and start a container engine.
-      - run: sudo --preserve-env=JAVA_HOME env "PATH=$PATH" .ci/run ${{ github.event_name == 'schedule' && '--long' || '' }}
+      - run: >-
+          sudo --set-home --preserve-env=JAVA_HOME env "PATH=$PATH" CONDA_PKGS_DIRS=/root/.cache/conda
+          .ci/run ${{ github.event_name == 'schedule' && '--long' || '' }}
+      - name: Pack the downloads
+        if: steps.downloads.outputs.cache-hit != 'true'
+        working-directory: ${{ runner.temp }}
+        run: >-
+          sudo tar -C /root -cf downloads.tar --ignore-failed-read --exclude=.m2/repository/dev/etcdj
+          .m2/repository go/pkg/mod/cache/download .npm .cache/pip .cache/conda
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

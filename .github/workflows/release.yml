@@ -1,4 +1,5 @@
-# Publishes a release when a tag "vVERSION" is pushed. docs/releasing.md lists the variables and secrets.
+# Publishes a release when a tag "vVERSION" is pushed and CI passes on it.
+# docs/releasing.md lists the variables and secrets.
 name: release
 
 on:
@@ -9,6 +10,9 @@ permissions:
   contents: read
 
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
+
   # Each architecture is built on its own machine, because only there the packages get their startup caches.
   build:
     strategy:
@@ -35,7 +39,7 @@ jobs:
           path: target/release
 
   publish:
-    needs: build
+    needs: [ci, build]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
