@@ -3,15 +3,28 @@ package main
 import (
 	"bytes"
 	"net"
+	"sync"
+	"sync/atomic"
 	"time"
 )
 
 // delayedChunks is how many reads of one connection can be in flight. The sender waits beyond that.
 const delayedChunks = 1024
 
-// startDelayProxy forwards TCP connections to target, and delays each direction by oneWay. Closing the
+// readBuffer takes one read. Large reads are passed on in their buffer, which saves a copy and the garbage.
+type readBuffer [64 << 10]byte
+
+var readBuffers = sync.Pool{New: func() any { return new(readBuffer) }}
+
+// linkDelay is a round trip that may change while connections are open.
+type linkDelay struct{ nanos atomic.Int64 }
+
+func (d *linkDelay) set(roundTrip time.Duration) { d.nanos.Store(int64(roundTrip)) }
+func (d *linkDelay) oneWay() time.Duration       { return time.Duration(d.nanos.Load() / 2) }
+
+// startDelayProxy forwards TCP connections to target, and delays both directions. Closing the
 // listener stops it; a connection ends when either side closes it.
-func startDelayProxy(address, target string, oneWay time.Duration) (net.Listener, error) {
+func startDelayProxy(address, target string, delay *linkDelay) (net.Listener, error) {
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, err
@@ -27,29 +40,35 @@ func startDelayProxy(address, target string, oneWay time.Duration) (net.Listener
 				client.Close()
 				continue
 			}
-			go copyDelayed(server, client, oneWay)
-			go copyDelayed(client, server, oneWay)
+			go copyDelayed(server, client, delay)
+			go copyDelayed(client, server, delay)
 		}
 	}()
 	return listener, nil
 }
 
 // copyDelayed keeps reading while earlier chunks wait, so that their delays do not add up.
-func copyDelayed(to, from net.Conn, delay time.Duration) {
+func copyDelayed(to, from net.Conn, delay *linkDelay) {
 	type chunk struct {
-		due  time.Time
-		data []byte
+		due    time.Time
+		data   []byte
+		buffer *readBuffer // nil if data is a copy
 	}
 	inFlight := make(chan chunk, delayedChunks)
 	go func() {
 		defer close(inFlight)
-		buffer := make([]byte, 64<<10)
+		buffer := readBuffers.Get().(*readBuffer)
 		for {
-			n, err := from.Read(buffer)
+			n, err := from.Read(buffer[:])
 			if err != nil {
 				return
 			}
-			inFlight <- chunk{time.Now().Add(delay), bytes.Clone(buffer[:n])}
+			if due := time.Now().Add(delay.oneWay()); n < len(buffer)/8 {
+				inFlight <- chunk{due, bytes.Clone(buffer[:n]), nil}
+			} else {
+				inFlight <- chunk{due, buffer[:n], buffer}
+				buffer = readBuffers.Get().(*readBuffer)
+			}
 		}
 	}()
 	defer to.Close()
@@ -57,6 +76,9 @@ func copyDelayed(to, from net.Conn, delay time.Duration) {
 		time.Sleep(time.Until(c.due))
 		if _, err := to.Write(c.data); err != nil {
 			from.Close()
+		}
+		if c.buffer != nil {
+			readBuffers.Put(c.buffer)
 		}
 	}
 }

@@ -75,8 +75,8 @@ type leaderFailure struct {
 }
 
 var (
-	noFailure = leaderFailure{"no fault", nothing, false}
-	failures  = []leaderFailure{
+	noFailure      = leaderFailure{"no fault", nothing, false}
+	leaderFailures = []leaderFailure{
 		{"SIGTERM", ended(syscall.SIGTERM), true},
 		{"SIGKILL", ended(syscall.SIGKILL), true},
 		{"SIGSTOP", paused, true},
@@ -94,7 +94,7 @@ const (
 // failoverBounds wants no time above theirs.
 func failoverBounds() map[string]Bound {
 	bounds := map[string]Bound{}
-	for _, way := range failures {
+	for _, way := range leaderFailures {
 		for _, who := range []string{anyPut, loneWriter, successor} {
 			bounds[who+way.name+", median"] = Bound{1, true}
 			bounds[who+way.name+worstSuffix] = Bound{1, true}
@@ -115,7 +115,7 @@ func failover(b *Bench) (Sample, error) {
 	acks, stop := b.startProbes()
 	defer stop()
 	var extras []Extra
-	for _, way := range append(slices.Clone(failures), noFailure) {
+	for _, way := range append(slices.Clone(leaderFailures), noFailure) {
 		var gaps, waits, successions []time.Duration
 		failedBefore := acks.failed.Load()
 		for range b.Failovers {
@@ -168,7 +168,7 @@ func failoverTable(row *Row, sides []Side) *table {
 		}
 	}
 	t.add(heading...)
-	for _, way := range failures {
+	for _, way := range leaderFailures {
 		cells := []string{way.name}
 		for _, who := range []string{anyPut, loneWriter} {
 			for _, side := range sides {

@@ -84,6 +84,12 @@ func run(args []string) error {
 			return ordinaryCommand(args[1:])
 		case "reads":
 			return readsCommand(args[1:])
+		case "distance":
+			return distanceCommand(args[1:])
+		case "loads":
+			return loadsCommand(args[1:])
+		case "collector":
+			return collectorCommand(args[1:])
 		case "large":
 			return largeCommand(args[1:])
 		case "swap":
@@ -111,6 +117,9 @@ const usage = `usage: testing/bench/run replay [flags]       the load of a Kuber
                                               plants five culprits under the replay, which etcdctl-j must name
        testing/bench/run ordinary [flags]     generated work that etcd serves, under a memory limit
        testing/bench/run reads [flags]        round trips of linearizable reads, and failover with lease reads
+       testing/bench/run distance [flags]     large puts, a snapshot, a new member and defragmentation, with distant members
+       testing/bench/run loads [flags]        the seven loads of etcd's performance page, on fresh and on warm members
+       testing/bench/run collector [flags]    the garbage collector's share of the CPU time, with millions of keys
        testing/bench/run large [flags]        the replay and maintenance on a store of many gigabytes
        testing/bench/run swap [flags]         swaps the members of an etcd cluster for etcd-j, and back
        testing/bench/run disaster [flags]     kills all members, and restores them from the continuous backup

@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"slices"
@@ -31,13 +30,8 @@ type ordinaryOptions struct {
 
 // ordinaryCommand runs generated work on etcd, and then on etcd-j with a memory limit that follows from etcd's peak.
 func ordinaryCommand(args []string) error {
-	o := ordinaryOptions{setup: setup{rounds: 1, seconds: 1}}
-	shared := flag.NewFlagSet("", flag.ExitOnError)
-	finish := o.register(shared)
-	flags := flag.NewFlagSet("testing/bench/run ordinary", flag.ExitOnError)
-	for _, name := range []string{"us", "etcd", "java-options", "folder", "base-port", "keep"} {
-		flags.Var(shared.Lookup(name).Value, name, shared.Lookup(name).Usage)
-	}
+	o := ordinaryOptions{setup: setup{rounds: 1}}
+	flags, finish := o.someFlags("ordinary", "")
 	help := "run only the seeds of this kind:"
 	for _, k := range ordinary.Kinds {
 		help += fmt.Sprintf("\n  %-14s %s", k.Name, k.About)
@@ -48,9 +42,6 @@ func ordinaryCommand(args []string) error {
 	flags.BoolVar(&o.tight, "tight", false, fmt.Sprintf("limit etcd-j to etcd's peak plus %d MiB (default: twice the peak, and at least %d MiB)", tightMarginMiB, ordinaryLimitMiB))
 	flags.BoolVar(&o.steps, "steps", false, "print the time of each step")
 	flags.Parse(args)
-	if flags.NArg() > 0 {
-		return fmt.Errorf("unexpected argument %q", flags.Arg(0))
-	}
 	works, err := drawWorks(*seeds, *kind)
 	if err != nil {
 		return err

@@ -71,6 +71,12 @@ func (s *setup) publish(tables string, heading []string, headlines []comparison)
 	return writeSection(s.page, s.section, content)
 }
 
+// publishPart is publish for one of several sections, which has no chart.
+func (s setup) publishPart(section string, rounds int, tables string) error {
+	s.section, s.rounds, s.svg = section, rounds, ""
+	return s.publish(tables, nil, nil)
+}
+
 // localFlags name paths and ports of one machine, so a page leaves them out.
 var localFlags = []string{"folder", "base-port", "page", "section", "svg", "markdown", "us", "etcd", "utl", "results"}
 

@@ -61,17 +61,20 @@ func (p *profiling) stop() error {
 }
 
 func (p *profiling) tell(command string) error {
-	java, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", p.pid))
-	if err != nil {
-		return err
-	}
-	jcmd := exec.Command(filepath.Join(filepath.Dir(java), "jcmd"), fmt.Sprint(p.pid),
-		"JVMTI.agent_load", profilerLibrary, `"`+command+`"`)
-	out, err := jcmd.CombinedOutput()
+	out, err := jcmd(p.pid, "JVMTI.agent_load", profilerLibrary, `"`+command+`"`)
 	if err != nil || !strings.Contains(string(out), "return code: 0") {
 		return fmt.Errorf("profiler: %s: %v: %s", command, err, out)
 	}
 	return nil
+}
+
+// jcmd runs the tool of the process's own JDK.
+func jcmd(pid int, command ...string) ([]byte, error) {
+	java, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", pid))
+	if err != nil {
+		return nil, err
+	}
+	return exec.Command(filepath.Join(filepath.Dir(java), "jcmd"), append([]string{fmt.Sprint(pid)}, command...)...).CombinedOutput()
 }
 
 func (b *Bench) leader() *Member {

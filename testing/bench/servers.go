@@ -32,6 +32,8 @@ type Side struct {
 	Quota   int64               // --quota-backend-bytes; 0 for 8 GiB
 	// PeerRoundTrip, if it is not 0, is added between members by a proxy at each peer URL.
 	PeerRoundTrip time.Duration
+	// SyncDelay is added to each fsync and fdatasync of a member.
+	SyncDelay time.Duration
 	// portOffset is added to --base-port, for sides that run at the same time.
 	portOffset int
 }
@@ -40,12 +42,13 @@ func (s Side) isEtcd() bool { return s.Name == theirs || s.Name == control }
 
 // Cluster is a running cluster of one side, with fresh data of its own.
 type Cluster struct {
-	Side    Side
-	Dir     string
-	Keep    bool // leave the data when stopped, to look at
-	Members []*Member
-	Startup time.Duration // until all members were healthy
-	proxies []io.Closer
+	Side      Side
+	Dir       string
+	Keep      bool // leave the data when stopped, to look at
+	Members   []*Member
+	Startup   time.Duration // until all members were healthy
+	proxies   []io.Closer
+	peerDelay linkDelay // of the proxies
 }
 
 // Member is one server process.
@@ -53,6 +56,7 @@ type Member struct {
 	launch.Member
 	SecureURL  string // the client URL with TLS, when the side is secure
 	proxiedURL string // where the member listens for peers, if a proxy has its peer URL
+	joins      bool   // the member is added to a running cluster
 	cluster    *Cluster
 	process    *launch.Process // nil until the first start
 }
@@ -76,6 +80,7 @@ func StartCluster(side Side, members, basePort int, dir string) (*Cluster, error
 		return nil, err
 	}
 	c := &Cluster{Side: side, Dir: dir}
+	c.peerDelay.set(side.PeerRoundTrip)
 	peerScheme := "http"
 	if side.PKI != nil {
 		peerScheme = "https"
@@ -87,13 +92,10 @@ func StartCluster(side Side, members, basePort int, dir string) (*Cluster, error
 			PeerURL:   fmt.Sprintf("%s://127.0.0.1:%d", peerScheme, basePort+2*i+1)})
 		m.SecureURL = fmt.Sprintf("https://127.0.0.1:%d", basePort+2*members+i)
 		if side.PeerRoundTrip > 0 {
-			target := fmt.Sprintf("127.0.0.1:%d", basePort+3*members+i)
-			proxy, err := startDelayProxy(strings.TrimPrefix(m.PeerURL, peerScheme+"://"), target, side.PeerRoundTrip/2)
-			if err != nil {
+			if err := m.listenBehindProxy(basePort + 3*members + i); err != nil {
 				c.Stop()
 				return nil, err
 			}
-			c.proxies, m.proxiedURL = append(c.proxies, proxy), peerScheme+"://"+target
 		}
 	}
 	began := time.Now()
@@ -109,6 +111,17 @@ func StartCluster(side Side, members, basePort int, dir string) (*Cluster, error
 	}
 	c.Startup = time.Since(began)
 	return c, nil
+}
+
+// listenBehindProxy gives the peer URL to a proxy, and makes the member listen on this port instead.
+func (m *Member) listenBehindProxy(port int) error {
+	scheme, address, _ := strings.Cut(m.PeerURL, "://")
+	target := fmt.Sprintf("127.0.0.1:%d", port)
+	proxy, err := startDelayProxy(address, target, &m.cluster.peerDelay)
+	if err == nil {
+		m.cluster.proxies, m.proxiedURL = append(m.cluster.proxies, proxy), scheme+"://"+target
+	}
+	return err
 }
 
 // add adds a member without starting it.
@@ -138,7 +151,7 @@ func processesOf(members ...*Member) (all []*launch.Process) {
 // Start runs the member's process; its output goes to a file beside its data.
 func (m *Member) Start() error {
 	side := m.cluster.Side
-	o := launch.Options{Command: side.Command, Env: side.Env, Cluster: m.cluster.identities(),
+	o := launch.Options{Command: side.Command, Env: side.Env, Cluster: m.cluster.identities(), Existing: m.joins,
 		Flags: []string{"--quota-backend-bytes", fmt.Sprint(cmp.Or(side.Quota, 8<<30)), "--log-level", "warn"}}
 	if side.Secure {
 		o.ListenAlso, o.Certificate = []string{m.SecureURL}, side.PKI
@@ -150,7 +163,7 @@ func (m *Member) Start() error {
 		o.Flags = append(o.Flags, "--listen-peer-urls="+m.proxiedURL)
 	}
 	o.Flags = append(o.Flags, side.Flags...)
-	process, err := m.Member.Start(o)
+	process, err := startWithSyncDelay(side.SyncDelay, func() (*launch.Process, error) { return m.Member.Start(o) })
 	if err == nil {
 		m.process = process
 	}

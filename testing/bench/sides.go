@@ -29,6 +29,7 @@ type setup struct {
 	keep       bool
 	page       string
 	section    string
+	suffixes   []string // of the sections, if the command writes several
 	svg        string
 }
 
@@ -65,6 +66,45 @@ func (s *setup) register(flags *flag.FlagSet) (finish func() error) {
 		}
 		return s.prepare()
 	}
+}
+
+// pairedFlags are the shared flags of a paired command whose work is counted in requests, not in seconds.
+const pairedFlags = "only baseline try-flags try-java-options rounds profile page section"
+
+// someFlags is register for a command that takes only the named flags, and those that say how members start.
+func (s *setup) someFlags(command, names string) (flags *flag.FlagSet, finish func() error) {
+	s.seconds = turnLength
+	shared := flag.NewFlagSet("", flag.ExitOnError)
+	finishShared := s.register(shared)
+	flags = flag.NewFlagSet("testing/bench/run "+command, flag.ExitOnError)
+	for name := range strings.FieldsSeq("us etcd java-options folder base-port keep " + names) {
+		flags.Var(shared.Lookup(name).Value, name, shared.Lookup(name).Usage)
+	}
+	return flags, func() error {
+		if flags.NArg() > 0 {
+			return fmt.Errorf("unexpected argument %q", flags.Arg(0))
+		}
+		return finishShared()
+	}
+}
+
+// selectFlag adds a flag that keeps some of the items, in their own order.
+func selectFlag[T any](flags *flag.FlagSet, flagName string, items *[]T, nameOf func(T) string) {
+	all := *items
+	var names []string
+	for _, item := range all {
+		names = append(names, nameOf(item))
+	}
+	flags.Func(flagName, "a `list` of some of "+strings.Join(names, ",")+" (default all)", func(list string) error {
+		chosen := strings.Split(list, ",")
+		for _, name := range chosen {
+			if !slices.Contains(names, name) {
+				return fmt.Errorf("%q is not one of %s", name, strings.Join(names, ", "))
+			}
+		}
+		*items = slices.DeleteFunc(slices.Clone(all), func(item T) bool { return !slices.Contains(chosen, nameOf(item)) })
+		return nil
+	})
 }
 
 // registerSides adds the flags that say what is compared. Call the returned function after parsing.
@@ -140,8 +180,14 @@ func (s *setup) prepare() (err error) {
 		}
 	}
 	if s.page != "" {
-		if err := checkSection(s.page, s.section); err != nil {
-			return err
+		suffixes := s.suffixes
+		if suffixes == nil {
+			suffixes = []string{""}
+		}
+		for _, suffix := range suffixes {
+			if err := checkSection(s.page, s.section+suffix); err != nil {
+				return err
+			}
 		}
 	}
 	if s.svg != "" {

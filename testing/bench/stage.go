@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"dev.etcdj/bench/replay"
@@ -57,7 +56,7 @@ func (o *replayOptions) openStage(side Side, nodes int) (*stage, error) {
 }
 
 func (s *stage) say(format string, args ...any) {
-	fmt.Fprintf(os.Stderr, "%s %s: %s\n", time.Now().Format(time.TimeOnly), s.bench.Cluster.Side.Name, fmt.Sprintf(format, args...))
+	s.bench.Cluster.Side.say(format, args...)
 }
 
 // lead is how long the load runs before a round's measurement. Writes that fail in it count too.

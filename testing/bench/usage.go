@@ -77,7 +77,7 @@ func processUsage(pid int) (u Usage, err error) {
 	for _, task := range tasks {
 		u.Switches += statusField(task+"/status", "voluntary_ctxt_switches:")
 		// A thread that has ended meanwhile has no name, and so no part in this.
-		if name, cpu, err := cpuTime(task + "/stat"); err == nil && strings.Contains(name, " CompilerThre") {
+		if name, cpu, err := cpuTime(task + "/stat"); err == nil && compilerThreads.MatchString(name) {
 			u.Compiling += cpu
 		}
 	}

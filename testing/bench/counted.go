@@ -1,0 +1,145 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"dev.etcdj/bench/replay"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+)
+
+// countedLimit ends a counted load, or a step beside it, that hangs.
+const countedLimit = 10 * time.Minute
+
+// connections are instances of etcd's Go client.
+type connections []*clientv3.Client
+
+// connect spreads the connections over the endpoints, and returns when each has served a request. A single
+// client gets all endpoints, and uses them in turns.
+func connect(count int, endpoints ...string) (connections, error) {
+	var all connections
+	for i := range count {
+		config := clientv3.Config{Endpoints: endpoints, Logger: zap.NewNop()}
+		if count > 1 {
+			config.Endpoints = []string{endpoints[i%len(endpoints)]}
+		}
+		client, err := clientv3.New(config)
+		if err != nil {
+			all.close()
+			return nil, err
+		}
+		all = append(all, client)
+	}
+	if err := all.send(count, count, func(ctx context.Context, _ *clientv3.Client, n int) error {
+		return failure(all[n].Get(ctx, "none", clientv3.WithSerializable()))
+	}).firstError; err != nil {
+		all.close()
+		return nil, err
+	}
+	return all, nil
+}
+
+func (c connections) close() {
+	for _, client := range c {
+		client.Close()
+	}
+}
+
+// failures counts failed requests.
+type failures struct {
+	failed     int
+	firstError error
+}
+
+func (f *failures) note(err error) {
+	if err != nil {
+		f.merge(failures{1, err})
+	}
+}
+
+func (f *failures) merge(other failures) {
+	f.failed, f.firstError = f.failed+other.failed, cmp.Or(f.firstError, other.firstError)
+}
+
+func (f failures) check() replay.Check {
+	return must("no request fails", f.failed == 0, "%d failed, the first with: %v", f.failed, f.firstError)
+}
+
+// counted is the outcome of a fixed number of requests.
+type counted struct {
+	failures
+	requests  int
+	took, p99 time.Duration
+}
+
+// numberedCall sends the request with the number n.
+type numberedCall func(ctx context.Context, client *clientv3.Client, n int) error
+
+// send is a closed loop of clients that share the connections.
+func (c connections) send(requests, clients int, call numberedCall) counted {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	// A deadline would be sent with each request, and cost the server a timer.
+	defer time.AfterFunc(countedLimit, cancel).Stop()
+	var next atomic.Int64
+	var running sync.WaitGroup
+	var lock sync.Mutex
+	var latency Histogram
+	result, began := counted{requests: requests}, time.Now()
+	for i := range clients {
+		running.Go(func() {
+			own, cancel := context.WithCancel(ctx)
+			defer cancel()
+			for n := int(next.Add(1)); n <= requests; n = int(next.Add(1)) {
+				sent := time.Now()
+				err := call(own, c[i%len(c)], n-1)
+				lock.Lock()
+				latency.Record(time.Since(sent))
+				result.note(err)
+				lock.Unlock()
+			}
+		})
+	}
+	running.Wait()
+	result.took, result.p99 = time.Since(began), latency.Quantile(0.99)
+	return result
+}
+
+// randomText is longer than the window in which a server's compression finds repetitions.
+var randomText = sync.OnceValue(func() string {
+	text := make([]byte, 32<<20)
+	rand.NewChaCha8([32]byte{}).Read(text)
+	return string(text)
+})
+
+// randomValue cannot be compressed, and costs the generator nothing.
+func randomValue(n, size int) string { return randomText()[n*size%(len(randomText())-size):][:size] }
+
+func putsBelow(prefix string, keys, size int) numberedCall {
+	return func(ctx context.Context, client *clientv3.Client, n int) error {
+		return failure(client.Put(ctx, fmt.Sprintf("%s%07d", prefix, n%keys), randomValue(n, size)))
+	}
+}
+
+// dropHistory deletes the prefix, and waits for a compaction of all history.
+func dropHistory(client *clientv3.Client, prefix string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), countedLimit)
+	defer cancel()
+	// The put makes a new revision, and a member compacts to each revision only once.
+	response, err := client.Txn(ctx).Then(clientv3.OpPut("compact_rev_key", ""), clientv3.OpDelete(prefix, clientv3.WithPrefix())).Commit()
+	if err != nil {
+		return err
+	}
+	return failure(client.Compact(ctx, response.Header.Revision, clientv3.WithCompactPhysical()))
+}
+
+func (s Side) say(format string, args ...any) {
+	fmt.Fprintf(os.Stderr, "%s %s: %s\n", time.Now().Format(time.TimeOnly), s.Name, fmt.Sprintf(format, args...))
+}
