@@ -12,6 +12,7 @@ import (
 
 	"dev.etcdj/bench/ordinary"
 	"dev.etcdj/bench/replay"
+	"golang.org/x/sync/errgroup"
 )
 
 const (
@@ -34,10 +35,10 @@ func ordinaryCommand(args []string) error {
 	flags, finish := o.someFlags("ordinary", "")
 	help := "run only the seeds of this kind:"
 	for _, k := range ordinary.Kinds {
-		help += fmt.Sprintf("\n  %-14s %s", k.Name, k.About)
+		help += fmt.Sprintf("\n  %-16s %s", k.Name, k.About)
 	}
 	kind := flags.String("kind", "", help)
-	seeds := flags.String("seeds", "1-50", "seeds and ranges of seeds, e.g. 3,11-20")
+	seeds := flags.String("seeds", fmt.Sprint("1-", ordinary.FullSeeds), "seeds and ranges of seeds, e.g. 3,11-20")
 	list := flags.Bool("list", false, "print the work of each seed, and run nothing")
 	flags.BoolVar(&o.tight, "tight", false, fmt.Sprintf("limit etcd-j to etcd's peak plus %d MiB (default: twice the peak, and at least %d MiB)", tightMarginMiB, ordinaryLimitMiB))
 	flags.BoolVar(&o.steps, "steps", false, "print the time of each step")
@@ -108,6 +109,7 @@ func (o *ordinaryOptions) check(work ordinary.Work) error {
 func (o *ordinaryOptions) runOn(side Side, work ordinary.Work, reference ordinary.Result) (result ordinary.Result, peakMiB uint64, err error) {
 	title := strings.Join(append([]string{side.Name}, side.Flags...), " ")
 	side.Flags = slices.Concat(side.Flags, ordinary.MemberFlags)
+	side.PeerRoundTrip, side.SyncDelay = work.PeerRoundTrip, work.SyncDelay
 	b, err := o.newBench(side, work.Members)
 	if err != nil {
 		return nil, 0, err
@@ -115,7 +117,7 @@ func (o *ordinaryOptions) runOn(side Side, work ordinary.Work, reference ordinar
 	defer b.Cluster.Stop()
 	c := &ordinaryCluster{Cluster: b.Cluster}
 	peak := watchPeakOf(c.anonymousBytes)
-	result, err = work.Run(ordinary.Cluster{Endpoints: b.Endpoints, TakeAway: c.takeAway, SnapshotsReceived: snapshotsReceived}, reference)
+	result, err = work.Run(ordinary.Cluster{Endpoints: b.Endpoints, TakeAway: c.takeAway, SnapshotsReceived: snapshotsReceived, Throttle: c.throttle}, reference)
 	peakMiB = peak.stop() / mib
 	fmt.Fprintf(os.Stderr, "  %s: %d steps in %.1f s, peak %d MiB\n", title, len(result), result.Took().Seconds(), peakMiB)
 	if o.steps {
@@ -159,6 +161,30 @@ func (c *ordinaryCluster) takeAway(endpoint string, kill bool) (bringBack func()
 		}
 		return c.AwaitReady(time.Minute)
 	}
+}
+
+// throttle stops a member while it is over its share. That works like a cgroup's quota, and needs no rights.
+func (c *ordinaryCluster) throttle(cores float64, length time.Duration) error {
+	const mostCredit = 50 * time.Millisecond
+	var members errgroup.Group
+	for _, m := range c.Members {
+		members.Go(func() error {
+			stat := fmt.Sprintf("/proc/%d/stat", m.PID())
+			_, used, err := cpuTime(stat)
+			allowed, last := used, time.Now()
+			for end := last.Add(length); err == nil && last.Before(end); _, used, err = cpuTime(stat) {
+				allowed, last = min(allowed+time.Duration(cores*float64(time.Since(last))), used+mostCredit), time.Now()
+				if used > allowed {
+					_ = m.process.Signal(syscall.SIGSTOP) // The next read fails if the member has exited.
+					time.Sleep(time.Duration(float64(used-allowed) / cores))
+					_ = m.process.Signal(syscall.SIGCONT)
+				}
+				time.Sleep(clockTick)
+			}
+			return err
+		})
+	}
+	return members.Wait()
 }
 
 func snapshotsReceived(endpoint string) (uint64, error) {

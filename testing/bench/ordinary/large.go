@@ -34,6 +34,9 @@ func largeValues(d *dice) func(*run) {
 
 const fastestLinkMbits = 50
 
+// headStart lets slow or paused clients take hold of whatever they can.
+const headStart = time.Second
+
 func slowReaders(d *dice) func(*run) {
 	const valueBytes = 10_000
 	listers := d.size("listers", 2, 6)
@@ -55,11 +58,10 @@ func slowReaders(d *dice) func(*run) {
 		}
 		live := watch("a slow watcher", 0)
 		r.fill(keys, valueBytes, 0)
-		past := watch("a slow watcher of the past", 1)
+		past := watch("a slow watcher of the past", r.firstRevision)
 		responses := make([]proto.Message, listers+2)
-		done := make(chan error, 1)
-		go func() {
-			done <- each(len(responses), len(responses), func(n int) (err error) {
+		read := inBackground(func() error {
+			return each(len(responses), len(responses), func(n int) (err error) {
 				switch n {
 				case listers:
 					responses[n], err = r.rangeStream(r.connect(overGRPC, r.Endpoints[0], mbits), items.list())
@@ -71,12 +73,11 @@ func slowReaders(d *dice) func(*run) {
 				}
 				return err
 			})
-		}()
-		// The slow readers get a head start, so that they hold whatever they can.
-		time.Sleep(time.Second)
+		})
+		time.Sleep(headStart)
 		r.burst("a fast client's list", 1, func(int) (proto.Message, error) { return r.control.Range(r.ctx, items.list()) })
 		r.step("the slow reads", func() error {
-			if err := <-done; err != nil {
+			if err := read(); err != nil {
 				return err
 			}
 			for n, response := range responses {
@@ -117,7 +118,7 @@ func followerAway(d *dice) func(*run) {
 			return reader.Range(r.ctx, &pb.RangeRequest{Key: items.key(n * pageKeys), RangeEnd: items.end(), Limit: pageKeys})
 		})
 		r.step("events from the follower", r.watch("a watcher", clients{reader}, 1, func(int) *watcher {
-			return &watcher{expected: pageKeys, request: &pb.WatchCreateRequest{Key: items.key(0), RangeEnd: items.key(pageKeys), StartRevision: 1}}
+			return &watcher{expected: pageKeys, request: &pb.WatchCreateRequest{Key: items.key(0), RangeEnd: items.key(pageKeys), StartRevision: r.firstRevision}}
 		}))
 	}
 }

@@ -32,7 +32,7 @@ func manyWatchers(d *dice) func(*run) {
 		next := r.watchItems("the next client's watcher", keys, &pb.WatchCreateRequest{})
 		r.fill(keys, valueBytes, 0)
 		r.step("events", func() error { return errors.Join(events(), next()) })
-		r.step("past events", r.watch("watchers of the past", c, count/20, from(1)))
+		r.step("past events", r.watch("watchers of the past", c, count/20, from(r.firstRevision)))
 	}
 }
 
@@ -187,7 +187,7 @@ func expiry(d *dice) func(*run) {
 		r.grant(clients{r.control}, leases, leases, shortTTL)
 		holding, release := context.WithCancel(r.ctx)
 		go func() {
-			holder := r.connect(overGRPC, r.Endpoints[0], unlimited)
+			holder := r.connectBy(link{}, overGRPC, r.Endpoints[0])
 			for ; holding.Err() == nil; time.Sleep(500 * time.Millisecond) {
 				if err := r.keepAlive(holder, 0, 1, leases, func(*pb.LeaseKeepAliveResponse) {}); err != nil {
 					r.fail(fmt.Errorf("keepalive: %w", err))

@@ -11,21 +11,44 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 )
 
-func TestFiftySeedsCoverAllKindsTransportsAndTheLargestSizes(t *testing.T) {
+func checkDrawn(t *testing.T, seeds int, patterns []string) {
+	t.Helper()
 	var all strings.Builder
-	for seed := 1; seed <= 50; seed++ {
+	for seed := 1; seed <= seeds; seed++ {
 		fmt.Fprintln(&all, Draw(seed))
 	}
+	for _, pattern := range patterns {
+		if !regexp.MustCompile(pattern).MatchString(all.String()) {
+			t.Errorf("none of %d seeds has %q", seeds, pattern)
+		}
+	}
+}
+
+func TestThirtySeedsCoverAllKindsAndConditions(t *testing.T) {
+	wanted := []string{" 2 ms between members", "30 ms between members", "200 ms to clients", "fsync of 5 ms", "ms pauses", "10 s pause",
+		"compactions", "100000 versions", "2000000 keys of 500 B", "400 watchers, 400 KB", "10 members per core", "over JSON", "over WebSocket"}
+	for _, kind := range Kinds {
+		wanted = append(wanted, ", "+kind.Name+" over")
+	}
+	checkDrawn(t, 30, wanted)
+}
+
+func TestAllSeedsCoverAllKindsTransportsAndTheLargestSizes(t *testing.T) {
 	wanted := []string{`prefix-delete .*\(1000000 keys`, `expiry .*\(1000000 keys`, `\(100000 watchers`,
-		`10000 requests, 300 wide`, `6 listers, 12 Mbit/s, 20000 KB`, ` 1 Mbit/s`, `puts, killed\)`, `puts\)`}
+		`10000 requests, 300 wide`, `6 listers, 12 Mbit/s, 20000 KB`, ` 1 Mbit/s`, `puts, killed`, `puts(\)|, [^k])`}
 	for _, kind := range Kinds {
 		for _, over := range []transport{overGRPC, overJSON, overWebSocket} {
 			wanted = append(wanted, fmt.Sprintf("%s over %s", kind.Name, over))
 		}
 	}
-	for _, pattern := range wanted {
-		if !regexp.MustCompile(pattern).MatchString(all.String()) {
-			t.Errorf("no seed has %q", pattern)
+	checkDrawn(t, FullSeeds, wanted)
+}
+
+func TestOneMoreRoundTripFails(t *testing.T) {
+	reference := Result{{fastest: 205 * time.Millisecond}}
+	for millis, passes := range map[time.Duration]bool{260: true, 402: false} {
+		if err := (Result{{fastest: millis * time.Millisecond}}).Compare(reference); (err == nil) != passes {
+			t.Errorf("%d ms: %v", millis, err)
 		}
 	}
 }

@@ -27,6 +27,8 @@ type Cluster struct {
 	TakeAway func(endpoint string, kill bool) (bringBack func() error)
 	// SnapshotsReceived is the number of Raft snapshots that a member has received.
 	SnapshotsReceived func(endpoint string) (uint64, error)
+	// Throttle limits each member to a share of a core, and returns when it has lifted the limit.
+	Throttle func(cores float64, length time.Duration) error
 }
 
 // Step is a part of a work that is timed and compared by itself.
@@ -35,6 +37,7 @@ type Step struct {
 	Took      time.Duration
 	responses responses
 	timedOut  bool
+	fastest   time.Duration // of the requests, in a step that counts round trips
 }
 
 // Result has the steps of a run, up to the first that failed.
@@ -66,6 +69,9 @@ func (r Result) Compare(reference Result) error {
 			problems = append(problems, fmt.Errorf("%s: %w", s.Name, err))
 		}
 		checkTime(s.Name, s.Took, reference[i].Took)
+		if s.fastest > reference[i].fastest+distantRoundTrip*3/4 {
+			problems = append(problems, fmt.Errorf("%s: a round trip more than on etcd, at best %d ms against %d ms", s.Name, s.fastest.Milliseconds(), reference[i].fastest.Milliseconds()))
+		}
 	}
 	checkTime("all steps", r.Took(), reference.Took())
 	return errors.Join(problems...)
@@ -77,7 +83,9 @@ type run struct {
 	ctx       context.Context
 	fail      context.CancelCauseFunc
 	transport transport
-	// control uses gRPC, for the fills and for reading the revision.
+	hosts     Hosts
+	link      link // of the clients
+	// control uses gRPC on a plain link, for the fills and for reading the revision.
 	control           *client
 	reference, result Result
 	current           *Step
@@ -85,15 +93,24 @@ type run struct {
 	// lastOrdered is the last revision that stands for the same write in every run.
 	lastOrdered atomic.Int64
 	revision    int64 // at the end of the last step
+	// firstRevision is the oldest revision that the work may ask for.
+	firstRevision int64
 }
 
 // Run runs the work. With a reference, it gives up a step after twice the time that is allowed.
 func (w Work) Run(cluster Cluster, reference Result) (Result, error) {
-	r := &run{Cluster: cluster, transport: w.dice.transport, reference: reference}
+	r := &run{Cluster: cluster, transport: w.dice.transport, reference: reference,
+		hosts: w.Hosts, link: link{roundTrip: w.clientRoundTrip}, firstRevision: 1}
 	r.ctx, r.fail = context.WithCancelCause(context.Background())
 	defer r.fail(nil)
 	r.lastOrdered.Store(math.MaxInt64)
-	r.control = r.connect(overGRPC, r.Endpoints[0], unlimited)
+	r.control = r.connectBy(link{}, overGRPC, r.Endpoints[0])
+	if w.pause > 0 {
+		r.link.gate = &gate{}
+	}
+	if w.compactions {
+		r.writeHistory()
+	}
 	w.steps(r)
 	return r.result, r.err
 }
@@ -109,7 +126,8 @@ func (r *run) step(name string, do func() error) {
 	defer time.AfterFunc(limit, func() { r.fail(fmt.Errorf("given up after %.0f s", limit.Seconds())) }).Stop()
 	r.current = &Step{Name: name}
 	began := time.Now()
-	err := do()
+	finish := r.disturb()
+	err := errors.Join(do(), finish())
 	if err == nil {
 		err = r.noteRevision()
 	}
@@ -203,6 +221,14 @@ func (p prefix) key(n int) []byte { return fmt.Appendf(nil, "%s%07d", p, n) }
 func (p prefix) end() []byte      { return []byte(clientv3.GetPrefixRangeEnd(string(p))) }
 
 func (p prefix) list() *pb.RangeRequest { return &pb.RangeRequest{Key: []byte(p), RangeEnd: p.end()} }
+
+func (p prefix) putAll(keys, valueBytes int) *pb.TxnRequest {
+	txn := &pb.TxnRequest{}
+	for n := range keys {
+		txn.Success = append(txn.Success, putOp(&pb.PutRequest{Key: p.key(n), Value: value(n, valueBytes)}))
+	}
+	return txn
+}
 
 // value is the same in every run, and cannot be compressed.
 func value(n, size int) []byte {

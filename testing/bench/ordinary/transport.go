@@ -7,7 +7,6 @@ import (
 	"math"
 	"net"
 	"net/http"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -52,10 +51,14 @@ func (r *run) clients(count, mbits int) (all clients) {
 	return all
 }
 
-// unlimited is the speed of a link that is not slowed.
-const unlimited = 0
-
+// connect returns a client on the work's link, which reads at this speed.
 func (r *run) connect(over transport, endpoint string, mbits int) *client {
+	l := r.link
+	l.downMbits = mbits
+	return r.connectBy(l, over, endpoint)
+}
+
+func (r *run) connectBy(l link, over transport, endpoint string) *client {
 	dial := func(ctx context.Context, _ string) (net.Conn, error) {
 		conn, err := new(net.Dialer).DialContext(ctx, "tcp", endpoint)
 		if err != nil {
@@ -67,10 +70,7 @@ func (r *run) connect(over transport, endpoint string, mbits int) *client {
 			tcp.SetLinger(0)
 			tcp.Close()
 		})
-		if mbits == unlimited {
-			return conn, nil
-		}
-		return &slowLink{Conn: conn, perByte: 8 * time.Microsecond / time.Duration(mbits)}, tcp.SetReadBuffer(slowLinkBufferBytes)
+		return l.wrap(r.ctx, tcp)
 	}
 	var conn grpc.ClientConnInterface
 	if over == overGRPC {
@@ -87,29 +87,6 @@ func (r *run) connect(over transport, endpoint string, mbits int) *client {
 	}
 	return &client{pb.NewKVClient(conn), pb.NewWatchClient(conn), pb.NewLeaseClient(conn), pb.NewClusterClient(conn),
 		pb.NewMaintenanceClient(conn), pb.NewAuthClient(conn), v3lockpb.NewLockClient(conn), v3electionpb.NewElectionClient(conn)}
-}
-
-const (
-	// slowLinkBufferBytes keeps the kernel from taking megabytes at the speed of the loopback device.
-	slowLinkBufferBytes = 128 << 10
-	slowLinkReadBytes   = 16 << 10
-	// slowLinkCredit lets a reader make up for sleeps that took too long.
-	slowLinkCredit = 100 * time.Millisecond
-)
-
-// slowLink reads at a fixed rate.
-type slowLink struct {
-	net.Conn
-	perByte time.Duration
-	due     time.Time
-}
-
-func (l *slowLink) Read(buffer []byte) (int, error) {
-	n, err := l.Conn.Read(buffer[:min(len(buffer), slowLinkReadBytes)])
-	wait := max(time.Until(l.due), -slowLinkCredit) + time.Duration(n)*l.perByte
-	l.due = time.Now().Add(wait)
-	time.Sleep(wait)
-	return n, err
 }
 
 // drain passes each message of a stream to take, until the stream ends.

@@ -92,7 +92,7 @@ func (s *watchStream) read(r *run, stream pb.Watch_WatchClient) error {
 		switch {
 		case err != nil:
 		case response.Canceled:
-			err = fmt.Errorf("a watcher was cancelled: %s", response.CancelReason)
+			err = fmt.Errorf("a watcher was cancelled with the reason %q and the compacted revision %d", response.CancelReason, response.CompactRevision)
 		case response.Created:
 			if created++; created == len(s.watchers) {
 				close(s.created)

@@ -1,7 +1,8 @@
 // Package ordinary draws ordinary work from a seed, and runs it on a cluster. A run on etcd is the
 // reference for the responses and the time of a run on etcd-j. No request is retried.
 //
-// Read in this order: work, run, responses, transport, watchers; then the kinds in bursts, many and large.
+// Read in this order: work, hosts, run, responses, transport, link, watchers; then the kinds in bursts, many,
+// large, remote and stores.
 package ordinary
 
 import (
@@ -17,26 +18,42 @@ var MemberFlags = []string{"--max-txn-ops", fmt.Sprint(fillKeysPerTxn), "--bcryp
 // Kind is one kind of work.
 type Kind struct {
 	Name, About string
-	Members     int
+	members     int
+	// firstPass is an index into passes. The kinds begin in different ones, so that few seeds have all of them.
+	firstPass  int
+	conditions condition
+	// farthestMillis bounds the round trip to the clients. It is low where they send many requests in a row.
+	farthestMillis int
 	// draw chooses the sizes, and returns the function that runs the steps.
 	draw func(*dice) func(*run)
 }
 
-// Kinds take turns, from seed 1 on.
+// Kinds take turns, from seed 1 on. A kind does not draw the pauses or compactions that it makes itself.
 var Kinds = []Kind{
-	{"kv-burst", "bursts of ranges, puts, transactions and deletes", 1, kvBurst},
-	{"other-burst", "bursts of maintenance, lock, election and auth requests", 1, otherBurst},
-	{"watchers", "many watchers", 1, manyWatchers},
-	{"leases", "many leases", 1, manyLeases},
-	{"connections", "many connections", 1, manyConnections},
-	{"prefix-delete", "a prefix delete under many watchers", 1, prefixDelete},
-	{"expiry", "leases with many keys expire under many watchers", 1, expiry},
-	{"large-values", "large values", 1, largeValues},
-	{"slow-readers", "lists, watches and a backup over slow links", 1, slowReaders},
-	{"follower-away", "a follower misses writes", 3, followerAway},
+	{"kv-burst", "bursts of ranges, puts, transactions and deletes", 1, 0, anyCondition, 200, kvBurst},
+	// etcd syncs its store for each auth request, so a burst of them would time out on a slow disk.
+	{"other-burst", "bursts of maintenance, lock, election and auth requests", 1, 1, distantMembers | pauses, 20, otherBurst},
+	{"watchers", "many watchers", 1, 2, anyCondition, 200, manyWatchers},
+	{"leases", "many leases", 1, 0, anyCondition, 20, manyLeases},
+	{"connections", "many connections", 1, 1, anyCondition, 200, manyConnections},
+	{"prefix-delete", "a prefix delete under many watchers", 1, 0, anyCondition, 200, prefixDelete},
+	{"expiry", "leases with many keys expire under many watchers", 1, 1, anyCondition, 200, expiry},
+	{"large-values", "large values", 1, 0, anyCondition, 200, largeValues},
+	{"slow-readers", "lists, watches and a backup over slow links", 1, 0, anyCondition, 50, slowReaders},
+	{"follower-away", "a follower misses writes", 3, 0, anyCondition, 10, followerAway},
+	{"paused-watchers", "watchers pause during a compaction", 1, 2, distantMembers | slowDisk, 200, pausedWatchers},
+	{"frozen-watchers", "many watchers stop reading beside a healthy one", 1, 2, anyCondition &^ pauses, 200, frozenWatchers},
+	{"versions", "many versions of a key, and their compaction", 1, 2, anyCondition &^ compactions, 20, manyVersions},
+	{"distant-client", "the round trips of large puts and gets", 1, 0, distantMembers | slowDisk, 0, distantClient},
+	{"slow-uploads", "large puts over a slow link", 1, 3, anyCondition, 200, slowUploads},
+	{"renewals", "leases are renewed on new members with little CPU time", 3, 3, distantMembers | slowDisk, 200, renewals},
+	{"large-store", "small ranges beside paused lists, and maintenance beside writers", 1, 3, distantMembers | slowDisk, 200, largeStore},
 }
 
-// passes change after each turn of all kinds, so any 50 seeds in a row have every kind in every pass.
+// FullSeeds is the number of seeds in a row that have every kind in every pass.
+var FullSeeds = len(Kinds) * len(passes)
+
+// passes change after each turn of all kinds.
 var passes = []dice{
 	{transport: overGRPC},
 	{transport: overJSON},
@@ -48,6 +65,7 @@ var passes = []dice{
 // Work is what one seed draws.
 type Work struct {
 	Kind
+	Hosts
 	seed  int
 	dice  dice
 	steps func(*run)
@@ -55,9 +73,11 @@ type Work struct {
 
 // Draw returns the work of a seed, which must be positive.
 func Draw(seed int) Work {
-	w := Work{Kind: Kinds[(seed-1)%len(Kinds)], seed: seed, dice: passes[(seed-1)/len(Kinds)%len(passes)]}
+	w := Work{Kind: Kinds[(seed-1)%len(Kinds)], seed: seed}
+	w.dice = passes[(w.firstPass+(seed-1)/len(Kinds))%len(passes)]
 	w.dice.random = rand.New(rand.NewPCG(uint64(seed), 0))
 	w.steps = w.draw(&w.dice)
+	w.Hosts = w.dice.drawHosts(w.Kind)
 	return w
 }
 
