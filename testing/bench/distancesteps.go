@@ -33,11 +33,12 @@ type distanceStep struct {
 }
 
 var distanceSteps = []distanceStep{
-	{"puts", "puts of 100 KB through a follower", 0, (*distantCluster).putLarge},
 	{"snapshot", "`snapshot save` beside two writers", 2, (*distantCluster).saveSnapshot},
 	{"learner", "a new member gets the data beside two writers", 2, (*distantCluster).addLearner},
 	{defragStep, "defragmentation beside two writers", 2, (*distantCluster).defragment},
 	{idleDefragStep, "defragmentation without writers", 0, (*distantCluster).defragment},
+	// The puts come last, because members of etcd-j take two probes of their peers to learn a new round trip.
+	{"puts", "puts of 100 KB through a follower", 0, (*distantCluster).putLarge},
 }
 
 // distantCluster serves all steps, round trips and rounds of one side.
@@ -110,6 +111,9 @@ func (c *distantCluster) turn() (turn distanceTurn, err error) {
 			}
 			cluster.Side.say("%d ms, %s: %.2f s", millis, step.name, took.Seconds())
 			turn.seconds[distanceKey{step.name, millis}] = took.Seconds()
+		}
+		if _, err := cluster.awaitQuiet(); err != nil {
+			return turn, err
 		}
 	}
 	turn.failures, c.failures = c.failures, failures{}
