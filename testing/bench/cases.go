@@ -33,8 +33,8 @@ type Case struct {
 	Wanted map[string]Bound
 	// Headline is a regular expression for the figures that a chart shows; empty for the CPU time per operation.
 	Headline string
-	// Table, if it is not nil, makes the table for a page, in place of a row for each figure.
-	Table func(*Row, []Side) *table
+	// Page, if it is not nil, adds the case's rows to the table of a page.
+	Page func(*Row, *summary)
 }
 
 // Bound is the highest value that is good enough for us: absolute, or as a multiple of theirs. The
@@ -106,7 +106,7 @@ var cases = []Case{
 		"put p99 during by idle": {Max: 1.5}, "restored in": {1, true}}},
 	{Name: "compact", About: "500,000 revisions are compacted", Run: compactAll, Headline: "compacted in", Fresh: true, Wanted: map[string]Bound{
 		"put p99 during by idle": {Max: 1.5}, "put longest during": {Max: 20}, "RSS growth at peak": {Max: 128}}},
-	{Name: "defrag", About: "defragmentation", Run: defragment, Headline: "defragmented in", Fresh: true, Wanted: map[string]Bound{
+	{Name: "defrag", About: "defragmentation", Run: defragment, Page: defragPage, Headline: "defragmented in", Fresh: true, Wanted: map[string]Bound{
 		"put longest during": {Max: 50}}},
 	{Name: "expiry", About: "50,000 leases expire", Run: expireAll, Headline: "last one gone after its time", Fresh: true, Wanted: map[string]Bound{
 		"last one gone after its time": {Max: 1}, "server CPU": {0.25, true}, "put p99 during by idle": {Max: 2}}},
@@ -115,9 +115,9 @@ var cases = []Case{
 	{Name: "squeeze", About: "puts of 1 MB, lists of 100 MB, 10,000 watchers", Run: squeeze, Fresh: true},
 	{Name: "stalled", About: "1,000 watchers that never read", Run: stalledWatchers, Fresh: true, Wanted: map[string]Bound{
 		"RSS growth at peak": {Max: 50}, "CPU after the puts by without watchers": {Max: 1.2}}},
-	{Name: "failover", About: "the leader of three fails, in four ways", Run: failover, Table: failoverTable, Restarts: true, Rounds: failoverRounds, Wanted: failoverBounds(),
+	{Name: "failover", About: "the leader of three fails, in four ways", Run: failover, Page: failoverPage, Restarts: true, Rounds: failoverRounds, Wanted: failoverBounds(),
 		Headline: anyPut + ".*, median|puts failed .*"},
-	{Name: "idle", About: "a member without clients", Run: idle, Fresh: true, Wanted: map[string]Bound{
+	{Name: "idle", About: "a member without clients", Run: idle, Page: idlePage, Fresh: true, Wanted: map[string]Bound{
 		"ready after": {1.2, true}, "CPU until ready, per member": {Max: 1}, "idle CPU, per member": {Max: 0.6}}},
 	{Name: "million", About: "1 million keys (40 B key, 256 B value)", Run: million, Fresh: true, Wanted: map[string]Bound{
 		"RSS after the load, per member": {0.7, true}, "RSS after the restart": {0.7, true}, "restart after SIGKILL until healthy": {0.4, true}}},

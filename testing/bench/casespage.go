@@ -2,59 +2,70 @@ package main
 
 import (
 	"fmt"
-	"io"
 	"regexp"
 	"slices"
 )
 
-// pageTables writes the rows for the documentation: measured figures only, without the targets.
-func pageTables(w io.Writer, rows []*Row, sides []Side) {
-	common, special := &table{}, &table{}
-	common.add("case", "server", "ops/s", "p50 ms", "p99 ms", "p99.9 ms", "CPU µs/op", "RSS MiB")
-	header := []string{"case", "figure"}
-	for _, side := range sides {
-		header = append(header, side.Name)
-	}
-	special.add(header...)
+// casesPage is the table of a page: the main figures, without the targets.
+func casesPage(rows []*Row, sides []Side) string {
+	s := newSummary(countMembers(rows[0].Members), pageSides(sides))
 	for _, row := range rows {
-		if row.Case.Table != nil {
-			row.Case.Table(row, sides).print(w, true)
-			continue
-		}
-		about := row.Case.About
-		for _, side := range sides {
-			if r := row.Sides[side.Name]; r.Sum.Ops > 0 {
-				common.add(about, side.Name, figure(r.Rate()), millis(r.Quantile(0.5)), millis(r.Quantile(0.99)),
-					millis(r.Quantile(0.999)), figure(r.MicrosPerOp()), figure(r.RSSMiB()))
-				about = ""
-			}
-		}
-		about = row.Case.About
-		for _, e := range row.extras(sides) {
-			cells := []string{about, e.Name + ", " + e.Unit}
-			for _, side := range sides {
-				cell := ""
-				if value, ok := row.Sides[side.Name].Extra(e.Name); ok {
-					cell = figure(value)
-				}
-				cells = append(cells, cell)
-			}
-			special.add(cells...)
-			about = ""
+		if row.Case.Page != nil {
+			row.Case.Page(row, s)
+		} else {
+			row.addMainFigures(s)
 		}
 	}
-	for _, t := range []*table{common, special} {
-		if len(t.rows) > 1 {
-			t.print(w, true)
+	return s.markdown()
+}
+
+func (row *Row) addMainFigures(s *summary) {
+	about := row.Case.About + ": "
+	if row.hasOps() {
+		row.samples().addMedian(s, about+"operations per second", Sample.rate)
+		row.samples().addMedian(s, about+"CPU per operation, µs", Sample.microsPerOp)
+		row.samples().addMedian(s, about+"p99, ms", func(s Sample) float64 { return inMillis(s.Latency.Quantile(0.99)) })
+	}
+	for _, e := range row.extras(s.sides) {
+		if row.Case.isHeadline(e) || row.Case.Headline == "" && !row.hasOps() {
+			row.addExtra(s, about+e.Name+", "+e.Unit, e.Name)
 		}
 	}
-	for _, row := range rows {
-		for _, side := range sides {
-			if failure := row.Sides[side.Name].Sum.Failure; failure != nil {
-				fmt.Fprintf(w, "Requests to %s failed in the case `%s`: `%v`\n\n", side.Name, row.Case.Name, failure)
-			}
+	row.addFailures(s, about+"failed requests")
+}
+
+func (row *Row) addExtra(s *summary, label, name string) {
+	s.row(label, func(side string) string {
+		if value, ok := row.Sides[side].Extra(name); ok {
+			return figure(value)
 		}
-	}
+		return ""
+	}, func(p pair) string { return row.extraRatios(p, name).String() })
+}
+
+func (row *Row) addFailures(s *summary, label string) {
+	s.row(label, func(side string) string {
+		sum := row.Sides[side].Sum
+		if sum.Failure != nil && sum.Errors == 0 {
+			return "at least 1" // The case keeps only its first error.
+		}
+		return grouped(int(sum.Errors))
+	}, noRatio)
+}
+
+func defragPage(row *Row, s *summary) {
+	row.addExtra(s, "time to defragment, s", "defragmented in")
+	row.addExtra(s, "put p99 before, ms", "put p99 idle")
+	row.addExtra(s, "put p99 meanwhile, ms", "put p99 during")
+	row.addFailures(s, "failed requests")
+	row.addExtra(s, "growth of the resident memory, MiB", "RSS growth at peak")
+}
+
+func idlePage(row *Row, s *summary) {
+	row.addExtra(s, "time until a new member is ready, s", "ready after")
+	row.addExtra(s, "CPU time until then, s", "CPU until ready, per member")
+	row.addExtra(s, "CPU without clients, % of a core", "idle CPU, per member")
+	row.addExtra(s, "resident memory without clients, MiB", "idle RSS, per member")
 }
 
 // extras lists each figure that any side has, once.

@@ -158,32 +158,15 @@ func medianAndWorst(name string, times []time.Duration) []Extra {
 	}
 }
 
-// failoverTable has a row for each failure. A figure is the median of the rounds, with the worst of all in parentheses.
-func failoverTable(row *Row, sides []Side) *table {
-	t := &table{labels: 1}
-	heading := []string{"the leader fails by"}
-	for _, figure := range []string{"no put, ms", "a writer waits, ms", "failed puts"} {
-		for _, side := range sides {
-			heading = append(heading, side.Name+": "+figure)
-		}
-	}
-	t.add(heading...)
+func failoverPage(row *Row, s *summary) {
 	for _, way := range leaderFailures {
-		cells := []string{way.name}
-		for _, who := range []string{anyPut, loneWriter} {
-			for _, side := range sides {
-				r := row.Sides[side.Name]
-				cells = append(cells, fmt.Sprintf("%s (%s)", figure(median(r.extraValues(who+way.name+", median"))),
-					figure(slices.Max(r.extraValues(who+way.name+worstSuffix)))))
-			}
-		}
-		for _, side := range sides {
-			failed := row.Sides[side.Name].extraValues(failedPuts + way.name)
-			cells = append(cells, fmt.Sprintf("%s (%s)", grouped(int(math.Ceil(median(failed)))), grouped(int(math.Ceil(slices.Max(failed))))))
-		}
-		t.add(cells...)
+		row.addExtra(s, way.name+": longest time without a put, ms", anyPut+way.name+", median")
+		// A mean that is rounded up hides no failure.
+		s.row(way.name+": failed puts per failover", func(side string) string {
+			failed := row.Sides[side].extraValues(failedPuts + way.name)
+			return grouped(int(math.Ceil(total(failed, func(n float64) float64 { return n }) / float64(len(failed)))))
+		}, noRatio)
 	}
-	return t
 }
 
 // outage is what clients saw of one failure.

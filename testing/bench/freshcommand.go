@@ -15,7 +15,7 @@ func freshCommand(args []string) error {
 	}
 	t := &table{}
 	t.add(slices.Concat([]string{"members", "server"}, roundsHeading)...)
-	return o.judge(o.title(o.members[0], o.nodes[0]), t, func(side Side) ([]replay.Check, error) {
+	return o.judge(o.title(o.members[0], o.nodes[0]), t, nil, func(side Side) ([]replay.Check, error) {
 		var f freshRounds
 		for round := range o.rounds {
 			if err := f.play(o, side, round == o.rounds-1); err != nil {

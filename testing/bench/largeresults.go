@@ -31,9 +31,19 @@ type largeFigure struct {
 
 const failedWritesFigure = "writes refused, timed out or not sent"
 
-// pageFigures are the figures that a page shows.
-var pageFigures = []string{"time, s", "file, MiB", "ready after, s", "limit, MiB", "MB/s", failedWritesFigure, "write p99, ms",
-	"compaction 1, s", "write p99 outside compaction, ms", "write p99 during compaction, ms", "RSS without mapped files, MiB"}
+// pageFigures are the figures that a page shows, with their names there. An entry with a step applies to that step alone.
+var pageFigures = map[string]string{
+	"time, s":                               "time, s",
+	"load: file, MiB":                       "size of the store's file, MiB",
+	"ready after, s":                        "time until ready, s",
+	"limit, MiB":                            "memory limit, MiB",
+	"list: MB/s":                            "MB/s",
+	failedWritesFigure:                      "failed writes",
+	"write p99, ms":                         "write p99, ms",
+	"write p99 outside compaction, ms":      "write p99, ms",
+	"write p99 during compaction, ms":       "write p99 during a compaction, ms",
+	"replay: RSS without mapped files, MiB": "anonymous memory, MiB",
+}
 
 func (c *largeColumn) add(step, name string, value float64) {
 	at := slices.IndexFunc(c.Figures, func(f largeFigure) bool { return f.Step == step && f.Name == name })
@@ -104,16 +114,51 @@ func (c *largeColumn) note(step, text string) {
 	}
 }
 
-func (r *largeResults) print(w io.Writer, markdown bool) {
+// pageTable has the rows of one size after those of another.
+func (r *largeResults) pageTable() *table {
+	var sides []Side
+	var labels []string
+	names, values := map[string]string{}, map[string]bySide[float64]{}
+	for _, c := range r.Columns {
+		if !slices.ContainsFunc(sides, func(s Side) bool { return s.Name == c.Side }) {
+			sides = append(sides, Side{Name: c.Side})
+		}
+		for _, f := range c.Figures {
+			name := cmp.Or(pageFigures[f.Name], pageFigures[f.Step+": "+f.Name])
+			if name == "" {
+				continue
+			}
+			label := fmt.Sprintf("%g GB, %s: %s", c.GB, f.Step, name)
+			if values[label] == nil {
+				labels, names[label], values[label] = append(labels, label), f.Name, bySide[float64]{}
+			}
+			values[label][c.Side] = f.Values
+		}
+	}
+	s := newSummary("", pageSides(sides))
+	for _, label := range labels {
+		s.row(label, func(side string) string {
+			if values[label][side] == nil {
+				return "-"
+			}
+			return largeFigure{Name: names[label], Values: values[label][side]}.text()
+		}, func(p pair) string {
+			if names[label] == failedWritesFigure || slices.Contains(slices.Concat(values[label][p.side], values[label][p.reference]), math.MaxFloat64) {
+				return ""
+			}
+			return values[label].ratios(p, func(value float64) float64 { return value }).String()
+		})
+	}
+	return &s.table
+}
+
+func (r *largeResults) fullTable() *table {
 	heading := []string{"step", "figure"}
 	var steps []string
 	rows := map[string][][]string{}
 	for i, c := range r.Columns {
 		heading = append(heading, c.title())
 		for _, f := range c.Figures {
-			if markdown && !slices.Contains(pageFigures, f.Name) {
-				continue
-			}
 			if rows[f.Step] == nil {
 				steps = append(steps, f.Step)
 			}
@@ -130,6 +175,14 @@ func (r *largeResults) print(w io.Writer, markdown bool) {
 	for _, step := range steps {
 		rows[step][0][0] = step
 		t.rows = append(t.rows, rows[step]...)
+	}
+	return t
+}
+
+func (r *largeResults) print(w io.Writer, markdown bool) {
+	t := r.fullTable()
+	if markdown {
+		t = r.pageTable()
 	}
 	t.print(w, markdown)
 	var commands []string

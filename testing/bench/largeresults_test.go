@@ -49,7 +49,7 @@ func TestAPageShowsMediansAndEveryFailedWrite(t *testing.T) {
 	}
 	var text strings.Builder
 	results.print(&text, true)
-	want := "| backup | " + failedWritesFigure + " | 7 | | | time, s | 10 | Medians of 3 rounds"
+	want := "| 3 GB, backup: failed writes | 7 | | 3 GB, backup: time, s | 10 | Medians of 3 rounds"
 	if got := strings.Join(strings.Fields(text.String()), " "); !strings.Contains(got, want) {
 		t.Errorf("got %q, want it to contain %q", got, want)
 	}

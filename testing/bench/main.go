@@ -197,9 +197,7 @@ func compare(o options) error {
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(&tables, "%s:\n\n", countMembers(members))
-		pageTables(&tables, rows, o.sides)
-		ratioTable(&tables, rows, o.sides, true)
+		tables.WriteString(casesPage(rows, o.sides))
 		notes, controlFailed := o.notes(rows)
 		if tables.WriteString(notes); controlFailed {
 			outcome = errReported

@@ -81,7 +81,18 @@ func neighboursCommand(args []string) error {
 	}
 	t := &table{}
 	t.add(slices.Concat([]string{"neighbour", "server"}, roundsHeading, []string{"neighbour's work", "its p99, ms", "its errors", "aim", "verdict"})...)
-	return o.judge(title, t, func(side Side) (checks []replay.Check, err error) {
+	page := &table{labels: 1}
+	page.add("neighbour", "write p99, ms", "watch lag p99, ms", "failed requests", "ended watches", "the neighbour's work")
+	addToPage := func(side Side, name string, r rounds, work string) {
+		if len(pageSides(o.sides)) > 1 {
+			name = side.Name + ": " + name
+		}
+		if side.Name != baseline {
+			page.add(name, figure(r.median(played.writeP99)), figure(r.median(played.lagP99)),
+				grouped(r.failedWrites()+r.failedRenewals()+r.failedGets()), grouped(r.endedWatches()), work)
+		}
+	}
+	return o.judge(title, t, page, func(side Side) (checks []replay.Check, err error) {
 		side.Command = inCgroup(cgroup, side.Command)
 		all := make([]beside, len(kinds))
 		for i, kind := range kinds {
@@ -93,9 +104,11 @@ func neighboursCommand(args []string) error {
 		}
 		checks = quietChecks(quiet, cpus > 0)
 		t.add(slices.Concat([]string{"none", side.Name}, quiet.cells(), []string{"", "", "", "", verdictOf(checks)})...)
+		addToPage(side, "none", quiet, "")
 		for _, b := range all {
 			if len(b.rounds) > 0 {
 				t.add(slices.Concat([]string{b.kind.Name, side.Name}, b.cells(), []string{b.work(), b.ownP99(), b.errors(), b.aim(quiet), verdictOf(b.checks())})...)
+				addToPage(side, b.kind.About, b.rounds, b.work())
 				checks = append(checks, b.checks()...)
 			}
 		}

@@ -18,7 +18,7 @@ func overloadCommand(args []string) error {
 	t := &table{}
 	t.add(slices.Concat([]string{"nodes", "server", "writes/s due", "acknowledged"}, roundsHeading, []string{"verdict"})...)
 	title := fmt.Sprintf("Twice the capacity; %s pods; %s; %g s", grouped(o.size(2*o.nodes[0]).Pods), o.cluster(o.members[0]), o.seconds.Seconds())
-	return o.judge(title, t, func(side Side) ([]replay.Check, error) {
+	return o.judge(title, t, nil, func(side Side) ([]replay.Check, error) {
 		nodes, all, err := o.playOverload(side)
 		if len(all) == 0 {
 			return nil, err

@@ -78,7 +78,7 @@ func (s setup) publishPart(section string, rounds int, tables string) error {
 }
 
 // localFlags name paths and ports of one machine, so a page leaves them out.
-var localFlags = []string{"folder", "base-port", "page", "section", "svg", "markdown", "us", "etcd", "utl", "results"}
+var localFlags = []string{"folder", "base-port", "page", "section", "restarts-section", "svg", "markdown", "us", "etcd", "utl", "results"}
 
 func commandLine(args []string) string {
 	words := []string{"testing/bench/run"}

@@ -45,12 +45,20 @@ func TestPageHasMediansAndNoTargets(t *testing.T) {
 		result.Add(Sample{Ops: ops, Elapsed: time.Second, Usage: Usage{CPU: time.Second}, Extras: []Extra{{"pause", "ms", float64(ops)}}})
 	}
 	row := &Row{Case: Case{About: "put", Factor: 4, Wanted: map[string]Bound{"pause": {Max: 1}}}, Sides: map[string]*Result{us: result}}
-	var page strings.Builder
-	pageTables(&page, []*Row{row}, []Side{{Name: us}})
-	got := strings.Join(strings.Fields(page.String()), " ")
-	for _, want := range []string{"| put | etcd-j | 2,000 | 0.00 | 0.00 | 0.00 | 500 | 0.00 |", "| put | pause, ms | 2,000 |"} {
-		if !strings.Contains(got, want) || strings.Contains(got, "wanted") || strings.Contains(got, "missed") {
-			t.Errorf("want %s and no targets in:\n%s", want, &page)
+	row.Case.Headline = "pause"
+	page := casesPage([]*Row{row}, []Side{{Name: us}})
+	wantText(t, page, "| put: operations per second | 2,000 |", "| put: CPU per operation, µs | 500 |", "| put: pause, ms | 2,000 |", "| put: failed requests | 0 |")
+	if strings.Contains(page, "wanted") || strings.Contains(page, "missed") {
+		t.Errorf("want no targets in:\n%s", page)
+	}
+}
+
+// wantText ignores how wide the spaces are.
+func wantText(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(strings.Join(strings.Fields(text), " "), part) {
+			t.Errorf("want %s in:\n%s", part, text)
 		}
 	}
 }

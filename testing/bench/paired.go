@@ -116,10 +116,18 @@ func (r ratios) String() string {
 	case 0:
 		return ""
 	case 1:
-		return short(r[0])
+		return ratioText(r[0])
 	default:
-		return fmt.Sprintf("%s (%s to %s)", short(median(r)), short(slices.Min(r)), short(slices.Max(r)))
+		return fmt.Sprintf("%s (%s to %s)", ratioText(median(r)), ratioText(slices.Min(r)), ratioText(slices.Max(r)))
 	}
+}
+
+// ratioText keeps two digits of a small ratio.
+func ratioText(ratio float64) string {
+	if ratio > 0 && ratio < 0.1 {
+		return fmt.Sprintf("%#.2g", ratio)
+	}
+	return short(ratio)
 }
 
 const ratioLegend = "A ratio compares the turns of one round. The table has the median of the rounds, and their range.\n\n"

@@ -76,14 +76,19 @@ func TestReplayReportCountsFailuresOfTheWarmup(t *testing.T) {
 		return []played{{Result: &replay.Result{Writes: replay.Calls{Succeeded: 1000, Failed: failed}}, servers: Usage{CPU: cpu}}}
 	}
 	o := &replayOptions{setup: setup{sides: []Side{{Name: theirs}, {Name: us}}, members: []int{3}, seconds: turnLength}, nodes: []int{1000}}
+	o.sides = append(o.sides, Side{Name: baseline})
+	results := replayResults{warmup: bySide[played]{us: turn(time.Minute, 7)},
+		warm:     bySide[played]{theirs: turn(2*time.Second, 0), us: turn(time.Second, 1), baseline: turn(time.Second, 0)},
+		allStart: bySide[played]{theirs: turn(time.Second, 0), us: turn(time.Second, 4), baseline: turn(time.Second, 0)}}
 	var out strings.Builder
-	o.report(&out, replayResults{warmup: bySide[played]{us: turn(time.Minute, 7)},
-		warm: bySide[played]{theirs: turn(2*time.Second, 0), us: turn(time.Second, 1)}}, true)
-	for _, want := range []string{"renewals, all rounds | 0 | 8 | |", "CPU per write, all members, µs | 2,000 | 1,000 | 0.50 |"} {
-		if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
-			t.Errorf("want %s in:\n%s", want, &out)
-		}
-	}
+	o.report(&out, results)
+	wantText(t, out.String(), "renewals, all rounds 0 8 0")
+	wantText(t, o.loadPage(results), "| | etcd | etcd-j | etcd-j / etcd |", "failed requests | 0 | 8 | |", "CPU per write, all members, µs | 2,000 | 1,000 | 0.50 |")
+	wantText(t, o.restartsPage(results), "all members are killed: failed requests | 0 | 4 | |")
+}
+
+func TestASmallRatioKeepsItsDigits(t *testing.T) {
+	wantText(t, ratios{0.00127, 0.0009, 0.034}.String(), "0.0013 (0.00090 to 0.034)")
 }
 
 func TestCacheStoresReadsEvictedStoresBack(t *testing.T) {

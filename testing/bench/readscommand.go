@@ -8,7 +8,6 @@ import (
 	"math"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -61,12 +60,10 @@ func readsCommand(args []string) error {
 		return err
 	}
 	t, checks := o.report(all)
-	title := fmt.Sprintf("Linearizable reads of one client, with a round trip of %v between three members:\n\n", o.roundTrip)
+	title := fmt.Sprintf("Linearizable reads of one client, with a round trip of %g ms between three members:\n\n", inMillis(o.roundTrip))
 	fmt.Print(title)
 	t.print(os.Stdout, false)
-	var markdown strings.Builder
-	t.print(&markdown, true)
-	if err := o.publish(title+markdown.String(), nil, nil); err != nil {
+	if err := o.publish(title+o.summary(all).markdown(), nil, nil); err != nil {
 		return err
 	}
 	return conclude(checks)
@@ -166,6 +163,15 @@ func (o *readsOptions) measureOutages(side Side) (outages []float64, err error) 
 		outages = append(outages, inMillis(seen.gap))
 	}
 	return outages, nil
+}
+
+func (o *readsOptions) summary(all bySide[readsTurn]) *summary {
+	s := newSummary("", pageSides(o.sides))
+	for i, place := range readPlaces {
+		all.addMedian(s, "a read on "+place+", ms", func(turn readsTurn) float64 { return turn.reads[i] })
+	}
+	all.addMedian(s, "time without a put after the leader is killed, ms", func(turn readsTurn) float64 { return median(turn.outages) })
+	return s
 }
 
 func (o *readsOptions) report(all bySide[readsTurn]) (t *table, checks []replay.Check) {

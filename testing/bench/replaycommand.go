@@ -33,6 +33,7 @@ type replayOptions struct {
 // replayExtras are the flags that only the command replay has.
 type replayExtras struct {
 	counts, kill, restartMember bool
+	restartsSection             string
 	repeats                     int
 	step, etcdWarmup, window    float64 // seconds
 }
@@ -41,6 +42,7 @@ func (e *replayExtras) addFlags(flags *flag.FlagSet) {
 	flags.BoolVar(&e.counts, "counts", false, "count system calls, syncs and packets between members; needs perf and ss, and costs the servers a little CPU")
 	flags.BoolVar(&e.kill, "kill", false, "kill all members at the end, and measure the time until each acknowledges a put, and the load after that")
 	flags.BoolVar(&e.restartMember, "restart-member", false, "restart one follower under the load, beside the warm members")
+	flags.StringVar(&e.restartsSection, "restarts-section", "restarts", "`name` of the page's section for --restart-member and --kill")
 	flags.IntVar(&e.repeats, "repeats", 0, "`rounds` of --restart, --behind, --capacity, --restart-member and --kill (default: --rounds, and at most 3)")
 	flags.Float64Var(&e.window, "window", 0, "`seconds` measured in a turn of --restart, --behind, --restart-member or --kill (default: --seconds, and at least 30)")
 	flags.Bool("one-cluster", true, "deprecated, and has no effect: a side plays all its rounds on one cluster")
@@ -179,12 +181,17 @@ func replayCommand(args []string) error {
 	if err := checkBehind(o.catchUpRound(lead, o.startWindow()), "--window"); err != nil {
 		return err
 	}
+	if o.page != "" && (o.restartMember || o.kill) {
+		if err := checkSection(o.page, o.restartsSection); err != nil {
+			return err
+		}
+	}
 	return o.compareSizes((*replayOptions).playTurns)
 }
 
 // compareSizes plays and reports each size. play gets options with one number of members and of nodes.
 func (o *replayOptions) compareSizes(play func(*replayOptions) (replayResults, error)) error {
-	var tables strings.Builder
+	var tables, restarts strings.Builder
 	var heading []string
 	var headlines []comparison
 	var outcome error
@@ -195,12 +202,15 @@ func (o *replayOptions) compareSizes(play func(*replayOptions) (replayResults, e
 			results, err := play(&one)
 			// The parts before a failure may have taken an hour.
 			if results.first() != nil {
-				one.report(os.Stdout, results, false)
+				one.report(os.Stdout, results)
 			}
 			if err != nil {
 				return err
 			}
-			one.report(&tables, results, true)
+			tables.WriteString(one.loadPage(results))
+			if o.restartMember || o.kill {
+				restarts.WriteString(one.restartsPage(results))
+			}
 			if _, failed := results.control(); failed {
 				outcome = errReported
 			}
@@ -209,7 +219,11 @@ func (o *replayOptions) compareSizes(play func(*replayOptions) (replayResults, e
 			}
 		}
 	}
-	return cmp.Or(o.publish(tables.String(), heading, headlines), outcome)
+	err := o.publish(tables.String(), heading, headlines)
+	if err == nil && restarts.Len() > 0 {
+		err = o.publishPart(o.restartsSection, o.repeatRounds(), restarts.String())
+	}
+	return cmp.Or(err, outcome)
 }
 
 // startCluster starts the members, and returns the replay's configuration for them. Call stop at the end.
@@ -289,7 +303,7 @@ func (o *replayOptions) playOnce(side Side, round replay.Round) (p played, err e
 	}); err != nil {
 		return p, err
 	}
-	t := o.newReplayTable([]Side{side}, false)
+	t := o.newReplayTable([]Side{side})
 	t.part("the replay", round.Duration, bySide[played]{side.Name: {p}}, nil)
 	t.loadRows()
 	t.catchUpRows()

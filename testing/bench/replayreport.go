@@ -127,9 +127,9 @@ func (r replayResults) control() (verdict string, failed bool) {
 	return controlVerdict(r.first(), "CPU per write", played.cpuPerWrite)
 }
 
-// report prints one size. A page gets only the main rows.
-func (o *replayOptions) report(w io.Writer, r replayResults, markdown bool) {
-	t := o.newReplayTable(o.sides, markdown)
+// report prints all figures of one size.
+func (o *replayOptions) report(w io.Writer, r replayResults) {
+	t := o.newReplayTable(o.sides)
 	if t.part("new members", o.seconds, r.newCluster, nil) {
 		t.measured("healthy after, s", played.servesSeconds)
 		t.coldRows()
@@ -168,7 +168,7 @@ func (o *replayOptions) headlines(r replayResults) (heading []string, all []comp
 		}
 	}
 	all = append(all, compareSides("Writes refused, timed out or not sent, all rounds", "writes", o.sides, func(side string) (float64, bool) {
-		return float64(sumOf(slices.Concat(r.warmup[side], r.warm[side], r.apiServerStart[side]), played.FailedWrites)), true
+		return float64(total(slices.Concat(r.warmup[side], r.warm[side], r.apiServerStart[side]), played.FailedWrites)), true
 	}))
 	add(r.warm, "Write latency, p50", "ms", played.writeP50)
 	add(r.warm, "Write latency, p99", "ms", played.writeP99)

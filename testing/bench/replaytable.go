@@ -11,26 +11,22 @@ import (
 	"dev.etcdj/bench/replay"
 )
 
-// replayTable has a column for each side and for each pair of sides. Failures are sums over the rounds,
-// and all other figures medians.
+// replayTable is the full output for the terminal. It has a column for each side and for each pair of sides.
+// Failures are sums over the rounds, and all other figures medians.
 type replayTable struct {
-	table
-	options  *replayOptions
-	sides    []Side
-	markdown bool
-	runs     bySide[played] // of the part whose rows are being added
-	notes    strings.Builder
+	*summary
+	options *replayOptions
+	runs    bySide[played] // of the part whose rows are being added
+	notes   strings.Builder
 }
 
-func (o *replayOptions) newReplayTable(sides []Side, markdown bool) *replayTable {
-	t := &replayTable{table: table{labels: 1}, options: o, sides: sides, markdown: markdown}
-	t.row("", func(side string) string { return side }, pair.String)
-	return t
+func (o *replayOptions) newReplayTable(sides []Side) *replayTable {
+	return &replayTable{summary: newSummary("", sides), options: o}
 }
 
 func (t *replayTable) write(w io.Writer) {
 	fmt.Fprintf(w, "%s:\n\n", t.options.title(t.options.members[0], t.options.nodes[0]))
-	t.print(w, t.markdown)
+	t.print(w, false)
 	if len(pairsOf(t.sides)) > 0 {
 		fmt.Fprint(w, ratioLegend)
 	}
@@ -39,22 +35,8 @@ func (t *replayTable) write(w io.Writer) {
 
 func (t *replayTable) note(format string, args ...any) { fmt.Fprintf(&t.notes, format+"\n\n", args...) }
 
-func blank[T any](T) string { return "" }
-
-func (t *replayTable) row(name string, cell func(side string) string, ratio func(pair) string) {
-	cells := []string{name}
-	for _, side := range t.sides {
-		cells = append(cells, cell(side.Name))
-	}
-	for _, p := range pairsOf(t.sides) {
-		cells = append(cells, ratio(p))
-	}
-	t.add(cells...)
-}
-
 func (t *replayTable) measured(name string, value func(played) float64) {
-	t.row(name, func(side string) string { return figure(medianOf(t.runs[side], value)) },
-		func(p pair) string { return t.runs.ratios(p, value).String() })
+	t.runs.addMedian(t.summary, name, value)
 }
 
 func (t *replayTable) perWrite(name string, total func(played) float64) {
@@ -65,16 +47,9 @@ func (t *replayTable) perMember(name string, bytes func(played) float64) {
 	t.measured(name+" per member, MiB", func(p played) float64 { return bytes(p) / mib / float64(t.options.members[0]) })
 }
 
-func sumOf(runs []played, count func(played) int) (sum int) {
-	for _, p := range runs {
-		sum += count(p)
-	}
-	return sum
-}
-
 // summed also counts the warm-up, if that is not nil.
 func (t *replayTable) summed(name string, warmup bySide[played], count func(played) int) {
-	t.row(name+", all rounds", func(side string) string { return grouped(sumOf(t.runs[side], count) + sumOf(warmup[side], count)) }, blank)
+	addSums(t.summary, name+", all rounds", count, t.runs, warmup)
 }
 
 // part begins the rows of a part with its failures. It returns false if the part was not played.
@@ -83,12 +58,10 @@ func (t *replayTable) part(name string, length time.Duration, runs, warmup bySid
 		return false
 	}
 	t.runs = runs
-	t.row(fmt.Sprintf("**%s**, turns of %g s", name, length.Seconds()), blank, blank)
-	t.row("rounds carried", func(side string) string { return fmt.Sprintf("%d of %d", carriedRounds(runs[side]), len(runs[side])) }, blank)
-	t.summed("failed writes, reads and renewals", warmup, func(p played) int {
-		return p.FailedWrites() + p.Gets.Failed + p.Reads.Failed + p.ConsistentReads.Failed + p.Renewals.Failed
-	})
-	t.summed("ended watches and missing events", warmup, func(p played) int { return p.EndedWatches() + p.ExpectedEvents - p.DeliveredEvents })
+	t.row(fmt.Sprintf("**%s**, turns of %g s", name, length.Seconds()), func(string) string { return "" }, noRatio)
+	t.row("rounds carried", func(side string) string { return fmt.Sprintf("%d of %d", carriedRounds(runs[side]), len(runs[side])) }, noRatio)
+	t.summed("failed writes, reads and renewals", warmup, played.failedRequests)
+	t.summed(watchFailuresLabel, warmup, played.watchFailures)
 	for _, side := range t.sides {
 		if reasons := reasonsOf(runs[side.Name]); reasons != "" {
 			t.note("In the first round that %s did not carry (%s): %s.", side.Name, name, reasons)
@@ -139,12 +112,7 @@ func (t *replayTable) loadRows() {
 		t.perWrite("packets between members per write", func(p played) float64 { return p.counts.peerPackets })
 		t.perWrite("bytes between members per write", func(p played) float64 { return p.counts.peerBytes })
 	}
-	if o.counts || !t.markdown {
-		t.perWrite("wake-ups of threads per write", func(p played) float64 { return float64(p.servers.Switches) })
-	}
-	if t.markdown {
-		return
-	}
+	t.perWrite("wake-ups of threads per write", func(p played) float64 { return float64(p.servers.Switches) })
 	t.perWrite("CPU per write after the turn, all members, µs", func(p played) float64 { return float64(p.cpuAfter.Microseconds()) })
 	t.perWrite("CPU per write, load generator, µs", func(p played) float64 { return float64(p.generatorCPU.Microseconds()) })
 	t.perMember("RSS with mapped files", func(p played) float64 { return float64(p.servers.RSS) })
@@ -160,8 +128,6 @@ func (t *replayTable) catchUpRows() {
 	config := t.options.config
 	if config.Restart {
 		t.measured("an API server's list, s", played.listSeconds)
-	}
-	if config.Restart && !t.markdown {
 		t.measured("an API server's list, MB", func(p played) float64 { return float64(p.ListBytes) / 1e6 })
 		t.measured("its watch of pods catches up, s", func(p played) float64 { return secondsOrNever(p.StartCatchUp) })
 	}
@@ -178,9 +144,9 @@ func (t *replayTable) catchUpRows() {
 	}
 }
 
-// capacityRow has no ratio if a search found only a bound.
-func (t *replayTable) capacityRow(searches bySide[capacity]) {
-	t.row("capacity, nodes (each round)", func(side string) string { return capacityCell(searches[side]) }, func(p pair) string {
+// addCapacity has no ratio if a search found only a bound.
+func (s *summary) addCapacity(searches bySide[capacity]) {
+	s.row("capacity, nodes (each round)", func(side string) string { return capacityCell(searches[side]) }, func(p pair) string {
 		return searches.ratios(p, func(c capacity) float64 {
 			if c.carried == 0 || c.notCarried == 0 {
 				return math.NaN()
@@ -188,6 +154,10 @@ func (t *replayTable) capacityRow(searches bySide[capacity]) {
 			return float64(c.carried)
 		}).String()
 	})
+}
+
+func (t *replayTable) capacityRow(searches bySide[capacity]) {
+	t.addCapacity(searches)
 	for _, side := range t.sides {
 		if c := medianCapacity(searches[side.Name]); c.notCarried > 0 {
 			t.note("%s at the rates of %s nodes: %s.", side.Name, grouped(c.notCarried), c.reason)

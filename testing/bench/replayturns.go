@@ -66,7 +66,7 @@ func (o *replayOptions) playTurns() (r replayResults, err error) {
 		r.warm, err = play(o.rounds, func(s *stage) (played, error) { return s.turn("warm", o.roundOf(lead, o.seconds), nil) })
 		return err
 	})
-	repeats := cmp.Or(o.repeats, min(o.rounds, startRounds))
+	repeats := o.repeatRounds()
 	if err == nil && (o.config.Restart || o.config.Behind > 0) {
 		r.apiServerStart, err = play(repeats, func(s *stage) (played, error) {
 			return s.turn("clients catch up", o.catchUpRound(lead, o.startWindow()), nil)
@@ -93,6 +93,9 @@ func (o *replayOptions) playTurns() (r replayResults, err error) {
 	}
 	return r, err
 }
+
+// repeatRounds is the number of rounds of each part that follows the warm one.
+func (o *replayOptions) repeatRounds() int { return cmp.Or(o.repeats, min(o.rounds, startRounds)) }
 
 // warmInTurns makes all warm-ups end together: a side with a shorter one begins later.
 func (o *replayOptions) warmInTurns(stages map[string]*stage) (bySide[played], error) {

@@ -194,7 +194,7 @@ func (row *Row) extraRatios(p pair, name string) ratios {
 	return all.ratios(p, func(value float64) float64 { return value })
 }
 
-// ratioTable has a column for each pair of sides. In Markdown, a case with a table of its own has only its headlines.
+// ratioTable has a column for each pair of sides.
 func ratioTable(w io.Writer, rows []*Row, sides []Side, markdown bool) {
 	t, pairs := &table{}, pairsOf(sides)
 	add := func(about, figure string, cell func(pair) string) {
@@ -219,9 +219,7 @@ func ratioTable(w io.Writer, rows []*Row, sides []Side, markdown bool) {
 			common("RSS", Sample.rssMiB)
 		}
 		for _, e := range row.extras(sides) {
-			if !markdown || row.Case.Table == nil || row.Case.isHeadline(e) {
-				add(row.Case.About, e.Name, func(p pair) string { return row.extraRatios(p, e.Name).String() })
-			}
+			add(row.Case.About, e.Name, func(p pair) string { return row.extraRatios(p, e.Name).String() })
 		}
 	}
 	if len(t.rows) > 1 {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"dev.etcdj/bench/replay"
 )
@@ -123,8 +122,9 @@ func verdictOf(checks []replay.Check) string {
 }
 
 // judge runs a command's measurement on each side, prints the table and concludes. Only the last
-// side is judged, which is etcd-j if it is measured. The others are there for comparison.
-func (o *replayOptions) judge(title string, t *table, measure func(Side) ([]replay.Check, error)) error {
+// side is judged, which is etcd-j if it is measured. The others are there for comparison. A page gets
+// the same table, if page is nil.
+func (o *replayOptions) judge(title string, t, page *table, measure func(Side) ([]replay.Check, error)) error {
 	var checks []replay.Check
 	for _, side := range o.sides {
 		var err error
@@ -133,11 +133,12 @@ func (o *replayOptions) judge(title string, t *table, measure func(Side) ([]repl
 			checks = append(checks, replay.Check{Name: "all rounds run", Problem: err.Error()})
 		}
 	}
-	var text, markdown strings.Builder
-	t.print(&text, false)
-	t.print(&markdown, true)
-	fmt.Printf("%s:\n\n%s%s", title, &text, roundsLegend)
-	if err := o.publish(fmt.Sprintf("%s:\n\n%s%s", title, &markdown, roundsLegend), nil, nil); err != nil {
+	fmt.Printf("%s:\n\n%s%s", title, t.text(), roundsLegend)
+	content := fmt.Sprintf("%s:\n\n%s%s", title, t.markdown(), roundsLegend)
+	if page != nil {
+		content = o.pageTitle(o.seconds) + page.markdown()
+	}
+	if err := o.publish(content, nil, nil); err != nil {
 		return err
 	}
 	return conclude(checks)
