@@ -110,9 +110,12 @@ func slowUploads(d *dice) func(*run) {
 		c := r.connectBy(l, r.transport, r.Endpoints[0])
 		r.unordered()
 		r.burst("the uploads", count, func(n int) (proto.Message, error) {
+			// Puts that start together would take turns on the link. These wait behind each other's bytes.
+			time.Sleep(time.Duration(n) * 100 * time.Millisecond)
 			return c.Put(r.ctx, &pb.PutRequest{Key: items.key(n), Value: value(n, 1_000_000)})
 		})
-		r.burst("a list", 1, func(int) (proto.Message, error) { return r.control.Range(r.ctx, items.list()) })
+		// A list would raise etcd's peak, and with it the limit under which etcd-j takes the uploads.
+		r.requests("gets", count, 1, func(n int) (proto.Message, error) { return r.control.Range(r.ctx, &pb.RangeRequest{Key: items.key(n)}) })
 	}
 }
 
