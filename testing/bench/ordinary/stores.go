@@ -87,7 +87,8 @@ func largeStore(d *dice) func(*run) {
 		r.burst("a delete of a twentieth", 1, func(n int) (proto.Message, error) {
 			return c.of(n).DeleteRange(r.ctx, &pb.DeleteRangeRequest{Key: items.key(0), RangeEnd: items.key(keys / 20)})
 		})
-		r.besideWriters("HashKV", func() (proto.Message, error) { return r.control.HashKV(r.ctx, &pb.HashKVRequest{}) })
+		// On etcd, writes beside the hash of the largest store time out.
+		r.burst("HashKV", 1, func(int) (proto.Message, error) { return r.control.HashKV(r.ctx, &pb.HashKVRequest{}) })
 		r.besideWriters("a backup", func() (proto.Message, error) { return r.backup(r.control) })
 		// etcd sleeps after each thousand revisions that it scans, so this compacts only the oldest tenth.
 		r.besideWriters("a compaction", func() (proto.Message, error) { return &pb.CompactionResponse{}, r.compact(r.revision / 10) })
