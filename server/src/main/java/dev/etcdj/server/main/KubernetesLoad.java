@@ -19,7 +19,6 @@ import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.server.transport.tls.SelfSigned;
 import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
-import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
@@ -133,7 +132,7 @@ final class KubernetesLoad {
       Thread.startVirtualThread(
           () -> {
             while (writesLeft.getCount() > 0) {
-              attempt(() -> writeObject(channel, kind, objects.incrementAndGet()));
+              TrainingLoad.attempt(() -> writeObject(channel, kind, objects.incrementAndGet()));
             }
           });
     }
@@ -160,7 +159,7 @@ final class KubernetesLoad {
       }
       if (random.nextInt(FAILURE_EVERY) == 0) {
         // The error for an empty key is sent by the same code as a refusal in an overload.
-        attempt(() -> kv(channel).txn(txn(ByteString.EMPTY, 0, write)));
+        TrainingLoad.attempt(() -> kv(channel).txn(txn(ByteString.EMPTY, 0, write)));
       }
       revision = kv(channel).txn(txn(key, revision, write)).getHeader().getRevision();
       writesLeft.countDown();
@@ -206,21 +205,13 @@ final class KubernetesLoad {
             .build();
     while (!Uninterruptibles.awaitUninterruptibly(writesLeft, 1, TimeUnit.SECONDS)) {
       watches.forEach(watch -> watch.onNext(progress));
-      attempt(
+      TrainingLoad.attempt(
           () -> {
             long revision = kv(channel).range(page).getHeader().getRevision();
             var _ =
                 kv(channel)
                     .compact(CompactionRequest.newBuilder().setRevision(revision / 2).build());
           });
-    }
-  }
-
-  private static void attempt(Runnable calls) {
-    try {
-      calls.run();
-    } catch (StatusRuntimeException _) {
-      // Members on a slow machine refuse calls or change their leader, which trains them too.
     }
   }
 }

@@ -26,6 +26,7 @@ import dev.etcdj.server.transport.tls.SelfSigned;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
@@ -98,6 +99,7 @@ final class TrainingLoad {
       }
     }
     for (TrainingLoad member : members) {
+      MixedLoad.run(member.channel);
       WatchGrpc.newStub(member.channel).watch(new Ignore<>()).onNext(watchOf(key(0), key(1)));
       member.putOneByOne();
       member.keepAlive(
@@ -246,6 +248,14 @@ final class TrainingLoad {
       call.apply(i).addListener(free::release, MoreExecutors.directExecutor());
     }
     free.acquire(IN_FLIGHT);
+  }
+
+  static void attempt(Runnable calls) {
+    try {
+      calls.run();
+    } catch (StatusRuntimeException _) {
+      // Members on a slow machine refuse calls or change their leader, which trains them too.
+    }
   }
 
   static final class Ignore<T> implements StreamObserver<T> {
