@@ -124,7 +124,11 @@ public final class Main {
     if (initDaemon != null) {
       var _ = server.ready().thenRunAsync(() -> InitDaemon.notifyReady(initDaemon));
     }
-    return switch (server.ended().join()) {
+    MemberEnd end;
+    try (var _ = HeapHeadroom.follow(server::indexBytes)) {
+      end = server.ended().join();
+    }
+    return switch (end) {
       case MemberEnd.Restart _ -> {
         synchronized (STOPPING) {
           yield close(closing, 0) == 0 ? new Next.Start() : new Next.Exit(1);

@@ -272,6 +272,11 @@ public final class RunningMember implements AutoCloseable {
     return raft.view().isLeader();
   }
 
+  /// The heap that the key index takes. Any thread.
+  public long indexBytes() {
+    return machine.state().kv().indexBytes();
+  }
+
   public long memberId() {
     return machine.membership().self();
   }
