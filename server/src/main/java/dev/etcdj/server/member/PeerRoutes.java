@@ -11,6 +11,7 @@ import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
 import dev.etcdj.server.member.replica.StateMachine;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 
 /// Adds the routes of the peer port that carry no Raft messages and that the replica does not
 /// serve.
@@ -34,7 +35,7 @@ final class PeerRoutes {
             machine.proposer(),
             machine.state(),
             snapshots,
-            machine.ids(),
+            new SecureRandom()::nextLong,
             machine.timers(),
             copies);
     store.addTo(server, access);

@@ -226,6 +226,7 @@ class RefetchTest {
   void threeMembersCanFetchFromOneAtOnce() throws Exception {
     long[] copies = {openCopy(), openCopy(), openCopy(), openCopy()};
     assertFalse(readsCopy(copies[0]), "the oldest of four");
+    assertTrue(Math.abs(copies[2] - copies[1]) > 1 << 20, "the IDs of copies can be guessed");
     assertTrue(readsCopy(copies[2]));
     var _ = openCopy();
     assertFalse(readsCopy(copies[2]), "it was read to its end");

@@ -9,8 +9,11 @@ import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Decides who may use [StoreRoute], and records each copy. As with Raft messages, the cluster's
-/// ID identifies a member, and only a peer certificate authenticates it. Thread-safe.
+/// Decides who may use [StoreRoute], and records each copy. Thread-safe.
+///
+/// Only a peer certificate authenticates a caller, because the peer port publishes all IDs, and NAT
+/// or a proxy changes the source address. But a member runs no Raft stream while it fetches. So
+/// while all members are connected, a caller that wants a copy is none of them.
 public record StoreAccess(Membership membership, Connections connections, Audit audit) {
   private static final Logger LOG = LoggerFactory.getLogger(StoreAccess.class);
 
@@ -21,17 +24,21 @@ public record StoreAccess(Membership membership, Connections connections, Audit 
     void peerRequest(String address, String path, OptionalLong bytes);
   }
 
-  /// Up to release 0.3, a member that has lost its WAL sends 0 for the cluster. It runs no Raft
-  /// stream while it fetches, so it can be the caller only while a member is disconnected.
+  /// Checks the cluster's ID, which every request has. Up to release 0.3, a member that has lost
+  /// its WAL sends 0.
   boolean admits(SocketAddress caller, long clusterId) {
     if (clusterId == membership.clusterId() || (clusterId == 0 && isAnyPeerDisconnected())) {
       return true;
     }
-    audit.peerRequest(text(caller), StoreRoute.PATH, OptionalLong.empty());
+    denied(caller);
     return false;
   }
 
-  private boolean isAnyPeerDisconnected() {
+  void denied(SocketAddress caller) {
+    audit.peerRequest(text(caller), StoreRoute.PATH, OptionalLong.empty());
+  }
+
+  boolean isAnyPeerDisconnected() {
     return membership.members().stream()
         .anyMatch(
             peer -> peer.id() != membership.self() && connections.activeSince(peer.id()) == 0);

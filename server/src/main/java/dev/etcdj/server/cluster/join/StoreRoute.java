@@ -8,7 +8,6 @@ import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.consensus.propose.Proposer;
-import dev.etcdj.server.consensus.propose.RequestIds;
 import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
@@ -26,6 +25,7 @@ import java.util.List;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 
 /// Serves a copy of this member's store, and its current term, to a member that replaces its data
 /// (`Refetch`). Each field is a big-endian number of 8 bytes:
@@ -36,8 +36,7 @@ import java.util.function.LongConsumer;
 ///          2, cluster, copy, offset       → contents from there on, 1 MiB at most
 /// ```
 ///
-/// [StoreAccess] says when the cluster may be 0. Requests 0 and 2 only read, so they are
-/// repeatable.
+/// [StoreAccess] says who is served. Requests 0 and 2 only read, so they are repeatable.
 ///
 /// A copy is a bbolt file, or has the packed format if the request ends with that 1. Release 0.1.0
 /// ignores the 1, so the receiver tells the format by the first bytes.
@@ -56,12 +55,16 @@ public final class StoreRoute {
   /// At most three of seven members can be without data. Each copy is a file as large as the store.
   private static final int MAX_COPIES = 3;
 
+  private static final String NOT_A_MEMBER =
+      "all members are connected, so the caller is not one of them (a removed member must be added again, with an empty data directory)";
+
   private final RaftHandle raft;
   private final Proposer proposer;
   private final ReplicatedState state;
   private final SnapshotTaker snapshots;
-  private final RequestIds ids;
+  private final LongSupplier ids;
   private final Timers timers;
+  private final DisconnectWait disconnectWait;
   private final Path folder;
 
   /// The copies by ID, least recently read first.
@@ -79,13 +82,14 @@ public final class StoreRoute {
     }
   }
 
+  /// @param ids must be unpredictable, because whoever knows the ID of a copy can read it
   /// @param folder holds the copies
   public StoreRoute(
       RaftHandle raft,
       Proposer proposer,
       ReplicatedState state,
       SnapshotTaker snapshots,
-      RequestIds ids,
+      LongSupplier ids,
       Timers timers,
       Path folder) {
     this.raft = raft;
@@ -94,6 +98,7 @@ public final class StoreRoute {
     this.snapshots = snapshots;
     this.ids = ids;
     this.timers = timers;
+    this.disconnectWait = new DisconnectWait(timers);
     this.folder = folder;
   }
 
@@ -128,10 +133,14 @@ public final class StoreRoute {
     } else if (kind == TERM) {
       answer.done(200, numbers(raft.view().term()));
     } else if (kind == OPEN) {
-      open(
-          request.remaining() >= Long.BYTES && request.getLong() == PACKED,
-          bytes -> access.copied(call.remote(), bytes),
-          answer);
+      boolean packed = request.remaining() >= Long.BYTES && request.getLong() == PACKED;
+      disconnectWait.await(
+          access::isAnyPeerDisconnected,
+          () -> open(packed, bytes -> access.copied(call.remote(), bytes), answer),
+          () -> {
+            access.denied(call.remote());
+            refuse(answer, NOT_A_MEMBER);
+          });
     } else if (request.remaining() == 2 * Long.BYTES) {
       long id = request.getLong();
       long offset = request.getLong();
@@ -207,7 +216,7 @@ public final class StoreRoute {
   private synchronized long keep(StoreSnapshot written) {
     // Another request may have added a copy in the meantime.
     evict();
-    long id = ids.next();
+    long id = ids.getAsLong();
     copies.put(id, new StoredCopy(written));
     scheduleExpiry(id);
     return id;
