@@ -169,12 +169,13 @@ public final class UserCommands {
       return Password.word(session.console());
     }
     String user = Parse.name(arguments, 0);
-    String password = Password.ask("Password of " + user + ": ", session.console());
+    String password = Password.askNew("Password of " + user + ": ", session.console());
     if (password.isEmpty()) {
       throw new Failure(Failure.BAD_ARGS, "empty password");
     }
     String again =
-        Password.ask("Type password of " + user + " again for confirmation: ", session.console());
+        Password.askNew(
+            "Type password of " + user + " again for confirmation: ", session.console());
     if (!password.equals(again)) {
       throw new Failure(Failure.BAD_ARGS, "given passwords are different");
     }

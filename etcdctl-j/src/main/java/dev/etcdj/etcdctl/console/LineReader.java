@@ -4,6 +4,7 @@ import dev.etcdj.etcdctl.text.RawText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /// Lines of an input, read no further than asked. A last line without its end does not count.
@@ -40,7 +41,9 @@ public final class LineReader {
       }
       return false;
     } catch (IOException e) {
-      throw new Failure(Failure.INVALID_INPUT, String.valueOf(e.getMessage()));
+      throw new Failure(
+          Failure.INVALID_INPUT,
+          "read /dev/stdin: " + String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT));
     }
   }
 }
