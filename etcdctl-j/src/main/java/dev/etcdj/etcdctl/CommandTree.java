@@ -189,7 +189,7 @@ final class CommandTree {
       rest.addFirst("--help");
       return find(rest);
     }
-    int at = name.isEmpty() || GROUPS.containsKey(name) ? words.nextWord(rest) : -1;
+    int at = name.isEmpty() || GROUPS.containsKey(name) ? words.nextWord(name, rest) : -1;
     MovedCommands.refuse(at < 0 ? name : (name + " " + rest.get(at)).strip(), rest);
     if (at >= 0) {
       throw new Failure(
@@ -200,7 +200,8 @@ final class CommandTree {
     return new Call(name, ALL.containsKey(name) ? command(name) : null, rest);
   }
 
-  private static List<Flag> ownFlags(String name) {
+  /// The flags of a command or group, without the common ones.
+  static List<Flag> ownFlags(String name) {
     if (name.equals("endpoint")) {
       return List.of(Flag.bool("cluster", ""));
     }

@@ -105,15 +105,17 @@ public final class Etcdctl {
     }
   }
 
-  /// A group's name alone asks for its help. With other arguments, a command was meant to run.
+  /// Prints a group's help. Unless the line asks for that, it fails: a script must not go on.
   private static int help(CommandTree.Call call, Console console) {
-    Arguments arguments = new FlagParser(CommandTree.COMMON_FLAGS).parse(call.rest());
+    List<Flag> flags = new ArrayList<>(CommandTree.ownFlags(call.words()));
+    flags.addAll(CommandTree.COMMON_FLAGS);
+    Arguments arguments = new FlagParser(flags).parse(call.rest());
     if (call.words().equals(CommandTree.OPTIONS)) {
       Help.options(console);
       return 0;
     }
     Help.print(call, console);
-    if (!call.rest().isEmpty() && !arguments.is("help")) {
+    if (!arguments.is("help")) {
       throw new Failure(Failure.ERROR, "no command was given");
     }
     return 0;

@@ -87,6 +87,8 @@ class EtcdctlTest {
     "get k --perfix, '\t--prefix'",
     "help lease bogus, unknown command",
     "member --bogus, unknown flag",
+    "endpoint --cluster --cluter status, unknown flag: --cluter",
+    "lease, no command",
     "--hex member, no command",
     "-- get k, no command"
   })
@@ -95,6 +97,22 @@ class EtcdctlTest {
     Console console = new Console(new ByteArrayInputStream(new byte[0]), out, out, Map.of());
     assertEquals(1, Etcdctl.run(List.of(line.split(" ")), console));
     assertTrue(out.toString(StandardCharsets.UTF_8).contains(message));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "get k --cacert absent, open absent: no such file or directory (",
+    "get k --cacert src, read src: is a directory (",
+    "get k --cert pom.xml --key pom.xml, 'certificate input (file pom.xml, '",
+    "snapshot save absent/db, absent/db.part: no such file or directory) ("
+  })
+  void anErrorAboutAFileNamesThePathTheReasonAndTheUser(String line, String message) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    Map<String, String> variables = Map.of("ETCDCTL_ENDPOINTS", "unix://target/absent");
+    Console console = new Console(new ByteArrayInputStream(new byte[0]), out, out, variables);
+    assertTrue(Etcdctl.run(List.of(line.split(" ")), console) > 0);
+    String error = out.toString(StandardCharsets.UTF_8);
+    assertTrue(error.contains(message + "running as user "), error);
   }
 
   @ParameterizedTest

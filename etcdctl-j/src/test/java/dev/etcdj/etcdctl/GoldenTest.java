@@ -238,6 +238,7 @@ class GoldenTest {
   private static String messages(String stderr) {
     return stderr
         .replaceAll("\\{\"level\":\"warn\"[^\n]*retrying of unary invoker[^\n]*\n", "")
+        .replaceAll(" \\((file \\S+, )?running as user \\S+?\\)", "")
         .replaceAll("stty: [^\n]*\n", "")
         .replaceAll("\\{\"level\":\"info\"[^\n]*\n", "")
         .replaceAll("(?s)Usage:\n.*?\n\nFlags:\n.*?(\n\n|\n?$)", "")

@@ -74,7 +74,7 @@ public final class Etcdutl {
     Arguments arguments;
     UtlCommand command;
     try {
-      int word = UtlCommandTree.WORDS.nextWord(line);
+      int word = UtlCommandTree.WORDS.nextWord(spec.name(), line);
       boolean isGroup = spec.factory() == null;
       if (isGroup && word >= 0) {
         return refuse(
@@ -82,7 +82,7 @@ public final class Etcdutl {
             "Run '" + UtlUsage.path(spec) + " --help' for usage.");
       }
       arguments = parser.parse(line);
-      if (isGroup && !line.isEmpty() && !arguments.is("help")) {
+      if (isGroup && !arguments.is("help")) {
         return refuse("no command was given", UtlUsage.of(spec));
       }
       command = spec.command(arguments);

@@ -59,6 +59,7 @@ class UtlGoldenTest {
     // etcdutl's migrate has no --wal-dir, and its restore no --raise-revision.
     String ours =
         session(calls, UtlGoldenTest::run)
+            .replaceAll(" \\(running as user \\S+\\)", "")
             .replaceAll(". +--(wal-dir .*the member's WAL|raise-revision ).*\n", "");
     assertSame(recorded, ours.replaceAll(". Additional Commands:\n(. {3}.*\n)+.\n", ""));
   }
@@ -72,7 +73,8 @@ class UtlGoldenTest {
   /// etcdutl exits with 0 here, so the session cannot have these calls.
   @Test
   void aLineThatRunsNoCommandFails() {
-    for (String line : List.of("help foo", "snapshot restroe f", "-- version", "backup -w json")) {
+    for (String line :
+        List.of("snapshot", "help foo", "snapshot restroe f", "-- version", "backup -w json")) {
       String answer = run(List.of(line.split(" ")));
       assertTrue(answer.startsWith("! Error: ") && answer.endsWith("= 1"), answer);
     }

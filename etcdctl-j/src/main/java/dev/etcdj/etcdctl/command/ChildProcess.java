@@ -1,8 +1,12 @@
 package dev.etcdj.etcdctl.command;
 
+import dev.etcdj.etcdctl.console.ProcessUser;
+import dev.etcdj.etcdctl.text.GoText;
 import dev.etcdj.etcdctl.text.RawText;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /// Prepares the program that `lock` or `watch` runs. It gets its arguments and variables as the
@@ -43,6 +47,18 @@ final class ChildProcess {
     variables.forEach((name, value) -> command.add(escape(name + "=" + value)));
     program.forEach(word -> command.add(escape(word)));
     return builder.command(command);
+  }
+
+  /// Returns Go's error for a program that could not be started.
+  static String startError(String program, IOException failure) {
+    if (!program.contains("/")) {
+      return "exec: " + GoText.quote(program) + ": executable file not found in $PATH";
+    }
+    // The JDK writes `error=2, REASON` or `error: 2 (REASON)`.
+    String reason =
+        String.valueOf(failure.getMessage())
+            .replaceFirst("(?s).*error(?:=\\d+, |: \\d+ \\()([^)]*).*", "$1");
+    return ProcessUser.addTo("fork/exec " + program + ": " + reason.toLowerCase(Locale.ROOT));
   }
 
   private static String escape(String text) {

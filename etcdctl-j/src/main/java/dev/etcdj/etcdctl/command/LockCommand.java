@@ -8,7 +8,6 @@ import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.output.Printer;
-import dev.etcdj.etcdctl.text.GoText;
 import dev.etcdj.etcdctl.text.RawText;
 import java.io.IOException;
 import java.util.List;
@@ -81,9 +80,7 @@ public final class LockCommand implements CtlCommand {
       }
       return 0;
     } catch (IOException e) {
-      throw new Failure(
-          Failure.ERROR,
-          "exec: " + GoText.quote(program.getFirst()) + ": executable file not found in $PATH");
+      throw new Failure(Failure.ERROR, ChildProcess.startError(program.getFirst(), e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new Failure(Failure.INTERRUPTED, "interrupted");

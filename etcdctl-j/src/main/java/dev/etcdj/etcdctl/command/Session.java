@@ -7,6 +7,7 @@ import dev.etcdj.client.ClientConfig;
 import dev.etcdj.client.transport.TlsOptions;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.console.ProcessUser;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Discovery;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
@@ -258,18 +259,21 @@ public final class Session implements AutoCloseable {
     }
     File file = new File(path);
     if (!file.exists()) {
-      throw new Failure(Failure.BAD_ARGS, "open " + path + ": no such file or directory");
+      throw new Failure(
+          Failure.BAD_ARGS, ProcessUser.addTo("open " + path + ": no such file or directory"));
     }
     if (!file.canRead()) {
-      throw new Failure(Failure.BAD_ARGS, "open " + path + ": permission denied");
+      throw new Failure(
+          Failure.BAD_ARGS, ProcessUser.addTo("open " + path + ": permission denied"));
     }
     if (file.isDirectory()) {
-      throw new Failure(Failure.BAD_ARGS, "read " + path + ": is a directory");
+      throw new Failure(Failure.BAD_ARGS, ProcessUser.addTo("read " + path + ": is a directory"));
     }
     if (!name.equals("cacert") && lacksPem(file)) {
       String input = name.equals("cert") ? "certificate" : "key";
       throw new Failure(
-          Failure.BAD_ARGS, "tls: failed to find any PEM data in " + input + " input");
+          Failure.BAD_ARGS,
+          ProcessUser.addTo("tls: failed to find any PEM data in " + input + " input", path));
     }
     return file;
   }

@@ -4,6 +4,7 @@ import dev.etcdj.client.Client;
 import dev.etcdj.client.maintenance.SnapshotReader;
 import dev.etcdj.client.maintenance.SnapshotReader.Part;
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.console.ProcessUser;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.text.ErrorText;
 import dev.etcdj.etcdctl.text.RawText;
@@ -13,6 +14,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -56,6 +58,8 @@ public final class SnapshotSaveCommand implements CtlCommand {
               + String.join(" ", session.endpointsOrNone())
               + "]");
     }
+    // As in etcdctl, a wrong TLS flag is reported before a wrong file.
+    var _ = session.tls();
     String version;
     try {
       version = save(name, session);
@@ -64,13 +68,14 @@ public final class SnapshotSaveCommand implements CtlCommand {
     } catch (NoSuchFileException e) {
       throw new Failure(
           Failure.INTERRUPTED,
-          "could not open "
-              + e.getFile()
-              + " (open "
-              + e.getFile()
-              + ": no such file or directory)");
+          ProcessUser.addTo(
+              "could not open "
+                  + e.getFile()
+                  + " (open "
+                  + e.getFile()
+                  + ": no such file or directory)"));
     } catch (IOException e) {
-      throw new Failure(Failure.INTERRUPTED, "could not write snapshot: " + reason(e));
+      throw new Failure(Failure.INTERRUPTED, "could not write snapshot: " + reason(e, name));
     }
     session.console().line("Snapshot saved at " + name);
     if (!version.isEmpty()) {
@@ -79,10 +84,15 @@ public final class SnapshotSaveCommand implements CtlCommand {
     return 0;
   }
 
-  private static String reason(IOException failure) {
-    return failure instanceof AccessDeniedException
-        ? failure.getMessage() + ": permission denied"
-        : String.valueOf(failure.getMessage());
+  /// The error of a write, as on a full disk, has no path.
+  private static String reason(IOException failure, String name) {
+    if (failure instanceof AccessDeniedException) {
+      return ProcessUser.addTo(failure.getMessage() + ": permission denied");
+    }
+    String text = String.valueOf(failure.getMessage());
+    return failure instanceof FileSystemException
+        ? ProcessUser.addTo(text)
+        : ProcessUser.addTo(text, name);
   }
 
   private static String save(String name, Session session) throws IOException {

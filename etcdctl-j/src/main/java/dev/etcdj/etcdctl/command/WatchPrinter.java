@@ -104,8 +104,7 @@ final class WatchPrinter {
       }
       problem = "exit status " + status;
     } catch (IOException e) {
-      problem =
-          "exec: " + GoText.quote(program.getFirst()) + ": executable file not found in $PATH";
+      problem = ChildProcess.startError(program.getFirst(), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       problem = "interrupted";

@@ -3,6 +3,7 @@ package dev.etcdj.etcdctl.doctor;
 import dev.etcdj.etcdctl.command.CtlCommand;
 import dev.etcdj.etcdctl.command.Session;
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.console.ProcessUser;
 import dev.etcdj.etcdctl.doctor.Doctor.Examination;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
@@ -133,7 +134,8 @@ public final class DoctorCommand implements CtlCommand {
             case AccessDeniedException _ -> "permission denied";
             default -> String.valueOf(e.getMessage());
           };
-      throw new Failure(Diagnosis.EXIT_UNKNOWN, "cannot write " + name + ": " + cause);
+      throw new Failure(
+          Diagnosis.EXIT_UNKNOWN, ProcessUser.addTo("cannot write " + name + ": " + cause));
     }
   }
 }

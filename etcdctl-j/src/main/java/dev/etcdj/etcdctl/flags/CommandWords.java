@@ -91,8 +91,10 @@ public record CommandWords(
   }
 
   /// Where the next argument stands that is no flag and no flag's value; -1: nowhere.
-  public int nextWord(List<String> args) {
-    return nextWord(args, flags, new ArrayList<>());
+  public int nextWord(String group, List<String> args) {
+    List<Flag> known = new ArrayList<>(flags);
+    known.addAll(ownFlags.apply(group));
+    return nextWord(args, known, new ArrayList<>());
   }
 
   private static int nextWord(List<String> args, List<Flag> known, List<String> unknown) {

@@ -3,6 +3,7 @@ package dev.etcdj.server.member;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.server.cluster.corruption.MemberCorruptException;
+import dev.etcdj.server.durable.FileErrors;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.membership.MemberRemovedException;
 import dev.etcdj.server.observability.logging.ExitLog;
@@ -42,7 +43,7 @@ final class FailureLog {
     line =
         switch (cause) {
           case StorageException failed ->
-              line.addKeyValue("error", failed.getMessage() + MemberLog.remedy(failed));
+              line.addKeyValue("error", FileErrors.describe(failed) + MemberLog.remedy(failed));
           case LostEntries lost ->
               line.addKeyValue("error", lost.getMessage() + "; " + MemberLog.REPAIR_MEMBER);
           default -> line.setCause(cause);
