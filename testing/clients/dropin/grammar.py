@@ -2,6 +2,7 @@
 
 Each address is that of the test's own member, and each path is in its working directory. Mistakes
 never change an address or part it from its flag, and no line asks for DNS discovery."""
+import itertools
 import random
 import shlex
 from dataclasses import dataclass, field
@@ -10,6 +11,7 @@ from sandbox import URL
 
 FILES = "saved.db|saved.db|saved.db|absent|empty|text|folder"
 # Words, arguments and flags. A bar separates alternatives, and a flag without values is a switch.
+# Arguments from `--` on stay at the end of the line.
 COMMANDS = {
     "etcdctl": [
         ("get", "k|k|get|none", "prefix keys-only print-value-only from-key count-only consistency=s|l limit=1|0x2"),
@@ -27,6 +29,11 @@ COMMANDS = {
         ("alarm list", "", ""),
         ("auth status", "", ""),
         ("endpoint hashkv", "", "cluster rev=0"),
+        ("endpoint health", "", "cluster"),
+        ("endpoint status", "", "cluster"),
+        ("defrag", "", "cluster"),
+        ("watch", "past --rev=1 -- false|absent|./text", "prefix prev-kv progress-notify"),
+        ("lock", "l -- true|true|false|absent|./absent|./text argument", "ttl=600|0x300"),
         ("compaction", "9999999|x", "physical"),
         ("user add", "app|old|app:pw", "no-password new-user-password=pw|list|--hex interactive"),
         ("user get", "old|none", "detail"),
@@ -46,16 +53,22 @@ COMMANDS = {
         ("version", "", ""),
     ],
 }
+# These end only when their output is a closed pipe.
+ENDLESS = [("watch", "past --rev=1", "prefix prev-kv"), ("lease keep-alive", "7b", ""), ("lock", "l", "ttl=600"), ("elect", "e v", "")]
 SWITCHES = {"--" + flag for commands in COMMANDS.values() for *_, flags in commands for flag in flags.split() if "=" not in flag}
 GLOBAL_FLAGS = {
     "etcdctl": "write-out=simple|json|fields|table hex command-timeout=30s|1m dial-timeout=30s keepalive-time=30s|0 "
                "max-request-bytes=0|99999|4294967296 max-recv-bytes=0|9999999999 insecure-discovery user=old:pw|old password=pw",
     "etcdutl": "write-out=simple|json|fields|table timeout=30s",
 }
-ENDPOINTS = [URL, "127.0.0.1:2379", ":2379", "http://:2379", f"{URL}/", f"{URL},", f"{URL}, {URL}", f'"{URL}","{URL}"', f'"{URL}']
+ENDPOINTS = [URL, "127.0.0.1:2379", ":2379", "http://:2379", f"{URL}/", f"{URL},", f"{URL}, {URL}", f'"{URL}","{URL}"', f'"{URL}', ""]
 BAD_VALUES = ["", "x", "1.5", "--", "99999999999999999999"]
 INPUTS = ["", "pw", "pw\npw\n", " pw\r\npw", "\nput k txn\n\n\n"]
 LETTERS = {"write-out": "w"}
+PIPES = ("pipe", "pipe", "pipe")
+STREAMS = ["pipe", "terminal", "closed pipe", "full device"]
+# A line with other streams than pipes needs a JVM of its own, so only one in this many has them.
+STREAMS_EVERY = 25
 
 
 @dataclass
@@ -64,10 +77,12 @@ class Line:
     arguments: list[str] = field(default_factory=list)
     variables: dict[str, str] = field(default_factory=dict)
     stdin: str = ""
+    streams: tuple[str, ...] = PIPES
+    command: str = ""  # before any mistake
 
     def __str__(self) -> str:
         variables = [f"{name}={value}" for name, value in self.variables.items()]
-        return f"{shlex.join([*variables, self.program, *self.arguments])} <<<{self.stdin!r}"
+        return f"{shlex.join([*variables, self.program, *self.arguments])} <<<{self.stdin!r} ({', '.join(self.streams)})"
 
 
 def mistype(word: str, rng: random.Random) -> str:
@@ -90,10 +105,21 @@ def spell(name: str, value: str | None, rng: random.Random) -> list[str]:
     return rng.choice(forms)
 
 
+def pick_streams(seed: int) -> tuple[str, ...]:
+    """Goes through all 64 combinations in a shuffled order."""
+    if seed % STREAMS_EVERY:
+        return PIPES
+    combinations = list(itertools.product(STREAMS, repeat=3))
+    random.Random(0).shuffle(combinations)
+    return combinations[seed // STREAMS_EVERY % len(combinations)]
+
+
 def generate(seed: int) -> Line:
     rng = random.Random(seed)
-    line = Line("etcdutl" if rng.random() < 0.15 else "etcdctl", stdin=rng.choice(INPUTS))
-    name, positional, own = rng.choice(COMMANDS[line.program])
+    line = Line("etcdutl" if rng.random() < 0.15 else "etcdctl", stdin=rng.choice(INPUTS), streams=pick_streams(seed))
+    is_endless = line.program == "etcdctl" and line.streams[1] == "closed pipe" and rng.random() < 0.5
+    name, positional, own = rng.choice(ENDLESS if is_endless else COMMANDS[line.program])
+    line.command = name
     words = [word[:-1] if rng.random() < 0.1 else word for word in name.split()]
     arguments = [rng.choice(each.split("|")) for each in shlex.split(positional)]
     flags, shared, last = pick_flags(own, rng), pick_flags(GLOBAL_FLAGS[line.program], rng), []
@@ -120,6 +146,15 @@ def generate(seed: int) -> Line:
             shared += [(flag, file) for flag in rng.choice([["cacert"], ["cert"], ["cert", "key"]])]
         case 9:
             line.variables[rng.choice(["ETCDCTL_CA_FILE", "ETCDCTL_PREFIX"])] = "1"
+    if "--" in arguments:
+        at = arguments.index("--")
+        arguments, last = arguments[:at], arguments[at:] + last
+    if line.program == "etcdctl" and line.streams != PIPES:
+        # A new JVM on a busy machine can miss the default timeouts.
+        added = {"command-timeout": "1m", "dial-timeout": "1m"}
+        if line.streams[0] != "pipe" and rng.random() < (0.7 if line.streams[0] == "terminal" else 0.2):
+            added["user"] = "old"
+        shared += [flag for flag in added.items() if flag[0] not in dict(shared)]
     if line.program == "etcdctl":
         shared += [("endpoints", each) for each in endpoints]
     for flag, value in shared:
