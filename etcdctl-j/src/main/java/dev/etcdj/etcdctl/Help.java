@@ -2,10 +2,10 @@ package dev.etcdj.etcdctl;
 
 import dev.etcdj.etcdctl.command.CtlCommand;
 import dev.etcdj.etcdctl.console.Console;
-import dev.etcdj.etcdctl.console.ProgramName;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.flags.FlagHelp;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
+import dev.etcdj.proto.host.ProgramName;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

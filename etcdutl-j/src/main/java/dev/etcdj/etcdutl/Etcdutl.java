@@ -1,10 +1,10 @@
 package dev.etcdj.etcdutl;
 
 import dev.etcdj.etcdctl.console.Failure;
-import dev.etcdj.etcdctl.console.ProgramName;
 import dev.etcdj.etcdctl.console.StandardStream;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.FlagParser;
+import dev.etcdj.proto.host.ProgramName;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ProcessText;
 import dev.etcdj.server.config.ServerConfig;

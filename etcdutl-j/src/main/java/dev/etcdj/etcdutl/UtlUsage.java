@@ -1,7 +1,7 @@
 package dev.etcdj.etcdutl;
 
-import dev.etcdj.etcdctl.console.ProgramName;
 import dev.etcdj.etcdctl.flags.FlagHelp;
+import dev.etcdj.proto.host.ProgramName;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;

@@ -1,6 +1,7 @@
 package dev.etcdj.server.main;
 
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.host.ProgramName;
 import dev.etcdj.server.cluster.corruption.MemberCorruptException;
 import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.config.ConfigException;
@@ -31,7 +32,7 @@ import org.slf4j.LoggerFactory;
 /// container).
 public final class Main {
   static {
-    ProcessName.set();
+    ProgramName.nameProcess();
     Preloading.begin(); // before the logger, which takes as long
   }
 

@@ -1,4 +1,4 @@
-package dev.etcdj.etcdctl.console;
+package dev.etcdj.proto.host;
 
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -24,7 +24,7 @@ public final class ProgramName {
     if (!name.isEmpty()) {
       try (OutputStream comm = new FileOutputStream("/proc/self/comm")) {
         comm.write(name.getBytes(StandardCharsets.UTF_8));
-      } catch (IOException _) {
+      } catch (IOException ignored) {
         // The system has no /proc, or it is read-only.
       }
     }
