@@ -81,7 +81,7 @@ public final class StreamMessages implements Waiter {
     if (waiting) {
       return false;
     }
-    if (PASSING_MESSAGES * bytes <= leftOf(4)) {
+    if (PASSING_MESSAGES * bytes <= passingBytes()) {
       pool.add(Use.STREAM_MESSAGES, bytes);
       countedBytes += bytes;
       creditBytes += bytes;
@@ -101,6 +101,15 @@ public final class StreamMessages implements Waiter {
       creditBytes = bytes;
     }
     return !waiting;
+  }
+
+  /// What is left for messages that pass the queue. They may take half of the streams' memory even
+  /// if the queue is full, which is when they need to pass. An eighth stays free for other uses.
+  private long passingBytes() {
+    long free = pool.freeBytes(Use.STREAM_MESSAGES);
+    long passed = pool.heldBytes(Use.STREAM_MESSAGES);
+    long all = free + passed + pool.heldBytes(Use.DELAYED_MESSAGES);
+    return Math.min(all / 2 - passed, free - all / 8);
   }
 
   /// What all streams have left of `eighths` of the memory that is available to them.

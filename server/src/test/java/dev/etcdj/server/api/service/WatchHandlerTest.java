@@ -323,6 +323,22 @@ final class WatchHandlerTest {
     }
   }
 
+  /// Their messages fill both the memory that needs no turn and the queue.
+  @Test
+  void frozenWatchersOfManyKeysDelayNoSmallerEvent() {
+    for (int i = 0; i < 200; i++) {
+      ByteString key = ByteString.copyFromUtf8("config" + i);
+      var _ = new Client(key, 0);
+      write(key, 30_000);
+      runTasks();
+    }
+    assertTrue(admission.streamMessages().waiting() > 0);
+    Client healthy = new Client();
+    write(10_000);
+    runTasks();
+    assertEquals(1, healthy.events);
+  }
+
   /// The writes of the other key push every event out of the ring, and no history is ever read.
   @Test
   void aPausedClientKeepsItsEventsWithoutHistoryUpToALimit() {
