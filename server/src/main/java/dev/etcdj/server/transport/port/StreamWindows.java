@@ -7,6 +7,7 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
@@ -26,7 +27,9 @@ final class StreamWindows {
     NARROW,
     WIDE,
     /// The client has yet to acknowledge the narrow window.
-    NARROWING
+    NARROWING,
+    /// Streams may still hold what the wide window let in, so the budget counts it as wide.
+    DRAINING
   }
 
   private final Http2ConnectionHandler http2;
@@ -42,12 +45,13 @@ final class StreamWindows {
     this.budget = budget;
     this.context = context;
     this.idleCheck = context.executor().newSucceededFuture(null);
-    context.channel().closeFuture().addListener(_ -> narrow());
+    context.channel().closeFuture().addListener(_ -> release());
   }
 
   /// A long request has found memory at once.
   void widen() {
     used = true;
+    releaseIfDrained();
     if (stage == Stage.NARROW && context.channel().isActive() && budget.tryWiden()) {
       stage = Stage.WIDE;
       idleCheck =
@@ -64,14 +68,36 @@ final class StreamWindows {
       narrow();
     }
     used = false;
+    releaseIfDrained();
+  }
+
+  private void releaseIfDrained() {
+    try {
+      if (stage == Stage.DRAINING
+          && http2.connection().forEachActiveStream(this::isDrained) == null) {
+        release();
+      }
+    } catch (Http2Exception failure) {
+      http2.onError(context, false, failure);
+    }
+  }
+
+  private boolean isDrained(Http2Stream stream) {
+    return http2.decoder().flowController().unconsumedBytes(stream) <= RequestBudget.WINDOW_BYTES;
+  }
+
+  private void release() {
+    if (stage != Stage.NARROW) {
+      stage = Stage.NARROW;
+      idleCheck.cancel(false);
+      budget.narrowed();
+    }
   }
 
   void narrow() {
     if (stage == Stage.WIDE) {
       stage = Stage.NARROWING;
       bytesWhileNarrowing = 0;
-      idleCheck.cancel(false);
-      budget.narrowed();
       announce(RequestBudget.WINDOW_BYTES);
     }
   }
@@ -95,6 +121,9 @@ final class StreamWindows {
   }
 
   void narrowAcknowledged() {
-    stage = Stage.NARROW;
+    if (stage == Stage.NARROWING) {
+      stage = Stage.DRAINING;
+      releaseIfDrained();
+    }
   }
 }

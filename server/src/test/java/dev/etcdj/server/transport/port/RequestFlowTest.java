@@ -1,6 +1,7 @@
 package dev.etcdj.server.transport.port;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,6 +11,7 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.PutResponse;
+import dev.etcdj.proto.etcdserverpb.WatchGrpc;
 import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
 import dev.etcdj.server.transport.call.RequestBudget;
@@ -24,6 +26,8 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
@@ -67,7 +71,8 @@ class RequestFlowTest {
             loops,
             ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))),
             null,
-            new ClientPort.Served(List.of(kv.bindService()), new Router(), List.of(), memory, true),
+            new ClientPort.Served(
+                List.of(kv.bindService(), unreadWatch()), new Router(), List.of(), memory, true),
             new ClientPort.Limits(
                 new ConnectionLimit("client", 100, ConnectionCounts.NONE),
                 1 << 20,
@@ -76,6 +81,13 @@ class RequestFlowTest {
     for (int i = 0; i < 4; i++) {
       channels.add(NettyChannelBuilder.forAddress("127.0.0.1", number).usePlaintext().build());
     }
+  }
+
+  /// Requests no message, like a watch whose client does not read its responses.
+  private static ServerServiceDefinition unreadWatch() {
+    return ServerServiceDefinition.builder(WatchGrpc.getServiceDescriptor())
+        .addMethod(WatchGrpc.getWatchMethod(), (_, _) -> new ServerCall.Listener<>() {})
+        .build();
   }
 
   @AfterEach
@@ -299,6 +311,42 @@ class RequestFlowTest {
         var _ = memory.newRequest(this).reserve(32 << 20, ByteString.EMPTY, () -> {}, () -> {});
       }
     }
+  }
+
+  private static int acknowledgeWindow(FrameClient client) throws IOException {
+    client.frames.flush();
+    int bytes = ByteBuffer.wrap(client.frames.await(RawHttp2.SETTINGS).payload()).getInt(2);
+    client.frames.write(RawHttp2.SETTINGS, RawHttp2.ACK, 0, new byte[0]);
+    return bytes;
+  }
+
+  /// The pool counts no light messages, and has room for one wide connection.
+  @Test
+  void aConnectionCountsAsWideWhileItsStreamsHoldWhatTheWindowLetIn() throws Exception {
+    open(48 << 20);
+    try (FrameClient client = new FrameClient(port)) {
+      var put = FrameClient.grpc("etcdserverpb.KV/Put");
+      var _ = client.exchange(put, prefix(0));
+      client.frames.write(RawHttp2.SETTINGS, RawHttp2.ACK, 0, new byte[0]);
+      client.frames.write(RawHttp2.DATA, 0, client.open(put, false), prefix(100_000));
+      assertEquals(StreamWindows.WIDE_BYTES, acknowledgeWindow(client));
+
+      int watch = client.open(FrameClient.grpc("etcdserverpb.Watch/Watch"), false);
+      for (int i = 0; i < 1_000; i++) {
+        client.frames.message(watch, new byte[100], false);
+      }
+      assertEquals(RequestBudget.WINDOW_BYTES, acknowledgeWindow(client));
+      var _ = client.exchange(put, prefix(0));
+      assertFalse(memory.tryWiden());
+
+      client.frames.write(RawHttp2.RST_STREAM, 0, watch, new byte[4]);
+      client.frames.write(RawHttp2.DATA, 0, client.open(put, false), prefix(100_000));
+      assertEquals(StreamWindows.WIDE_BYTES, acknowledgeWindow(client));
+    }
+    while (!memory.tryWiden()) {
+      Thread.sleep(5);
+    }
+    assertFalse(memory.tryWiden());
   }
 
   /// The first stream has the memory, and its bytes are behind those of the second for two sweeps.
