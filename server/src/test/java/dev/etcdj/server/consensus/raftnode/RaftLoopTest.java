@@ -106,6 +106,20 @@ class RaftLoopTest {
     return new Message.Append(2, 1, 1, index == 0 ? 0 : 1, index, List.of(entries), commit);
   }
 
+  @Test
+  void aWriteThatWaitsOnlyForTheNetworkIsNoContention() {
+    LoopHarness node = new LoopHarness(1L, 2L, 3L);
+    node.loop.step(append(0, 0, new Entry(1, 1, EntryType.NORMAL, DATA)));
+    node.settle();
+    assertTrue(node.loop.hasWaitingWrites(0), "it waits for the WAL");
+    node.sync();
+    assertFalse(node.loop.hasWaitingWrites(0), "it waits for the leader's commit index");
+    node.loop.step(append(1, 1));
+    node.settle();
+    assertTrue(node.loop.hasWaitingWrites(0), "it waits to be applied");
+    assertFalse(node.loop.hasWaitingWrites(1));
+  }
+
   /// A follower learns of every commit by an append without entries: a sync for each would double
   /// its syncs.
   @Test
