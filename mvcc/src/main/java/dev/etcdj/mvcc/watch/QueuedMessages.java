@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /// and keep them through a compaction.
 ///
 /// It takes somewhat more than etcd does in its queue (WATCH-81) and gRPC's buffer together, and
-/// only while memory is plentiful. Beyond that, watchers stay where they are and read history
-// later.
+/// only while memory is plentiful. Beyond that, watchers stay where they are and read
+/// history later.
 @OwnedBy("event-loop")
 final class QueuedMessages {
   static final int MAX_MESSAGES = 256;

@@ -461,8 +461,8 @@ public final class Window {
   }
 
   /// Lowers the cost of writes by the part of their time that they spend on the network, where they
-  /// delay no other write. The latency of proposals cannot tell that part: it grows with the
-  // window.
+  /// delay no other write. The latency of proposals cannot tell that part: it grows with
+  /// the window.
   ///
   /// @param nanos between the members
   /// @param maxBytes what the memory allows to be in flight

@@ -41,8 +41,8 @@ final class Publisher {
   }
 
   /// Does nothing once the member is published. Call it again after a snapshot is installed: if
-  // that
-  /// holds the entry, the proposal gets no result before its timeout. The request is repeatable.
+  /// that holds the entry, the proposal gets no result before its timeout. The request is
+  /// repeatable.
   void publish() {
     if (done.get()) {
       return;
