@@ -107,12 +107,15 @@ take_memory_limit() {
   # From 32 GiB on the JVM cannot compress references: objects grow, and the startup cache does not fit.
   heap=$((rest * 5 / 8))
   [ "$heap" -le 31744 ] || heap=31744
-  # The young generation begins no larger than without a limit.
-  memory_options=("-Xmx${heap}m" "-XX:NewSize=$((rest < 384 ? rest / 16 : 24))m" "-XX:MaxDirectMemorySize=$((rest / 4 + 8))m")
+  memory_options=("-Xmx${heap}m")
+  # A small heap has no room for a young generation that grows with it.
+  [ "$rest" -gt 1600 ] || memory_options=("-XX:MaxNewSize=$((heap < 100 ? rest / 8 : 64))m" "-Xmx${heap}m"
+    "-XX:NewSize=$((rest < 384 ? rest / 16 : 24))m")
+  memory_options+=("-XX:MaxDirectMemorySize=$((rest / 4 + 8))m")
   if [ "$heap" -lt 100 ]; then
     # G1 gives a value of 1.1 MiB two whole regions. This heap has too few for the copies on a write's path,
     # and is small enough to be collected in one pause.
-    memory_options=(-XX:-UseG1GC -XX:+UseSerialGC "-Xms${heap}m" "-XX:MaxNewSize=$((rest / 8))m" "${memory_options[@]}")
+    memory_options=(-XX:-UseG1GC -XX:+UseSerialGC "-Xms${heap}m" "${memory_options[@]}")
   elif [ "$rest" -le 3200 ]; then
     # A small heap needs more regions than the launcher's size would give it.
     memory_options=(-XX:G1HeapRegionSize=1m "${memory_options[@]}")
