@@ -17,6 +17,7 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.statemachine.auth.Permission;
 import dev.etcdj.server.statemachine.state.ApplyResult;
+import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -109,6 +110,9 @@ final class MaintenanceOperations {
 
     /// Each needs up to the size of the store on the disk if its client is slow.
     final MaintenanceQueue queue = new MaintenanceQueue(4);
+
+    /// Paused backups that have left the queue. Each may need a file as large as the store.
+    final Semaphore paused = new Semaphore(8);
 
     private final ServiceContext context;
     private final StatusReporter reporter;

@@ -147,7 +147,11 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
       return;
     }
     stalledNanos += call.isReady() ? 0 : CHECK_NANOS;
-    if (stalledNanos > CHECK_NANOS && hasSlot.get() && call.account().isPlentiful(HELD_BYTES)) {
+    if (stalledNanos > CHECK_NANOS
+        && hasSlot.get()
+        && call.account().isPlentiful(HELD_BYTES)
+        && operation.paused.tryAcquire()) {
+      call.onClose(operation.paused::release);
       call.account().add(HELD_BYTES);
       releaseSlot();
     }
