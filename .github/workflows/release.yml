@@ -32,7 +32,7 @@ jobs:
         with: {distribution: temurin, java-version: "25"}
       - run: sudo apt-get update && sudo apt-get install -y debian-archive-keyring lintian mmdebstrap skopeo
       - run: bin/release --tag "$GITHUB_REF_NAME" --arch ${{ matrix.arch }} ${{ matrix.parts }}
-      - run: sudo --preserve-env=JAVA_HOME testing/clients/packages target/release
+      - run: sudo --preserve-env=JAVA_HOME testing/packaging/packages target/release
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.arch }}

@@ -171,7 +171,7 @@ func (d *disaster) backupFlags() (flags []string, err error) {
 	source := "this test, because helm is not on the PATH"
 	if _, err := exec.LookPath("helm"); err == nil {
 		source = "the chart"
-		render := exec.Command(filepath.Join(d.root, "testing/clients/chart"), "--print-command", "--set",
+		render := exec.Command(filepath.Join(d.root, "testing/helm/chart"), "--print-command", "--set",
 			"backup.url="+url+",backup.s3.endpoint="+endpoint+",backup.encryptionKeySecret=key")
 		render.Stderr = os.Stderr
 		out, err := render.Output()

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: the size that the keys would have in etcd follows writes and compactions, and agrees
-/// with a count of the stored rows. `testing/clients/conversion` compares it with real etcd.
+/// with a count of the stored rows. `testing/operations/conversion` compares it with real etcd.
 class BboltSizeTest {
   private final StoreFixture fixture = new StoreFixture();
 

@@ -24,7 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
 /// Guarantee: any bytes give an object or a reason, no field is dropped, and the text is safe for a
-/// terminal. `testing/clients/kubernetes` and `kubernetes-schemas` compare with Kubernetes itself.
+/// terminal. `testing/kubernetes/kubernetes` and `kubernetes-schemas` compare with Kubernetes
+/// itself.
 class ValueDecoderTest {
   private static final ByteString POD =
       object(

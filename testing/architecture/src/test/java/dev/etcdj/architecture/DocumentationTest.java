@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: what the pages point at exists: files, headings, classes and their members, flags,
-/// metrics and alerts. `testing/clients/documentation` runs the pages' commands.
+/// metrics and alerts. `testing/docs/documentation` runs the pages' commands.
 class DocumentationTest {
   private static final Path ROOT = Path.of("../..");
   private static final Path DOCS = ROOT.resolve("docs");

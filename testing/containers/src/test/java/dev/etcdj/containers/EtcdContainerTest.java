@@ -11,7 +11,7 @@ import org.testcontainers.DockerClientFactory;
 import org.testcontainers.utility.DockerImageName;
 
 /// Guarantee: a started container serves clients. `-Detcd.image=` and `-Detcdj.image=` name images
-/// that are there, as `testing/clients/image-check` does. Without them etcd's own is fetched and
+/// that are there, as `testing/packaging/image-check` does. Without them etcd's own is fetched and
 /// etcd-j's test skipped, and where no container engine answers, both are.
 class EtcdContainerTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");

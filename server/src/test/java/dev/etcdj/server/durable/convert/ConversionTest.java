@@ -68,7 +68,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Guarantee: a conversion recovers what etcd would recover, keeps every row, and refuses without a
 /// change what it cannot take. Method: directories in states that real etcd is hard to stop in,
-/// built after its bootstrap code. `testing/clients/conversion` tests with real etcd.
+/// built after its bootstrap code. `testing/operations/conversion` tests with real etcd.
 class ConversionTest {
   private static final long SEGMENT_BYTES = 1 << 16;
   private static final Member SELF = member(1, false);

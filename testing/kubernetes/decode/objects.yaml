@@ -1,4 +1,4 @@
-# An object of each kind that the API server and the rest of testing/clients/kubernetes do not create.
+# An object of each kind that the API server and the rest of testing/kubernetes/kubernetes do not create.
 apiVersion: v1
 kind: List
 items:

@@ -1,4 +1,4 @@
-module etcdj.dev/testing/clients/cacher
+module etcdj.dev/testing/kubernetes/cacher
 
 go 1.27.0
 
