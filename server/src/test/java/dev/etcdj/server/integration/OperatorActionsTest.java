@@ -23,7 +23,6 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -100,14 +99,6 @@ class OperatorActionsTest {
           MaintenanceGrpc.newBlockingStub(stalled).snapshot(SnapshotRequest.getDefaultInstance());
       long remaining = backup.next().getRemainingBytes();
       assertTrue(remaining > 15 << 20);
-
-      // More than may run at once.
-      for (int i = 0; i < 4; i++) {
-        var next = MaintenanceGrpc.newBlockingStub(stalled).withDeadlineAfter(60, TimeUnit.SECONDS);
-        assertEquals(
-            remaining,
-            next.snapshot(SnapshotRequest.getDefaultInstance()).next().getRemainingBytes());
-      }
 
       assertEquals(18, put(channel, "k"));
       var _ =

@@ -34,7 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// member on disk whose clock can jump, and as many such receivers as it has places.
 @SuppressWarnings("deprecation") // Seams must keep working.
 class StalledBackupTest {
-  private static final int PLACES = 4;
+  /// Four may run, and eight more may pause.
+  private static final int PLACES = 12;
 
   @Test
   void receiversThatTakeNothingLoseTheirPlaces(@TempDir Path folder) throws Exception {
@@ -58,14 +59,16 @@ class StalledBackupTest {
       List<Iterator<SnapshotResponse>> stalled = new ArrayList<>();
       for (int i = 0; i < PLACES; i++) {
         stalled.add(backup(channel));
-        var _ = stalled.getLast().next();
+        var first = CompletableFuture.supplyAsync(stalled.getLast()::next);
+        skipped.addAndGet(Duration.ofSeconds(2).toNanos());
+        var _ = first.get(60, TimeUnit.SECONDS);
       }
       var waiting = CompletableFuture.supplyAsync(backup(channel)::hasNext);
       assertFalse(waiting.isDone());
 
       TestMember.await(
           () -> {
-            skipped.addAndGet(Duration.ofSeconds(30).toNanos());
+            skipped.addAndGet(Duration.ofMinutes(6).toNanos());
             return waiting.isDone();
           });
       assertTrue(waiting.get());

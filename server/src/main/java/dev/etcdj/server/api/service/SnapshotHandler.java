@@ -52,8 +52,8 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
   /// Sent while there was no room in the transport. On the call's loop.
   private int unread;
 
-  /// For how long the caller has had no room. On the call's loop.
-  private long stalledNanos;
+  /// When the caller last had room, or took a message. On the call's loop.
+  private long movedNanos;
 
   private final AtomicBoolean hasSlot = new AtomicBoolean(true);
 
@@ -109,6 +109,7 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
 
   private void start() {
     call.open();
+    movedNanos = context.timers().nanoTime();
     var _ =
         context
             .snapshots()
@@ -146,7 +147,9 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
     if (call.hasEnded()) {
       return;
     }
-    stalledNanos += call.isReady() ? 0 : CHECK_NANOS;
+    long now = context.timers().nanoTime();
+    movedNanos = call.isReady() ? now : movedNanos;
+    long stalledNanos = now - movedNanos;
     if (stalledNanos > CHECK_NANOS
         && hasSlot.get()
         && call.account().isPlentiful(HELD_BYTES)
@@ -285,7 +288,7 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
         return;
       }
       call.send(message);
-      stalledNanos = 0;
+      movedNanos = context.timers().nanoTime();
       if (call.isReady()) {
         room.release();
       } else {
