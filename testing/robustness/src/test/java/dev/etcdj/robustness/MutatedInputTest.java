@@ -156,6 +156,8 @@ class MutatedInputTest {
                     line.contains("\tat ")
                         || line.contains("\"stacktrace\"")
                         || line.contains("\"level\":\"error\""))
+            // A mutated cluster ID is that of another cluster, which a member must report.
+            .filter(line -> !line.contains("request cluster ID mismatch"))
             .toList();
     assertEquals(List.of(), faults.subList(0, Math.min(faults.size(), 3)));
   }
