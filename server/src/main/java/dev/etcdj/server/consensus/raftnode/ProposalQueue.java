@@ -20,10 +20,14 @@ final class ProposalQueue {
 
   private final ByteCount forwardedBytes;
 
+  /// The window admits up to four writes of any size, so each counts for at most a quarter.
+  private final long maxOwnWeight;
+
   /// @param count rounded up to a power of two
   /// @param bytes of those that are not light, for each of the two kinds; one is always taken
   ProposalQueue(int count, long bytes) {
     this.queue = new MpscAtomicArrayQueue<>(count);
+    this.maxOwnWeight = Math.max(1, bytes / 4);
     this.ownBytes = new ByteCount(bytes);
     this.forwardedBytes = new ByteCount(bytes);
   }
@@ -55,13 +59,14 @@ final class ProposalQueue {
   }
 
   /// 0 for a light one.
-  private static long weightOf(Input.FromClient input) {
+  private long weightOf(Input.FromClient input) {
     long bytes = 0;
     if (input instanceof Input.Proposal own) {
       bytes = own.data().length();
     } else if (input instanceof Input.Forwarded forwarded) {
       bytes = MemoryLog.weightOf(forwarded.message().entries());
     }
-    return bytes > LIGHT_BYTES ? bytes : 0;
+    long most = input instanceof Input.Proposal ? maxOwnWeight : bytes;
+    return bytes > LIGHT_BYTES ? Math.min(bytes, most) : 0;
   }
 }
