@@ -211,7 +211,8 @@ class LogMemoryTest {
     assertTrue(node.propose(large));
     assertTrue(node.propose(large));
     assertTrue(node.propose(large));
-    assertFalse(node.propose(large), "the queue holds 100,000 bytes");
+    assertTrue(node.propose("x".repeat(200_000)), "the window admits four of any size");
+    assertFalse(node.propose(large), "the queue holds 100,000 bytes, or four proposals");
     assertTrue(node.propose("small"));
     node.lead();
     while (!node.unsynced.isEmpty() || !node.toApply.isEmpty()) {
