@@ -15,12 +15,29 @@ public record ProposedRequest(String user, @Nullable MessageLite request) {
   public static ProposedRequest of(AppliedEntry entry) {
     try {
       InternalRaftRequest whole = InternalRaftRequest.parseFrom(entry.data().unsafeArray());
-      FieldDescriptor field = whole.getDescriptorForType().findFieldByNumber(entry.request());
-      return new ProposedRequest(
-          whole.getHeader().getUsername(),
-          field != null && whole.getField(field) instanceof MessageLite request ? request : null);
+      return new ProposedRequest(whole.getHeader().getUsername(), field(whole, entry.request()));
     } catch (InvalidProtocolBufferException e) {
       return new ProposedRequest("", null);
     }
+  }
+
+  /// The frequent kinds avoid protobuf's reflection, whose first use stalls the apply thread.
+  private static @Nullable MessageLite field(InternalRaftRequest whole, int number) {
+    return switch (number) {
+      case InternalRaftRequest.PUT_FIELD_NUMBER -> whole.getPut();
+      case InternalRaftRequest.DELETE_RANGE_FIELD_NUMBER -> whole.getDeleteRange();
+      case InternalRaftRequest.TXN_FIELD_NUMBER -> whole.getTxn();
+      case InternalRaftRequest.COMPACTION_FIELD_NUMBER -> whole.getCompaction();
+      case InternalRaftRequest.LEASE_GRANT_FIELD_NUMBER -> whole.getLeaseGrant();
+      case InternalRaftRequest.LEASE_REVOKE_FIELD_NUMBER -> whole.getLeaseRevoke();
+      case InternalRaftRequest.LEASE_CHECKPOINT_FIELD_NUMBER -> whole.getLeaseCheckpoint();
+
+      default -> {
+        FieldDescriptor field = whole.getDescriptorForType().findFieldByNumber(number);
+        yield field != null && whole.getField(field) instanceof MessageLite request
+            ? request
+            : null;
+      }
+    };
   }
 }
