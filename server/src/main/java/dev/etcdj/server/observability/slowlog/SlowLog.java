@@ -6,6 +6,7 @@ import dev.etcdj.proto.etcdjpb.RequestStage;
 import dev.etcdj.proto.etcdjpb.SlowRequest;
 import dev.etcdj.proto.etcdjpb.SlowRequestsRequest;
 import dev.etcdj.proto.etcdjpb.SlowRequestsResponse;
+import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
@@ -87,9 +88,12 @@ public final class SlowLog {
   public void ended(RequestRecord record) {
     long nanos = record.durationNanos();
     boolean slowRead = nanos > thresholds.readNanos && readsKeys(record);
-    // A backup takes as long as the store is large.
+    // A backup takes as long as the store is large. Clients repeat late keepalives, and to describe
+    // those would make them later still.
     boolean slowRequest =
-        nanos > thresholds.requestNanos && !(record.request() instanceof SnapshotRequest);
+        nanos > thresholds.requestNanos
+            && !(record.request() instanceof SnapshotRequest
+                || record.request() instanceof LeaseKeepAliveRequest);
     if ((!slowRead && !slowRequest) || !count(record)) {
       return;
     }
