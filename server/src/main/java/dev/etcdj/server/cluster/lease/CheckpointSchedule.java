@@ -65,7 +65,11 @@ final class CheckpointSchedule {
   }
 
   private boolean includes(LeaseRecord lease) {
-    return shortLeases || lease.ttlSeconds() * SECOND > maxIntervalNanos;
+    return shortLeases || !isShort(lease);
+  }
+
+  private boolean isShort(LeaseRecord lease) {
+    return lease.ttlSeconds() * SECOND <= maxIntervalNanos;
   }
 
   /// A third of the TTL and a margin. Clients look for due keepalives every half second.
@@ -156,7 +160,11 @@ final class CheckpointSchedule {
   }
 
   /// Takes up to `max` checkpoints for the next entry, in seconds that are rounded up.
-  List<Lease> take(int max, long now) {
+  ///
+  /// @param stalled whether the leader has stood still lately. It cannot tell a silent holder from
+  ///     an unread keepalive, and needless checkpoints and resets would slow it further. So the
+  ///     first checkpoint of a short lease waits
+  List<Lease> take(int max, long now, boolean stalled) {
     List<Lease> taken = new ArrayList<>();
     while (taken.size() < max && hasResets()) {
       LeaseDeadline next = resets.removeFirst();
@@ -173,6 +181,8 @@ final class CheckpointSchedule {
         if (mayHaveCheckpoint(next)) {
           taken.add(checkpoint(lease, 0));
         }
+      } else if (stalled && isShort(lease) && !mayHaveCheckpoint(next)) {
+        schedule(next, now + SECOND);
       } else if (seconds > 0
           && seconds < lease.ttlSeconds()
           && next.waiting.isEmpty()

@@ -30,13 +30,17 @@ public final class LeadershipCheck {
     return raft.view().term();
   }
 
+  /// Whether [#confirm] on a leader has to wait for a read-index round.
+  boolean needsQuorum() {
+    return nanoClock.getAsLong() - raft.lastTickNanos() > freshNanos || raft.mayHaveSuccessor();
+  }
+
   /// Runs one of the two: at once while raft ticks steadily, else after a read-index round.
   void confirm(Runnable leads, Runnable doesNot) {
     RaftView view = raft.view();
     if (!view.isLeader()) {
       doesNot.run();
-    } else if (nanoClock.getAsLong() - raft.lastTickNanos() <= freshNanos
-        && !raft.mayHaveSuccessor()) {
+    } else if (!needsQuorum()) {
       leads.run();
     } else {
       reads.await(

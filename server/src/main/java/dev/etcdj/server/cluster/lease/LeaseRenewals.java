@@ -18,6 +18,7 @@ import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +54,13 @@ public final class LeaseRenewals {
   private final LongAdder renewed = new LongAdder();
 
   /// To the leader that was last asked. Callers replace it; one that loses the race is used once.
-  private volatile @Nullable RenewalBatches batches;
+  private volatile @Nullable Batches batches;
+
+  /// The keepalives of a leader's own clients, while they need a read-index round.
+  private final RenewalBatches unconfirmed;
+
+  private record Batches(
+      List<String> urls, long term, RenewalBatches atOnce, RenewalBatches waiting) {}
 
   public LeaseRenewals(
       Limits limits,
@@ -68,6 +75,12 @@ public final class LeaseRenewals {
     this.committed = new CommittedWait(leader.raft(), appliedWaits, timers);
     this.timers = timers;
     this.nanoClock = nanoClock;
+    this.unconfirmed =
+        new RenewalBatches(
+            (_, _, body, _, answer) -> serveBatch(body, answer),
+            List.of(),
+            LeaseRoutes.BATCH,
+            timing(limits.electionTimeoutNanos() / 2));
   }
 
   /// All ids as a client lists them (LEASE-70).
@@ -96,17 +109,28 @@ public final class LeaseRenewals {
     new KeepAlive(id, callback).round();
   }
 
-  private RenewalBatches batchesTo(Member member, long term) {
+  private PeerCalls callsIn(long term) {
+    return new TermCalls(
+        leader.forwarder(), leader.raft(), term, timers, limits.electionTimeoutNanos() / 4);
+  }
+
+  private RenewalBatches.Timing timing(long resendNanos) {
+    return new RenewalBatches.Timing(timers, resendNanos, limits.timeoutNanos() * 3 / 4);
+  }
+
+  private Batches batchesTo(Member member, long term) {
     List<String> urls = member.peerUrls();
-    RenewalBatches known = batches;
-    if (known == null || !known.reaches(urls, term)) {
+    Batches known = batches;
+    if (known == null || known.term() != term || !known.urls().equals(urls)) {
+      PeerCalls calls = callsIn(term);
+      long electionNanos = limits.electionTimeoutNanos();
       known =
-          new RenewalBatches(
-              leader.forwarder(),
+          new Batches(
               urls,
               term,
-              limits.electionTimeoutNanos(),
-              limits.timeoutNanos() / 2);
+              new RenewalBatches(calls, urls, LeaseRoutes.BATCH, timing(electionNanos / 2)),
+              new RenewalBatches(
+                  calls, urls, LeaseRoutes.WAITING_BATCH, timing(2 * electionNanos)));
       batches = known;
     }
     return known;
@@ -224,7 +248,7 @@ public final class LeaseRenewals {
       var _ = timers.after(pauseNanos, this::round);
     }
 
-    /// A leader that hangs gets half of the time, so that its successor can still be asked.
+    /// A request gets half of the time, so that another connection can still be tried.
     ///
     /// @param ended runs when the request needs no connection any more
     final void post(Member to, long term, Runnable ended) {
@@ -234,8 +258,7 @@ public final class LeaseRenewals {
         again(ROUND_PAUSE_NANOS);
         return;
       }
-      leader
-          .forwarder()
+      callsIn(term)
           .post(
               to.peerUrls(),
               path(),
@@ -261,22 +284,35 @@ public final class LeaseRenewals {
 
     @Override
     void here() {
-      renewHere(id, callback, this::demoted);
+      Runnable alone = () -> renewHere(id, callback, this::demoted);
+      if (leader.check().needsQuorum()) {
+        send(unconfirmed, alone);
+      } else {
+        alone.run();
+      }
     }
 
     @Override
     void forward(Member to, long term) {
-      RenewalBatches shared = batchesTo(to, term);
-      shared.renew(
+      Batches shared = batchesTo(to, term);
+      RenewalBatches last = shared.waiting();
+      Runnable alone =
+          () ->
+              last.beginAlone(
+                  () -> post(to, term, () -> last.endAlone(next -> timers.after(0, next))));
+      send(shared.atOnce(), () -> send(last, alone));
+    }
+
+    private void send(RenewalBatches route, Runnable nextRoute) {
+      route.renew(
           id,
           ttlSeconds -> {
             if (ttlSeconds == RenewalBatches.FAILED) {
-              again(ROUND_PAUSE_NANOS);
+              demoted();
             } else if (ttlSeconds == RenewalBatches.NOT_RENEWED) {
-              Runnable ended = () -> shared.endAlone(next -> timers.after(0, next));
-              shared.beginAlone(() -> post(to, term, ended));
+              nextRoute.run();
             } else {
-              callback.renewed(ttlSeconds);
+              callback.renewed(ttlSeconds == RenewalBatches.NOT_FOUND ? 0 : ttlSeconds);
             }
           });
     }
@@ -406,21 +442,52 @@ public final class LeaseRenewals {
         () -> answer.done(400, PeerAnswers.text(RpcError.NOT_PRIMARY_LESSOR.text())));
   }
 
-  /// Serves a request of [RenewalBatches].
+  /// Serves [LeaseRoutes#BATCH].
   public void serveBatch(byte[] body, PeerCalls.Answer answer) {
+    confirmBatch(
+        body, answer, () -> answer.done(200, RenewalBatches.answer(body, this::renewAtOnce)));
+  }
+
+  /// Serves [LeaseRoutes#WAITING_BATCH].
+  void serveWaitingBatch(byte[] body, PeerCalls.Answer answer) {
+    confirmBatch(
+        body,
+        answer,
+        () ->
+            WaitingBatch.serve(
+                body, this::renewWaiting, timers, limits.electionTimeoutNanos(), answer));
+  }
+
+  private void renewWaiting(long id, LongConsumer outcome) {
+    renew(
+        id,
+        true,
+        new KeepAliveCallback() {
+          @Override
+          public void renewed(long ttlSeconds) {
+            outcome.accept(ttlSeconds == 0 ? RenewalBatches.NOT_FOUND : ttlSeconds);
+          }
+
+          @Override
+          public void failed(EtcdException why) {
+            outcome.accept(RenewalBatches.FAILED);
+          }
+        },
+        () -> outcome.accept(RenewalBatches.FAILED));
+  }
+
+  /// Runs `renew` once this member is known to be the primary, or else refuses the batch.
+  private void confirmBatch(byte[] body, PeerCalls.Answer answer, Runnable renew) {
     if (!RenewalBatches.isRequest(body)) {
       answer.done(400, PeerAnswers.text("error unmarshalling request"));
       return;
     }
     Runnable refuse = () -> answer.done(400, PeerAnswers.text(RpcError.NOT_PRIMARY_LESSOR.text()));
-    Runnable renewAll =
-        () -> {
-          if (lessor.isPrimary()) {
-            answer.done(200, RenewalBatches.answer(body, this::renewAtOnce));
-          } else {
-            refuse.run();
-          }
-        };
+    Runnable renewAll = () -> (lessor.isPrimary() ? renew : refuse).run();
+    if (leader.check().needsQuorum()) {
+      // Only the response depends on the quorum. The leases must not expire during that round.
+      var _ = RenewalBatches.answer(body, lessor::renewAtOnce);
+    }
     leader
         .check()
         .confirm(

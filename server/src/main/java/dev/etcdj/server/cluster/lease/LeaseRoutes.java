@@ -11,6 +11,9 @@ public final class LeaseRoutes {
   /// Path of many keepalives at once. Ours: etcd has none.
   public static final String BATCH = "/members/renewals";
 
+  /// Path of many keepalives that may wait for a revoke or a reset. Since 0.4.0.
+  public static final String WAITING_BATCH = "/members/waiting-renewals";
+
   /// Path of time-to-live queries.
   public static final String INTERNAL = "/leases/internal";
 
@@ -21,6 +24,7 @@ public final class LeaseRoutes {
       BiConsumer<String, PeerServer.Answering> routes, LeaseRenewals renewals) {
     routes.accept(KEEP_ALIVE, renewals::serveKeepAlive);
     routes.accept(BATCH, renewals::serveBatch);
+    routes.accept(WAITING_BATCH, renewals::serveWaitingBatch);
     routes.accept(INTERNAL, renewals::serveInternal);
   }
 }

@@ -373,8 +373,8 @@ public final class Lessor implements LeaseListener {
 
   /// Takes the checkpoints and resets for one entry. Unless there are none, [#checkpointsEnded]
   /// must follow before the next call. Any thread.
-  synchronized List<Lease> takeCheckpoints(int max) {
-    return checkpoints.take(max, nanoClock.getAsLong());
+  synchronized List<Lease> takeCheckpoints(int max, boolean stalled) {
+    return checkpoints.take(max, nanoClock.getAsLong(), stalled);
   }
 
   /// Resumes the renewals that have waited for an entry from [#takeCheckpoints]. Any thread.

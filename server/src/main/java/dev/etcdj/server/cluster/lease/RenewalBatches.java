@@ -2,57 +2,84 @@ package dev.etcdj.server.cluster.lease;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.propose.Timers;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Queue;
+import java.util.SequencedMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
 import java.util.function.LongUnaryOperator;
+import org.jspecify.annotations.Nullable;
 
-/// Forwards keepalives to one leader, many in one request: those that come while [#MAX_UNDER_WAY]
-/// requests are under way share the next. etcd's own way takes a request for each, and so a
+/// Forwards keepalives to one leader, many in one request: those that come while a request is under
+/// way share the next, which names each lease once. etcd's way takes a request for each, and so a
 /// connection for each keepalive that is under way.
 ///
-/// The leader renews what it can renew at once. Everything else is left to etcd's way, so that no
-/// keepalive waits for another lease's revoke or checkpoint. So is everything once the leader has
-/// turned out to be one of etcd's.
+/// At [LeaseRoutes#BATCH] the leader renews only what it can renew at once, so that no keepalive
+/// waits for another lease's revoke or checkpoint. The rest goes to [LeaseRoutes#WAITING_BATCH]. A
+/// leader that has neither route gets a request for each keepalive.
 ///
 /// ```text
 /// request   a lease's id, 8 bytes big-endian, for each keepalive
-/// answer    its TTL in seconds, or NOT_RENEWED, in the same form and order
+/// answer    its TTL in seconds, or one of the constants below, in the same form and order
 /// ```
 ///
 /// Any thread. Bounded by its callers: a client stream limits its pending keepalives.
 final class RenewalBatches {
-  /// In place of a TTL: nothing is known, ask for this lease alone.
+  /// In place of a TTL: this route cannot renew the lease, so try the next.
   static final long NOT_RENEWED = 0;
 
   /// In place of a TTL: the request has failed, so find the leader and ask again.
   static final long FAILED = -1;
+
+  /// In place of a TTL: the lease does not exist. Only a waiting batch can tell.
+  static final long NOT_FOUND = -2;
 
   /// Keepalives that are forwarded in etcd's way at a time. Each takes a connection.
   static final int MAX_ALONE = 256;
 
   static final int MAX_LEASES = 1_024;
 
-  /// More than one, so that a keepalive seldom waits for another's round trip.
+  /// More than one request is under way only after one was late.
   static final int MAX_UNDER_WAY = 4;
 
-  private record Waiter(long id, LongConsumer outcome) {}
+  /// @param resendNanos after this time without a response, the keepalives of a request join the
+  ///     next one, and the first response counts. The connection may be dead, or the leader slow
+  /// @param timeoutNanos of one request
+  record Timing(Timers timers, long resendNanos, long timeoutNanos) {}
+
+  private record Waiter(LongConsumer outcome, AtomicBoolean done) {}
+
+  /// The keepalives of one lease. A client repeats those that are late.
+  private record Waiters(long id, List<Waiter> all) {
+    void accept(long ttlSeconds) {
+      for (Waiter waiter : all) {
+        if (waiter.done().compareAndSet(false, true)) {
+          waiter.outcome().accept(ttlSeconds);
+        }
+      }
+    }
+  }
 
   private final PeerCalls calls;
   private final List<String> leaderUrls;
-  private final long term;
-  private final long timeoutNanos;
-  private final long retryTimeoutNanos;
+  private final String path;
+  private final Timing timing;
 
   @GuardedBy("this")
-  private final Queue<Waiter> waiting = new ArrayDeque<>();
+  private final SequencedMap<Long, Waiters> waiting = new LinkedHashMap<>();
 
   @GuardedBy("this")
   private int underWay;
+
+  /// The request that is under way and not yet late. The next one waits for it.
+  @GuardedBy("this")
+  private @Nullable Request awaited;
 
   @GuardedBy("this")
   private final Queue<Runnable> waitingAlone = new ArrayDeque<>();
@@ -60,37 +87,22 @@ final class RenewalBatches {
   @GuardedBy("this")
   private int alone;
 
-  /// Whether the last request has failed. Written by whoever gets the answer, read by senders.
-  private volatile boolean failing;
-
   /// Written by whoever gets the answer, read by callers.
   private volatile boolean unknownToLeader;
 
-  /// @param timeoutNanos of one request
-  /// @param retryTimeoutNanos of a request after a failure, since the leader may only be slow
-  RenewalBatches(
-      PeerCalls calls,
-      List<String> leaderUrls,
-      long term,
-      long timeoutNanos,
-      long retryTimeoutNanos) {
+  RenewalBatches(PeerCalls calls, List<String> leaderUrls, String path, Timing timing) {
     this.calls = calls;
     this.leaderUrls = leaderUrls;
-    this.term = term;
-    this.timeoutNanos = timeoutNanos;
-    this.retryTimeoutNanos = retryTimeoutNanos;
+    this.path = path;
+    this.timing = timing;
   }
 
-  /// Whether this leads to that leader.
-  boolean reaches(List<String> urls, long inTerm) {
-    return term == inTerm && leaderUrls.equals(urls);
-  }
-
-  /// @param outcome is given the TTL in seconds, [#NOT_RENEWED] or [#FAILED], once, on any thread
+  /// @param outcome is given the TTL in seconds or one of the constants, once, on any thread
   void renew(long id, LongConsumer outcome) {
     if (unknownToLeader) {
       outcome.accept(NOT_RENEWED);
-    } else if (add(new Waiter(id, outcome))) {
+    } else {
+      enqueue(id, new Waiter(outcome, new AtomicBoolean()));
       sendNext();
     }
   }
@@ -122,62 +134,95 @@ final class RenewalBatches {
     later.execute(next);
   }
 
-  /// @return whether the caller has to send
-  private synchronized boolean add(Waiter waiter) {
-    waiting.add(waiter);
-    boolean sends = underWay < MAX_UNDER_WAY;
-    if (sends) {
-      underWay++;
-    }
-    return sends;
+  private synchronized void enqueue(long id, Waiter waiter) {
+    waiting.computeIfAbsent(id, _ -> new Waiters(id, new ArrayList<>(1))).all().add(waiter);
   }
 
-  /// When none waits, the caller's place among those under way is free again.
-  private synchronized List<Waiter> take() {
-    List<Waiter> batch = new ArrayList<>();
-    while (batch.size() < MAX_LEASES && !waiting.isEmpty()) {
-      batch.add(waiting.remove());
-    }
-    if (batch.isEmpty()) {
-      underWay--;
+  private synchronized List<Waiters> take(int max) {
+    List<Waiters> batch = new ArrayList<>();
+    while (batch.size() < max && !waiting.isEmpty()) {
+      batch.add(waiting.pollFirstEntry().getValue());
     }
     return batch;
   }
 
   private void sendNext() {
-    List<Waiter> batch = take();
-    if (batch.isEmpty()) {
-      return;
+    Request request;
+    synchronized (this) {
+      if (awaited != null || underWay == MAX_UNDER_WAY || waiting.isEmpty()) {
+        return;
+      }
+      underWay++;
+      request = new Request(take(MAX_LEASES));
+      awaited = request;
     }
-    ByteBuffer ids = ByteBuffer.allocate(batch.size() * Long.BYTES);
-    for (Waiter waiter : batch) {
-      ids.putLong(waiter.id());
-    }
-    calls.post(
-        leaderUrls,
-        LeaseRoutes.BATCH,
-        ids.array(),
-        failing ? retryTimeoutNanos : timeoutNanos,
-        (status, body) -> answered(batch, status, body));
+    request.send();
   }
 
-  private void answered(List<Waiter> batch, int status, byte[] body) {
-    boolean served = status == 200 && body.length == batch.size() * Long.BYTES;
-    failing = !served;
-    if (served) {
-      sendNext();
-      ByteBuffer ttls = ByteBuffer.wrap(body);
-      for (Waiter waiter : batch) {
-        waiter.outcome().accept(ttls.getLong());
+  private final class Request {
+    private final List<Waiters> batch;
+
+    Request(List<Waiters> batch) {
+      this.batch = batch;
+    }
+
+    void send() {
+      ByteBuffer ids = ByteBuffer.allocate(batch.size() * Long.BYTES);
+      for (Waiters waiters : batch) {
+        ids.putLong(waiters.id());
       }
-      return;
+      Timers.Handle timer = timing.timers().after(timing.resendNanos(), this::resend);
+      calls.post(
+          leaderUrls,
+          path,
+          ids.array(),
+          timing.timeoutNanos(),
+          (status, body) -> {
+            timer.cancel();
+            ended(status, body);
+          });
     }
-    if (status == 404) {
-      unknownToLeader = true;
+
+    private void resend() {
+      for (Waiters waiters : batch) {
+        for (Waiter waiter : waiters.all()) {
+          if (!waiter.done().get()) {
+            enqueue(waiters.id(), waiter);
+          }
+        }
+      }
+      stopAwaiting();
+      sendNext();
     }
-    // Those who wait would fare no better, and another member may lead by now.
-    for (List<Waiter> failed = batch; !failed.isEmpty(); failed = take()) {
-      failed.forEach(waiter -> waiter.outcome().accept(status == 404 ? NOT_RENEWED : FAILED));
+
+    private void stopAwaiting() {
+      synchronized (RenewalBatches.this) {
+        if (equals(awaited)) {
+          awaited = null;
+        }
+      }
+    }
+
+    private void ended(int status, byte[] body) {
+      synchronized (RenewalBatches.this) {
+        underWay--;
+        stopAwaiting();
+      }
+      if (status == 200 && body.length == batch.size() * Long.BYTES) {
+        ByteBuffer ttls = ByteBuffer.wrap(body);
+        for (Waiters waiters : batch) {
+          waiters.accept(ttls.getLong());
+        }
+        sendNext();
+        return;
+      }
+      if (status == 404) {
+        unknownToLeader = true;
+      }
+      // Those who wait would fare no better, and another member may lead by now.
+      for (List<Waiters> failed : List.of(batch, take(Integer.MAX_VALUE))) {
+        failed.forEach(waiters -> waiters.accept(status == 404 ? NOT_RENEWED : FAILED));
+      }
     }
   }
 

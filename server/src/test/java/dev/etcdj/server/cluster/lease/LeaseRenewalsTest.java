@@ -342,7 +342,7 @@ class LeaseRenewalsTest {
     List<PeerCalls.Answer> open = new ArrayList<>();
     forwarder =
         (_, path, _, _, answer) -> {
-          if (path.equals(LeaseRoutes.BATCH)) {
+          if (!path.equals(LeaseRoutes.KEEP_ALIVE)) {
             answer.done(404, new byte[0]);
           } else {
             open.add(answer);
@@ -398,7 +398,7 @@ class LeaseRenewalsTest {
   }
 
   @Test
-  void whatABatchHasNotRenewedIsAskedForAlone() {
+  void aLeaderWithoutWaitingBatchesIsAskedForTheRestAlone() {
     addLeaderTwo("http://one:2380");
     follow(2);
     forwarder =
@@ -413,7 +413,10 @@ class LeaseRenewalsTest {
     keepAlive(2);
     assertEquals(List.of("ttl 30", "ttl 0"), outcomes);
     String batch = "http://one:2380" + LeaseRoutes.BATCH;
-    assertEquals(List.of(batch, batch, "http://one:2380/leases"), posts);
+    assertEquals(
+        List.of(
+            batch, batch, "http://one:2380" + LeaseRoutes.WAITING_BATCH, "http://one:2380/leases"),
+        posts);
   }
 
   /// LEASE-53: the overdue lease is not renewed, and the others do not wait for its revoke.
@@ -475,5 +478,100 @@ class LeaseRenewalsTest {
     keepAlive(1);
     assertEquals(List.of(), outcomes);
     assertEquals(1, machine.raft.readIndexes.size());
+  }
+
+  @Test
+  void theResponseOfASlowLeaderCounts() {
+    addLeaderTwo();
+    follow(2);
+    forwarder =
+        (_, _, body, nanos, answer) ->
+            machine.timers.after(
+                Math.min(nanos, 4 * Machine.SECOND),
+                () ->
+                    answer.done(
+                        nanos > 4 * Machine.SECOND ? 200 : 0,
+                        RenewalBatches.answer(body, _ -> 30)));
+    keepAlive(1);
+    machine.advance(4 * Machine.SECOND);
+    assertEquals(List.of("ttl 30"), outcomes);
+  }
+
+  @Test
+  void aNewTermEndsTheWaitForTheOldLeader() {
+    addLeaderTwo();
+    follow(2);
+    List<PeerCalls.Answer> hanging = new ArrayList<>();
+    forwarder = (_, _, _, _, answer) -> hanging.add(answer);
+    keepAlive(1);
+    keepAlive(2);
+    forwarder = (_, _, body, _, answer) -> answer.done(200, RenewalBatches.answer(body, _ -> 30));
+    machine.raft.follow(2, 4);
+    machine.advance(Machine.SECOND / 4);
+    machine.advance(Machine.SECOND / 20);
+    hanging.getFirst().done(200, ByteBuffer.allocate(8).putLong(99).array());
+    assertEquals(List.of("ttl 30", "ttl 30"), outcomes);
+  }
+
+  @Test
+  void aLeaseDoesNotExpireWhileItsKeepAliveWaitsForTheQuorum() {
+    lead();
+    addLeaderTwo();
+    grant(1, 10);
+    machine.nanos.addAndGet(9 * Machine.SECOND);
+    machine.raft.mayHaveSuccessor = true;
+    keepAlive(1);
+    machine.nanos.addAndGet(2 * Machine.SECOND);
+    assertEquals(List.of(), outcomes);
+    machine.reads.onReadState(
+        new ReadState(machine.applier.appliedIndex(), machine.raft.readIndexes.getLast()));
+    assertEquals(List.of("ttl 10"), outcomes);
+  }
+
+  @Test
+  void aWaitingBatchIsAnsweredWhenTheCheckpointIsReset() {
+    new LeaseCheckpointer(machine.lessor, leadership, machine.proposer, () -> true, 1 << 20)
+        .start(machine.timers);
+    lead();
+    grant(1, 60);
+    machine.advance(30 * Machine.SECOND);
+    machine.run();
+    renewals.serveWaitingBatch(ByteBuffer.allocate(16).putLong(1).putLong(9).array(), this::record);
+    assertEquals(List.of(), outcomes);
+    machine.run();
+    assertArrayEquals(
+        ByteBuffer.allocate(16).putLong(60).putLong(RenewalBatches.NOT_FOUND).array(), lastBody);
+  }
+
+  @Test
+  void aFollowerNeedsNoRequestForEachLeaseThatWaits() {
+    addLeaderTwo();
+    follow(2);
+    forwarder =
+        (_, path, body, _, answer) ->
+            answer.done(
+                200,
+                RenewalBatches.answer(
+                    body,
+                    id ->
+                        path.equals(LeaseRoutes.BATCH)
+                            ? 0
+                            : id == 1 ? 30 : RenewalBatches.NOT_FOUND));
+    keepAlive(1);
+    keepAlive(2);
+    assertEquals(List.of("ttl 30", "ttl 0"), outcomes);
+    assertTrue(posts.stream().noneMatch(post -> post.endsWith(LeaseRoutes.KEEP_ALIVE)));
+  }
+
+  @Test
+  void aSlowRevokeHoldsUpAWaitingBatchOnlyForAnElectionTimeout() {
+    lead();
+    grant(1, 60);
+    grant(2, 2);
+    machine.advance(5 * Machine.SECOND);
+    renewals.serveWaitingBatch(ByteBuffer.allocate(16).putLong(1).putLong(2).array(), this::record);
+    machine.advance(Machine.SECOND);
+    assertArrayEquals(
+        ByteBuffer.allocate(16).putLong(60).putLong(RenewalBatches.FAILED).array(), lastBody);
   }
 }

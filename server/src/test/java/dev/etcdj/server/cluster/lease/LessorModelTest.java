@@ -180,7 +180,7 @@ class LessorModelTest {
       leader.lessor.checkpointsEnded(proposed, true);
     }
     leader.lessor.checkpointShortLeases(checkpoints);
-    proposed = leader.lessor.takeCheckpoints(LEASES);
+    proposed = leader.lessor.takeCheckpoints(LEASES, false);
     for (Lease checkpoint : proposed) {
       Expected lease = model.get(checkpoint.getID());
       assertTrue(checkpoints, "a short lease was checkpointed in a mixed cluster");

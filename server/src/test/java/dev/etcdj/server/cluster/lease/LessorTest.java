@@ -199,7 +199,7 @@ class LessorTest {
   }
 
   private String takeCheckpoints(int max) {
-    List<Lease> taken = lessor.takeCheckpoints(max);
+    List<Lease> taken = lessor.takeCheckpoints(max, false);
     inUnit(
         unit ->
             taken.forEach(
@@ -353,7 +353,7 @@ class LessorTest {
   void aCheckpointThatHasTimedOutMayStillCommit() {
     leadWithLease(60);
     nanos.addAndGet(30 * SECOND);
-    List<Lease> taken = lessor.takeCheckpoints(10);
+    List<Lease> taken = lessor.takeCheckpoints(10, false);
     List<Renewed> outcomes = new ArrayList<>();
     lessor.renew(1, (outcome, _) -> outcomes.add(outcome));
     lessor.checkpointsEnded(taken, false);
@@ -367,7 +367,7 @@ class LessorTest {
   void aCheckpointDoesNotShortenANewLeaseWithTheSameId() {
     leadWithLease(60);
     nanos.addAndGet(50 * SECOND);
-    assertEquals(1, lessor.takeCheckpoints(10).size());
+    assertEquals(1, lessor.takeCheckpoints(10, false).size());
     inUnit(unit -> leases.remove(1, unit));
     inUnit(unit -> leases.grant(1, 60, unit));
     assertTrue(lessor.hasResetsDue());
@@ -485,5 +485,15 @@ class LessorTest {
         }
       }
     }
+  }
+
+  @Test
+  void aLeaderThatStoodStillPostponesOnlyTheFirstCheckpoint() {
+    leadWithLease(60);
+    nanos.addAndGet(23 * SECOND);
+    assertEquals(List.of(), lessor.takeCheckpoints(10, true));
+    assertEquals("1:36", run(1));
+    nanos.addAndGet(6 * SECOND);
+    assertEquals(30, lessor.takeCheckpoints(10, true).getFirst().getRemainingTTL());
   }
 }
