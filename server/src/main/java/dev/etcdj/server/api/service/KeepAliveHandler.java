@@ -3,11 +3,13 @@ package dev.etcdj.server.api.service;
 import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.cluster.lease.LeaseRenewals;
+import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.consensus.read.ReadCallback;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.wire.KeepAliveReply;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /// One `LeaseKeepAlive` stream. It renews many leases at a time, so that none expires behind
@@ -16,16 +18,24 @@ import org.jspecify.annotations.Nullable;
 /// It reads no further request while [#MAX_PENDING] are unanswered, while the pool has no memory
 /// for one, or while the client does not read.
 final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
-  static final int MAX_PENDING = 128;
+  static final int MAX_PENDING = 1_024;
 
   /// The heap of one keepalive on its way to the leader. The stream's first one is not counted.
   private static final int PENDING_BYTES = 384;
 
   private final LeaseOperations.KeepAlive operation;
   private final ServiceContext context;
+  private final LateKeepAlives late;
   private final StreamCall call;
   private final Access access;
   private final Queue<Pending> pending = new ArrayDeque<>(2);
+
+  /// Whether a task that responds is queued. One task serves all outcomes of a batch.
+  private final AtomicBoolean responseDue = new AtomicBoolean();
+
+  /// When a lease was last not found. Responses wait behind its revoke even on an idle member.
+  private long notFoundNanos;
+
   private int heldBytes;
   private boolean requested;
 
@@ -33,11 +43,17 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
   private boolean draining;
 
   KeepAliveHandler(
-      LeaseOperations.KeepAlive operation, ServiceContext context, StreamCall call, Access access) {
+      LeaseOperations.KeepAlive operation,
+      ServiceContext context,
+      LateKeepAlives late,
+      StreamCall call,
+      Access access) {
     this.operation = operation;
     this.context = context;
+    this.late = late;
     this.call = call;
     this.access = access;
+    this.notFoundNanos = context.timers().nanoTime();
     requested = true;
     call.request(1);
   }
@@ -80,6 +96,7 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
 
   /// Sends the outcomes that no earlier request holds up.
   private void respond() {
+    responseDue.set(false);
     while (!call.hasEnded() && !pending.isEmpty()) {
       Runnable outcome = pending.element().outcome;
       if (outcome == null) {
@@ -107,9 +124,11 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
   private final class Pending implements LeaseRenewals.KeepAliveCallback, ReadCallback {
     private final LeaseKeepAliveRequest request;
     private byte[] header = {};
+    private long beganNanos;
+    private final RaftView view = context.raft().view();
 
     /// Sends the response or the error; null until that is known.
-    private @Nullable Runnable outcome;
+    private volatile @Nullable Runnable outcome;
 
     Pending(LeaseKeepAliveRequest request) {
       this.request = request;
@@ -120,6 +139,7 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
         // Before the renewal: no client sees a lease renewed at a revision at which it was gone
         // already (LEASE-44).
         header = context.headers().encode(context.stores().kv().revision());
+        beganNanos = context.timers().nanoTime();
         context.leases().keepAlive(request.getID(), this);
       }
     }
@@ -150,12 +170,20 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
 
     @Override
     public void renewed(long ttlSeconds) {
-      call.loop()
-          .execute(
-              () -> {
-                outcome = () -> call.send(new KeepAliveReply(header, request.getID(), ttlSeconds));
-                respond();
-              });
+      outcome = () -> send(ttlSeconds);
+      if (responseDue.compareAndSet(false, true)) {
+        call.loop().execute(KeepAliveHandler.this::respond);
+      }
+    }
+
+    private void send(long ttlSeconds) {
+      call.send(new KeepAliveReply(header, request.getID(), ttlSeconds));
+      long now = context.timers().nanoTime();
+      if (ttlSeconds == 0) {
+        notFoundNanos = now;
+      } else {
+        late.renewed(Math.min(now - beganNanos, now - notFoundNanos), view);
+      }
     }
 
     @Override

@@ -233,14 +233,16 @@ final class LeaseOperations {
 
   static final class KeepAlive extends StreamOperation<LeaseKeepAliveRequest> {
     private final ServiceContext context;
+    private final LateKeepAlives late;
 
-    KeepAlive(ServiceContext context) {
+    KeepAlive(ServiceContext context, LateKeepAlives late) {
       super(
           "etcdserverpb.Lease/LeaseKeepAlive",
           LeaseKeepAliveRequest.getDefaultInstance(),
           LearnerPolicy.REFUSED,
           false);
       this.context = context;
+      this.late = late;
     }
 
     @Override
@@ -251,7 +253,7 @@ final class LeaseOperations {
 
     @Override
     protected StreamHandler<LeaseKeepAliveRequest> open(StreamCall call, Access access) {
-      return new KeepAliveHandler(this, context, call, access);
+      return new KeepAliveHandler(this, context, late, call, access);
     }
   }
 }

@@ -29,6 +29,7 @@ public final class Pipeline {
   private final Access access;
   private final WriteSizes writeSizes;
   private final QuotaCheck quotas;
+  private final LateKeepAlives lateKeepAlives;
   private final OpenStreams streams = new OpenStreams();
 
   public Pipeline(
@@ -37,6 +38,7 @@ public final class Pipeline {
       Credentials credentials,
       Authenticator authenticator) {
     this.context = context;
+    this.lateKeepAlives = new LateKeepAlives(context);
     this.operations = Operations.of(context, status, credentials, this);
     this.preconditions =
         new Preconditions(context.membership(), context.raft(), context.proposer());
@@ -69,6 +71,10 @@ public final class Pipeline {
 
   public QuotaCheck quotas() {
     return quotas;
+  }
+
+  LateKeepAlives lateKeepAlives() {
+    return lateKeepAlives;
   }
 
   ClientShedding shedding() {
@@ -110,7 +116,9 @@ public final class Pipeline {
       throw RpcError.MEMBER_CANNOT_SERVE.exception();
     }
     call.holdRequest();
-    if (route != UnaryOperation.Route.READ_LINEARIZABLE) {
+    if (operation instanceof LeaseOperations.Grant && lateKeepAlives.delaysGrants()) {
+      lateKeepAlives.delay(call);
+    } else if (route != UnaryOperation.Route.READ_LINEARIZABLE) {
       resume(call);
     } else if (operation.learners() == LearnerPolicy.SERIALIZABLE_ONLY
         && preconditions.isLearner()) {

@@ -2,6 +2,9 @@ package dev.etcdj.server.api.service;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
@@ -11,12 +14,17 @@ import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.etcdj.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
+import dev.etcdj.server.cluster.lease.LeadershipCheck;
+import dev.etcdj.server.cluster.lease.LeaseCheckpointer;
+import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.statemachine.apply.Machine;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Guarantee: a keepalive that waits does not delay the renewals behind it, responses and errors
 /// keep their order (LEASE-40), and a stream holds a bounded number of requests.
@@ -32,7 +40,7 @@ class KeepAliveHandlerTest {
   private final StreamLifecycle<LeaseKeepAliveRequest> call =
       new StreamLifecycle<>(
           pipeline,
-          new LeaseOperations.KeepAlive(fixture.context),
+          new LeaseOperations.KeepAlive(fixture.context, pipeline.lateKeepAlives()),
           new TestClient(pipeline),
           new Transport());
   private int wanted;
@@ -124,5 +132,79 @@ class KeepAliveHandlerTest {
     reads = true;
     call.onReady();
     assertEquals(1, wanted);
+  }
+
+  private TestClient.Exchange requestGrant() {
+    var grant =
+        new TestClient(pipeline)
+            .call(
+                new LeaseOperations.Grant(fixture.context),
+                LeaseGrantRequest.newBuilder().setTTL(60).build());
+    fixture.machine.run();
+    return grant;
+  }
+
+  private void pass(int seconds) {
+    fixture.machine.advance(seconds * Machine.SECOND);
+    fixture.machine.run();
+  }
+
+  private void reportLateKeepAlives(RaftView then) {
+    for (int i = 0; i < 100; i++) {
+      pipeline.lateKeepAlives().renewed(2 * Machine.SECOND, then);
+    }
+  }
+
+  /// The keepalives are late because the reset of a checkpoint takes two seconds.
+  @ParameterizedTest
+  @CsvSource({"1, 1", "100, 2"})
+  void aGrantWaitsLongerAfterMoreLateKeepAlives(int keepAlives, int seconds) {
+    Machine machine = fixture.machine;
+    var leadership =
+        new LeadershipCheck(fixture.raft, machine.reads, machine.nanos::get, Machine.SECOND);
+    new LeaseCheckpointer(machine.lessor, leadership, machine.proposer, () -> true, 1 << 20)
+        .start(machine.timers);
+    fixture.raft.lastTickNanos = machine.nanos.get() + 30 * Machine.SECOND;
+    pass(30);
+    for (int i = 0; i < keepAlives; i++) {
+      keepAlive(LIVE);
+    }
+    pass(2);
+    assertEquals(keepAlives, received.size());
+    var grant = requestGrant();
+    for (int i = 0; i < seconds; i++) {
+      assertNull(grant.response);
+      pass(1);
+    }
+    assertNotNull(grant.response);
+  }
+
+  @Test
+  void aSlowRevokeDelaysNoGrant() {
+    keepAlive(OVERDUE);
+    keepAlive(LIVE);
+    pass(2);
+    revokeOverdue();
+    assertNotNull(requestGrant().response);
+  }
+
+  @Test
+  void aGrantGoesAheadThoughKeepAlivesStayLate() {
+    reportLateKeepAlives(fixture.raft.view());
+    var grant = requestGrant();
+    for (int i = 0; i < LateKeepAlives.MAX_WAIT_NANOS / Machine.SECOND; i++) {
+      assertNull(grant.response);
+      reportLateKeepAlives(fixture.raft.view());
+      pass(1);
+    }
+    assertNotNull(grant.response);
+  }
+
+  @Test
+  void anElectionDelaysNoGrant() {
+    RaftView before = fixture.raft.view();
+    fixture.raft.lead(before.term() + 1);
+    reportLateKeepAlives(before);
+    assertFalse(pipeline.lateKeepAlives().delaysGrants());
   }
 }
