@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// Writes the body of an HTTP request from its own thread, which waits while the channel holds
 /// more unsent bytes than its high water mark: one piece and that mark bound the memory.
 final class ChannelOutputStream extends OutputStream {
-  private static final int PIECE_BYTES = 64 << 10;
+  private static final int PIECE_BYTES = 256 << 10;
   private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   /// Wakes the writer. Must stand in the channel's pipeline.
@@ -82,6 +82,8 @@ final class ChannelOutputStream extends OutputStream {
   ChannelOutputStream(Channel channel, Gate gate) {
     this.channel = channel;
     this.gate = gate;
+    // With less, the writer and the event loop would wake each other for every piece.
+    channel.config().setWriteBufferHighWaterMark(2 * PIECE_BYTES);
   }
 
   /// Bytes taken so far.
