@@ -24,8 +24,9 @@ final class LateKeepAlives {
     this.resumeNanos = new AtomicLong(context.timers().nanoTime());
   }
 
-  /// Reports a keepalive that has got its response. Grants wait for about as long as it took, at
-  /// most. A delay that an election has caused says nothing about the load, and does not count.
+  /// Reports a keepalive that has got its response. Grants wait for up to twice as long as it took,
+  /// because keepalives come in waves and the next one is larger. A delay that an election has
+  /// caused says nothing about the load, and does not count.
   ///
   /// @param then the view when the keepalive arrived
   void renewed(long tookNanos, RaftView then) {
@@ -35,7 +36,7 @@ final class LateKeepAlives {
       long now = context.timers().nanoTime();
       resumeNanos.updateAndGet(
           resume ->
-              resume - now < tookNanos ? now + Math.max(0, resume - now) + STEP_NANOS : resume);
+              resume - now < 2 * tookNanos ? now + Math.max(0, resume - now) + STEP_NANOS : resume);
     }
   }
 

@@ -157,7 +157,7 @@ class KeepAliveHandlerTest {
 
   /// The keepalives are late because the reset of a checkpoint takes two seconds.
   @ParameterizedTest
-  @CsvSource({"1, 1", "100, 2"})
+  @CsvSource({"1, 1", "100, 4"})
   void aGrantWaitsLongerAfterMoreLateKeepAlives(int keepAlives, int seconds) {
     Machine machine = fixture.machine;
     var leadership =
