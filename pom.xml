@@ -52,7 +52,7 @@
     <grpc.version>1.85.1</grpc.version>
     <protoc-gen-grpc-java.version>1.83.1</protoc-gen-grpc-java.version>
     <protobuf.version>4.36.2</protobuf.version>
-    <netty.version>4.2.18.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <gson.version>2.14.0</gson.version>
     <jackson.version>2.23.0</jackson.version>
