@@ -103,6 +103,11 @@ groups:
         expr: increase(etcdj_server_leadership_hand_overs_total{job=~".*etcd.*"}[15m]) > 0
         labels: {severity: warning}
         annotations: {summary: "The disk of {{ $labels.instance }} held writes up, so that another member leads."}
+      - alert: etcdjMemberShedsClients
+        expr: etcdj_server_shedding_clients{job=~".*etcd.*"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} cannot serve, and sends its clients to the other members."}
       - alert: etcdjMembersDiffer
         expr: increase(etcdj_server_effects_different_total{job=~".*etcd.*"}[15m]) > 0
         labels: {severity: critical}

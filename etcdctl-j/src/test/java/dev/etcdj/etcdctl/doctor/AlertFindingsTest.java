@@ -57,6 +57,9 @@ class AlertFindingsTest {
           new Case(Kind.FRAGMENTATION, m -> m.size(211_000_000, 105_000_000));
       case "etcdjLeadershipHandedOver" ->
           rise(Kind.LEADER_TRANSFER, "etcdj_server_leadership_hand_overs_total", 1);
+      // The finding names the cause, of which this is one.
+      case "etcdjMemberShedsClients" ->
+          new Case(Kind.STALLED_WAL, m -> m.metric("etcdj_disk_wal_stall_seconds", 76));
       // The leader raises this alarm for a difference that it counts.
       case "etcdjMembersDiffer" -> new Case(Kind.CORRUPT, m -> m.last.errors.add("alarm:CORRUPT"));
       case "etcdjBackupOld" ->
