@@ -7,6 +7,10 @@ import (
 	"dev.etcdj/nemesis/service"
 )
 
+// passingStall is the start of a stall that the service check does not count. A member keeps its watches
+// through 16 s of a stall, and the check allows 12 s of silence.
+const passingStall = 8 * time.Second
+
 // impair tells the service check that the fault hits the member. The caller calls healed after the fault.
 func (n *nemesis) impair(m *member, k *kind, what string) (healed func()) {
 	prober, harm := n.prober, k.harm
@@ -18,6 +22,9 @@ func (n *nemesis) impair(m *member, k *kind, what string) (healed func()) {
 		harm = service.BlocksCluster
 	}
 	end := prober.Impair(m.name, what, harm)
+	if k.name == stalledDisk {
+		time.AfterFunc(passingStall, prober.Impair(m.name, "start of "+what, service.BlocksWatches))
+	}
 	return func() {
 		recovered := prober.Impair(m.name, "recovery from "+what, max(harm, service.BlocksWatches))
 		end()

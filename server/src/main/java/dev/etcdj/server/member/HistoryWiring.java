@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 final class HistoryWiring {
   private static final Logger LOG = LoggerFactory.getLogger(HistoryWiring.class);
 
-  /// A tick that is this late means that the process did not run.
+  /// Shorter pauses of the process are not recorded.
   private static final long PAUSE_MILLIS = 1_000;
 
   /// How long a shutdown waits for the last write.
@@ -57,9 +57,10 @@ final class HistoryWiring {
 
   private final AtomicBoolean failureLogged = new AtomicBoolean();
 
-  /// By the real clock, because a test that moves the member's clock does not pause it.
+  private final LongSupplier pausedNanos;
+
   @OwnedBy("timers")
-  private long tickNanos;
+  private long pausedAtTickNanos;
 
   // Set by the starting thread, and read by the closing one.
   private volatile boolean started;
@@ -94,6 +95,9 @@ final class HistoryWiring {
             changes,
             KeyLosses.of(deletes, state::kv, nanoClock),
             readings);
+    // A test that moves the member's clock does not pause it.
+    this.pausedNanos =
+        () -> replica.raft().pausedNanos() - (nanoClock.getAsLong() - System.nanoTime());
     this.reports = slowWork.reports();
     this.ring = new HistoryRing(file, slowWork.historyFile());
     this.recorder = new HistoryRecorder(ring, sampler, nanoClock, InstantSource.system());
@@ -117,16 +121,15 @@ final class HistoryWiring {
   /// Call it after the last check that can refuse the start, because it writes to the disk.
   void start(Timers timers) {
     started = true;
-    tickNanos = System.nanoTime();
+    pausedAtTickNanos = pausedNanos.getAsLong();
     var _ = ring.flush().thenCompose(_ -> submit(recorder::tick));
     var _ = timers.every(TimeUnit.MILLISECONDS.toNanos(HistoryRecorder.TICK_MILLIS), this::tick);
   }
 
   private void tick() {
-    long before = tickNanos;
-    tickNanos = System.nanoTime();
-    long lateMillis =
-        TimeUnit.NANOSECONDS.toMillis(tickNanos - before) - HistoryRecorder.TICK_MILLIS;
+    long before = pausedAtTickNanos;
+    pausedAtTickNanos = pausedNanos.getAsLong();
+    long lateMillis = TimeUnit.NANOSECONDS.toMillis(pausedAtTickNanos - before);
     if (lateMillis >= PAUSE_MILLIS) {
       var _ = submit(() -> recorder.paused(lateMillis));
     }

@@ -37,7 +37,7 @@ record PeerLink(Supplier<Replica> replica, SnapshotTransfers snapshots, Runnable
   @Override
   public void receiveSnapshot(long index, InputStream contents) throws IOException {
     StateMachine machine = replica.get().machine();
-    machine.faults().snapshotBegan(index);
+    replica.get().health().faults().snapshotBegan(index);
     try {
       // It could not be installed, and its file would take the space that the member waits for.
       var space = machine.space();
@@ -46,7 +46,7 @@ record PeerLink(Supplier<Replica> replica, SnapshotTransfers snapshots, Runnable
       }
       snapshots.receive(index, contents);
     } finally {
-      machine.faults().snapshotEnded();
+      replica.get().health().faults().snapshotEnded();
     }
   }
 

@@ -358,6 +358,7 @@ class DiskFullTest {
       requireOneLine(cluster, 0);
       String log = cluster.member(0).logText();
       assertTrue(log.contains("applying snapshot") && !log.contains("applied snapshot"), log);
+      assertEquals("ok", cluster.member(0).get("/livez").strip(), "a restart would not help");
       disk.remount("size=300m");
       cluster.awaitHealthy();
       cluster.reconnect();

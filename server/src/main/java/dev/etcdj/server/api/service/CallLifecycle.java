@@ -28,6 +28,7 @@ public abstract sealed class CallLifecycle implements Call, Account.Owner
 
   /// What [#endIfStalled] saw last, and since when; null while nothing waits for the client.
   private @Nullable Progress progress;
+  private boolean nested;
 
   private record Progress(long value, long sinceNanos) {}
 
@@ -58,8 +59,13 @@ public abstract sealed class CallLifecycle implements Call, Account.Owner
 
   /// Admits a call that runs within another call.
   final void admitNested(RequestClass requestClass) {
+    nested = true;
     account =
         pipeline.admission().acquireNested(requestClass, connectionCalls(), loop()::enqueue, this);
+  }
+
+  final boolean isNested() {
+    return nested;
   }
 
   final boolean wasAdmitted() {

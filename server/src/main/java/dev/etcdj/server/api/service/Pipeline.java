@@ -44,20 +44,19 @@ public final class Pipeline {
         new Preconditions(context.membership(), context.raft(), context.proposer());
     this.admission = context.admission();
     this.shedding = new ClientShedding(context.health());
-    context
-        .health()
-        .onShedding(
-            sheds -> {
-              if (sheds) {
-                context.admission().forEachCall(Account.Owner::endIfMemberSheds);
-              }
-            });
+    context.health().afterEachCheck(this::endShedCalls);
     this.writeSizes = new WriteSizes(context);
     this.quotas = new QuotaCheck(context.stores());
     this.access = new Access(authenticator, context.stores());
     var _ =
         new LeaderMonitor(
             context.raft(), context.timers(), context.limits().electionTimeoutNanos(), streams);
+  }
+
+  private void endShedCalls() {
+    if (context.health().hasShedForAPeriod()) {
+      admission.forEachCall(Account.Owner::endIfMemberSheds);
+    }
   }
 
   /// What there is to serve.
@@ -112,10 +111,19 @@ public final class Pipeline {
     }
     operation.validate(request);
     UnaryOperation.Route route = operation.route(request);
-    if (route != UnaryOperation.Route.READ_SERIALIZABLE && shedding.refusesToWait(operation)) {
-      throw RpcError.MEMBER_CANNOT_SERVE.exception();
-    }
     call.holdRequest();
+    boolean serializable = route == UnaryOperation.Route.READ_SERIALIZABLE;
+    // No key can be read while a snapshot replaces the store, so such a read waits too.
+    boolean awaitsStore =
+        serializable && context.health().isInstalling() && !operation.key(request).isEmpty();
+    if ((awaitsStore || !serializable) && shedding.refusesToWait(call)) {
+      shedding.refuse(call);
+      return;
+    }
+    if (awaitsStore) {
+      context.reads().await(call);
+      return;
+    }
     if (operation instanceof LeaseOperations.Grant && lateKeepAlives.delaysGrants()) {
       lateKeepAlives.delay(call);
     } else if (route != UnaryOperation.Route.READ_LINEARIZABLE) {

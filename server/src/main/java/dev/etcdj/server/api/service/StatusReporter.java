@@ -1,6 +1,7 @@
 package dev.etcdj.server.api.service;
 
 import dev.etcdj.mvcc.backend.Backend;
+import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.etcdserverpb.AlarmMember;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.proto.etcdserverpb.DowngradeInfo;
@@ -119,8 +120,19 @@ public final class StatusReporter {
     return context.reads().ready();
   }
 
-  /// Reads one key locally; throws what a serializable Range would answer with.
+  /// Reads one key locally; throws what a serializable Range would answer with. While a
+  /// snapshot replaces the store there is none to read, and a restart would only repeat the work.
   public void serializableRead() {
+    try {
+      readKey();
+    } catch (StorageException e) {
+      if (!context.health().isInstalling()) {
+        throw e;
+      }
+    }
+  }
+
+  private void readKey() {
     var _ =
         context
             .stores()

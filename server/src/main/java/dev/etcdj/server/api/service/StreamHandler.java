@@ -19,6 +19,9 @@ public interface StreamHandler<Q extends MessageLite> {
   /// nothing back, the stream ends.
   default void shed(long bytes) {}
 
+  /// The member is about to end the stream, which its client will resume on another member.
+  default void beforeMove() {}
+
   /// The call has ended: by reply, by error, or because the caller is gone. Called once, and
   /// nothing after it.
   default void onEnd() {}

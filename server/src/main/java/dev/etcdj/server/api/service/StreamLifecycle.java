@@ -127,7 +127,8 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
   /// The stream ends as at a shutdown, after which clients resume on another member.
   @Override
   public void endIfMemberSheds() {
-    if (pipeline.shedding().refuses(operation)) {
+    if (!hasEnded() && pipeline.shedding().refuses(operation)) {
+      handler.beforeMove();
       fail(CallErrors.stopped());
     }
   }

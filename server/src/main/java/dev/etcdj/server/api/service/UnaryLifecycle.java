@@ -176,7 +176,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     if (request != null
         && !record.wasProposed()
         && operation.route(request) == UnaryOperation.Route.READ_LINEARIZABLE
-        && (shedding.refuses(operation) || shedding.refusesToWait(operation))) {
+        && (shedding.refuses(operation) || shedding.refusesToWait(this))) {
       fail(RpcError.MEMBER_CANNOT_SERVE.exception());
     }
   }

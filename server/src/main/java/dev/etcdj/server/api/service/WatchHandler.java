@@ -373,6 +373,16 @@ final class WatchHandler
     return !stream.isBehind();
   }
 
+  /// A client resumes after the last revision that it was told. For a quiet key that one may be
+  /// compacted, which would end the watch.
+  @Override
+  public void beforeMove() {
+    if (stream.acceptsControl()) {
+      stream.requestProgress();
+      sendAll();
+    }
+  }
+
   @Override
   public void onEnd() {
     backlog.close();

@@ -3,16 +3,14 @@ package dev.etcdj.server.cluster.health;
 /// What a member can do for clients, from the best to the worst.
 enum Fitness {
   HEALTHY(0),
-  /// It serves, but has lately waited for its disk for half the time that counts as a stall.
-  SLOW(10),
-  /// Its fault is over, and it sheds its clients until it has caught up.
-  RECOVERING(20),
+  /// It waits for its disk or for a snapshot, and that may still pass.
+  STALLED(10),
   /// It applies entries, but refuses new data.
   FULL(30),
-  /// It applies no entries.
+  /// It applies no entries, and that is not expected to pass by itself.
   BLOCKED(40);
 
-  /// The number on the wire. The gaps are for later releases.
+  /// The number on the wire. The gaps are for other releases.
   final long code;
 
   Fitness(long code) {
@@ -27,13 +25,5 @@ enum Fitness {
       }
     }
     return BLOCKED;
-  }
-
-  boolean isBetterThan(Fitness other) {
-    return code < other.code;
-  }
-
-  boolean canServe() {
-    return isBetterThan(RECOVERING);
   }
 }

@@ -1,70 +1,89 @@
 package dev.etcdj.server.cluster.health;
 
 import com.google.errorprone.annotations.ThreadSafe;
+import dev.etcdj.server.cluster.health.DiskFault.Kind;
+import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.statemachine.space.StoreSpace;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
-/// Finds what keeps this member from serving: a lack of space, a stalled disk, or a snapshot.
+/// Finds what is wrong with this member: a lack of space, a slow or stalled disk, or a snapshot
+/// that it waits for. No other class reads these signals. No method waits for a disk.
 ///
-/// A member that is only busy must keep its clients, or it would pass its overload on. So a backlog
-/// is no fault, and a wait counts only while the process runs and the work makes no progress.
+/// A member that is only busy has no fault, or it would pass its overload on. So a wait counts only
+/// while the process runs and the work makes no progress.
 @ThreadSafe
 public final class LocalFaults {
+  /// After this time without a fault, a disk is trusted not to have it again.
+  public static final long TRUST_NANOS = 300_000_000_000L;
+
   private static final long MIN_STALL_NANOS = 2_000_000_000L;
+
+  /// A wait of this many times [#stallNanos] is not expected to pass by itself.
+  private static final int STALLS_UNTIL_BLOCKED = 8;
+
+  /// A past wait counts half after this time.
+  private static final double HALF_LIFE_NANOS = 20e9;
 
   /// A leader sends a snapshot again well within this time if the member could not store it.
   private static final long SNAPSHOT_RETRY_NANOS = 10_000_000_000L;
 
-  enum Cause {
-    NONE,
-    SPACE,
-    STALL,
-    SNAPSHOT
-  }
-
+  /// What keeps this member from serving.
+  ///
   /// @param reason for the operator
-  record Fault(Fitness fitness, Cause cause, String reason) {
-    static final Fault NONE = new Fault(Fitness.HEALTHY, Cause.NONE, "");
+  record Fault(Fitness fitness, boolean lacksSpace, String reason) {
+    static final Fault NONE = new Fault(Fitness.HEALTHY, false, "");
   }
 
-  /// After this time a wait is a stall.
+  /// After this time a wait concerns the member's clients.
   final long stallNanos;
 
-  private final StoreSpace space;
-  private final LongSupplier syncStallNanos;
-  private final LongSupplier appliedIndex;
-  private final BooleanSupplier installing;
+  final long electionNanos;
+  final StoreSpace space;
+  final LongSupplier appliedIndex;
+  final BooleanSupplier installing;
+
+  private final RaftHandle raft;
+  private final SlowSyncs syncs;
   private final LongSupplier nanoClock;
 
   private long sampledNanos;
+  private long pausedNanos;
   private long commitProgress;
   private long logWaitNanos;
   private long storeWaitNanos;
   private long snapshotWaitNanos;
-  private long slowUntilNanos;
+  private long longestWaitNanos;
+  private long lastFaultNanos;
+  private long lastFullNanos;
+  private boolean wasFull;
+  private @Nullable DiskFault diskFault;
 
   private int incomingSnapshots;
   private long snapshotIndex;
   private long snapshotEndedNanos;
 
-  /// @param syncStallNanos how long the WAL has waited for its disk
   /// @param installing whether the apply loop is installing a snapshot
   public LocalFaults(
       StoreSpace space,
-      LongSupplier syncStallNanos,
+      RaftHandle raft,
+      SlowSyncs syncs,
       LongSupplier appliedIndex,
       BooleanSupplier installing,
       long electionNanos,
       LongSupplier nanoClock) {
     this.space = space;
-    this.syncStallNanos = syncStallNanos;
+    this.raft = raft;
+    this.syncs = syncs;
     this.appliedIndex = appliedIndex;
     this.installing = installing;
+    this.electionNanos = electionNanos;
     this.nanoClock = nanoClock;
     this.stallNanos = Math.max(MIN_STALL_NANOS, 2 * electionNanos);
     this.sampledNanos = nanoClock.getAsLong();
-    this.slowUntilNanos = sampledNanos;
+    this.lastFaultNanos = sampledNanos - TRUST_NANOS;
+    this.lastFullNanos = lastFaultNanos;
   }
 
   /// The leader has begun to send a snapshot. [#snapshotEnded] must follow.
@@ -79,51 +98,103 @@ public final class LocalFaults {
     snapshotEndedNanos = nanoClock.getAsLong();
   }
 
-  long appliedIndex() {
-    return appliedIndex.getAsLong();
-  }
-
   /// Measures the waits. Called every [MemberHealth#PERIOD_NANOS].
   synchronized void sample() {
     long now = nanoClock.getAsLong();
-    // A late timer shows that the process was paused or had no CPU, which is not the disk's fault.
-    long ran = now - sampledNanos > 2 * MemberHealth.PERIOD_NANOS ? 0 : now - sampledNanos;
+    long paused = raft.pausedNanos();
+    long passed = now - sampledNanos;
+    long ran = Math.max(0, passed - (paused - pausedNanos));
     sampledNanos = now;
+    pausedNanos = paused;
+
     long progress = space.commitProgress();
-    logWaitNanos = Math.min(logWaitNanos + ran, syncStallNanos.getAsLong());
+    long syncStall = raft.syncStallNanos();
+    // A sync that was under way during a pause says nothing about the disk.
+    long longestSync = Math.min(syncs.takeLongestNanos(), logWaitNanos + ran);
+    logWaitNanos = Math.min(logWaitNanos + ran, syncStall);
     storeWaitNanos =
         progress == commitProgress ? Math.min(storeWaitNanos + ran, space.stallNanos()) : 0;
     commitProgress = progress;
     snapshotWaitNanos = awaitsSnapshot() ? snapshotWaitNanos + ran : 0;
-    if (Math.max(logWaitNanos, storeWaitNanos) >= stallNanos / 2) {
-      slowUntilNanos = now + stallNanos;
+
+    long faded = (long) (longestWaitNanos * StrictMath.pow(0.5, passed / HALF_LIFE_NANOS));
+    longestWaitNanos = Math.max(faded, Math.max(longestSync, diskWaitNanos()));
+    boolean full = space.isStuck();
+    // A store finds its disk full at its next commit, so the followers get a period for theirs.
+    diskFault = findDiskFault(full && wasFull, syncs.areSlow(now, syncStall));
+    wasFull = full;
+    if (full) {
+      lastFullNanos = now;
+    }
+    if (full || diskFault != null) {
+      lastFaultNanos = now;
     }
   }
 
-  /// Returns the worst fault that the member has now.
+  private @Nullable DiskFault findDiskFault(boolean full, boolean slow) {
+    String shortage = full ? space.shortage() : null;
+    if (shortage != null) {
+      return new DiskFault(Kind.FULL, shortage, 0);
+    }
+    long wait = diskWaitNanos();
+    if (wait > electionNanos) {
+      boolean ofLog = wait == logWaitNanos;
+      return new DiskFault(
+          ofLog ? Kind.WAL_STALLED : Kind.STORE_STALLED,
+          "the disk of the %s has not answered for %dms"
+              .formatted(ofLog ? "log" : "store", wait / 1_000_000),
+          wait - electionNanos);
+    }
+    if (slow) {
+      String reason =
+          "the p99 of the log's syncs has been above --leader-fsync-limit for %ds"
+              .formatted(SlowSyncs.SECONDS);
+      return new DiskFault(Kind.SLOW, reason, syncs.limitNanos);
+    }
+    return null;
+  }
+
+  /// How long the WAL or the store had waited for the disk at the last sample.
+  synchronized long diskWaitNanos() {
+    return Math.max(logWaitNanos, storeWaitNanos);
+  }
+
+  /// The fault that the disks had at the last sample.
+  synchronized @Nullable DiskFault diskFault() {
+    return diskFault;
+  }
+
+  synchronized MemberState.Disk disk() {
+    long now = nanoClock.getAsLong();
+    return new MemberState.Disk(longestWaitNanos, now - lastFaultNanos, now - lastFullNanos);
+  }
+
+  /// Returns what keeps the member from serving now. A fault ends with its cause, also between two
+  /// samples.
   synchronized Fault worst() {
-    boolean logStalled = logWaitNanos >= stallNanos;
-    boolean stalled = logStalled || storeWaitNanos >= stallNanos;
-    boolean lacksSnapshot = snapshotWaitNanos >= stallNanos && awaitsSnapshot();
+    long ofLog = Math.min(logWaitNanos, raft.syncStallNanos());
+    long ofStore = storeWaitNanos == 0 ? 0 : Math.min(storeWaitNanos, space.stallNanos());
+    long ofSnapshot = awaitsSnapshot() ? snapshotWaitNanos : 0;
+    long wait = Math.max(ofSnapshot, Math.max(ofLog, ofStore));
     String shortage = space.localShortage();
     if (shortage != null) {
-      boolean blocked = stalled || lacksSnapshot || !space.storeTakesMore();
-      return new Fault(blocked ? Fitness.BLOCKED : Fitness.FULL, Cause.SPACE, shortage);
+      boolean blocked = wait >= stallNanos || !space.storeTakesMore();
+      return new Fault(blocked ? Fitness.BLOCKED : Fitness.FULL, true, shortage);
     }
-    if (stalled) {
-      String reason = "the disk of the " + (logStalled ? "WAL" : "store") + " does not respond";
-      return new Fault(Fitness.BLOCKED, Cause.STALL, reason);
+    if (wait < stallNanos) {
+      return Fault.NONE;
     }
-    if (lacksSnapshot) {
-      return new Fault(Fitness.BLOCKED, Cause.SNAPSHOT, "it waits for the leader's snapshot");
-    }
-    boolean slow = nanoClock.getAsLong() - slowUntilNanos < 0;
-    return slow ? new Fault(Fitness.SLOW, Cause.STALL, "its disk is slow") : Fault.NONE;
+    return new Fault(
+        wait < STALLS_UNTIL_BLOCKED * stallNanos ? Fitness.STALLED : Fitness.BLOCKED,
+        false,
+        wait == ofLog || wait == ofStore
+            ? "the disk of the " + (wait == ofLog ? "WAL" : "store") + " does not respond"
+            : "it waits for the leader's snapshot");
   }
 
   private boolean awaitsSnapshot() {
     boolean offered =
         incomingSnapshots > 0 || nanoClock.getAsLong() - snapshotEndedNanos < SNAPSHOT_RETRY_NANOS;
-    return installing.getAsBoolean() || (offered && appliedIndex() < snapshotIndex);
+    return installing.getAsBoolean() || (offered && appliedIndex.getAsLong() < snapshotIndex);
   }
 }

@@ -1,77 +1,100 @@
 package dev.etcdj.server.cluster.health;
 
 import com.google.errorprone.annotations.ThreadSafe;
-import dev.etcdj.server.cluster.health.LocalFaults.Cause;
 import dev.etcdj.server.cluster.health.LocalFaults.Fault;
 import dev.etcdj.server.consensus.peer.MemberCalls;
 import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.consensus.propose.Connections;
 import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.membership.Member;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Tells whether a member can serve. Client calls, probes, `Status`, leadership transfers and the
-/// quorum checks of membership changes all ask here. No method blocks.
+/// Tells whether a member can serve or lead. Client calls, probes, `Status`, leadership transfers
+/// and the quorum checks of membership changes all ask here. No method blocks.
 ///
-/// A member that cannot serve sheds its clients only while a connected voter has a strictly better
-/// [Fitness]. So the best member never sheds, and neither do members that share a fault.
+/// A member that cannot serve sheds calls only while a connected voter is better off. So the best
+/// member never sheds, and neither do members that share a fault.
 @ThreadSafe
 public final class MemberHealth implements Connections {
-  /// Where members receive each other's reports.
+  /// Where members ask for each other's state.
   public static final String PATH = "/members/health";
 
   /// The time between two periodic checks.
   public static final long PERIOD_NANOS = 500_000_000L;
 
+  /// A member without trouble asks the others at every fourth check, and else at each.
+  private static final int CHECKS_PER_QUERY = 4;
+
   private static final Logger LOG = LoggerFactory.getLogger(MemberHealth.class);
 
-  private record State(Fault fault, boolean sheds) {}
+  /// What this member tells the others, apart from its faults.
+  public record Self(int priority, boolean acceptsCheckpoints, BooleanSupplier corrupt) {}
+
+  /// A voter that could take over leadership now.
+  ///
+  /// @param disk null for etcd
+  /// @param aheadEntries by how much its WAL is ahead of the leader's
+  public record Successor(
+      long id, int priority, MemberState.@Nullable Disk disk, long aheadEntries) {}
+
+  private record Verdict(Fault fault, Shedding shedding) {
+    static final Verdict HEALTHY = new Verdict(Fault.NONE, Shedding.NONE);
+  }
 
   private final LocalFaults faults;
+  private final Self self;
   private final RaftHandle raft;
   private final MemberCalls calls;
   private final Connections connections;
-  private final PeerFitness peers;
+  private final PeerStates peers;
   private final LongSupplier nanoClock;
-  private final List<Consumer<Boolean>> listeners = new CopyOnWriteArrayList<>();
+  private final List<Consumer<Boolean>> sheddingListeners = new CopyOnWriteArrayList<>();
+  private final List<Runnable> checkListeners = new CopyOnWriteArrayList<>();
 
   /// Written under the monitor. The event loops read it for each call.
-  private volatile State state = new State(Fault.NONE, false);
+  private volatile Verdict verdict = Verdict.HEALTHY;
 
   /// When a leader was last known. The peers' event loop reads it.
   private volatile long leaderNanos;
 
-  // Guarded by this.
-  private long faultBeganNanos;
-  private long roundBeganNanos;
-  private long roundIndex;
+  /// The commit index at the check before the last. The raft loop and the event loops read it.
+  private volatile long settledIndex;
 
   // Owned by the timers.
-  private long reportUntilNanos;
-  private boolean shedAtLastCheck;
+  private long committedIndex;
+  private long checks;
+  private Shedding lastShedding = Shedding.NONE;
+  private boolean shedForAPeriod;
   private boolean announced;
 
   public MemberHealth(
       LocalFaults faults,
+      Self self,
       RaftHandle raft,
       MemberCalls calls,
       Connections connections,
       LongSupplier nanoClock) {
     this.faults = faults;
+    this.self = self;
     this.raft = raft;
     this.calls = calls;
     this.connections = connections;
-    this.peers = new PeerFitness(calls, faults.stallNanos, nanoClock);
+    this.peers = new PeerStates(calls, faults, nanoClock);
     this.nanoClock = nanoClock;
     this.leaderNanos = nanoClock.getAsLong();
-    this.reportUntilNanos = leaderNanos;
   }
 
   /// Begins the periodic checks.
@@ -79,21 +102,51 @@ public final class MemberHealth implements Connections {
     var _ = timers.every(PERIOD_NANOS, this::check);
   }
 
+  /// Passes the path and the handler of each route on which members ask for this one's state.
+  public void addPeerRoutes(BiConsumer<String, PeerServer.Answering> routes) {
+    routes.accept(PATH, this::serve);
+    new ReleasedRoutes(calls, this::ownState, faults.electionNanos).addTo(routes);
+  }
+
+  /// Runs `listener` after each periodic check, on the timers' thread.
+  public void afterEachCheck(Runnable listener) {
+    checkListeners.add(listener);
+  }
+
   /// Calls `listener` on the timers' thread: with true at each check while the member sheds its
   /// clients, and once with false afterwards.
   public void onShedding(Consumer<Boolean> listener) {
-    listeners.add(listener);
+    sheddingListeners.add(listener);
+  }
+
+  public LocalFaults faults() {
+    return faults;
+  }
+
+  public PeerStates peers() {
+    return peers;
   }
 
   /// Returns why this member cannot serve, or null if it can.
   public @Nullable String reason() {
     Fault fault = current().fault();
-    return fault.fitness().canServe() ? null : fault.reason();
+    return fault.fitness() == Fitness.HEALTHY ? null : fault.reason();
   }
 
-  /// Whether this member's clients should go to another member.
+  /// Which calls should go to another member.
+  public Shedding shedding() {
+    return current().shedding();
+  }
+
+  /// See [Shedding#shedsClients].
   public boolean shedsClients() {
-    return current().sheds();
+    return shedding().shedsClients();
+  }
+
+  /// Whether the last two checks found that calls should go elsewhere, so that open ones should end
+  /// too. On the timers' thread.
+  public boolean hasShedForAPeriod() {
+    return shedForAPeriod;
   }
 
   /// Whether this member applies no entries, so that whatever waits for one would hang.
@@ -101,10 +154,21 @@ public final class MemberHealth implements Connections {
     return current().fault().fitness() == Fitness.BLOCKED;
   }
 
+  /// Whether a snapshot is replacing the store, which cannot be read meanwhile.
+  public boolean isInstalling() {
+    return faults.installing.getAsBoolean();
+  }
+
+  /// The fault for which this member should not lead, as of the last check; null if it has none.
+  public @Nullable DiskFault diskFault() {
+    return faults.diskFault();
+  }
+
   @Override
   public boolean canServe(long id) {
-    Fitness fitness = id == calls.membership().self() ? current().fault().fitness() : peers.of(id);
-    return fitness == null || fitness.canServe();
+    Fitness fitness =
+        id == calls.membership().self() ? current().fault().fitness() : peers.fitness(id);
+    return fitness == null || fitness == Fitness.HEALTHY;
   }
 
   @Override
@@ -112,49 +176,114 @@ public final class MemberHealth implements Connections {
     return connections.activeSince(id);
   }
 
-  /// Takes another member's report, and responds with this member's.
-  public void serve(byte[] request, PeerCalls.Answer answer) {
-    // A member that has been cut off from the leader is no better place for clients.
-    boolean cutOff =
-        !raft.view().hasLeader() && nanoClock.getAsLong() - leaderNanos > peers.validNanos;
-    Fitness own = cutOff ? Fitness.BLOCKED : current().fault().fitness();
-    peers.serve(request, answer, own, faults.appliedIndex());
+  /// Returns the voters that are connected, caught up and able to lead: the highest priority first,
+  /// so that no second transfer follows, and then the longest log.
+  ///
+  /// @param matches see [RaftHandle#matchIndexes]
+  /// @param maxAgeNanos of a voter's response
+  public List<Successor> successors(Map<Long, Long> matches, long maxAgeNanos) {
+    long ownMatch = matches.getOrDefault(calls.membership().self(), 0L);
+    List<Successor> found = new ArrayList<>();
+    for (Member voter : connectedVoters()) {
+      PeerStates.Report report = peers.last(voter.id());
+      long match = matches.getOrDefault(voter.id(), -1L);
+      if (report != null
+          && nanoClock.getAsLong() - report.askedNanos() <= maxAgeNanos
+          && report.caughtUp()
+          && match >= settledIndex
+          && report.state().priority() != MemberState.CANNOT_LEAD
+          && canServe(voter.id())) {
+        MemberState state = report.state();
+        found.add(new Successor(voter.id(), state.priority(), state.disk(), match - ownMatch));
+      }
+    }
+    found.sort(
+        Comparator.comparingInt(Successor::priority)
+            .thenComparingLong(Successor::aheadEntries)
+            .reversed());
+    return found;
+  }
+
+  private MemberState ownState() {
+    Fitness fitness = current().fault().fitness();
+    boolean canLead = fitness == Fitness.HEALTHY && !self.corrupt().getAsBoolean();
+    return new MemberState(
+        fitness,
+        faults.appliedIndex.getAsLong(),
+        canLead ? self.priority() : MemberState.CANNOT_LEAD,
+        faults.disk(),
+        faults.space.index().shareBytes(),
+        self.acceptsCheckpoints());
+  }
+
+  private void serve(byte[] request, PeerCalls.Answer answer) {
+    calls.serve(
+        request,
+        3,
+        answer,
+        query -> {
+          long sender = query.getLong();
+          Fitness ofSender = Fitness.ofCode(query.getLong());
+          peers.heard(sender, ofSender);
+          // A member that is cut off from the leader is no better place for the sender's clients.
+          boolean cutOff =
+              ofSender != Fitness.HEALTHY
+                  && !raft.view().hasLeader()
+                  && !peers.isValid(leaderNanos);
+          return (cutOff ? ownState().with(Fitness.BLOCKED) : ownState()).encode();
+        });
   }
 
   /// Examines the member now, for a caller that has seen a sign of a fault.
   public void refresh() {
-    Fitness before = state.fault().fitness();
+    Fitness before = verdict.fault().fitness();
     if (update().fault().fitness() != before) {
-      report();
+      askOthers(true);
     }
   }
 
   /// A member that serves pays only volatile reads. Another is examined again, so that it takes
-  /// clients as soon as it should.
-  private State current() {
-    if (!state.fault().fitness().canServe()) {
+  /// calls as soon as it can.
+  private Verdict current() {
+    if (verdict.fault().fitness() != Fitness.HEALTHY) {
       refresh();
     }
-    return state;
+    return verdict;
   }
 
   private void check() {
-    long now = nanoClock.getAsLong();
     if (raft.view().hasLeader()) {
-      leaderNanos = now;
+      leaderNanos = nanoClock.getAsLong();
     }
+    settledIndex = committedIndex;
+    committedIndex = raft.view().committed();
+    faults.space.look();
     faults.sample();
-    peers.expireReports();
-    State found = update();
-    if (found.fault().fitness() != Fitness.HEALTHY) {
-      reportUntilNanos = now + peers.validNanos;
+    peers.forgetRemoved();
+    Fitness before = verdict.fault().fitness();
+    Verdict found = update();
+    // A leader needs fresh responses by the time its wait has become a fault.
+    boolean trouble =
+        before != Fitness.HEALTHY
+            || found.fault().fitness() != Fitness.HEALTHY
+            || faults.space.isStuck()
+            || faults.diskFault() != null
+            || faults.diskWaitNanos() > Math.max(0, faults.electionNanos - PERIOD_NANOS);
+    askOthers(trouble || checks++ % CHECKS_PER_QUERY == 0);
+    // Open calls get one period, in which the others can tell that they have the fault too.
+    announce(found.shedding().shedsClients() && lastShedding.shedsClients(), found.fault());
+    shedForAPeriod = found.shedding() != Shedding.NONE && lastShedding != Shedding.NONE;
+    lastShedding = found.shedding();
+    checkListeners.forEach(Runnable::run);
+  }
+
+  /// @param all false: only those that have never responded
+  private void askOthers(boolean all) {
+    for (Member member : calls.membership().members()) {
+      if (isConnected(member) && (all || peers.last(member.id()) == null)) {
+        peers.ask(member, verdict.fault().fitness(), settledIndex);
+      }
     }
-    if (now - reportUntilNanos < 0) {
-      report();
-    }
-    // Open calls get one period, in which the others can report that they have the fault too.
-    announce(found.sheds() && shedAtLastCheck, found.fault());
-    shedAtLastCheck = found.sheds();
   }
 
   private void announce(boolean sheds, Fault fault) {
@@ -166,70 +295,39 @@ public final class MemberHealth implements Connections {
       LOG.info("this member accepts clients again");
     }
     if (sheds || announced) {
-      listeners.forEach(listener -> listener.accept(sheds));
+      sheddingListeners.forEach(listener -> listener.accept(sheds));
     }
     announced = sheds;
   }
 
-  private void report() {
-    for (Member voter : connectedVoters()) {
-      peers.report(voter, state.fault().fitness(), faults.appliedIndex());
-    }
+  private boolean isConnected(Member member) {
+    return member.id() != calls.membership().self() && activeSince(member.id()) != 0;
   }
 
   private List<Member> connectedVoters() {
-    return calls.otherVoters().stream().filter(voter -> activeSince(voter.id()) != 0).toList();
+    return calls.otherVoters().stream().filter(this::isConnected).toList();
   }
 
-  private synchronized State update() {
-    long now = nanoClock.getAsLong();
-    State before = state;
+  private synchronized Verdict update() {
     Fault fault = faults.worst();
-    State next = new State(fault, false);
-    if (before.fault().fitness() == Fitness.HEALTHY) {
-      faultBeganNanos = now;
+    Shedding shedding;
+    if (fault.fitness() == Fitness.HEALTHY || !hasBetterVoter(fault.fitness())) {
+      shedding = Shedding.NONE;
+    } else if (fault.lacksSpace()) {
+      shedding = Shedding.ALL_CALLS;
+    } else {
+      shedding =
+          fault.fitness() == Fitness.BLOCKED ? Shedding.WAITING_CALLS : Shedding.RETRIED_CALLS;
     }
-    if (!fault.fitness().canServe()) {
-      beginRound(now);
-      next = new State(fault, hasBetterVoter(fault, now));
-    } else if (before.sheds()
-        && before.fault().cause() != Cause.SNAPSHOT
-        && !hasRecovered(fault, now)) {
-      Fault recovering =
-          new Fault(Fitness.RECOVERING, fault.cause(), "it is catching up after a fault");
-      if (hasBetterVoter(recovering, now)) {
-        next = new State(recovering, true);
-      }
-    }
-    state = next;
-    return next;
+    verdict = new Verdict(fault, shedding);
+    return verdict;
   }
 
-  /// A member has recovered after a round without a fault in which it applied all that was
-  /// committed before the round. So a fault that comes and goes does not draw clients back.
-  private boolean hasRecovered(Fault fault, long now) {
-    if (fault.fitness() != Fitness.HEALTHY || now - roundBeganNanos < faults.stallNanos) {
-      return false;
-    }
-    boolean caughtUp = faults.appliedIndex() >= roundIndex;
-    beginRound(now);
-    return caughtUp;
-  }
-
-  private void beginRound(long now) {
-    roundBeganNanos = now;
-    // A follower's commit index ends where its own log does.
-    roundIndex = Math.max(raft.view().committed(), peers.highestAppliedIndex());
-  }
-
-  private boolean hasBetterVoter(Fault own, long now) {
-    // A voter with a fault would have reported it, so silence is good until a response is overdue.
-    boolean trustsSilence = now - faultBeganNanos < peers.validNanos;
+  private boolean hasBetterVoter(Fitness own) {
     for (Member voter : connectedVoters()) {
-      Fitness other = peers.of(voter.id());
-      // When all disks stall together, the others are only a moment behind this member.
-      boolean sharesStall = own.cause() == Cause.STALL && other == Fitness.SLOW;
-      if (other == null ? trustsSilence : other.isBetterThan(own.fitness()) && !sharesStall) {
+      Fitness other = peers.fitness(voter.id());
+      // A full member still serves reads.
+      if (other == Fitness.HEALTHY || (other == Fitness.FULL && own == Fitness.BLOCKED)) {
         return true;
       }
     }

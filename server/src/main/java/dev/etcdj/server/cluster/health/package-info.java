@@ -1,11 +1,12 @@
-/// Decides whether this member can serve, and whether its clients are better off at another one.
+/// Judges whether this member can serve and lead, and whether another one is better off.
 ///
-/// Read in this order: [Fitness], [LocalFaults] (what is wrong with this member), [PeerFitness]
-/// (what the others report), [MemberHealth] (the decision that the rest of the server uses).
+/// Read in this order: [LocalFaults] and [SlowSyncs] (what is wrong with this member),
+/// [MemberState] and [PeerStates] (what members tell each other), [MemberHealth] (the verdict that
+/// the rest of the server uses), [ReleasedRoutes] (the same state for earlier releases).
 ///
-/// The periodic check runs on `timers`, reports arrive on the peers' event loop, and any thread may
-/// ask. `MemberHealth` takes its monitor before those of the other two, and holds none while it
-/// sends a report or calls a listener.
+/// The periodic check runs on `timers`, responses arrive on the peers' event loop, and any thread
+/// may ask. `MemberHealth` takes its monitor before that of `LocalFaults`, and holds neither while
+/// it sends a query or calls a listener.
 @NullMarked
 package dev.etcdj.server.cluster.health;
 

@@ -8,13 +8,9 @@ package dev.etcdj.server.consensus.raftnode;
 ///
 /// The raft loop reports; any thread may ask.
 final class LeaderDoubt {
-  /// A tick that is later than so many shows a pause.
-  private static final int PAUSE_TICKS = 3;
-
   /// For the tick that is under way, and for the time that the last answers took to come.
   private static final int MARGIN_TICKS = 2;
 
-  private final long intervalNanos;
   private final int electionTicks;
   private int ticksLeft;
 
@@ -22,24 +18,19 @@ final class LeaderDoubt {
   private volatile boolean doubts;
 
   LeaderDoubt(RaftLoop.Ticks ticks) {
-    this.intervalNanos = ticks.intervalNanos();
     this.electionTicks = ticks.electionTicks();
   }
 
   /// One tick of raft's clock, after raft has seen it.
-  void tick(long lateNanos, long quorumSilentTicks) {
-    if (lateNanos > PAUSE_TICKS * intervalNanos) {
-      begin();
-    } else {
-      ticksLeft = Math.max(0, ticksLeft - 1);
-      doubts = ticksLeft > 0 || quorumSilentTicks >= electionTicks - MARGIN_TICKS;
-    }
+  void tick(long quorumSilentTicks) {
+    ticksLeft = Math.max(0, ticksLeft - 1);
+    doubts = ticksLeft > 0 || quorumSilentTicks >= electionTicks - MARGIN_TICKS;
   }
 
   /// The leader has stood still, or asks another member to take over. It doubts until the second
   /// check of the quorum: the first still counts answers from before.
   void begin() {
-    ticksLeft = 2 * electionTicks;
+    ticksLeft = 2 * electionTicks + 1;
     doubts = true;
   }
 

@@ -78,7 +78,10 @@ public interface RaftHandle {
   /// waits. As of the loop's last tick.
   long syncStallNanos();
 
-  /// Reading of the injected nano clock at the loop's last tick (LEASE-52).
+  /// For how long the process has not run since the start, in nanoseconds. It counts pauses of more
+  /// than three heartbeat intervals.
+  long pausedNanos();
+
   long lastTickNanos();
 
   /// Whether the loop has stood still, or has offered its leadership to another member, within its

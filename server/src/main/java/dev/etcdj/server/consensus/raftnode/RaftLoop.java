@@ -208,12 +208,16 @@ public final class RaftLoop implements Agent, RaftHandle {
     if (schedule.nanosUntilDue(now) > 0) {
       return false;
     }
+    if (schedule.isPaused(now)) {
+      // Before the pause is over for those who ask.
+      doubt.begin();
+    }
     long lateNanos = schedule.take(now);
     if (lateNanos > schedule.intervalNanos() && view().isLeader()) {
       lateHeartbeats.increment();
     }
     node.tick();
-    doubt.tick(lateNanos, node.quorumSilentTicks());
+    doubt.tick(node.quorumSilentTicks());
     transfer.tick();
     leaderLoss.tick();
     pump.tick();
@@ -587,11 +591,16 @@ public final class RaftLoop implements Agent, RaftHandle {
 
   @Override
   public long lastTickNanos() {
-    return schedule.lastNanos();
+    return schedule.nextNanos() - schedule.intervalNanos();
+  }
+
+  @Override
+  public long pausedNanos() {
+    return schedule.pausedNanos(nanoClock.getAsLong());
   }
 
   @Override
   public boolean mayHaveSuccessor() {
-    return doubt.doubts();
+    return schedule.isPaused(nanoClock.getAsLong()) || doubt.doubts();
   }
 }

@@ -1,20 +1,24 @@
 package dev.etcdj.server.consensus.raftnode;
 
-/// When raft's clock ticks. Time during which the process did not run is not made up: a burst of
-/// ticks would only make a member that was paused campaign.
+/// When raft's clock ticks, and the member's one detector of pauses: a tick that is very late shows
+/// that the process did not run. That time is not made up, because a burst of ticks would only make
+/// a member that was paused campaign.
 ///
-/// The raft loop ticks; any thread may ask about past ticks.
+/// The raft loop ticks; any thread may ask about pauses.
 final class TickSchedule {
-  private final long intervalNanos;
-  private long nextNanos;
+  /// A tick that is later than so many shows a pause.
+  private static final int PAUSE_TICKS = 3;
 
-  // Read by those who renew leases.
-  private volatile long lastNanos;
+  private final long intervalNanos;
+
+  // Written under the monitor. Whoever renews a lease reads it without.
+  private volatile long nextNanos;
+
+  private long pausedNanos;
 
   TickSchedule(RaftLoop.Ticks ticks) {
     this.intervalNanos = ticks.intervalNanos();
-    this.lastNanos = ticks.nanoClock().getAsLong();
-    this.nextNanos = lastNanos + intervalNanos;
+    this.nextNanos = ticks.nanoClock().getAsLong() + intervalNanos;
   }
 
   /// 0 when a tick is due.
@@ -25,15 +29,26 @@ final class TickSchedule {
   /// Takes the tick that is due.
   ///
   /// @return by how many nanoseconds it is late
-  long take(long now) {
+  synchronized long take(long now) {
     long late = now - nextNanos;
-    lastNanos = now;
+    pausedNanos = pausedNanos(now);
     nextNanos = Math.max(nextNanos + intervalNanos, now + intervalNanos / 2);
     return late;
   }
 
-  long lastNanos() {
-    return lastNanos;
+  /// Whether a pause has lasted until `now`. Another thread may run before the raft loop does.
+  boolean isPaused(long now) {
+    return now - nextNanos > PAUSE_TICKS * intervalNanos;
+  }
+
+  /// The length of all pauses up to `now`.
+  synchronized long pausedNanos(long now) {
+    return pausedNanos + (isPaused(now) ? now - nextNanos : 0);
+  }
+
+  /// When the next tick is due.
+  long nextNanos() {
+    return nextNanos;
   }
 
   long intervalNanos() {

@@ -1,6 +1,6 @@
 package dev.etcdj.server.member.replica;
 
-import dev.etcdj.server.cluster.lease.CheckpointSupport;
+import dev.etcdj.server.cluster.health.PeerStates;
 import dev.etcdj.server.cluster.lease.LeadershipCheck;
 import dev.etcdj.server.cluster.lease.LeaseCheckpointer;
 import dev.etcdj.server.cluster.lease.LeaseExpirer;
@@ -21,7 +21,6 @@ final class LeaseTasks {
   final LeaseRenewals renewals;
   final LeaseHandOver handOver;
   final LeaseExpirer expirer;
-  private final CheckpointSupport checkpointSupport;
   private final LeaseCheckpointer checkpointer;
 
   LeaseTasks(
@@ -29,6 +28,7 @@ final class LeaseTasks {
       RaftLoop raft,
       StateMachine machine,
       PeerCalls calls,
+      PeerStates peers,
       LongSupplier clock) {
     long electionNanos = config.timing().electionNanos();
     LeadershipCheck leadership =
@@ -54,30 +54,23 @@ final class LeaseTasks {
             machine.proposer(),
             () -> machine.state().auth().current().member(),
             config.timing().requestTimeoutNanos());
-    this.checkpointSupport =
-        new CheckpointSupport(
-            config.features().has(Feature.LEASE_CHECKPOINT),
-            machine.state().leases(),
-            machine.membership(),
-            calls);
+    boolean checkpoints = config.features().has(Feature.LEASE_CHECKPOINT);
     this.checkpointer =
         new LeaseCheckpointer(
             machine.lessor(),
             leadership,
             machine.proposer(),
-            checkpointSupport::isUnanimous,
+            () -> checkpoints && peers.allAcceptCheckpoints(),
             config.limits().maxRequestBytes());
   }
 
   void start(Timers timers) {
     expirer.start(timers);
-    checkpointSupport.start(timers);
     checkpointer.start(timers);
   }
 
   void addPeerRoutes(BiConsumer<String, PeerServer.Answering> routes) {
     LeaseRoutes.serve(routes, renewals);
     routes.accept(LeaseHandOver.PATH, handOver::serve);
-    routes.accept(CheckpointSupport.PATH, checkpointSupport::serve);
   }
 }

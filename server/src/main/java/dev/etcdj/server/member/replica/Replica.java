@@ -21,11 +21,11 @@ import dev.etcdj.server.cluster.capacity.IndexShares;
 import dev.etcdj.server.cluster.corruption.CorruptAlarm;
 import dev.etcdj.server.cluster.corruption.EffectCheck;
 import dev.etcdj.server.cluster.corruption.RollbackCheck;
+import dev.etcdj.server.cluster.health.LocalFaults;
 import dev.etcdj.server.cluster.health.MemberHealth;
+import dev.etcdj.server.cluster.health.SlowSyncs;
 import dev.etcdj.server.cluster.leadership.DiskHandOver;
-import dev.etcdj.server.cluster.leadership.DiskWatch;
 import dev.etcdj.server.cluster.leadership.LeaderPriority;
-import dev.etcdj.server.cluster.leadership.SlowSyncs;
 import dev.etcdj.server.cluster.lease.LeaseHandOver;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
@@ -55,7 +55,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.IntUnaryOperator;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -92,9 +91,6 @@ public final class Replica implements AutoCloseable {
   private final ClusterWatchBacklog watchBacklog;
   private final Admission admission;
   private final MemberHealth health;
-  private final DiskWatch diskWatch;
-  private final DiskHandOver diskHandOver;
-  private final LeaderPriority leaderPriority;
   private final LeaseTasks leaseTasks;
   private final EffectCheck effects;
   private final RollbackCheck rollbacks;
@@ -194,46 +190,30 @@ public final class Replica implements AutoCloseable {
             new Admission.Load(
                 machine.proposer()::applyNanosPerEntry, watches::revision, watchBacklog::report),
             new Admission.Clock(clock, machine.timers()::after));
-    this.diskWatch =
-        new DiskWatch(
-            machine.space(),
-            raft::syncStallNanos,
-            now -> syncs.slowSeconds(now, raft.syncStallNanos()),
-            electionNanos,
-            clock);
+    int priority = config.timing().leaderPriority();
     this.health =
         new MemberHealth(
-            machine.faults(),
+            new LocalFaults(
+                machine.space(),
+                raft,
+                syncs,
+                machine.applier()::appliedIndex,
+                applyLoop()::isInstalling,
+                electionNanos,
+                clock),
+            new MemberHealth.Self(
+                priority,
+                config.features().has(Feature.LEASE_CHECKPOINT),
+                () -> stores.alarms().isActive(self, AlarmType.CORRUPT)),
             raft,
             new MemberCalls(membership(), seams.calls()),
             seams.peers()::activeSince,
             clock);
-    BooleanSupplier unfit =
-        () -> stores.alarms().isActive(self, AlarmType.CORRUPT) || !health.canServe(self);
-    this.diskHandOver =
-        new DiskHandOver(
-            diskWatch,
-            new DiskHandOver.Self(
-                config.timing().leaderPriority(), machine.applier()::appliedIndex, unfit),
-            raft,
-            membership(),
-            seams.peers()::activeSince,
-            seams.calls(),
-            electionNanos,
-            clock);
-    this.leaderPriority =
-        new LeaderPriority(
-            config.timing().leaderPriority(),
-            raft,
-            membership(),
-            seams.peers()::activeSince,
-            machine.applier()::appliedIndex,
-            () -> diskWatch.isTrusted() && !unfit.getAsBoolean(),
-            seams.calls(),
-            clock);
+    health.afterEachCheck(new DiskHandOver(health, raft, clock)::look);
+    health.afterEachCheck(new LeaderPriority(priority, health, raft, clock)::look);
 
     // What only a leader does, or a member that lives.
-    this.leaseTasks = new LeaseTasks(config, raft, machine, seams.calls(), clock);
+    this.leaseTasks = new LeaseTasks(config, raft, machine, seams.calls(), health.peers(), clock);
     this.effects =
         new EffectCheck(
             applyLoop(),
@@ -254,7 +234,7 @@ public final class Replica implements AutoCloseable {
             wakeups.watermarks(),
             seams.calls(),
             clock);
-    this.indexShares = new IndexShares(machine.space().index(), membership(), seams.calls());
+    this.indexShares = new IndexShares(machine.space().index(), membership(), health.peers());
   }
 
   private WatchHub.Options watchOptions() {
@@ -392,9 +372,7 @@ public final class Replica implements AutoCloseable {
     effects.start(machine.timers());
     rollbacks.start(machine.timers(), listener::failed);
     indexShares.start(machine.timers());
-    machine.timers().every(DiskHandOver.LOOK_NANOS, diskHandOver::look);
     health.start(machine.timers());
-    leaderPriority.start(machine.timers());
     if (config.timing().initialElectionTickAdvance()) {
       new FirstElection(
               raft,
@@ -445,11 +423,8 @@ public final class Replica implements AutoCloseable {
   public void addPeerRoutes(BiConsumer<String, PeerServer.Answering> routes) {
     leaseTasks.addPeerRoutes(routes);
     routes.accept(EffectCheck.PATH, effects::serve);
-    routes.accept(IndexShares.PATH, indexShares::serve);
     routes.accept(RollbackCheck.PATH, rollbacks::serve);
-    routes.accept(MemberHealth.PATH, health::serve);
-    routes.accept(DiskHandOver.PATH, diskHandOver::serve);
-    routes.accept(LeaderPriority.PATH, leaderPriority::serve);
+    health.addPeerRoutes(routes);
     watchBacklog.serve(routes, admission.window()::report);
   }
 
@@ -520,7 +495,7 @@ public final class Replica implements AutoCloseable {
 
   /// Reacts to a backend that has become full or has free space again. Any thread.
   public void spaceChanged() {
-    var _ = diskWatch.look();
+    machine.space().look();
     health.refresh();
   }
 

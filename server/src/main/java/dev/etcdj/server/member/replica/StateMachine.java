@@ -5,7 +5,6 @@ import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.ReadState;
-import dev.etcdj.server.cluster.health.LocalFaults;
 import dev.etcdj.server.cluster.lease.Lessor;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
@@ -55,7 +54,6 @@ public final class StateMachine implements RaftEvents {
   private final StoreSpace space;
   private final Applier applier;
   private final ApplyLoop applyLoop;
-  private final LocalFaults faults;
   private final Timers timers;
   private final LeaderHistory leaderHistory;
   private final Proposer proposer;
@@ -171,14 +169,6 @@ public final class StateMachine implements RaftEvents {
             limits.queues().apply(),
             drive.wakeApply());
 
-    this.faults =
-        new LocalFaults(
-            space,
-            raft::syncStallNanos,
-            applier::appliedIndex,
-            applyLoop::isInstalling,
-            electionNanos,
-            clock);
     this.timers = new Timers(clock, drive.wakeTimers());
     this.leaderHistory = new LeaderHistory(clock);
     this.proposer =
@@ -292,10 +282,6 @@ public final class StateMachine implements RaftEvents {
 
   public ApplyLoop applyLoop() {
     return applyLoop;
-  }
-
-  public LocalFaults faults() {
-    return faults;
   }
 
   public Timers timers() {

@@ -1,6 +1,7 @@
 package dev.etcdj.server.api.service;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -33,12 +34,15 @@ class ClientSheddingTest {
 
   private final ServiceFixture member = new ServiceFixture();
   private final Pipeline pipeline = member.pipeline();
+  private byte[] apiVersion;
 
   @SuppressWarnings("unchecked")
   private <Q extends MessageLite> TestClient.Exchange call(String method, Q request) {
     String name = method.contains(".") ? method : "etcdserverpb." + method;
     var operation = (UnaryOperation<Q>) pipeline.operations().named(name);
-    TestClient.Exchange exchange = new TestClient(pipeline).call(operation, request);
+    TestClient client = new TestClient(pipeline);
+    client.apiVersion = apiVersion;
+    TestClient.Exchange exchange = client.call(operation, request);
     member.machine.run();
     return exchange;
   }
@@ -56,13 +60,70 @@ class ClientSheddingTest {
     member.machine.memberChanges().add(List.of("http://other:2380"), false, _ -> {});
     member.machine.run();
     member.machine.connections = _ -> 1;
+    member.machine.advance(MemberHealth.PERIOD_NANOS);
   }
 
+  /// A stall that does not pass.
   private void stall() {
+    stall(17);
+  }
+
+  private void stall(int seconds) {
     member.raft.syncStallNanos = 60 * Machine.SECOND;
-    for (int check = 0; check < 5; check++) {
+    for (int check = 0; check < 2 * seconds; check++) {
       member.machine.advance(MemberHealth.PERIOD_NANOS);
     }
+  }
+
+  @Test
+  void aShortStallOnlyDelaysAClientThatDoesNotRetry() {
+    addHealthyVoter();
+    stall(5);
+    member.raft.hold = true;
+    TestClient.Exchange write = call("KV/Put", PUT);
+    stall(5);
+    assertEquals("", write.error);
+    commitHeldEntry();
+    assertNotNull(write.response);
+  }
+
+  @Test
+  void aShortStallSendsAClientThatRetriesElsewhere() {
+    addHealthyVoter();
+    apiVersion = new byte[] {'3'};
+    stall(3);
+    int entries = member.raft.log.size();
+    assertEquals(RETRY, call("KV/Put", PUT).error);
+    assertEquals(RETRY, call("KV/Range", GET).error);
+    assertEquals(entries, member.raft.log.size());
+  }
+
+  @Test
+  void aShortStallLetsALockThatHasBegunGoOn() {
+    addHealthyVoter();
+    apiVersion = new byte[] {'3'};
+    member.raft.hold = true;
+    TestClient.Exchange lock = lock();
+    stall(3);
+    member.raft.hold = false;
+    commitHeldEntry();
+    assertNotNull(lock.response, lock.error);
+  }
+
+  @Test
+  void whatNeedsNoDiskIsServedThroughAnyStall() {
+    addHealthyVoter();
+    apiVersion = new byte[] {'3'};
+    for (int seconds : new int[] {3, 30}) {
+      stall(seconds);
+      assertNotNull(call("KV/Range", GET.toBuilder().setSerializable(true).build()).response);
+      assertFalse(pipeline.shedding().refuses(operation("Lease/LeaseKeepAlive")));
+      assertEquals(seconds == 30, pipeline.shedding().refuses(operation("Watch/Watch")));
+    }
+  }
+
+  private Operation<?> operation(String method) {
+    return pipeline.operations().named("etcdserverpb." + method);
   }
 
   @Test
@@ -86,10 +147,11 @@ class ClientSheddingTest {
   @Test
   void aWaitingReadIsSentElsewhereButAProposedWriteIsNot() {
     addHealthyVoter();
+    apiVersion = new byte[] {'3'};
     member.raft.hold = true;
     TestClient.Exchange read = call("KV/Range", GET);
     TestClient.Exchange write = call("KV/Put", PUT);
-    stall();
+    stall(3);
     assertEquals(RETRY, read.error);
     commitHeldEntry();
     assertNotNull(write.response);
@@ -122,8 +184,9 @@ class ClientSheddingTest {
     assertNotNull(lock().response);
     TestClient.Exchange waiting = lock();
     addHealthyVoter();
+    stall(15);
     member.raft.hold = true;
-    stall();
+    stall(2);
     assertEquals("", waiting.error);
     commitHeldEntry();
     assertEquals(RpcError.STOPPED.text(), waiting.error);
@@ -142,7 +205,8 @@ class ClientSheddingTest {
     TestClient.Exchange downgrade = call("Maintenance/Downgrade", enable.build());
     member.raft.hold = false;
     addHealthyVoter();
-    stall();
+    member.machine.logShortage = "full";
+    stall(3);
     commitHeldEntry();
     assertNotNull(member.machine.state.downgrade().target());
     assertNotNull(downgrade.response, downgrade.error);

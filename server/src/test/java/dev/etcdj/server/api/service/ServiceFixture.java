@@ -18,6 +18,7 @@ import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.memory.SizeLimits;
 import dev.etcdj.server.api.login.Credentials;
 import dev.etcdj.server.api.login.TokenOptions;
+import dev.etcdj.server.cluster.health.HealthCluster;
 import dev.etcdj.server.cluster.health.MemberHealth;
 import dev.etcdj.server.cluster.lease.LeadershipCheck;
 import dev.etcdj.server.cluster.lease.LeaseRenewals;
@@ -77,7 +78,8 @@ final class ServiceFixture {
         new MemberCalls(machine.membership, (_, _, _, _, answer) -> answer.done(404, new byte[0]));
     health =
         new MemberHealth(
-            machine.faults,
+            HealthCluster.faultsOf(machine),
+            new MemberHealth.Self(50, true, () -> false),
             raft,
             calls,
             id -> machine.connections.activeSince(id),

@@ -82,6 +82,7 @@ final class WatchHandlerTest {
     final StreamLifecycle<WatchRequest> call =
         new StreamLifecycle<>(pipeline, operation, this, this);
     final List<WatchResponse> cancellations = new ArrayList<>();
+    final List<String> ending = new ArrayList<>();
     int events;
     int limitBytes;
     long queuedBytes;
@@ -144,6 +145,9 @@ final class WatchHandlerTest {
       queuedBytes += message.serializedSize();
       WatchResponse response = InProcessClient.parse(message, WatchResponse.parser());
       events += response.getEventsCount();
+      if (response.getWatchId() == -1) {
+        ending.add("revision " + response.getHeader().getRevision());
+      }
       if (response.getCanceled()) {
         cancellations.add(response);
       }
@@ -153,7 +157,9 @@ final class WatchHandlerTest {
     public void request(int count) {}
 
     @Override
-    public void sendStatus(@Nullable EtcdException error) {}
+    public void sendStatus(@Nullable EtcdException error) {
+      ending.add(error == null ? "" : error.text());
+    }
 
     @Override
     public Caller caller() {
@@ -526,6 +532,20 @@ final class WatchHandlerTest {
 
     nowNanos += 600 * SECOND;
     assertFalse(isLate());
+  }
+
+  @Test
+  void aQuietWatchLearnsItsRevisionBeforeItMoves() {
+    Client client = new Client(ByteString.copyFromUtf8("quiet"), 0);
+    writeBacklog();
+    fixture.machine.memberChanges().add(List.of("http://other:2380"), false, _ -> {});
+    fixture.machine.run();
+    fixture.machine.connections = _ -> 1;
+    fixture.machine.logShortage = "full";
+    fixture.health.refresh();
+    client.call.endIfMemberSheds();
+    assertEquals(
+        List.of("revision " + store.revision(), "etcdserver: server stopped"), client.ending);
   }
 
   /// Takes a sample, and says whether a write of the current revision would stay in the window.

@@ -14,6 +14,9 @@ import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.EntryType;
+import dev.etcdj.server.cluster.health.HealthCluster;
+import dev.etcdj.server.cluster.health.MemberHealth;
+import dev.etcdj.server.consensus.peer.MemberCalls;
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.MemberJson;
@@ -36,23 +39,25 @@ import org.junit.jupiter.api.Test;
 class IndexSharesTest {
   private static final Consumer<PeerCalls.Answer> ETCD = answer -> answer.done(404, new byte[0]);
   private static final Consumer<PeerCalls.Answer> DOWN = answer -> answer.done(0, new byte[0]);
-  private static final Consumer<PeerCalls.Answer> SILENT = _ -> {};
 
   private final Machine machine = new Machine().bootstrap();
   private final Map<String, Consumer<PeerCalls.Answer>> peers = new HashMap<>();
   private final List<ApplyResult> results = new ArrayList<>();
-  private int requests;
+  private final MemberHealth health =
+      new MemberHealth(
+          HealthCluster.faultsOf(machine),
+          new MemberHealth.Self(50, true, () -> false),
+          machine.raft,
+          new MemberCalls(
+              machine.membership,
+              (urls, _, _, _, answer) -> peers.getOrDefault(urls.getFirst(), DOWN).accept(answer)),
+          _ -> 1,
+          machine.nanos::get);
   private final IndexShares shares =
-      new IndexShares(
-          machine.space.index(),
-          machine.membership,
-          (urls, _, _, _, answer) -> {
-            requests++;
-            peers.getOrDefault(urls.getFirst(), DOWN).accept(answer);
-          });
+      new IndexShares(machine.space.index(), machine.membership, health.peers());
 
   private static Consumer<PeerCalls.Answer> share(long bytes) {
-    return answer -> answer.done(200, ByteBuffer.allocate(Long.BYTES).putLong(bytes).array());
+    return answer -> answer.done(200, ByteBuffer.allocate(64).putLong(48, bytes).array());
   }
 
   @BeforeEach
@@ -64,6 +69,7 @@ class IndexSharesTest {
       machine.raft.commit(EntryType.CONF_CHANGE, new RaftpbConfChangeCodec().encode(add));
     }
     machine.run();
+    health.start(machine.timers);
     shares.start(machine.timers);
   }
 
@@ -72,8 +78,8 @@ class IndexSharesTest {
   }
 
   private void waitSeconds(int seconds) {
-    for (int i = 0; i < seconds; i++) {
-      machine.advance(IndexShares.PERIOD_NANOS);
+    for (int i = 0; i < 2 * seconds; i++) {
+      machine.advance(MemberHealth.PERIOD_NANOS);
     }
   }
 
@@ -96,12 +102,6 @@ class IndexSharesTest {
   private boolean hasAlarm() {
     machine.run();
     return machine.alarms.isActive(ScriptedRaft.SELF, AlarmType.NOSPACE);
-  }
-
-  @Test
-  void nobodyIsAskedWhileThereIsPlenty() {
-    growTo(1);
-    assertEquals(0, requests);
   }
 
   @Test
@@ -145,14 +145,20 @@ class IndexSharesTest {
     machine.space.refuse(1, () -> {});
     assertFalse(hasAlarm());
     others(ETCD, ETCD);
-    waitSeconds(1);
+    waitSeconds(2);
     assertTrue(machine.space.allows(1));
+  }
+
+  /// A member that restarts far behind applies much before anybody has responded.
+  private void growAtOnceTo(int keys) {
+    while (results.size() < keys) {
+      put();
+    }
   }
 
   @Test
   void atTheSizeOfTheExitNothingIsAppliedUntilTheOthersAnswer() {
-    others(SILENT, SILENT);
-    growTo(8);
+    growAtOnceTo(8);
     put();
     assertEquals(8, results.size());
     others(ETCD, ETCD);
@@ -162,24 +168,10 @@ class IndexSharesTest {
 
   @Test
   void orUntilTheyCountAsAbsent() {
-    others(SILENT, SILENT);
-    growTo(8);
-    others(DOWN, DOWN);
+    growAtOnceTo(8);
     waitSeconds(9);
     assertFalse(machine.space.mayApply());
     waitSeconds(1);
     assertTrue(machine.space.mayApply());
-  }
-
-  @Test
-  void theShareIsToldOnlyUnderThisMembersId() {
-    List<String> told = new ArrayList<>();
-    for (long id : List.of(ScriptedRaft.SELF, 2L)) {
-      shares.serve(
-          ByteBuffer.allocate(16).putLong(machine.membership.clusterId()).putLong(id).array(),
-          (status, body) ->
-              told.add(status == 200 ? "" + ByteBuffer.wrap(body).getLong() : "refused"));
-    }
-    assertEquals(List.of("" + Machine.INDEX_BYTES, "refused"), told);
   }
 }

@@ -6,178 +6,64 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.common.reflect.Reflection;
-import dev.etcdj.mvcc.backend.Backend;
-import dev.etcdj.mvcc.backend.BackendOptions;
-import dev.etcdj.mvcc.backend.Bucket;
-import dev.etcdj.mvcc.backend.MemoryBackend;
-import dev.etcdj.mvcc.backend.WriteBatch;
-import dev.etcdj.server.cluster.leadership.DiskHandOver;
-import dev.etcdj.server.cluster.leadership.DiskWatch;
-import dev.etcdj.server.consensus.peer.MemberCalls;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.membership.FixedMembership;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.statemachine.apply.Machine;
-import dev.etcdj.server.statemachine.apply.ScriptedRaft;
-import java.util.ArrayList;
+import dev.etcdj.server.cluster.health.HealthCluster.Node;
+import dev.etcdj.server.cluster.health.HealthCluster.Program;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: a member that cannot serve sheds its clients exactly while another voter is better
-/// off, and a member that is only busy never does.
+/// off. One that is only busy never does, and neither does one whose stall may still pass.
 ///
-/// Method: three state machines exchange their reports in virtual time.
+/// Method: see [HealthCluster].
 class MemberHealthTest {
   private static final String FULL = "the disk is full";
-  private static final List<Member> MEMBERS =
-      Stream.of(1, 2, 3)
-          .map(id -> new Member(id, "m" + id, List.of(String.valueOf(id)), List.of(), false))
-          .toList();
 
-  private enum Program {
-    CURRENT,
-    OLDER_RELEASE,
-    ETCD,
-    SILENT,
-    DOWN
-  }
+  private final HealthCluster cluster = new HealthCluster();
+  private final Node one = cluster.node(1);
+  private final Node two = cluster.node(2);
+  private final Node three = cluster.node(3);
+  private final List<Node> voters = List.of(one, two, three);
 
-  private long nanos;
-  private int calls;
-  private final Node one = new Node(1);
-  private final Node two = new Node(2);
-  private final Node three = new Node(3);
-  private final List<Node> nodes = List.of(one, two, three);
-
-  private final class Node {
-    final int id;
-    final MemoryBackend backend =
-        new MemoryBackend(BackendOptions.of(() -> nanos, () -> {}).withCadence(100, 1));
-    final Machine machine =
-        new Machine(withCommitProgress(), new ScriptedRaft(), (_, _) -> {}, -1, () -> {}, () -> {})
-            .bootstrap();
-    final MemberHealth health;
-    final DiskHandOver disks;
-    final List<Boolean> announced = new ArrayList<>();
-    Program program = Program.CURRENT;
-    boolean stalled;
-    long rowsWritten;
-
-    Node(int id) {
-      this.id = id;
-      FixedMembership members = new FixedMembership(id, 7, MEMBERS, Set.of());
-      PeerCalls peers =
-          (urls, path, body, _, answer) ->
-              node(Long.parseLong(urls.getFirst())).serve(path, body, answer);
-      health =
-          new MemberHealth(
-              machine.faults,
-              machine.raft,
-              new MemberCalls(members, peers),
-              other -> node(other).program == Program.DOWN ? 0 : 1,
-              machine.nanos::get);
-      health.onShedding(announced::add);
-      health.start(machine.timers);
-      disks =
-          new DiskHandOver(
-              new DiskWatch(
-                  machine.space, machine.raft::syncStallNanos, _ -> 0, SECOND, () -> nanos),
-              new DiskHandOver.Self(50, () -> 0, () -> false),
-              machine.raft,
-              members,
-              health,
-              peers,
-              SECOND,
-              () -> nanos);
-    }
-
-    /// A commit in memory takes no time, so the test says how far it has come.
-    private Backend withCommitProgress() {
-      return Reflection.newProxy(
-          Backend.class,
-          (_, method, arguments) ->
-              method.getName().equals("commitProgress")
-                  ? rowsWritten
-                  : method.invoke(backend, arguments));
-    }
-
-    void serve(String path, byte[] body, PeerCalls.Answer answer) {
-      calls++;
-      if (program == Program.CURRENT) {
-        health.serve(body, answer);
-      } else if (program == Program.OLDER_RELEASE && path.equals(DiskHandOver.PATH)) {
-        disks.serve(body, answer);
-      } else {
-        answer.done(program == Program.SILENT ? 0 : 404, new byte[0]);
-      }
-    }
-
-    void fillMemtables() {
-      while (backend.hasRoom()) {
-        WriteBatch batch = backend.begin();
-        batch.put(Bucket.META, new byte[1], new byte[1]);
-        batch.publish();
-      }
-    }
-  }
-
-  private Node node(long id) {
-    return nodes.get((int) id - 1);
-  }
-
-  private void step(long byNanos) {
-    nanos += byNanos;
-    for (Node node : nodes) {
-      ScriptedRaft raft = node.machine.raft;
-      raft.syncStallNanos = node.stalled ? raft.syncStallNanos + byNanos : 0;
-      if (node.program == Program.CURRENT) {
-        node.machine.advance(byNanos);
-      }
-    }
+  @BeforeEach
+  void meet() {
+    cluster.pass(1);
   }
 
   /// Lets time pass, and returns the members that shed their clients then.
-  private List<Integer> sheddingAfter(int seconds) {
-    for (long passed = 0; passed < seconds * SECOND; passed += MemberHealth.PERIOD_NANOS) {
-      step(MemberHealth.PERIOD_NANOS);
-    }
-    return nodes.stream().filter(node -> node.health.shedsClients()).map(node -> node.id).toList();
+  private List<Integer> sheddingAfter(double seconds) {
+    cluster.pass(seconds);
+    return voters.stream().filter(node -> node.health.shedsClients()).map(node -> node.id).toList();
   }
 
   @Test
-  void healthyMembersSendNothing() {
+  void healthyMembersAskEachOtherEveryTwoSeconds() {
+    cluster.calls = 0;
     assertEquals(List.of(), sheddingAfter(10));
-    assertEquals(0, calls);
+    assertEquals(5 * 4 * 3, cluster.calls);
   }
 
   @Test
-  void aFullMemberShedsAtOnceAndUntilItHasCaughtUp() {
+  void aFullMemberShedsAtOnceAndNoLongerThanItIsFull() {
     one.machine.logShortage = FULL;
     one.health.refresh();
-    assertEquals(List.of(1), sheddingAfter(0));
+    assertEquals(Shedding.ALL_CALLS, one.health.shedding());
     assertFalse(two.health.canServe(1));
-    two.machine.raft.commitEmpty();
-    two.machine.run();
     assertEquals(List.of(1), sheddingAfter(10));
 
     one.machine.logShortage = null;
-    assertEquals(List.of(1), sheddingAfter(10));
-    one.machine.raft.commitEmpty();
-    one.machine.run();
-    assertEquals(List.of(), sheddingAfter(2));
+    assertEquals(List.of(), sheddingAfter(0));
     assertNull(one.health.reason());
     assertTrue(two.health.canServe(1));
+    cluster.pass(0.5);
     assertFalse(one.announced.getLast());
   }
 
   @Test
   void membersThatAreAllFullKeepTheirClients() {
-    nodes.forEach(node -> node.machine.logShortage = FULL);
+    voters.forEach(node -> node.machine.logShortage = FULL);
     assertEquals(List.of(), sheddingAfter(10));
-    nodes.forEach(node -> assertEquals(List.of(), node.announced));
+    voters.forEach(node -> assertEquals(List.of(), node.announced));
     assertEquals("the WAL has no room: " + FULL, one.health.reason());
 
     one.stalled = true;
@@ -187,37 +73,42 @@ class MemberHealthTest {
   }
 
   @Test
+  void aStallShedsNoClientsUntilItHasLastedSixteenSeconds() {
+    one.stalled = true;
+    cluster.pass(1.5);
+    assertEquals(Shedding.NONE, one.health.shedding());
+    cluster.pass(14);
+    assertEquals(Shedding.RETRIED_CALLS, one.health.shedding());
+    assertEquals(List.of(), one.announced);
+    cluster.pass(0.5);
+    assertEquals(Shedding.WAITING_CALLS, one.health.shedding());
+
+    one.raft.syncStallNanos = 0;
+    assertEquals(Shedding.NONE, one.health.shedding(), "it ends with its cause");
+  }
+
+  @Test
   void membersThatStallTogetherKeepTheirClients() {
     one.stalled = true;
     assertEquals(List.of(), sheddingAfter(1));
-    nodes.forEach(node -> node.stalled = true);
-    assertEquals(List.of(), sheddingAfter(10));
-    nodes.forEach(node -> assertEquals(List.of(), node.announced));
+    voters.forEach(node -> node.stalled = true);
+    assertEquals(List.of(), sheddingAfter(30));
+    voters.forEach(node -> assertEquals(List.of(), node.announced));
+    assertEquals(Shedding.NONE, one.health.shedding());
     assertTrue(one.health.isBlocked());
   }
 
   @Test
-  void aStallThatComesAndGoesDoesNotDrawClientsBack() {
-    for (int round = 0; round < 5; round++) {
-      one.stalled = true;
-      assertEquals(List.of(1), sheddingAfter(3));
-      one.stalled = false;
-      assertEquals(List.of(1), sheddingAfter(1));
-    }
-    assertFalse(one.announced.contains(false));
-    assertEquals(List.of(), sheddingAfter(2));
-  }
-
-  @Test
   void aBusyStoreIsNoFaultButAStalledOneIs() {
-    one.machine.raft.committed(1_000_000);
+    one.raft.committed(1_000_000);
     for (int commit = 0; commit < 10; commit++) {
       one.fillMemtables();
-      assertEquals(List.of(), sheddingAfter(1));
+      cluster.pass(1);
+      assertNull(one.health.reason());
       assertTrue(one.backend.doWork());
     }
     one.fillMemtables();
-    assertEquals(List.of(1), sheddingAfter(2));
+    cluster.pass(2);
     assertEquals("the disk of the store does not respond", one.health.reason());
   }
 
@@ -226,27 +117,33 @@ class MemberHealthTest {
     one.fillMemtables();
     for (int second = 0; second < 10; second++) {
       one.rowsWritten++;
-      assertEquals(List.of(), sheddingAfter(1));
+      cluster.pass(1);
+      assertNull(one.health.reason());
+      assertNull(one.health.diskFault());
     }
-    assertEquals(List.of(1), sheddingAfter(2));
+    assertEquals(List.of(1), sheddingAfter(16));
   }
 
   @Test
   void aWaitDuringWhichTheProcessDidNotRunIsNoStall() {
     one.stalled = true;
-    step(10 * SECOND);
-    step(3 * SECOND);
-    assertEquals(List.of(), sheddingAfter(1));
+    one.raft.pausedNanos = 20 * SECOND;
+    cluster.step(20 * SECOND);
+    cluster.pass(1);
+    assertNull(one.health.reason());
+    assertNull(one.health.diskFault());
   }
 
   @Test
   void aMemberShedsWhileItFailsToStoreSnapshots() {
     for (int attempt = 0; attempt < 10; attempt++) {
-      one.machine.faults.snapshotBegan(one.machine.applier.appliedIndex() + 1);
-      one.machine.faults.snapshotEnded();
-      assertEquals(List.of(1), sheddingAfter(2));
+      one.health.faults().snapshotBegan(one.machine.applier.appliedIndex() + 1);
+      one.health.faults().snapshotEnded();
+      cluster.pass(2);
+      assertEquals("it waits for the leader's snapshot", one.health.reason());
     }
-    one.machine.raft.commitEmpty();
+    assertEquals(List.of(1), sheddingAfter(0));
+    one.raft.commitEmpty();
     one.machine.run();
     assertEquals(List.of(), sheddingAfter(0));
   }
@@ -260,20 +157,26 @@ class MemberHealthTest {
     assertEquals(List.of(1), sheddingAfter(1));
     assertEquals(List.of(), sheddingAfter(4));
     two.program = Program.CURRENT;
-    two.machine.raft.follow(0, 2);
+    assertEquals(List.of(1), sheddingAfter(1));
+    two.raft.follow(0, 2);
     assertEquals(List.of(1), sheddingAfter(1), "an election changes nothing");
     assertEquals(List.of(), sheddingAfter(4));
+    assertTrue(cluster.node(4).health.canServe(2), "it can count for a quorum again at once");
   }
 
   @Test
   void etcdIsBetterAndAnOlderReleaseIsUnlessItIsFull() {
     one.machine.logShortage = FULL;
-    two.program = Program.OLDER_RELEASE;
     three.program = Program.DOWN;
-    assertEquals(List.of(1), sheddingAfter(10));
-    two.machine.logShortage = FULL;
-    assertEquals(List.of(), sheddingAfter(1));
+    for (Program release : List.of(Program.RELEASE_3, Program.RELEASE_4)) {
+      two.program = release;
+      two.machine.logShortage = null;
+      assertEquals(List.of(1), sheddingAfter(10));
+      two.machine.logShortage = FULL;
+      assertEquals(List.of(), sheddingAfter(1));
+    }
     three.program = Program.ETCD;
-    assertEquals(List.of(1), sheddingAfter(1));
+    cluster.pass(1);
+    assertTrue(one.health.shedsClients());
   }
 }

@@ -9,7 +9,6 @@ import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.admission.memory.ProcessMemory;
-import dev.etcdj.server.cluster.health.LocalFaults;
 import dev.etcdj.server.cluster.lease.Lessor;
 import dev.etcdj.server.cluster.reconfig.MemberChanges;
 import dev.etcdj.server.cluster.reconfig.PromotionForwarder;
@@ -84,7 +83,6 @@ public final class Machine {
   public final ReplicatedState state;
   public final ClusterMembership membership;
   public final StoreSpace space;
-  public final LocalFaults faults;
   public final RequestIds ids;
   public final Waiters waiters;
   public final LeaderHistory history;
@@ -149,7 +147,6 @@ public final class Machine {
     membership = machine.membership();
     lessor = machine.lessor();
     space = machine.space();
-    faults = machine.faults();
     ids = machine.ids();
     waiters = machine.waiters();
     history = machine.leaderHistory();

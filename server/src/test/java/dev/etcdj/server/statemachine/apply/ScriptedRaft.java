@@ -37,6 +37,7 @@ public final class ScriptedRaft implements RaftHandle {
   public Consumer<ReadState> readStates = _ -> {};
   public boolean answerReads;
   public long syncStallNanos;
+  public long pausedNanos;
 
   /// How far the logs of the members match.
   public Map<Long, Long> matches = Map.of();
@@ -127,6 +128,11 @@ public final class ScriptedRaft implements RaftHandle {
   @Override
   public long syncStallNanos() {
     return syncStallNanos;
+  }
+
+  @Override
+  public long pausedNanos() {
+    return pausedNanos;
   }
 
   @Override

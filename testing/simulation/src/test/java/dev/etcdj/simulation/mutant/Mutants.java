@@ -110,8 +110,8 @@ final class Mutants {
           Mutant.of(
               "keep leading with a store that stands still",
               SERVER + "cluster/leadership/DiskHandOver.java",
-              "return view.isLeader() && !asking",
-              "return view.isLeader() && asking"),
+              "if (raft.view().isLeader()) {",
+              "if (!raft.view().isLeader()) {"),
           Mutant.of(
               "let a learner stand for election",
               RAFT + "Elections.java",

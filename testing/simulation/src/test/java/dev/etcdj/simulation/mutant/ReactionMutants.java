@@ -20,13 +20,13 @@ final class ReactionMutants {
           Mutant.ofSharedCondition(
               "reaction: hand over to a member that is no better",
               HAND_OVER,
-              "if (isTrusted(candidate, own, matches)) {",
-              "if (candidate.id() != 0) {"),
+              "if (isBetter(voter, fault)) {",
+              "if (voter.id() != 0) {"),
           Mutant.ofSharedCondition(
               "reaction: keep leading as the only slow member",
-              SERVER + "cluster/leadership/DiskWatch.java",
-              "if (slow >= SlowSyncs.SECONDS) {",
-              "if (slow > SlowSyncs.SECONDS) {"),
+              SERVER + "cluster/health/SlowSyncs.java",
+              "return slowWindows >= SECONDS;",
+              "return slowWindows > SECONDS;"),
           Mutant.ofSharedCondition(
               "reaction: elect early at every false alarm",
               SERVER + "consensus/raftnode/LeaderLoss.java",

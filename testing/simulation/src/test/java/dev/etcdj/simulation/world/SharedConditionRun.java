@@ -8,7 +8,9 @@ import dev.etcdj.simulation.world.SharedCondition.Kind;
 import dev.etcdj.simulation.world.SharedCondition.Rhythm;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
@@ -20,7 +22,7 @@ final class SharedConditionRun {
   private static final long TTL_SECONDS = 20;
 
   /// The condition may cause elections for this long, and after it only those that raise the
-  /// leader's priority or choose a member whose WAL has always had room.
+  /// leader's priority, or choose a member whose WAL has always had room or whose store is faster.
   private static final long SETTLE_NANOS = 25 * SECOND;
 
   private static final long RUN_NANOS = 45 * SECOND;
@@ -33,6 +35,9 @@ final class SharedConditionRun {
 
   /// The numbers of the members that have had to wait for disk space.
   private final BitSet ranOutOfSpace = new BitSet();
+
+  /// By a member's number, how long its commits took when it last had the condition.
+  private final Map<Integer, Long> commitNanos = new HashMap<>();
 
   private long beganNanos = -1;
   private long electionsBefore;
@@ -75,7 +80,15 @@ final class SharedConditionRun {
             && leader != 0
             && ranOutOfSpace.get(settledLeader)
             && !ranOutOfSpace.get(leader);
-    if (passed < SETTLE_NANOS || condition.kind() == Kind.TRANSFERS || rose || foundRoom) {
+    // Only the slowest stores hold writes up, so a faster one may show its advantage late.
+    boolean faster =
+        commitNanos.getOrDefault(leader, Long.MAX_VALUE)
+            < commitNanos.getOrDefault(settledLeader, 0L);
+    if (passed < SETTLE_NANOS
+        || condition.kind() == Kind.TRANSFERS
+        || rose
+        || foundRoom
+        || faster) {
       settledElections = world.stats().elections;
       settledLeader = leader;
     }
@@ -141,7 +154,13 @@ final class SharedConditionRun {
       case SLOW_SYNCS, SLOW_SYNCS_AND_KILL, ONE_SLOW_LEADER ->
           member.slowSyncs(on ? random.nextLong(260 * MILLI, 800 * MILLI) : 0);
       case STALLED_SYNCS -> member.slowSyncs(on ? random.nextLong(1_200 * MILLI, 2 * SECOND) : 0);
-      case STALLED_STORE -> member.stallStore(on ? random.nextLong(2 * SECOND, 4 * SECOND) : 0);
+      case STALLED_STORE -> {
+        long nanos = on ? random.nextLong(2 * SECOND, 4 * SECOND) : 0;
+        member.stallStore(nanos);
+        if (on) {
+          commitNanos.put(member.number(), nanos);
+        }
+      }
       case FULL_STORE -> {
         if (on) {
           member.fillStoreDisk(0);

@@ -1,4 +1,4 @@
-package dev.etcdj.server.cluster.leadership;
+package dev.etcdj.server.cluster.health;
 
 import dev.etcdj.wal.WalWriter;
 import java.util.concurrent.atomic.AtomicLong;
@@ -11,10 +11,11 @@ public final class SlowSyncs implements WalWriter.WalMetrics {
   /// A little less than a second: the look that ends a window may be more punctual than the last.
   private static final long WINDOW_NANOS = 950_000_000L;
 
-  private final long limitNanos;
+  final long limitNanos;
   private final WalWriter.WalMetrics next;
   private final AtomicLong syncs = new AtomicLong();
   private final AtomicLong slowSyncs = new AtomicLong();
+  private final AtomicLong longestNanos = new AtomicLong();
   private long windowBeganNanos;
   private int slowWindows;
 
@@ -32,6 +33,7 @@ public final class SlowSyncs implements WalWriter.WalMetrics {
     if (limitNanos > 0 && nanos > limitNanos) {
       slowSyncs.incrementAndGet();
     }
+    longestNanos.accumulateAndGet(nanos, Math::max);
     next.fsynced(nanos);
   }
 
@@ -40,11 +42,16 @@ public final class SlowSyncs implements WalWriter.WalMetrics {
     next.wrote(bytes, nanos);
   }
 
-  /// Returns for how many seconds in a row the syncs have been slow, up to [#SECONDS]. To be asked
-  /// at least once a second.
+  /// Returns the time of the longest sync that has ended since the last call.
+  long takeLongestNanos() {
+    return longestNanos.getAndSet(0);
+  }
+
+  /// Returns whether the syncs have been slow for [#SECONDS] in a row. To be asked at least once a
+  /// second.
   ///
   /// @param stallNanos for how long the sync that is under way has lasted, 0 without one
-  public int slowSeconds(long nowNanos, long stallNanos) {
+  boolean areSlow(long nowNanos, long stallNanos) {
     if (nowNanos - windowBeganNanos >= WINDOW_NANOS) {
       windowBeganNanos = nowNanos;
       long ended = syncs.getAndSet(0);
@@ -53,6 +60,6 @@ public final class SlowSyncs implements WalWriter.WalMetrics {
       boolean slow = 100 * slowSyncs.getAndSet(0) > ended || goesOn;
       slowWindows = slow ? Math.min(SECONDS, slowWindows + 1) : 0;
     }
-    return slowWindows;
+    return slowWindows >= SECONDS;
   }
 }

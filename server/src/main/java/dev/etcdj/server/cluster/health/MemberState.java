@@ -1,0 +1,86 @@
+package dev.etcdj.server.cluster.health;
+
+import dev.etcdj.server.config.TimingConfig;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// What a member tells the others about itself, on [MemberHealth#PATH].
+///
+/// ```
+/// response = fitness, applied index                               0.4.0 sends only these
+///            priority, longest wait, fault-free time, time with room, index share, checkpoints
+/// ```
+///
+/// Each field has 8 bytes, big-endian. A reader ignores what follows.
+///
+/// @param priority its `--leader-priority`, or [#CANNOT_LEAD]
+/// @param disk null for etcd, which tells nothing
+/// @param indexShareBytes its memory for the key index; [Long#MAX_VALUE] if it does not tell
+/// @param acceptsCheckpoints whether it is known to reset a lease's checkpoint at a renewal
+public record MemberState(
+    Fitness fitness,
+    long appliedIndex,
+    int priority,
+    @Nullable Disk disk,
+    long indexShareBytes,
+    boolean acceptsCheckpoints) {
+  /// In place of the priority of a member that is corrupt or cannot serve.
+  public static final int CANNOT_LEAD = -1;
+
+  /// etcd has none of the routes. It exits when its disk is full.
+  static final MemberState ETCD =
+      ofOtherProgram(Fitness.HEALTHY, Long.MAX_VALUE, TimingConfig.DEFAULT_LEADER_PRIORITY, null);
+
+  private static final int BYTES = 8 * Long.BYTES;
+
+  /// How a member's disks have done lately.
+  ///
+  /// @param longestWaitNanos the longest wait for a sync or a commit, faded by its age
+  /// @param faultFreeNanos for how long they have not been slow, stalled or full
+  /// @param roomNanos for how long they have not been full
+  public record Disk(long longestWaitNanos, long faultFreeNanos, long roomNanos) {}
+
+  static MemberState ofOtherProgram(
+      Fitness fitness, long appliedIndex, int priority, @Nullable Disk disk) {
+    return new MemberState(fitness, appliedIndex, priority, disk, Long.MAX_VALUE, false);
+  }
+
+  /// Returns null if the response lacks a field.
+  static @Nullable MemberState decode(ByteBuffer in) {
+    if (in.remaining() < BYTES) {
+      return null;
+    }
+    return new MemberState(
+        Fitness.ofCode(in.getLong()),
+        in.getLong(),
+        (int) in.getLong(),
+        new Disk(in.getLong(), in.getLong(), in.getLong()),
+        in.getLong(),
+        in.getLong() == 1);
+  }
+
+  byte[] encode() {
+    Disk own = ownDisk();
+    return ByteBuffer.allocate(BYTES)
+        .putLong(fitness.code)
+        .putLong(appliedIndex)
+        .putLong(priority)
+        .putLong(own.longestWaitNanos())
+        .putLong(own.faultFreeNanos())
+        .putLong(own.roomNanos())
+        .putLong(indexShareBytes)
+        .putLong(acceptsCheckpoints ? 1 : 0)
+        .array();
+  }
+
+  /// For this member's own state, which always has one.
+  Disk ownDisk() {
+    return Objects.requireNonNull(disk);
+  }
+
+  MemberState with(Fitness other) {
+    return new MemberState(
+        other, appliedIndex, priority, disk, indexShareBytes, acceptsCheckpoints);
+  }
+}
