@@ -10,6 +10,7 @@ import dev.etcdj.mvcc.hash.StoreHash;
 import dev.etcdj.mvcc.index.IndexRange;
 import dev.etcdj.mvcc.index.IndexView;
 import dev.etcdj.mvcc.index.KeyIndex;
+import dev.etcdj.mvcc.schema.RevisionKey;
 import dev.etcdj.mvcc.txn.OpResult;
 import dev.etcdj.mvcc.txn.RangeCost;
 import dev.etcdj.mvcc.txn.RangeQuery;
@@ -37,6 +38,9 @@ import org.jspecify.annotations.Nullable;
 /// Other threads may take the apply loop's turn, one at a time: what is checked is that no write
 /// begins while another is open.
 public final class KvStore implements AutoCloseable {
+  /// A tombstone's row without the deleted key: the marked revision, and the key's tag and length.
+  private static final int TOMBSTONE_BYTES = RevisionKey.BYTES + 4;
+
   private final Backend backend;
   private final LeaseAttachments leases;
   private final EventSink events;
@@ -204,6 +208,22 @@ public final class KvStore implements AutoCloseable {
             entry -> {
               bytes[0] += deletionHeapBytes(1, entry.key().length);
               return bytes[0] <= maxBytes;
+            });
+    return bytes[0];
+  }
+
+  /// The bytes of the rows that a delete of the range would add now, before compression. Any
+  /// thread.
+  public long tombstoneBytes(ByteString key, ByteString rangeEnd) {
+    long[] bytes = {0};
+    readableState()
+        .index()
+        .scan(
+            IndexRange.of(key, rangeEnd),
+            IndexView.NEWEST,
+            entry -> {
+              bytes[0] += TOMBSTONE_BYTES + entry.key().length;
+              return true;
             });
     return bytes[0];
   }

@@ -12,8 +12,9 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// What happens when there is no room, in the map or on the disk:
 ///
-/// 1. While in use and pending bytes come near the size of the map, or a commit has found no room,
-///    [#space] names a [BackendSpace.Shortage]. Whoever owns the space refuses clients then.
+/// 1. While in use and pending bytes come near the size of the map, the disk has only its reserve
+///    left, or a commit has found no room, [#space] names a [BackendSpace.Shortage]. Whoever owns
+///    the space refuses clients then. In the first two cases commits go on.
 /// 2. A commit that finds no room changes nothing on disk. The frozen memtable stays frozen, all
 ///    that was published stays readable, [BackendListener#spaceChanged] is told why, and the commit
 ///    is tried again after [BackendOptions#retryNanos]. No [#commit] future completes meanwhile, so
@@ -23,7 +24,8 @@ import java.util.concurrent.CompletableFuture;
 ///    which may never come: a publisher that already waited for the commit adds its write batch
 ///    beyond the limit and finds out when it asks next.
 /// 4. The first commit that succeeds ends the shortage: the listener is told. Deletions may be what
-///    makes room, so an owner that refuses writes must let those pass that shrink the store.
+///    makes room, so an owner that refuses writes must let those pass that shrink the store,
+///    as far as [#tombstoneBytesLeft] allows.
 public interface Backend extends AutoCloseable {
 
   /// Opens a write batch. Any thread; those of different threads are independent and ordered by
@@ -57,6 +59,14 @@ public interface Backend extends AutoCloseable {
   /// How many rows the next write batch should remove at most, so that its commit fits on the disk.
   /// It is 0 while earlier removals wait for theirs. Any thread; asks the disk.
   default long removalsLeft() {
+    return Long.MAX_VALUE;
+  }
+
+  /// How many bytes of tombstone rows can still be committed so that a compaction fits after them;
+  /// negative if the disk lacks room for that even without them. Any thread.
+  ///
+  /// @param wantedBytes the disk is asked only if the last commit left less than this
+  default long tombstoneBytesLeft(long wantedBytes) {
     return Long.MAX_VALUE;
   }
 
@@ -106,7 +116,8 @@ public interface Backend extends AutoCloseable {
   /// @return whether it did anything
   boolean doWork();
 
-  /// Nanoseconds until the active memtable is due, [Long#MAX_VALUE] when it is empty.
+  /// Nanoseconds until the active memtable is due, [Long#MAX_VALUE] when it is empty and the
+  /// disk has room.
   long nanosUntilDue();
 
   /// Commits what is published, if the disk lets it, then closes. Call it when no one is in

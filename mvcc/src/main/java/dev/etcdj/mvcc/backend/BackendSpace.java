@@ -19,9 +19,16 @@ public record BackendSpace(
     /// Commits still succeed, but so little of the map is left that deletions, which copy pages
     /// before they free any, may soon find no room.
     MAP_NEARLY_FULL,
+    /// Commits still succeed, but only the reserve is left of the disk.
+    DISK_NEARLY_FULL,
     /// The last commit found the map full. It is tried again.
     MAP_FULL,
     /// The last commit found the disk full, or the user's share of it. It is tried again.
-    DISK_FULL
+    DISK_FULL;
+
+    /// Whether the backend commits nothing until the shortage ends.
+    public boolean stopsCommits() {
+      return this == MAP_FULL || this == DISK_FULL;
+    }
   }
 }

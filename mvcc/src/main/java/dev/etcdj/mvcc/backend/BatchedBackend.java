@@ -55,8 +55,8 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   @GuardedBy("lock")
   private MemtableBuilder filling = new MemtableBuilder();
 
-  @GuardedBy("lock")
-  private DiskBudget budget;
+  /// As of the last commit. Written under `lock`; read by whoever checks a delete.
+  private volatile DiskBudget budget;
 
   @GuardedBy("lock")
   private long activeSinceNanos;
@@ -71,6 +71,7 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   @GuardedBy("lock")
   private long forced;
 
+  /// When a commit is tried again, or a nearly full disk is measured again.
   @GuardedBy("lock")
   private long retryNanos;
 
@@ -87,6 +88,9 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   /// asks for the space.
   private volatile BackendSpace.@Nullable Shortage noRoom;
 
+  /// Set while `budget` shows only the reserve. Written under `lock`; read as `noRoom` is.
+  private volatile BackendSpace.@Nullable Shortage nearlyFull;
+
   /// Set under `lock`, once; read by any thread. Nothing is published or committed after it.
   private volatile @Nullable StorageException failure;
 
@@ -102,6 +106,8 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
     engine.whenDamaged(options.listener()::failed);
     this.budget = engine.budget();
     this.state = new State(Memtable.EMPTY, null, engine, engine.durableState());
+    this.nearlyFull = budget.shortage(state.disk);
+    this.retryNanos = nearlyFull == null ? 0 : options.nanoClock().getAsLong();
   }
 
   @Override
@@ -201,6 +207,16 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   }
 
   @Override
+  public final long tombstoneBytesLeft(long wantedBytes) {
+    State seen = state;
+    Memtable frozen = seen.frozen == null ? Memtable.EMPTY : seen.frozen;
+    long left = budget.tombstoneBytesLeft(frozen, seen.active, seen.disk);
+    return left >= wantedBytes && noRoom == null
+        ? left
+        : seen.engine.budget().tombstoneBytesLeft(frozen, seen.active, seen.disk);
+  }
+
+  @Override
   public final boolean isCommitting() {
     return state.frozen != null;
   }
@@ -244,7 +260,8 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   @Override
   public final BackendSpace space() {
     State seen = state;
-    BackendSpace.Shortage shortage = noRoom;
+    BackendSpace.Shortage stopped = noRoom;
+    BackendSpace.Shortage shortage = stopped != null ? stopped : nearlyFull;
     long used = seen.usedBytes();
     Engine engine = seen.engine;
     if (shortage == null && used > engine.comfortableBytes()) {
@@ -306,7 +323,8 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
       return noRoom != null ? Math.max(0, retryNanos - now) : 0;
     }
     if (state.active == Memtable.EMPTY) {
-      return Long.MAX_VALUE;
+      // No commit would notice that somebody has freed space.
+      return nearlyFull != null ? Math.max(0, retryNanos - now) : Long.MAX_VALUE;
     }
     return forced > durable
         ? 0
@@ -317,17 +335,48 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   public boolean doWork() {
     committing.lock();
     try {
-      Memtable due = freezeIfDue();
-      return due != null && commit(due);
+      if (nanosUntilDue() > 0) {
+        return false;
+      }
+      Memtable due = freezeWithLock();
+      if (due != null) {
+        return commit(due);
+      }
+      if (measureDisk()) {
+        options.listener().spaceChanged(space());
+      }
+      return false;
+    } catch (StorageException broken) {
+      fail(broken);
+      return true;
     } finally {
       committing.unlock();
     }
   }
 
-  private @Nullable Memtable freezeIfDue() {
+  /// Asks the disk for its free space. Under `committing`.
+  ///
+  /// @return whether the disk has become nearly full, or has ceased to be
+  private boolean measureDisk() {
+    Engine engine = state.engine;
+    DiskBudget left = engine.budget();
+    BackendSpace.Shortage found = left.shortage(engine.durableState());
     lock.lock();
     try {
-      return nanosUntilDue(options.nanoClock().getAsLong()) == 0 ? freeze() : null;
+      boolean changed = (found == null) != (nearlyFull == null);
+      budget = left;
+      nearlyFull = found;
+      retryNanos = options.nanoClock().getAsLong() + options.retryNanos();
+      return changed;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private @Nullable Memtable freezeWithLock() {
+    lock.lock();
+    try {
+      return freeze();
     } finally {
       lock.unlock();
     }
@@ -346,8 +395,7 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   /// Writes the frozen memtable. Without `lock`, so that write batches are published meanwhile.
   private boolean commit(Memtable frozen) {
     try {
-      long reserveBytes = DiskBudget.reserveBytes(frozen, state.active, state.disk);
-      switch (state.engine.commitLeaving(frozen, reserveBytes)) {
+      switch (state.engine.commit(frozen)) {
         case Engine.Committed(Engine.DurableState disk, CommitTimes times) -> {
           if (rewrite != null) {
             rewrite.committed(frozen);
@@ -368,14 +416,12 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
   }
 
   private void committed(Memtable frozen, Engine.DurableState disk) {
-    DiskBudget left = state.engine.budget();
+    boolean spaceChanged = measureDisk();
     List<Waiter> reached = new ArrayList<>();
-    boolean roomAgain;
     lock.lock();
     try {
-      roomAgain = noRoom != null;
+      spaceChanged |= noRoom != null;
       noRoom = null;
-      budget = left;
       durable = frozen.position;
       state = new State(state.active, null, state.engine, disk);
       if (isActiveFull()) {
@@ -390,7 +436,7 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
     } finally {
       lock.unlock();
     }
-    if (roomAgain) {
+    if (spaceChanged) {
       options.listener().spaceChanged(space());
     }
     reached.forEach(waiter -> waiter.durable.complete(null));
@@ -556,13 +602,7 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
 
   private void commitRest() {
     while (failure == null) {
-      Memtable rest;
-      lock.lock();
-      try {
-        rest = freeze();
-      } finally {
-        lock.unlock();
-      }
+      Memtable rest = freezeWithLock();
       if (rest == null) {
         return;
       }

@@ -1,9 +1,12 @@
 package dev.etcdj.mvcc.backend;
 
+import org.jspecify.annotations.Nullable;
+
 /// What commits may take of the disk, at one moment.
 ///
 /// LMDB copies each page that it changes, so removing rows needs space before it frees any. Two
-/// rules keep that possible: memtables shrink with the free space, and new data leaves a reserve.
+/// rules keep that possible: memtables shrink with the free space, and clients are refused
+/// while a reserve is still free. A commit may use the reserve, because its entries are in the log.
 ///
 /// @param freeBytes of the disk
 /// @param editBytes the pages that LMDB copies to change one row
@@ -15,6 +18,11 @@ record DiskBudget(long freeBytes, long editBytes) {
   static final long SLACK_BYTES = 1 << 20;
 
   private static final long MIN_MEMTABLE_BYTES = 128 << 10;
+
+  /// What deletes leave, so that a compaction can begin to free their rows.
+  private static final long COMPACTION_BYTES = SLACK_BYTES + 8 * MIN_MEMTABLE_BYTES;
+
+  /// The most that new data leaves for deletes.
   private static final long MAX_RESERVE_BYTES = 8 << 20;
 
   /// Whether `memtable` is as large as the free space allows.
@@ -39,14 +47,30 @@ record DiskBudget(long freeBytes, long editBytes) {
     return rowBytes(memtable.bytes) + copied + SLACK_BYTES;
   }
 
-  /// The free space that new data leaves. The file's free pages count towards it, so that writes
-  /// resume after a compaction. A compaction may use it, and so may the memtable ahead of one.
-  static long reserveBytes(Memtable memtable, Memtable next, Engine.DurableState store) {
-    if (!memtable.addsData || memtable.removals + next.removals > 0) {
-      return 0;
-    }
-    long freePageBytes = store.fileBytes() - store.usedBytes();
-    return Math.max(0, Math.min(MAX_RESERVE_BYTES, store.usedBytes() / 4) - freePageBytes);
+  /// Why clients should add no data, or null. The file's free pages count towards the reserve, so
+  /// that writes resume after a compaction.
+  BackendSpace.@Nullable Shortage shortage(Engine.DurableState store) {
+    long reserve = COMPACTION_BYTES + Math.min(MAX_RESERVE_BYTES, store.usedBytes() / 4);
+    long needed = reserve - freePageBytes(store);
+    return freeBytes >= needed ? null : shortage(BackendSpace.Kind.DISK_NEARLY_FULL, needed);
+  }
+
+  BackendSpace.Shortage shortage(BackendSpace.Kind kind, long neededBytes) {
+    return new BackendSpace.Shortage(
+        kind, "its disk is full: %d bytes free, %d needed".formatted(freeBytes, neededBytes));
+  }
+
+  /// The bytes of tombstones that can be committed after `frozen` and `active`, and still leave
+  /// room for a compaction. Negative if there is no room even without them.
+  long tombstoneBytesLeft(Memtable frozen, Memtable active, Engine.DurableState store) {
+    long pending = neededBytes(frozen, store) + neededBytes(active, store) - 2 * SLACK_BYTES;
+    // Free pages do not replace the slack: a commit cannot know that LMDB will reuse them.
+    long kept = Math.max(SLACK_BYTES + MIN_MEMTABLE_BYTES, COMPACTION_BYTES - freePageBytes(store));
+    return (freeBytes - kept - pending) / rowBytes(1);
+  }
+
+  private static long freePageBytes(Engine.DurableState store) {
+    return store.fileBytes() - store.usedBytes();
   }
 
   /// A row of just over half a page takes a whole one.

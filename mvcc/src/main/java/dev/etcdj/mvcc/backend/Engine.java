@@ -14,11 +14,6 @@ interface Engine {
   /// @throws dev.etcdj.proto.check.StorageException when it is unknown what is durable: fatal
   Outcome commit(Memtable memtable);
 
-  /// As [#commit], but finds no room unless `reserveBytes` of the disk stay free.
-  default Outcome commitLeaving(Memtable memtable, long reserveBytes) {
-    return commit(memtable);
-  }
-
   /// Asks the disk for its free space. Any thread.
   default DiskBudget budget() {
     return DiskBudget.UNLIMITED;

@@ -69,25 +69,17 @@ final class LmdbEngine implements Engine {
   }
 
   @Override
-  public Outcome commit(Memtable memtable) {
-    return commitLeaving(memtable, 0);
-  }
-
-  @Override
   public DiskBudget budget() {
     return new DiskBudget(usableBytes(), (long) writer.pagesPerEdit() * lmdb.pageBytes());
   }
 
   @Override
-  public Outcome commitLeaving(Memtable memtable, long reserveBytes) {
+  public Outcome commit(Memtable memtable) {
     DiskBudget budget = budget();
-    long needed = budget.neededBytes(memtable, durableState) + reserveBytes;
-    long usable = budget.freeBytes();
-    if (usable < needed) {
+    long needed = budget.neededBytes(memtable, durableState);
+    if (budget.freeBytes() < needed) {
       // LMDB reports a short write as EIO, which cannot be told from a broken disk: do not try.
-      return new NoRoom(
-          BackendSpace.Kind.DISK_FULL,
-          "its disk is full: %d bytes free, %d needed".formatted(usable, needed));
+      return new NoRoom(budget.shortage(BackendSpace.Kind.DISK_FULL, needed));
     }
 
     CommitTimes times;

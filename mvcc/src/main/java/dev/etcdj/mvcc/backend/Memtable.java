@@ -30,9 +30,6 @@ final class Memtable {
   /// Rows that are changed outside the log.
   final int editCount;
 
-  /// Whether Raft entries have added revisions to it.
-  final boolean addsData;
-
   /// Deletions from bucket `key`.
   final int removals;
 
@@ -46,7 +43,6 @@ final class Memtable {
     this.position = position;
     this.bytes = counts.bytes();
     this.removals = counts.removals();
-    this.addsData = counts.entryBytes > 0 && logSize > 0;
   }
 
   int logSize() {

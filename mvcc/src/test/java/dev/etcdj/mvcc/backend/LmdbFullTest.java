@@ -210,8 +210,8 @@ final class LmdbFullTest {
         assertTrue(held.isDone());
         commit(backend).join();
         assertNull(backend.space().shortage());
-        assertEquals(2, told.size());
-        assertEquals(Kind.DISK_FULL, toldKinds().getFirst());
+        assertEquals(3, told.size());
+        assertEquals(List.of(Kind.DISK_NEARLY_FULL, Kind.DISK_FULL), toldKinds());
         assertNull(told.getLast().shortage());
         assertEquals(revision, backend.durable);
       }

@@ -11,7 +11,6 @@ import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.Window;
-import dev.etcdj.server.admission.quota.PrefixQuotas;
 import dev.etcdj.server.consensus.propose.Proposal;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.server.transport.call.RequestBudget;
@@ -55,7 +54,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
   /// From when the call asks for the window until its proposal has an outcome.
   private Window.@Nullable Ticket ticket;
 
-  private PrefixQuotas.@Nullable Reservation quota;
+  private QuotaCheck.@Nullable Reservation quota;
 
   public UnaryLifecycle(
       Pipeline pipeline, UnaryOperation<Q> operation, CallOrigin origin, UnaryTransport transport) {
@@ -106,7 +105,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle
     return record;
   }
 
-  void holdUntilApplied(PrefixQuotas.@Nullable Reservation reserved) {
+  void holdUntilApplied(QuotaCheck.@Nullable Reservation reserved) {
     quota = reserved;
   }
 

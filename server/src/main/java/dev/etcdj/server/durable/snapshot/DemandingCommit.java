@@ -64,7 +64,7 @@ public final class DemandingCommit {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(LOOK_MILLIS));
       shortage = backend.space().shortage();
     }
-    if (shortage != null && shortage.kind() != BackendSpace.Kind.MAP_NEARLY_FULL) {
+    if (shortage != null && shortage.kind().stopsCommits()) {
       throw new StorageException(STORE, -1, "cannot be written: " + shortage.reason());
     }
   }

@@ -152,10 +152,12 @@ public final class StoreSpace {
     return state.backend().space().shortage() != null || logDisk.shortage() != null;
   }
 
-  /// Whether this member cannot keep up with others that have room: its store writes nothing more,
-  /// or its log will soon be at its end.
+  /// Whether this member cannot keep up with others that have room: its store or its log is at the
+  /// end of its disk, or soon will be.
   public boolean isStuck() {
-    return isStoreStuck() || logDisk.shortage() != null;
+    BackendSpace.Shortage found = state.backend().space().shortage();
+    return (found != null && found.kind() != BackendSpace.Kind.MAP_NEARLY_FULL)
+        || logDisk.shortage() != null;
   }
 
   /// For how long the store has taken nothing, because a commit does not end; 0 while it does.
@@ -176,7 +178,7 @@ public final class StoreSpace {
 
   private boolean isStoreStuck() {
     BackendSpace.Shortage found = state.backend().space().shortage();
-    return found != null && found.kind() != BackendSpace.Kind.MAP_NEARLY_FULL;
+    return found != null && found.kind().stopsCommits();
   }
 
   /// What is short, as a sentence for operators with path and bytes, or null while there is room.

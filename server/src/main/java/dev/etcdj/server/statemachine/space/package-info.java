@@ -1,7 +1,8 @@
 /// Enforces the storage quota and defragments the store.
 ///
 /// Read in this order: [StoreSpace] (checks the quota, the index memory and the disks, and raises
-/// NOSPACE), [IndexSpace] (decides whether a full index concerns the cluster), [IndexMemory] (names
+/// NOSPACE), [DeleteSpace] (refuses a delete that does not fit on the disk),
+/// [IndexSpace] (decides whether a full index concerns the cluster), [IndexMemory] (names
 /// the memory limit that a store needs), [EtcdQuota] (names the quota that etcd would need),
 /// [Defragmentation] (returns free pages to the file system), [AutoDefragmentation] (decides when
 /// to run it).

@@ -2,6 +2,7 @@ package dev.etcdj.server.durable.snapshot;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -15,14 +16,18 @@ import dev.etcdj.proto.etcdserverpb.CompactionRequest;
 import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.server.statemachine.apply.Machine;
 import dev.etcdj.server.statemachine.apply.ScriptedRaft;
+import dev.etcdj.server.statemachine.space.DeleteSpace;
 import dev.etcdj.testkit.SmallDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -73,18 +78,23 @@ class NearlyFullDiskTest {
     while (machine.backend.doWork()) {}
   }
 
-  private void compactAndWrite(Machine machine) {
+  private void compact(Machine machine) {
     var compaction = CompactionRequest.newBuilder().setRevision(machine.kv.revision());
     apply(machine, InternalRaftRequest.newBuilder().setCompaction(compaction));
     for (int round = 0; round < 1_000 && !machine.kv.compactionIdle().isDone(); round++) {
       while (machine.kv.doWork()) {}
       commit(machine);
     }
+    commit(machine);
+    assertTrue(machine.kv.compactionIdle().isDone());
+  }
+
+  private void compactAndWrite(Machine machine) {
+    compact(machine);
     put(machine, "after", 100);
     commit(machine);
     commit(machine);
     assertNull(machine.space.shortage());
-    assertTrue(machine.kv.compactionIdle().isDone());
     assertTrue(machine.backend.commit().isDone());
   }
 
@@ -101,7 +111,8 @@ class NearlyFullDiskTest {
         }
       }
       leaveFree(2 << 20);
-      compactAndWrite(machine);
+      compact(machine);
+      assertTrue(backend.commit().isDone());
     }
   }
 
@@ -125,6 +136,125 @@ class NearlyFullDiskTest {
         apply(machine, InternalRaftRequest.newBuilder().setDeleteRange(all));
         compactAndWrite(machine);
       }
+    }
+  }
+
+  /// Leaves the disk with the reserve of a store of `keys` keys, less a little.
+  private void fill(Machine machine, int keys, int valueBytes) throws IOException {
+    for (int i = 0; i < keys; i++) {
+      put(machine, key(i), valueBytes);
+    }
+    commit(machine);
+    leaveFree((2 << 20) + (int) machine.backend.sizeInUseBytes() / 4);
+    for (int i = 0; !machine.space.isFull(); i++) {
+      put(machine, "more" + i, 50_000);
+      commit(machine);
+    }
+  }
+
+  private static String key(int number) {
+    return "k%060d".formatted(number);
+  }
+
+  private static DeleteRangeRequest keysBelow(int end) {
+    return DeleteRangeRequest.newBuilder()
+        .setKey(ByteString.copyFromUtf8("k"))
+        .setRangeEnd(ByteString.copyFromUtf8(key(end)))
+        .build();
+  }
+
+  /// Checks the delete as a member does before it proposes, and applies it.
+  private static void delete(Machine machine, DeleteRangeRequest delete) {
+    DeleteSpace deletes = new DeleteSpace(machine.state);
+    deletes.reserve(delete, deletes.tombstoneBytes(delete));
+    apply(machine, InternalRaftRequest.newBuilder().setDeleteRange(delete));
+  }
+
+  /// Nothing is applied behind a full memtable, so the delete must be committed first.
+  @Test
+  void aDeleteThatFillsAMemtableUsesTheReserve() throws Exception {
+    try (SmallDisk _ = SmallDisk.mount(folder, 32);
+        LmdbBackend backend = open()) {
+      Machine machine = machine(backend);
+      fill(machine, 11_000, 900);
+      delete(machine, keysBelow(11_000));
+      assertTrue(machine.space.isFull());
+      compactAndWrite(machine);
+    }
+  }
+
+  @Test
+  void theAdviceForADeleteThatDoesNotFitEmptiesTheStore() throws Exception {
+    try (SmallDisk _ = SmallDisk.mount(folder, 32);
+        LmdbBackend backend = open()) {
+      Machine machine = machine(backend);
+      int keys = 10_000;
+      fill(machine, keys, 10);
+      int deleted = 0;
+      int refusals = 0;
+      while (deleted < keys) {
+        try {
+          delete(machine, keysBelow(keys));
+          deleted = keys;
+        } catch (EtcdException refusal) {
+          Matcher advice = Pattern.compile("at most ([1-9]\\d*) keys").matcher(refusal.text());
+          assertTrue(advice.find(), refusal.text());
+          refusals++;
+          deleted += Integer.parseInt(advice.group(1));
+          delete(machine, keysBelow(deleted));
+        }
+        compact(machine);
+      }
+      assertTrue(refusals > 0);
+      compactAndWrite(machine);
+    }
+  }
+
+  @Test
+  void smallDeletesLeaveRoomForTheCompaction() throws Exception {
+    try (SmallDisk _ = SmallDisk.mount(folder, 32);
+        LmdbBackend backend = open()) {
+      Machine machine = machine(backend);
+      fill(machine, 10_000, 10);
+      EtcdException refusal =
+          assertThrows(
+              EtcdException.class,
+              () -> {
+                for (int end = 100; end <= 10_000; end += 100) {
+                  delete(machine, keysBelow(end));
+                  commit(machine);
+                }
+              });
+      assertTrue(refusal.text().contains("compact"), refusal.text());
+      long before = backend.sizeInUseBytes();
+      compact(machine);
+      assertTrue(backend.sizeInUseBytes() < before);
+    }
+  }
+
+  @Test
+  void deletesThatAreUnderWayShareTheSpace() throws Exception {
+    try (SmallDisk _ = SmallDisk.mount(folder, 8);
+        LmdbBackend backend = open()) {
+      DeleteSpace deletes = new DeleteSpace(machine(backend).state);
+      long bytes = backend.tombstoneBytesLeft(0) * 2 / 3;
+      deletes.reserve(keysBelow(1), bytes);
+      assertThrows(EtcdException.class, () -> deletes.reserve(keysBelow(1), bytes));
+      deletes.release(bytes);
+      deletes.reserve(keysBelow(1), bytes);
+    }
+  }
+
+  @Test
+  void freedSpaceIsNoticedWithoutAWrite() throws Exception {
+    try (SmallDisk _ = SmallDisk.mount(folder, 8);
+        LmdbBackend backend = open()) {
+      Machine machine = machine(backend);
+      fill(machine, 10, 10);
+      assertTrue(backend.commit().isDone());
+      Files.delete(folder.resolve("other"));
+      commit(machine);
+      assertNull(machine.space.shortage());
     }
   }
 
