@@ -5,6 +5,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -94,8 +96,17 @@ final class TestServer implements AutoCloseable {
         throw new IllegalStateException(
             "server ended: " + Files.readString(folder.resolve("log")).strip());
       }
-      try (Socket _ = new Socket(InetAddress.getLoopbackAddress(), clientPort)) {
-        return;
+      // A server binds its port before it serves.
+      try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), clientPort)) {
+        socket.setSoTimeout(30_000);
+        socket
+            .getOutputStream()
+            .write("GET /version HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+        if (socket.getInputStream().read() >= 0) {
+          return;
+        }
+      } catch (SocketTimeoutException silent) {
+        break;
       } catch (IOException e) {
         pause();
       }

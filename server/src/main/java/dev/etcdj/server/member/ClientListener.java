@@ -11,6 +11,7 @@ import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.observability.debug.DebugVars;
 import dev.etcdj.server.observability.debug.FlightRecordings;
 import dev.etcdj.server.observability.metrics.Metrics;
+import dev.etcdj.server.transport.http.BoundSocket;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.http.HealthEndpoints;
@@ -29,7 +30,6 @@ import io.grpc.ServerStreamTracer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -43,7 +43,6 @@ import org.slf4j.LoggerFactory;
 /// the cluster, and those for health and metrics alone, from the start.
 final class ClientListener implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClientListener.class);
-  private static final int MAX_LOOPS = 8;
   // On ports of their own they do not fail for want of a place among the clients.
   private static final int MAX_PROBES = 32;
 
@@ -60,6 +59,7 @@ final class ClientListener implements AutoCloseable {
   private final Router router;
   private final Router metricsRouter = new Router();
   private final List<Listener> httpListeners = new ArrayList<>();
+  private final ClientSockets sockets;
   private final EventLoops loops;
   // The timers read it without the monitor, which a drain holds for long.
   private volatile @Nullable ClientPort port;
@@ -68,10 +68,11 @@ final class ClientListener implements AutoCloseable {
   private boolean closed;
 
   // Read by health checks on the event loops.
-  private volatile boolean withheld;
+  private volatile boolean serving;
 
   ClientListener(
       ServerConfig config,
+      ClientSockets sockets,
       Tls tls,
       Pipeline pipeline,
       GrpcServices services,
@@ -82,11 +83,8 @@ final class ClientListener implements AutoCloseable {
       ConnectionLimit connections,
       EventLoops peerLoops) {
     this.config = config;
-    this.loops =
-        new EventLoops(
-            "rpc",
-            Math.min(MAX_LOOPS, Runtime.getRuntime().availableProcessors()),
-            config.clients().isLocal());
+    this.sockets = sockets;
+    this.loops = sockets.loops;
     this.tls = tls;
     this.connections = connections;
     this.probes = new ConnectionLimit("metrics", MAX_PROBES, metrics.connections("metrics"));
@@ -96,12 +94,16 @@ final class ClientListener implements AutoCloseable {
     this.memory = pipeline.admission().requests();
     this.router =
         new Router(new WebAccess(config.http().corsOrigins(), config.http().hostWhitelist()));
-    this.withheld = config.cluster().autoJoin().enabled() || config.auth().file() != null;
-    HealthEndpoints health =
-        new HealthEndpoints(new Health(status, List.of(peerLoops, loops), () -> withheld), metrics);
+    boolean withholds = config.cluster().autoJoin().enabled() || config.auth().file() != null;
+    List<EventLoops> watched = List.of(peerLoops, loops);
+    // A probe that is answered on a client port shows by itself that the port serves.
+    new HealthEndpoints(new Health(status, watched, () -> false, () -> true), metrics)
+        .addTo(router);
+    new HealthEndpoints(
+            new Health(status, watched, () -> withholds && !serving, () -> serving), metrics)
+        .addTo(metricsRouter);
     Route scrape = metrics.route(task -> Thread.ofVirtual().name("scrape").start(task));
     for (Router each : List.of(router, metricsRouter)) {
-      health.addTo(each);
       each.add("*", "/metrics", scrape);
     }
     router.add("GET", "/version", versions.route());
@@ -121,14 +123,11 @@ final class ClientListener implements AutoCloseable {
     loops.whenLost(listener);
   }
 
-  private List<ListenPoint> points(List<URI> urls) throws IOException {
-    return ListenPoint.of(urls, config.clients().sharedPorts());
-  }
-
   /// Health and metrics are asked for before the member is ready, too.
   synchronized void listenForMetrics() throws IOException {
-    for (ListenPoint point : points(config.http().metricsUrls())) {
-      Listener listener = listenForHttp(point, probes, metricsRouter);
+    for (ListenPoint point :
+        ListenPoint.of(config.http().metricsUrls(), config.clients().sharedPorts())) {
+      Listener listener = listenForHttp(BoundSocket.bind(loops, point), probes, metricsRouter);
       LOG.atInfo()
           .addKeyValue(
               "address",
@@ -137,17 +136,18 @@ final class ClientListener implements AutoCloseable {
     }
   }
 
-  synchronized void listen() throws IOException {
+  /// Begins to accept clients, first those that have waited.
+  synchronized void serve() throws IOException {
     if (closed) {
       return;
     }
     metrics.grpc().serve(services.definitions());
     boolean alone = config.http().urls().isEmpty();
-    List<ListenPoint> points = points(config.clients().urls());
+    services.setServing(true);
     ClientPort opened =
-        ClientPort.open(
+        ClientPort.serve(
             loops,
-            points,
+            sockets.grpc,
             tls,
             new ClientPort.Served(
                 services.definitions(),
@@ -157,23 +157,27 @@ final class ClientListener implements AutoCloseable {
                 config.features().has(Feature.GRPC_FAST_PATH)),
             new ClientPort.Limits(connections, config.limits().maxRequestBytes(), config.grpc()));
     port = opened;
-    withheld = false;
-    for (int i = 0; i < points.size(); i++) {
-      tell(points.get(i), alone ? "grpc+http" : "grpc", opened.addresses().get(i));
+    List<SocketAddress> http = new ArrayList<>();
+    for (BoundSocket socket : sockets.http) {
+      http.add(listenForHttp(socket, connections, router).address());
     }
-    for (ListenPoint point : points(config.http().urls())) {
-      Listener listener = listenForHttp(point, connections, router);
-      tell(point, "http", listener.address());
+    serving = true;
+    for (int i = 0; i < sockets.grpc.size(); i++) {
+      tell(sockets.grpc.get(i).point(), alone ? "grpc+http" : "grpc", opened.addresses().get(i));
+    }
+    for (int i = 0; i < http.size(); i++) {
+      tell(sockets.http.get(i).point(), "http", http.get(i));
     }
   }
 
-  private Listener listenForHttp(ListenPoint point, ConnectionLimit limit, Router served)
+  private Listener listenForHttp(BoundSocket socket, ConnectionLimit limit, Router served)
       throws IOException {
+    ListenPoint point = socket.point();
     HttpServerOptions options = new HttpServerOptions(served, ClientPort.HEADER_NANOS);
     Listener listener =
         Listener.open(
             loops,
-            point,
+            socket,
             limit,
             ctx -> {
               if (point.takesTls()) {
@@ -208,7 +212,7 @@ final class ClientListener implements AutoCloseable {
         : point.name();
   }
 
-  /// Where it listens for gRPC by TCP, with real ports; empty before [#listen].
+  /// Where it listens for gRPC by TCP, with real ports; empty before [#serve].
   synchronized List<InetSocketAddress> addresses() {
     return port == null
         ? List.of()
@@ -232,7 +236,10 @@ final class ClientListener implements AutoCloseable {
   /// Ends what clients have here so that they go on elsewhere. Blocks for `graceNanos` at most.
   synchronized void drain(long graceNanos) {
     closed = true;
-    if (port != null) {
+    serving = false;
+    if (port == null) {
+      sockets.unbind();
+    } else {
       port.drain(services::drain, graceNanos);
     }
   }
@@ -244,10 +251,14 @@ final class ClientListener implements AutoCloseable {
       port.close();
     }
     httpListeners.forEach(Listener::close);
-    loops.close();
+    sockets.close();
   }
 
-  private record Health(StatusReporter status, List<EventLoops> loops, BooleanSupplier withheld)
+  private record Health(
+      StatusReporter status,
+      List<EventLoops> loops,
+      BooleanSupplier withheld,
+      BooleanSupplier serving)
       implements HealthProbe {
     @Override
     public boolean withholdsClientPorts() {
@@ -288,8 +299,17 @@ final class ClientListener implements AutoCloseable {
     @Override
     public CompletableFuture<Void> read(boolean linearizable) {
       CompletableFuture<Void> ready =
-          linearizable ? status.linearizableRead() : CompletableFuture.completedFuture(null);
+          linearizable
+              ? status.linearizableRead().thenRun(this::requireServing)
+              : CompletableFuture.completedFuture(null);
       return ready.thenRun(status::serializableRead);
+    }
+
+    /// The metrics port can read before the client ports accept. Liveness checks do not ask this.
+    private void requireServing() {
+      if (!serving.getAsBoolean()) {
+        throw new IllegalStateException("the client ports do not serve");
+      }
     }
   }
 }

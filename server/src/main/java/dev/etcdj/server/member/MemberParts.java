@@ -102,6 +102,7 @@ final class MemberParts {
       MemoryBudget memory,
       LongSupplier nanoClock,
       StorageOpener opener,
+      ClientSockets sockets,
       MemberLifecycle lifecycle)
       throws StartException {
     Deferred<Replica> laterReplica = new Deferred<>();
@@ -282,6 +283,7 @@ final class MemberParts {
     this.clients =
         new ClientListener(
             config,
+            sockets,
             certificates.clients(),
             pipeline,
             services,

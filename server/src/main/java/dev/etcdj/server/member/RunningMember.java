@@ -11,6 +11,7 @@ import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
 import dev.etcdj.server.consensus.raftnode.RaftLoop;
+import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.RefetchMark;
 import dev.etcdj.server.durable.StartException;
@@ -23,6 +24,7 @@ import dev.etcdj.server.transport.http.ListenPoint;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -112,18 +114,41 @@ public final class RunningMember implements AutoCloseable {
     MemberLifecycle lifecycle = new MemberLifecycle();
     AutoJoinWiring autoJoin =
         config.cluster().autoJoin().enabled() ? new AutoJoinWiring(config, lifecycle) : null;
-    StorageOpener opener = autoJoin == null ? storage : autoJoin.awaitDecision(storage);
-    Backup objects = config.backup().enabled() ? ContinuousBackup.open(config) : null;
-    MemberParts parts =
-        new MemberParts(
-            config, tokens, memory, nanoClock, JoiningWithBackup.around(opener), lifecycle);
+    JoinedCluster joined = new JoinedCluster();
+    ClientSockets sockets = new ClientSockets(config);
+    MemberParts parts;
+    Backup objects;
+    try {
+      // An empty member may wait for others before it has a storage. One with data only loads it,
+      // and its clients should meanwhile be refused, so that they try another member at once.
+      if (Files.notExists(DataDir.of(config.storage()).db())) {
+        sockets.bind();
+      }
+      StorageOpener opener = joined.around(storage);
+      if (autoJoin != null) {
+        opener = autoJoin.awaitDecision(opener);
+      }
+      objects = config.backup().enabled() ? ContinuousBackup.open(config) : null;
+      parts =
+          new MemberParts(
+              config,
+              tokens,
+              memory,
+              nanoClock,
+              JoiningWithBackup.around(opener),
+              sockets,
+              lifecycle);
+    } catch (StartException | RuntimeException e) {
+      sockets.close();
+      throw e;
+    }
     ContinuousBackup backup = objects == null ? null : parts.attachBackup(config, objects, memory);
     if (autoJoin != null) {
       autoJoin.attach(parts, nanoClock, backup);
     }
     RunningMember member = new RunningMember(config, nanoClock, lifecycle, parts, autoJoin, backup);
     try {
-      member.begin(refetches);
+      member.begin(sockets, joined, refetches);
       return member;
     } catch (StartException e) {
       // A failed start converts nothing: the data may be what was refused.
@@ -150,7 +175,8 @@ public final class RunningMember implements AutoCloseable {
     this.machine = parts.replica.machine();
   }
 
-  private void begin(boolean refetched) throws StartException {
+  private void begin(ClientSockets sockets, JoinedCluster joined, boolean refetched)
+      throws StartException {
     Path users = config.auth().file();
     AuthFileWatcher watcher =
         users == null ? null : new AuthFileWatcher(users, machine, config.auth().bcryptCost());
@@ -159,6 +185,7 @@ public final class RunningMember implements AutoCloseable {
       parts.quotaFile.start();
     }
     StoreChecks.begin(config, raft, machine, parts.transport.client());
+    sockets.bind();
     try {
       List<ListenPoint> points =
           ListenPoint.of(config.peers().urls(), config.peers().sharedPorts());
@@ -187,6 +214,7 @@ public final class RunningMember implements AutoCloseable {
         .addKeyValue("listen-peer-urls", Urls.texts(config.peers().urls()))
         .addKeyValue("listen-client-urls", Urls.texts(config.clients().urls()))
         .log("starting an etcd server");
+    joined.connect(parts.transport);
     for (Replica.Driven driven : parts.replica.agents()) {
       parts.threads.drive(driven.agent(), driven.wakeup());
     }
@@ -214,7 +242,7 @@ public final class RunningMember implements AutoCloseable {
     }
   }
 
-  /// Opens the client ports on a new thread, because the caller is the apply loop.
+  /// Starts the client ports' servers on a new thread, because the caller is the apply loop.
   private void serveClients() {
     Thread.ofPlatform()
         .name("serve-clients")
@@ -222,8 +250,7 @@ public final class RunningMember implements AutoCloseable {
         .start(
             () -> {
               try {
-                parts.clients.listen();
-                parts.services.setServing(true);
+                parts.clients.serve();
                 lifecycle.markReady();
               } catch (IOException e) {
                 lifecycle.fail(e);

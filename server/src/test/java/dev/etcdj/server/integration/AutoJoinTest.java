@@ -49,6 +49,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -276,7 +277,7 @@ class AutoJoinTest {
     members.put("m0", EtcdServer.start(restart.nextConfig(config("m0"))));
 
     // It keeps its data and its quorum, but a Service must not send clients to it.
-    while (status(probes.resolve("/readyz/linearizable_read")) != 200) {
+    while (!probe(probes.resolve("/health")).body().contains("client ports do not serve")) {
       Thread.sleep(100);
     }
     Thread.sleep(2_000);
@@ -314,10 +315,12 @@ class AutoJoinTest {
 
   /// The status of a GET request.
   private static int status(URI url) throws Exception {
+    return probe(url).statusCode();
+  }
+
+  private static HttpResponse<String> probe(URI url) throws Exception {
     try (HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-      return client
-          .send(HttpRequest.newBuilder(url).build(), BodyHandlers.discarding())
-          .statusCode();
+      return client.send(HttpRequest.newBuilder(url).build(), BodyHandlers.ofString());
     }
   }
 

@@ -7,7 +7,6 @@ import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ReflectiveChannelFactory;
 import io.netty.channel.ServerChannel;
 import io.netty.util.AttributeKey;
 import java.util.LinkedHashSet;
@@ -55,14 +54,11 @@ public final class ConnectionLimit {
     this.counts = counts;
   }
 
-  /// Makes listening sockets that accept within this limit.
-  public ChannelFactory<ServerChannel> listeners(Class<? extends ServerChannel> type) {
-    ChannelFactory<? extends ServerChannel> factory = new ReflectiveChannelFactory<>(type);
-    return () -> {
-      ServerChannel listener = factory.newChannel();
-      listener.pipeline().addLast(new Gate());
-      return listener;
-    };
+  /// Takes `socket` over for one server, which then accepts within this limit.
+  public ChannelFactory<ServerChannel> listener(BoundSocket socket) {
+    ServerChannel listener = socket.takeOver();
+    listener.pipeline().addLast(new Gate());
+    return () -> listener;
   }
 
   /// The client of this connection has asked for something: it keeps its place.

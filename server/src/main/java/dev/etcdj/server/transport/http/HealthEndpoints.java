@@ -26,7 +26,7 @@ public final class HealthEndpoints {
   /// Fails while an event loop is stalled. Like [#DISK_SPACE], it is listed only when it fails.
   private static final String EVENT_LOOPS = "event_loops";
 
-  /// Fails until a member with `--auto-join` or `--auth-file` has opened its client ports. It is
+  /// Fails until a member with `--auto-join` or `--auth-file` serves its client ports. It is
   /// listed only when it fails.
   private static final String CLIENT_PORTS = "client_ports";
 

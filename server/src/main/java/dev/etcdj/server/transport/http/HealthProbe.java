@@ -17,7 +17,7 @@ public interface HealthProbe {
     return null;
   }
 
-  /// Whether the member keeps its client ports closed although it may have a leader.
+  /// Whether the member accepts no clients although it may have a leader.
   default boolean withholdsClientPorts() {
     return false;
   }

@@ -9,7 +9,6 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.channel.local.LocalAddress;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -37,11 +36,22 @@ public final class Listener implements AutoCloseable {
       ConnectionLimit limit,
       Consumer<ChannelHandlerContext> setUp)
       throws IOException {
+    return open(loops, BoundSocket.bind(loops, point), limit, setUp);
+  }
+
+  /// The same for a socket that was bound earlier.
+  public static Listener open(
+      EventLoops loops,
+      BoundSocket socket,
+      ConnectionLimit limit,
+      Consumer<ChannelHandlerContext> setUp)
+      throws IOException {
+    ListenPoint point = socket.point();
     ChannelGroup accepted = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     ServerBootstrap bootstrap =
         new ServerBootstrap()
             .group(loops.acceptor(), loops.group())
-            .channelFactory(limit.listeners(loops.listenerType(point.address())))
+            .channelFactory(limit.listener(socket))
             .childHandler(
                 new ChannelInitializer<Channel>() {
                   @Override
@@ -53,17 +63,10 @@ public final class Listener implements AutoCloseable {
                     channel.pipeline().remove(anchor);
                   }
                 });
-    if (!(point.address() instanceof LocalAddress)) {
-      bootstrap.option(ChannelOption.SO_BACKLOG, 1024);
-    }
     if (point.address() instanceof InetSocketAddress) {
       bootstrap
-          .option(ChannelOption.SO_REUSEADDR, true)
           .childOption(ChannelOption.TCP_NODELAY, true)
           .childOption(ChannelOption.SO_KEEPALIVE, true);
-      if (point.shared()) {
-        bootstrap.option(loops.sharedPort(), true);
-      }
     }
     ChannelFuture bound = bootstrap.bind(loops.forChannel(point.address())).awaitUninterruptibly();
     if (!bound.isSuccess()) {

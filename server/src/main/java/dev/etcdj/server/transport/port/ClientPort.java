@@ -6,6 +6,7 @@ import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.direct.DirectMethods;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
 import dev.etcdj.server.transport.grpcnetty.MessageBuffers;
+import dev.etcdj.server.transport.http.BoundSocket;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.http.HttpServerOptions;
@@ -22,7 +23,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.channel.local.LocalAddress;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -98,7 +98,22 @@ public final class ClientPort implements AutoCloseable {
   public static ClientPort open(
       EventLoops loops, List<ListenPoint> points, @Nullable Tls tls, Served served, Limits limits)
       throws IOException {
+    List<BoundSocket> sockets = new ArrayList<>();
+    try {
+      for (ListenPoint point : points) {
+        sockets.add(BoundSocket.bind(loops, point));
+      }
+      return serve(loops, sockets, tls, served, limits);
+    } catch (IOException failure) {
+      sockets.forEach(BoundSocket::close);
+      throw failure;
+    }
+  }
 
+  /// The same for sockets that were bound earlier.
+  public static ClientPort serve(
+      EventLoops loops, List<BoundSocket> sockets, @Nullable Tls tls, Served served, Limits limits)
+      throws IOException {
     int maxBytes = limits.maxRequestBytes + GRPC_OVERHEAD_BYTES;
     List<ServerServiceDefinition> services =
         served.services.stream()
@@ -111,7 +126,8 @@ public final class ClientPort implements AutoCloseable {
             bytes -> GoStyleServices.tooLong(bytes, maxBytes));
     ClientPort port =
         new ClientPort(new GrpcConnections(services, served.memory, maxBytes, direct));
-    for (ListenPoint point : points) {
+    for (BoundSocket socket : sockets) {
+      ListenPoint point = socket.point();
       HttpServerOptions options =
           served.router == null ? null : new HttpServerOptions(served.router, limits.headerNanos);
       var negotiator =
@@ -123,7 +139,7 @@ public final class ClientPort implements AutoCloseable {
               port.grpcConnections,
               limits.firstBytesNanos);
       try {
-        port.servers.add(server(loops, point, negotiator, served, limits, services).start());
+        port.servers.add(server(loops, socket, negotiator, served, limits, services).start());
       } catch (IOException failure) {
         port.close();
         Throwable cause = failure.getCause() != null ? failure.getCause() : failure;
@@ -136,17 +152,18 @@ public final class ClientPort implements AutoCloseable {
 
   private static Server server(
       EventLoops loops,
-      ListenPoint point,
+      BoundSocket socket,
       PortNegotiator negotiator,
       Served served,
       Limits limits,
       List<ServerServiceDefinition> services) {
+    ListenPoint point = socket.point();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
                 loops.forChannel(point.address()), GrpcCodec.credentials(negotiator::newHandler))
             .bossEventLoopGroup(loops.acceptor())
             .workerEventLoopGroup(loops.group())
-            .channelFactory(limits.connections.listeners(loops.listenerType(point.address())))
+            .channelFactory(limits.connections.listener(socket))
             .withChildOption(ChannelOption.ALLOCATOR, MessageBuffers.INSTANCE)
             .directExecutor()
             .flowControlWindow(RequestBudget.WINDOW_BYTES)
@@ -157,17 +174,10 @@ public final class ClientPort implements AutoCloseable {
             .maxInboundMetadataSize(MAX_METADATA_BYTES)
             .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
             .fallbackHandlerRegistry(GoStyleServices.fallback(served.services));
-    if (!(point.address() instanceof LocalAddress)) {
-      builder.withOption(ChannelOption.SO_BACKLOG, 4096);
-    }
     if (point.address() instanceof InetSocketAddress) {
       builder
-          .withOption(ChannelOption.SO_REUSEADDR, true)
           .withChildOption(ChannelOption.TCP_NODELAY, true)
           .withChildOption(ChannelOption.SO_KEEPALIVE, true);
-    }
-    if (point.shared()) {
-      builder.withOption(loops.sharedPort(), true);
     }
     CompressorRegistry compressors = CompressorRegistry.newEmptyInstance();
     compressors.register(Gzip.FAST);
