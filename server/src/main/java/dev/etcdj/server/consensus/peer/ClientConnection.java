@@ -148,14 +148,26 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
   private void finish(ChannelHandlerContext ctx, HttpResponse answered) {
     CompletableFuture<PeerClient.Response> answer = pending;
     pending = null;
-    if (HttpUtil.isKeepAlive(answered) && giveBack.test(this)) {
-      expiry =
-          ctx.executor().schedule(this::expire, PeerClient.MAX_IDLE_NANOS, TimeUnit.NANOSECONDS);
+    if (HttpUtil.isKeepAlive(answered)) {
+      becomeIdle();
     } else {
       ctx.close();
     }
     if (answer != null) {
       answer.complete(new PeerClient.Response(answered.status().code(), answered.headers(), body));
+    }
+  }
+
+  /// Offers the connection to later calls, or closes it if enough are idle. Event loop only.
+  void becomeIdle() {
+    Channel opened = Objects.requireNonNull(channel);
+    if (giveBack.test(this)) {
+      expiry =
+          opened
+              .eventLoop()
+              .schedule(this::expire, PeerClient.MAX_IDLE_NANOS, TimeUnit.NANOSECONDS);
+    } else {
+      opened.close();
     }
   }
 

@@ -8,6 +8,8 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.net.URI;
 import java.util.ArrayDeque;
@@ -234,7 +236,36 @@ public final class PeerClient {
       ClientConnection connection =
           new ClientConnection(used -> giveBack(url, used), closed -> forget(url, closed));
       connection.setUp(channel);
-      send(connection, false, url, urls);
+      SslHandler tls = channel.pipeline().get(SslHandler.class);
+      if (tls == null) {
+        send(connection, false, url, urls);
+      } else {
+        sendAfter(tls.handshakeFuture(), connection, url, urls);
+      }
+    }
+
+    /// A handshake outlives the call's timeout and serves the next call. Otherwise members that are
+    /// short of CPU would spend it on handshakes that never finish.
+    private void sendAfter(
+        Future<Channel> handshake, ClientConnection connection, URI url, List<URI> urls) {
+      expired.thenRun(
+          () -> {
+            if (!handshake.isDone()) {
+              order.failed(url);
+            }
+          });
+      handshake.addListener(
+          done -> {
+            if (!done.isSuccess()) {
+              if (!expired.isDone()) {
+                retry(url, false, urls, done.cause());
+              }
+            } else if (expired.isDone()) {
+              connection.becomeIdle();
+            } else {
+              send(connection, false, url, urls);
+            }
+          });
     }
 
     private void send(ClientConnection connection, boolean kept, URI url, List<URI> urls) {

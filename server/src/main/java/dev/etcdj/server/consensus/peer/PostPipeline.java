@@ -29,6 +29,10 @@ final class PostPipeline {
   private int inFlight;
   private boolean stopped;
 
+  /// Until the peer has responded once, one request is in flight. Each further one would need its
+  /// own TLS handshake, and compete with those of the streams that make it unnecessary.
+  private boolean responded;
+
   PostPipeline(RemotePeer peer, PeerContext context) {
     this.peer = peer;
     this.context = context;
@@ -40,7 +44,7 @@ final class PostPipeline {
       if (stopped) {
         return false;
       }
-      if (inFlight >= MAX_IN_FLIGHT) {
+      if (inFlight >= (responded ? MAX_IN_FLIGHT : 1)) {
         return queue.size() < MAX_QUEUED && queue.add(message);
       }
       inFlight++;
@@ -97,6 +101,7 @@ final class PostPipeline {
     }
     Message.Remote next;
     synchronized (this) {
+      responded |= response != null;
       next = queue.poll();
       if (next == null) {
         inFlight--;

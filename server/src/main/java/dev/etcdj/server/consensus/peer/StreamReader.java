@@ -95,9 +95,10 @@ final class StreamReader {
 
   private void setUp(Channel opened) {
     channel = opened;
+    // The timeout stands before TLS, so that the bytes of a slow handshake count as progress.
     opened
         .pipeline()
-        .addLast(
+        .addFirst(
             new ReadTimeoutHandler(context.dialer().timeouts().readNanos(), TimeUnit.NANOSECONDS))
         .addLast(new HttpClientCodec(MAX_LINE_BYTES, MAX_HEADER_BYTES, MAX_PIECE_BYTES))
         .addLast(new Answer());

@@ -113,10 +113,9 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
     String previous = after.name();
     pipeline.addAfter(previous, "http-handler", new HttpServerHandler(options));
     if (options.idleNanos() > 0) {
-      pipeline.addAfter(
-          previous,
-          "http-idle",
-          new IdleStateHandler(options.idleNanos(), 0, 0, TimeUnit.NANOSECONDS));
+      // It stands before TLS, so that the bytes of a slow handshake count as progress.
+      pipeline.addFirst(
+          "http-idle", new IdleStateHandler(options.idleNanos(), 0, 0, TimeUnit.NANOSECONDS));
     }
   }
 

@@ -5,18 +5,28 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;
+import dev.etcdj.server.transport.http.BoundSocket;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
+import dev.etcdj.server.transport.http.HttpServerHandler;
+import dev.etcdj.server.transport.http.HttpServerOptions;
 import dev.etcdj.server.transport.http.ListenPoint;
+import dev.etcdj.server.transport.http.Listener;
+import dev.etcdj.server.transport.http.Router;
 import dev.etcdj.server.transport.tls.Tls;
+import dev.etcdj.testkit.FreePorts;
 import dev.etcdj.testkit.TestAuthority;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.concurrent.EventExecutor;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -95,6 +105,47 @@ class PeerTlsTest {
 
   private void assertRefused(Tls accepting, Tls dialling) {
     assertThrows(ExecutionException.class, () -> ask(accepting, dialling));
+  }
+
+  /// The server accepts nothing until the call has timed out.
+  @Test
+  void aHandshakeThatOutlastsItsCallServesTheNextOne() throws Exception {
+    Tls ours = tls(mutual("server", "client"));
+    URI url = URI.create("https://127.0.0.1:" + FreePorts.next());
+    PeerClient client =
+        new PeerClient(new Dialer(member.loops, ours, PeerTimeouts.connecting(2_000), null));
+    Router router = new Router();
+    router.add("GET", "/version", member.versions().route());
+    AtomicInteger accepted = new AtomicInteger();
+    CompletableFuture<Void> secured = new CompletableFuture<>();
+    try (BoundSocket socket =
+        BoundSocket.bind(member.loops, ListenPoint.of(List.of(url)).getFirst())) {
+      var late = client.call(url, "GET", "/version", new byte[0], "", 500_000_000L, 1 << 16);
+      assertThrows(ExecutionException.class, late::get);
+      try (Listener _ =
+          Listener.open(
+              member.loops,
+              socket,
+              new ConnectionLimit("peer", 100, ConnectionCounts.NONE),
+              ctx -> {
+                accepted.incrementAndGet();
+                ours.accept(ctx.pipeline(), false);
+                ctx.pipeline()
+                    .get(SslHandler.class)
+                    .handshakeFuture()
+                    .addListener(_ -> secured.complete(null));
+                HttpServerHandler.install(ctx, new HttpServerOptions(router, 0));
+              })) {
+        secured.get();
+        // The client's loop may still be in the step that ended its side of the handshake.
+        for (EventExecutor loop : member.loops.group()) {
+          loop.submit(() -> {}).sync();
+        }
+        var next = client.call(url, "GET", "/version", new byte[0], "", 0, 1 << 16);
+        assertEquals(200, next.get().status());
+        assertEquals(1, accepted.get());
+      }
+    }
   }
 
   @Test
