@@ -67,12 +67,13 @@ final class UtlBackup {
         throw new Failure(Failure.BAD_ARGS, "unexpected argument \"" + words.getFirst() + "\"");
       }
       ZstdLibrary.load(Path.of("").toAbsolutePath());
-      return Backup.open(
+      return Backup.openRetrying(
           ServerConfig.builder()
               .backup(backup -> backup.url(url).s3Endpoint(endpoint).s3Region(region))
               .backup(backup -> backup.keyFile(UtlCommands.orNull(keyFile)))
               .build()
-              .backup());
+              .backup(),
+          notice -> System.err.print(notice + "\n"));
     }
 
     /// Returns the newest state that a snapshot leads to.

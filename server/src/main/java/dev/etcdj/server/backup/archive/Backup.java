@@ -87,6 +87,14 @@ public final class Backup implements AutoCloseable {
     return new Backup(ObjectStores.open(config), config.keyFile());
   }
 
+  /// Opens a backup for a restore or a check, whose requests wait while the bucket is unavailable.
+  ///
+  /// @param notices gets the lines that report such a wait
+  public static Backup openRetrying(BackupConfig config, Consumer<String> notices)
+      throws IOException {
+    return new Backup(ObjectStores.openRetrying(config, notices), config.keyFile());
+  }
+
   /// Returns the newest state that the backup holds, or nothing if it has no snapshot. It does not
   /// check the objects on the way there.
   public Optional<BackupPoint> newest() throws IOException {

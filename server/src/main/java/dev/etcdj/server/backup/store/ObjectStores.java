@@ -4,10 +4,19 @@ import dev.etcdj.server.config.BackupConfig;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 
 /// Opens the object store that a backup URL names.
 public final class ObjectStores {
   private ObjectStores() {}
+
+  /// Opens a store that repeats a call for two minutes while its bucket is unavailable.
+  ///
+  /// @param notices gets a line when a call begins to wait, and then every ten seconds
+  public static ObjectStore openRetrying(BackupConfig config, Consumer<String> notices)
+      throws IOException {
+    return new RetryingStore(open(config), notices, System::nanoTime, Thread::sleep);
+  }
 
   /// Does not contact the store.
   ///

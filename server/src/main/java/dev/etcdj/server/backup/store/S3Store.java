@@ -3,14 +3,19 @@ package dev.etcdj.server.backup.store;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.server.config.BackupConfig;
 import java.io.ByteArrayInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +25,10 @@ import software.amazon.awssdk.auth.credentials.EnvironmentVariableCredentialsPro
 import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
+import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.exception.SdkServiceException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
@@ -53,6 +61,8 @@ final class S3Store implements ObjectStore {
   private static final int CONFLICT = 409;
   private static final int PRECONDITION_FAILED = 412;
   private static final int RANGE_NOT_SATISFIABLE = 416;
+
+  private static final Set<Integer> TEMPORARY_STATUSES = Set.of(408, 429, 500, 502, 503, 504);
 
   private final URI url;
   private final String bucket;
@@ -292,10 +302,28 @@ final class S3Store implements ObjectStore {
       reason += "; name the file with the server's CA in AWS_CA_BUNDLE";
     }
     String route = endpoint == null ? "" : " at " + endpoint + connections.route(endpoint);
-    return new IOException(
+    String message =
         "cannot %s in %s://%s/%s%s: %s"
-            .formatted(what, url.getScheme(), bucket, prefix, route, reason),
-        cause);
+            .formatted(what, url.getScheme(), bucket, prefix, route, reason);
+    return isTemporary(cause)
+        ? new StoreUnavailableException(message, cause)
+        : new IOException(message, cause);
+  }
+
+  /// Wrong credentials, certificates, permissions and names are not temporary.
+  private static boolean isTemporary(Throwable failure) {
+    return switch (failure) {
+      case SdkServiceException response ->
+          response.isThrottlingException() || TEMPORARY_STATUSES.contains(response.statusCode());
+      case SocketException _,
+          SocketTimeoutException _,
+          UnknownHostException _,
+          EOFException _,
+          ApiCallAttemptTimeoutException _,
+          RetryableException _ ->
+          true;
+      default -> failure.getCause() != null && isTemporary(failure.getCause());
+    };
   }
 
   @Override

@@ -4,7 +4,8 @@
 /// Read in this order: [ObjectStore], [ObjectStores], [DirectoryStore], `S3Store`.
 /// `S3Connections` makes the connections of `S3Store`, with the CAs and the `ProxyVariables` of the
 /// environment. `GoogleSigner` adapts its requests to Google Cloud Storage. `WriteCheck` tests
-/// whether a store keeps the promise of [ObjectStore#create].
+/// whether a store keeps the promise of [ObjectStore#create]. `RetryingStore` lets a restore wait
+/// for a bucket that is unavailable.
 ///
 /// Every call may block on the network or the disk, so no agent makes one.
 @NullMarked

@@ -131,6 +131,75 @@ class S3StoreTest {
         first, RestoreRevision.choose(backup, new InitialCluster(2, 9, members), point, 0, false));
   }
 
+  private final List<String> notices = new ArrayList<>();
+  private long nowNanos;
+
+  /// Each pause takes 61 s of virtual time, and then runs `afterPause`.
+  private ObjectStore retrying(ObjectStore store, Runnable afterPause) {
+    return new RetryingStore(
+        store,
+        notices::add,
+        () -> nowNanos,
+        _ -> {
+          nowNanos += 61_000_000_000L;
+          afterPause.run();
+        });
+  }
+
+  @Test
+  void aRetryingStoreOutwaitsAMinuteOfErrorsAndSaysSo() throws Exception {
+    MockBucket bucket = keep(new MockBucket(null));
+    bucket.objects.put("a/log/1", ONE);
+    ObjectStore store =
+        retrying(store("s3://bucket/a", bucket), () -> bucket.policy = (_, _) -> null);
+    bucket.policy = (_, _) -> new Refusal(500, "InternalError");
+    assertArrayEquals(ONE, store.get("log/1", 9));
+    assertEquals(1, notices.size());
+    assertTrue(
+        notices.getFirst().startsWith("Waiting up to 120 s for the bucket: cannot read log/1"),
+        notices::toString);
+  }
+
+  @Test
+  void aRetryingStoreGivesUpOnABucketThatStaysDown() throws Exception {
+    MockBucket bucket = new MockBucket(null);
+    ObjectStore store = retrying(store("s3://bucket/a", bucket), () -> {});
+    bucket.close();
+    assertFails("the bucket has failed for 120 s: cannot list log", () -> store.list("log", "", 9));
+  }
+
+  @Test
+  void aRetryingStoreFailsAtOnceOnAPermanentError() throws Exception {
+    MockBucket bucket = keep(new MockBucket(null));
+    ObjectStore store = retrying(store("s3://bucket/a", bucket), () -> {});
+    for (Refusal refusal :
+        List.of(new Refusal(403, "InvalidAccessKeyId"), new Refusal(404, "NoSuchBucket"))) {
+      bucket.policy = (_, _) -> refusal;
+      assertFails(refusal.code(), () -> store.get("log/1", 9));
+    }
+    assertEquals(List.of(), notices);
+  }
+
+  @Test
+  void aResponseThatBreaksOffIsRequestedAgain() throws Exception {
+    MockBucket bucket = keep(new MockBucket(null));
+    bucket.objects.put("a/log/1", ONE);
+    ObjectStore store =
+        retrying(store("s3://bucket/a", bucket), () -> bucket.policy = (_, _) -> null);
+    bucket.policy =
+        (call, _) -> {
+          try {
+            call.sendResponseHeaders(200, ONE.length);
+            call.getResponseBody().write(ONE[0]);
+            call.getResponseBody().flush();
+          } catch (IOException e) {
+            throw new AssertionError(e);
+          }
+          throw new IllegalStateException("the server closes the connection");
+        };
+    assertArrayEquals(ONE, store.get("log/1", Integer.MAX_VALUE));
+  }
+
   @Test
   void aDirectoryBucketIsRefused() throws Exception {
     ObjectStore store = store("s3://fast--use1-az4--x-s3/a", keep(new MockBucket(null)));
