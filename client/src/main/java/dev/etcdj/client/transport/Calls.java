@@ -68,8 +68,9 @@ public final class Calls {
         transport, ClientInterceptors.intercept(channel, interceptor), settings, needsLeader);
   }
 
-  /// Returns the same calls for requests that cannot succeed without a leader. If there are other
-  /// members to try, a member without a leader is asked to refuse them instead of holding them.
+  /// Returns the same calls for requests that cannot succeed without a leader. A member without a
+  /// leader is asked to refuse them. If it held a write, its own timeout would end the wait, and
+  /// with an unknown outcome.
   public Calls needingLeader() {
     return new Calls(transport, channel, settings, true);
   }
@@ -96,42 +97,59 @@ public final class Calls {
     return login != null && login.expire(used, error);
   }
 
-  /// Runs `call` after the login. It runs it again if the member rejected the token, or refused
-  /// the call and there are other members.
+  /// Runs `call` after the login. It runs it again if the member rejected the token or refused the
+  /// call, until the timeout passes or the returned future is cancelled.
   public <T> CompletableFuture<T> loggedIn(Supplier<CompletableFuture<T>> call) {
-    return loggedIn(call, deadline(), 1, MAX_RENEWALS);
+    CompletableFuture<T> result = new CompletableFuture<>();
+    attempt(call, result, deadline(), 1, MAX_RENEWALS);
+    return result;
   }
 
-  private <T> CompletableFuture<T> loggedIn(
-      Supplier<CompletableFuture<T>> call, @Nullable Deadline deadline, int attempt, int renewals) {
+  private <T> void attempt(
+      Supplier<CompletableFuture<T>> call,
+      CompletableFuture<T> result,
+      @Nullable Deadline deadline,
+      int attempt,
+      int renewals) {
+    if (result.isDone()) {
+      return;
+    }
     CompletableFuture<Void> login = login();
-    return login
-        .thenCompose(ignored -> call.get())
-        .exceptionallyCompose(
-            failure -> {
-              EtcdException error = Errors.of(failure);
-              if (renewals > 0 && expireLogin(login, error.text())) {
-                return loggedIn(call, deadline, attempt, renewals - 1);
-              }
-              if (!retriesRefusal(error, attempt) || (deadline != null && deadline.isExpired())) {
-                return CompletableFuture.failedFuture(failure);
-              }
-              transport.refused();
-              CompletableFuture<Void> pause = new CompletableFuture<>();
-              var unused =
-                  transport
-                      .scheduler()
-                      .schedule(
-                          () -> pause.complete(null),
-                          RetriableCall.pauseMillis(attempt),
-                          TimeUnit.MILLISECONDS);
-              return pause.thenCompose(ignored -> loggedIn(call, deadline, attempt + 1, renewals));
-            });
+    var unused =
+        login
+            .thenCompose(ignored -> call.get())
+            .whenComplete(
+                (value, failure) -> {
+                  if (failure == null) {
+                    result.complete(value);
+                    return;
+                  }
+                  EtcdException error = Errors.of(failure);
+                  boolean loginTimedOut =
+                      login.isCompletedExceptionally()
+                          && error.code() == RpcError.Code.DEADLINE_EXCEEDED;
+                  if (renewals > 0 && expireLogin(login, error.text())) {
+                    attempt(call, result, deadline, attempt, renewals - 1);
+                  } else if (!loginTimedOut && !retriesRefusal(error, attempt)) {
+                    result.completeExceptionally(failure);
+                  } else if (deadline != null && deadline.isExpired()) {
+                    result.completeExceptionally(RetriableCall.timedOutAfter(error));
+                  } else {
+                    transport.refused();
+                    var unusedTimer =
+                        transport
+                            .scheduler()
+                            .schedule(
+                                () -> attempt(call, result, deadline, attempt + 1, renewals),
+                                RetriableCall.pauseMillis(attempt),
+                                TimeUnit.MILLISECONDS);
+                  }
+                });
   }
 
   /// Returns whether `error` proves that nothing happened, and another attempt is worthwhile.
   boolean retriesRefusal(EtcdException error, int attempts) {
-    if (!Errors.isMemberRefusal(error) || attempts >= RetriableCall.MAX_ATTEMPTS) {
+    if (!Errors.isMemberRefusal(error)) {
       return false;
     }
     if (Errors.is(error, RpcError.NOT_SUPPORTED_FOR_LEARNER)) {
@@ -192,7 +210,7 @@ public final class Calls {
 
   CallOptions options() {
     CallOptions options = CallOptions.DEFAULT.withWaitForReady();
-    return settings.requireLeader() || (needsLeader && transport.hasAlternatives())
+    return settings.requireLeader() || needsLeader
         ? options.withOption(REQUIRE_LEADER, true)
         : options;
   }

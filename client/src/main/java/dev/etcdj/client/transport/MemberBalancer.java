@@ -1,112 +1,127 @@
 package dev.etcdj.client.transport;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.ConnectivityState;
+import io.grpc.EquivalentAddressGroup;
 import io.grpc.LoadBalancer;
 import io.grpc.LoadBalancerProvider;
 import io.grpc.LoadBalancerRegistry;
-import io.grpc.util.ForwardingLoadBalancerHelper;
+import io.grpc.Status;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.WeakHashMap;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 
-/// gRPC's round-robin balancer, except that it skips members that have failed a call recently. If
-/// all connected members have, it picks the one whose failure is the oldest.
+/// Sends calls round-robin to the connected members, but skips those that have failed a call
+/// recently. If all have, it picks the one whose failure is the oldest.
 ///
 /// Thread: gRPC's synchronization context; pickers run on any thread.
-final class MemberBalancer extends ForwardingLoadBalancerHelper {
+final class MemberBalancer extends LoadBalancer {
   /// Each copy of this class has its own name, because class loaders may share gRPC's registry.
   static final String POLICY = "etcd-members-" + System.identityHashCode(MemberBalancer.class);
-
-  /// This is longer than the default pings take to close a silent connection.
-  private static final long AVOID_NANOS = TimeUnit.SECONDS.toNanos(20);
 
   static {
     LoadBalancerRegistry.getDefaultRegistry().register(new Provider());
   }
 
-  private final LoadBalancer.Helper channel;
+  private final Helper channel;
+  private final Map<EquivalentAddressGroup, MemberConnection> members = new LinkedHashMap<>();
+  private final AtomicInteger turn = new AtomicInteger(ThreadLocalRandom.current().nextInt());
 
-  @GuardedBy("this")
-  private final Map<LoadBalancer.Subchannel, Health> members = new WeakHashMap<>();
+  private record Route(MemberConnection member, PickResult result) {}
 
-  private MemberBalancer(LoadBalancer.Helper channel) {
+  private MemberBalancer(Helper channel) {
     this.channel = channel;
   }
 
   @Override
-  protected LoadBalancer.Helper delegate() {
-    return channel;
+  public Status acceptResolvedAddresses(ResolvedAddresses resolved) {
+    List<EquivalentAddressGroup> addresses = resolved.getAddresses();
+    for (EquivalentAddressGroup known : List.copyOf(members.keySet())) {
+      if (!addresses.contains(known)) {
+        members.remove(known).close();
+      }
+    }
+    for (EquivalentAddressGroup address : addresses) {
+      members.computeIfAbsent(address, added -> new MemberConnection(channel, added, this::update));
+    }
+    update();
+    return Status.OK;
   }
 
   @Override
-  public void updateBalancingState(
-      ConnectivityState state, LoadBalancer.SubchannelPicker roundRobin) {
+  public void handleNameResolutionError(Status error) {
+    if (members.isEmpty()) {
+      publishNoRoute(error);
+    }
+  }
+
+  @Override
+  public void shutdown() {
+    members.values().forEach(MemberConnection::close);
+    members.clear();
+  }
+
+  private void update() {
+    List<Route> routes =
+        members.values().stream()
+            .filter(MemberConnection::isReady)
+            .map(member -> new Route(member, PickResult.withSubchannel(member.subchannel())))
+            .toList();
+    if (routes.isEmpty()) {
+      Status why = Status.OK;
+      for (MemberConnection member : members.values()) {
+        why = member.failure();
+        if (why.isOk()) {
+          break;
+        }
+      }
+      publishNoRoute(why);
+      return;
+    }
     channel.updateBalancingState(
-        state,
-        new LoadBalancer.SubchannelPicker() {
+        ConnectivityState.READY,
+        new SubchannelPicker() {
           @Override
-          public LoadBalancer.PickResult pickSubchannel(LoadBalancer.PickSubchannelArgs args) {
-            return pick(roundRobin, args);
+          public PickResult pickSubchannel(PickSubchannelArgs args) {
+            Route route = pick(routes);
+            args.getCallOptions().getOption(RoutedCall.KEY).routedTo(route.member);
+            return route.result;
           }
         });
   }
 
-  private LoadBalancer.PickResult pick(
-      LoadBalancer.SubchannelPicker roundRobin, LoadBalancer.PickSubchannelArgs args) {
-    RoutedCall<?, ?> call = args.getCallOptions().getOption(RoutedCall.KEY);
-    // This pick is outside the lock, because a picker without connections may start to connect.
-    LoadBalancer.PickResult best = roundRobin.pickSubchannel(args);
-    if (best.getSubchannel() == null) {
-      call.notConnected(best.getStatus());
-      return best;
-    }
-    synchronized (this) {
-      long now = System.nanoTime();
-      Health chosen = health(best);
-      for (int i = 0; chosen.avoidedNanos(now) > 0 && i < members.size(); i++) {
-        LoadBalancer.PickResult next = roundRobin.pickSubchannel(args);
-        if (next.getSubchannel() != null
-            && health(next).avoidedNanos(now) < chosen.avoidedNanos(now)) {
-          best = next;
-          chosen = health(next);
-        }
+  /// @param why OK while a first attempt to connect is running
+  private void publishNoRoute(Status why) {
+    channel.updateBalancingState(
+        why.isOk() ? ConnectivityState.CONNECTING : ConnectivityState.TRANSIENT_FAILURE,
+        new SubchannelPicker() {
+          @Override
+          public PickResult pickSubchannel(PickSubchannelArgs args) {
+            args.getCallOptions().getOption(RoutedCall.KEY).notConnected(why);
+            return why.isOk() ? PickResult.withNoResult() : PickResult.withError(why);
+          }
+        });
+  }
+
+  private Route pick(List<Route> routes) {
+    long now = System.nanoTime();
+    int at = Math.floorMod(turn.getAndIncrement(), routes.size());
+    Route best = routes.get(at);
+    for (int i = 1; i < routes.size() && best.member.avoidedNanos(now) > 0; i++) {
+      turn.incrementAndGet(); // Otherwise the next member would get two turns.
+      Route next = routes.get((at + i) % routes.size());
+      if (next.member.avoidedNanos(now) < best.member.avoidedNanos(now)) {
+        best = next;
       }
-      call.routedTo(chosen);
     }
     return best;
-  }
-
-  @GuardedBy("this")
-  private Health health(LoadBalancer.PickResult pick) {
-    return members.computeIfAbsent(pick.getSubchannel(), subchannel -> new Health());
-  }
-
-  /// What the last call to one address has shown.
-  static final class Health {
-    /// The threads that end calls write it, and pickers read it.
-    private volatile long failedNanos = System.nanoTime() - 2 * AVOID_NANOS;
-
-    void failed() {
-      failedNanos = System.nanoTime();
-    }
-
-    void succeeded() {
-      failedNanos = System.nanoTime() - 2 * AVOID_NANOS;
-    }
-
-    private long avoidedNanos(long now) {
-      return Math.max(0, failedNanos + AVOID_NANOS - now);
-    }
   }
 
   private static final class Provider extends LoadBalancerProvider {
     @Override
     public LoadBalancer newLoadBalancer(LoadBalancer.Helper helper) {
-      return Objects.requireNonNull(
-              LoadBalancerRegistry.getDefaultRegistry().getProvider("round_robin"))
-          .newLoadBalancer(new MemberBalancer(helper));
+      return new MemberBalancer(helper);
     }
 
     @Override

@@ -26,7 +26,6 @@ import org.jspecify.annotations.Nullable;
 /// after the one before it has closed. A hedged read is a second instance; see [#hedge].
 @SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class RetriableCall<Q, R, T> {
-  static final int MAX_ATTEMPTS = 100;
   private static final long FIRST_PAUSE_MILLIS = 25;
   private static final long MAX_PAUSE_MILLIS = 500;
 
@@ -43,6 +42,9 @@ final class RetriableCall<Q, R, T> {
 
   /// The running attempt, until its response begins. The timer of [#hedge] reads it.
   private volatile @Nullable ClientCall<Q, R> unanswered;
+
+  /// The last attempt that was sent. The thread that completes the future reads it.
+  private volatile @Nullable Answer running;
 
   /// The timeout of an earlier login, whose cause says why there is no connection.
   private @Nullable EtcdException loginTimeout;
@@ -118,7 +120,9 @@ final class RetriableCall<Q, R, T> {
     if (future.isDone()) {
       return;
     }
-    attempts++;
+    if (attempts++ == 0) {
+      var unused = future.whenComplete((result, error) -> cancelAttempt());
+    }
     CompletableFuture<Void> login = calls.login();
     if (login.isDone() && !login.isCompletedExceptionally()) {
       send(login);
@@ -165,18 +169,24 @@ final class RetriableCall<Q, R, T> {
     if (observed != null) {
       observed.addHeaders(headers);
     }
-    Answer answer = new Answer(sent, login);
+    Answer answer = new Answer(call, sent, login);
     unanswered = call;
     call.start(answer, headers);
     call.request(2); // a second message would be a protocol error; gRPC wants room to see it
     call.sendMessage(request);
     call.halfClose();
-    future.whenComplete(
-        (ignored, error) -> { // an abandoned future must not leave a call behind
-          if (!answer.closed) {
-            call.cancel("cancelled by the caller", null);
-          }
-        });
+    running = answer;
+    if (future.isDone()) {
+      cancelAttempt();
+    }
+  }
+
+  /// An abandoned future must not leave a call behind.
+  private void cancelAttempt() {
+    Answer answer = running;
+    if (answer != null && !answer.closed) {
+      answer.call.cancel("cancelled by the caller", null);
+    }
   }
 
   private void failed(EtcdException error, boolean sent) {
@@ -190,7 +200,7 @@ final class RetriableCall<Q, R, T> {
 
   /// Makes another attempt if there is time. The attempts so far have changed nothing.
   private void again(EtcdException error) {
-    if (attempts >= MAX_ATTEMPTS || calls.transport().closed()) {
+    if (calls.transport().closed()) {
       future.completeExceptionally(error);
       return;
     }
@@ -210,7 +220,7 @@ final class RetriableCall<Q, R, T> {
 
   /// A member's refusal says more than a timeout. But etcd's clients wait for a leader, and report
   /// a timeout if none comes.
-  private static EtcdException timedOutAfter(EtcdException last) {
+  static EtcdException timedOutAfter(EtcdException last) {
     RpcError timeout = RpcError.CONTEXT_DEADLINE_EXCEEDED;
     return Errors.is(last, timeout)
             || (Errors.isMemberRefusal(last) && !Errors.is(last, RpcError.NO_LEADER))
@@ -226,6 +236,7 @@ final class RetriableCall<Q, R, T> {
 
   /// Collects the one message and the status of an attempt.
   private final class Answer extends ClientCall.Listener<R> {
+    private final ClientCall<Q, R> call;
     private final Sent sent;
     private final CompletableFuture<Void> login;
     private @Nullable R message;
@@ -233,7 +244,8 @@ final class RetriableCall<Q, R, T> {
     /// The thread that completes the future reads it.
     volatile boolean closed;
 
-    Answer(Sent sent, CompletableFuture<Void> login) {
+    Answer(ClientCall<Q, R> call, Sent sent, CompletableFuture<Void> login) {
+      this.call = call;
       this.login = login;
       this.sent = sent;
     }

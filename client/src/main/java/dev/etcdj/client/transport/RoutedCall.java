@@ -12,19 +12,21 @@ import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// A call that reports its outcome to [MemberBalancer]. If it times out while it waits for a
+/// A call that reports its outcome to [MemberConnection]. If it times out while it waits for a
 /// connection, the failure of the last connection attempt becomes its cause.
 @SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class RoutedCall<Q, R> extends ForwardingClientCall<Q, R> {
   static final CallOptions.Key<RoutedCall<?, ?>> KEY = CallOptions.Key.create("routed-call");
 
   private final ClientCall<Q, R> call;
+  private final boolean needsLeader;
 
   // The picker writes these two fields, and the thread that closes the call reads them.
-  private volatile MemberBalancer.@Nullable Health member;
+  private volatile @Nullable MemberConnection member;
   private volatile Status connection = Status.OK;
 
   RoutedCall(CallOptions options, Function<CallOptions, ClientCall<Q, R>> newCall) {
+    needsLeader = options.getOption(Calls.REQUIRE_LEADER);
     call = newCall.apply(options.withOption(KEY, this));
   }
 
@@ -38,6 +40,15 @@ final class RoutedCall<Q, R> extends ForwardingClientCall<Q, R> {
     super.start(
         new SimpleForwardingClientCallListener<>(listener) {
           @Override
+          public void onMessage(R message) {
+            MemberConnection picked = member;
+            if (needsLeader && picked != null) {
+              picked.served();
+            }
+            super.onMessage(message);
+          }
+
+          @Override
           public void onClose(Status status, Metadata trailers) {
             report(status);
             super.onClose(explained(status), trailers);
@@ -46,7 +57,7 @@ final class RoutedCall<Q, R> extends ForwardingClientCall<Q, R> {
         headers);
   }
 
-  void routedTo(MemberBalancer.Health picked) {
+  void routedTo(MemberConnection picked) {
     member = picked;
     connection = Status.OK;
   }
@@ -59,14 +70,14 @@ final class RoutedCall<Q, R> extends ForwardingClientCall<Q, R> {
   }
 
   void avoidMember() {
-    MemberBalancer.Health picked = member;
+    MemberConnection picked = member;
     if (picked != null) {
       picked.failed();
     }
   }
 
   private void report(Status status) {
-    MemberBalancer.Health picked = member;
+    MemberConnection picked = member;
     if (picked == null) {
       return;
     }
@@ -79,6 +90,9 @@ final class RoutedCall<Q, R> extends ForwardingClientCall<Q, R> {
         || error.code() == RpcError.Code.DEADLINE_EXCEEDED
         || Errors.isMemberRefusal(error)) {
       picked.failed();
+    }
+    if (Errors.is(error, RpcError.NO_LEADER) || Errors.is(error, RpcError.MEMBER_CANNOT_SERVE)) {
+      picked.refused();
     }
   }
 
