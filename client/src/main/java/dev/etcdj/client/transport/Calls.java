@@ -200,12 +200,13 @@ public final class Calls {
     return observers.isEmpty()
         ? newCall(method, options)
         : new RoutedCall<>(
+            method,
             options,
             routed -> ObservedCall.stream(observers, method, channel.newCall(method, routed)));
   }
 
   <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
-    return new RoutedCall<>(options, routed -> channel.newCall(method, routed));
+    return new RoutedCall<>(method, options, routed -> channel.newCall(method, routed));
   }
 
   CallOptions options() {

@@ -16,6 +16,7 @@ final class EndpointList implements AutoCloseable {
 
   private final long id = IDS.incrementAndGet();
   private final List<Endpoint> configured;
+  private final AtomicLong chosenCluster = new AtomicLong();
   private volatile List<Endpoint> endpoints;
   private volatile int addresses;
   private volatile Runnable listener = () -> {};
@@ -39,6 +40,11 @@ final class EndpointList implements AutoCloseable {
 
   long id() {
     return id;
+  }
+
+  /// See [ClusterChoice#CHOSEN].
+  AtomicLong chosenCluster() {
+    return chosenCluster;
   }
 
   List<Endpoint> endpoints() {

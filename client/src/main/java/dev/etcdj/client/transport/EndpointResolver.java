@@ -132,7 +132,14 @@ final class EndpointResolver extends NameResolver {
       resolvedNanos = System.nanoTime();
       boolean current = found.hasValue() && resolved.equals(list.endpoints());
       schedule(current ? MAX_INTERVAL_NANOS : MIN_INTERVAL_NANOS);
-      var unused = to.onResult2(ResolutionResult.newBuilder().setAddressesOrError(found).build());
+      Attributes cluster =
+          Attributes.newBuilder().set(ClusterChoice.CHOSEN, list.chosenCluster()).build();
+      var unused =
+          to.onResult2(
+              ResolutionResult.newBuilder()
+                  .setAddressesOrError(found)
+                  .setAttributes(cluster)
+                  .build());
     }
   }
 

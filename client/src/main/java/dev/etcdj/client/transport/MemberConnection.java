@@ -25,13 +25,20 @@ final class MemberConnection {
   /// Limits the handshakes that a cluster without a quorum gets from each client.
   private static final long REPLACE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+  private static final long PROBE_PAUSE_SECONDS = 1;
+
   private final LoadBalancer.Helper channel;
   private final EquivalentAddressGroup address;
-  private final Runnable onChange;
+  private final MemberBalancer balancer;
 
   private LoadBalancer.Subchannel current;
   private boolean ready;
   private boolean closed;
+  private ClusterChoice.State identity = ClusterChoice.State.UNKNOWN;
+  private long clusterId;
+
+  /// Counts the changes of the connection, so that a late result of a probe is ignored.
+  private int generation;
 
   /// Why the last attempt to connect failed; OK if none has since the last connection.
   private Status failure = Status.OK;
@@ -45,10 +52,11 @@ final class MemberConnection {
   /// When the member began to refuse calls; null while it serves. Calls reset it on any thread.
   private volatile @Nullable Long refusingSinceNanos;
 
-  MemberConnection(LoadBalancer.Helper channel, EquivalentAddressGroup address, Runnable onChange) {
+  MemberConnection(
+      LoadBalancer.Helper channel, EquivalentAddressGroup address, MemberBalancer balancer) {
     this.channel = channel;
     this.address = address;
-    this.onChange = onChange;
+    this.balancer = balancer;
     this.current = connect();
   }
 
@@ -86,11 +94,58 @@ final class MemberConnection {
       channel.refreshNameResolution();
       subchannel.requestConnection();
     }
-    onChange.run();
+    identify();
+    balancer.update();
   }
 
-  boolean isReady() {
-    return ready;
+  /// Starts to find out which cluster the connection leads to, if the balancer needs that.
+  void identify() {
+    generation++;
+    identity =
+        ready && !balancer.needsClusterIds()
+            ? ClusterChoice.State.KNOWN
+            : ClusterChoice.State.UNKNOWN;
+    if (ready && balancer.needsClusterIds()) {
+      probe(generation);
+    }
+  }
+
+  private void probe(int of) {
+    if (of == generation) {
+      var unused =
+          ClusterProbe.send(current.asChannel())
+              .whenCompleteAsync(
+                  (id, error) -> probed(of, id), channel.getSynchronizationContext());
+    }
+  }
+
+  /// @param id null if the probe has failed
+  private void probed(int of, @Nullable Long id) {
+    if (of != generation) {
+      return;
+    }
+    if (id == null) {
+      identity = ClusterChoice.State.PROBE_FAILED;
+      channel
+          .getSynchronizationContext()
+          .schedule(
+              () -> probe(of),
+              PROBE_PAUSE_SECONDS,
+              TimeUnit.SECONDS,
+              channel.getScheduledExecutorService());
+    } else {
+      identity = ClusterChoice.State.KNOWN;
+      clusterId = id;
+    }
+    balancer.update();
+  }
+
+  ClusterChoice.Address cluster() {
+    return new ClusterChoice.Address(identity, clusterId);
+  }
+
+  MemberBalancer balancer() {
+    return balancer;
   }
 
   Status failure() {
@@ -116,6 +171,7 @@ final class MemberConnection {
 
   /// The member has responded to a call that needs a leader.
   void served() {
+    balancer.served();
     if (refusingSinceNanos != null) {
       refusingSinceNanos = null;
     }
@@ -123,7 +179,15 @@ final class MemberConnection {
 
   /// The member has refused a call because it has no leader or cannot serve.
   void refused() {
-    channel.getSynchronizationContext().execute(this::replaceIfStillRefusing);
+    channel
+        .getSynchronizationContext()
+        .execute(
+            () -> {
+              if (!closed) {
+                replaceIfStillRefusing();
+                balancer.refused();
+              }
+            });
   }
 
   private void replaceIfStillRefusing() {
@@ -147,7 +211,7 @@ final class MemberConnection {
 
   void close() {
     closed = true;
-    ready = false;
+    generation++;
     current.shutdown();
     dropReplacement();
   }

@@ -1,12 +1,16 @@
 package dev.etcdj.client.transport;
 
+import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse;
+import dev.etcdj.proto.etcdserverpb.WatchResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.Context;
 import io.grpc.ForwardingClientCall;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.Objects;
 import java.util.function.Function;
@@ -21,13 +25,33 @@ final class RoutedCall<Q, R> extends ForwardingClientCall<Q, R> {
   private final ClientCall<Q, R> call;
   private final boolean needsLeader;
 
+  /// Of a stream that its owner opens again when it breaks; null for any other call.
+  private final Context.@Nullable CancellableContext context;
+
   // The picker writes these two fields, and the thread that closes the call reads them.
   private volatile @Nullable MemberConnection member;
   private volatile Status connection = Status.OK;
 
-  RoutedCall(CallOptions options, Function<CallOptions, ClientCall<Q, R>> newCall) {
+  RoutedCall(
+      MethodDescriptor<Q, R> method,
+      CallOptions options,
+      Function<CallOptions, ClientCall<Q, R>> newCall) {
     needsLeader = options.getOption(Calls.REQUIRE_LEADER);
-    call = newCall.apply(options.withOption(KEY, this));
+    boolean resumes =
+        method.getType() == MethodDescriptor.MethodType.BIDI_STREAMING
+            && options.getDeadline() == null;
+    context = resumes ? Context.current().withCancellation() : null;
+    CallOptions routed = options.withOption(KEY, this);
+    if (context == null) {
+      call = newCall.apply(routed);
+      return;
+    }
+    Context outer = context.attach();
+    try {
+      call = newCall.apply(routed);
+    } finally {
+      context.detach(outer);
+    }
   }
 
   @Override
@@ -39,11 +63,17 @@ final class RoutedCall<Q, R> extends ForwardingClientCall<Q, R> {
   public void start(Listener<R> listener, Metadata headers) {
     super.start(
         new SimpleForwardingClientCallListener<>(listener) {
+          private boolean hasResponse;
+
           @Override
           public void onMessage(R message) {
             MemberConnection picked = member;
             if (needsLeader && picked != null) {
               picked.served();
+            }
+            if (context != null && picked != null && !hasResponse) {
+              hasResponse = true;
+              register(picked, message);
             }
             super.onMessage(message);
           }
@@ -51,10 +81,38 @@ final class RoutedCall<Q, R> extends ForwardingClientCall<Q, R> {
           @Override
           public void onClose(Status status, Metadata trailers) {
             report(status);
+            unregister();
             super.onClose(explained(status), trailers);
           }
         },
         headers);
+  }
+
+  private void register(MemberConnection picked, R message) {
+    long clusterId = 0;
+    if (message instanceof WatchResponse response) {
+      clusterId = response.getHeader().getClusterId();
+    } else if (message instanceof LeaseKeepAliveResponse response) {
+      clusterId = response.getHeader().getClusterId();
+    }
+    if (clusterId != 0) {
+      picked.balancer().streams().put(this, clusterId);
+    }
+  }
+
+  private void unregister() {
+    MemberConnection picked = member;
+    if (context != null && picked != null) {
+      picked.balancer().streams().remove(this);
+    }
+    abort(); // This releases the context.
+  }
+
+  /// Breaks a stream. Unlike `cancel`, it is safe while the stream's owner sends.
+  void abort() {
+    if (context != null) {
+      context.close();
+    }
   }
 
   void routedTo(MemberConnection picked) {

@@ -7,6 +7,7 @@
 /// A call waits for a connection until its deadline. Calls are distributed round-robin over the
 /// connected endpoints. `MemberBalancer` skips those that have just failed, so a retry goes to
 /// another member. `MemberConnection` connects again if its member stays without a leader.
+/// `ClusterChoice` keeps the calls in one cluster, whose members `ClusterProbe` recognises.
 ///
 /// `Transport`, `Calls`, `Retry` and `Errors` are public only because the client's other packages
 /// use them. They are deprecated so that applications do not.

@@ -7,6 +7,7 @@ import dev.etcdj.client.kv.KeyValue;
 import dev.etcdj.client.kv.Kv;
 import dev.etcdj.client.transport.Calls;
 import dev.etcdj.client.transport.Errors;
+import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// A copy in memory of all keys with a prefix. It lists them, watches from the list's revision, and
-/// lists them again if the watch falls behind a compaction.
+/// lists them again if the watch falls behind a compaction, or the cluster's history changes.
 ///
 /// The cache always equals the store at the cache's revision. That revision may be old: while no
 /// member is reachable, the cache keeps its contents and keeps trying.
@@ -96,14 +97,15 @@ public final class PrefixCache implements AutoCloseable {
   }
 
   private void list() {
-    listFrom(range.key(), 0, new LinkedHashMap<>());
+    listFrom(range.key(), null, new LinkedHashMap<>());
   }
 
-  /// @param listRevision the revision of the first page; 0 for that page itself
-  private void listFrom(ByteString key, long listRevision, Map<ByteString, KeyValue> listed) {
+  /// @param first the header of the first page; null for that page itself
+  private void listFrom(
+      ByteString key, @Nullable ResponseHeader first, Map<ByteString, KeyValue> listed) {
     GetRequest request =
         GetRequest.of(KeyRange.of(key, range.end()))
-            .withRevision(listRevision)
+            .withRevision(first == null ? 0 : first.revision())
             .withLimit(PAGE_KEYS);
     var unused =
         new Kv(calls)
@@ -117,7 +119,11 @@ public final class PrefixCache implements AutoCloseable {
                     failed(Errors.of(error));
                     return;
                   }
-                  long at = listRevision == 0 ? page.header().revision() : listRevision;
+                  ResponseHeader at = first == null ? page.header() : first;
+                  if (Watcher.isOtherCluster(at, page.header())) {
+                    list();
+                    return;
+                  }
                   page.kvs().forEach(pair -> listed.put(pair.key(), pair));
                   if (page.more()) {
                     listFrom(
@@ -131,7 +137,8 @@ public final class PrefixCache implements AutoCloseable {
                 loop);
   }
 
-  private void listed(Map<ByteString, KeyValue> listed, long at) {
+  private void listed(Map<ByteString, KeyValue> listed, ResponseHeader header) {
+    long at = header.revision();
     apply(differences(listed, at), at);
     opened.complete(this);
     if (opened.isCompletedExceptionally() || opened.resultNow() != this) {
@@ -139,7 +146,8 @@ public final class PrefixCache implements AutoCloseable {
     }
     if (!ended.isDone()) {
       watcher =
-          new Watch(calls).start(WatchRequest.of(range).from(at + 1).withProgressNotify(true));
+          new Watcher(calls, WatchRequest.of(range).from(at + 1).withProgressNotify(true), header);
+      watcher.connect();
       follow(watcher);
     }
   }
@@ -217,6 +225,7 @@ public final class PrefixCache implements AutoCloseable {
     if (opened.isDone() && calls.transport().closed()) {
       close();
     } else if (Errors.is(error, RpcError.COMPACTED)
+        || Errors.is(error, RpcError.FUTURE_REV)
         || (opened.isDone() && Errors.isTransient(error))) {
       var unused = loop.schedule(this::list, RETRY_MILLIS, TimeUnit.MILLISECONDS);
     } else {

@@ -3,6 +3,7 @@ package dev.etcdj.client.watch;
 import com.google.protobuf.ByteString;
 import dev.etcdj.client.transport.CallSettings;
 import dev.etcdj.client.transport.Calls;
+import dev.etcdj.client.transport.ResponseHeader;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -36,7 +37,7 @@ public final class Watch {
   /// duplicates, until it is closed or delivers a terminal response. It moves to another member
   /// when its own has no leader.
   public Watcher start(WatchRequest request) {
-    Watcher watcher = new Watcher(calls, request);
+    Watcher watcher = new Watcher(calls, request, ResponseHeader.NONE);
     watcher.connect();
     return watcher;
   }

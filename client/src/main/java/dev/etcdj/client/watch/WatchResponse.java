@@ -12,10 +12,11 @@ public sealed interface WatchResponse {
   /// Every event up to `header.revision` has been delivered (WATCH-70).
   record Progress(ResponseHeader header) implements WatchResponse {}
 
-  /// The next revision has been compacted, so the reader has missed events. It must read the keys
-  /// again and watch from that read's revision.
+  /// The next revision has been compacted, or the cluster was replaced or restored to an earlier
+  /// revision. The reader must read the keys again and watch from that read's revision.
   ///
-  /// @param compactRevision the oldest revision that is kept
+  /// @param compactRevision the oldest revision that is kept; after a replacement or such a
+  ///     restore, the cluster's current revision
   record Compacted(ResponseHeader header, long compactRevision) implements WatchResponse {}
 
   /// The member refuses the watch, for example for lack of a permission (WATCH-11..16).

@@ -1,5 +1,7 @@
 package dev.etcdj.client.watch;
 
+import com.google.protobuf.ByteString;
+import dev.etcdj.client.kv.Kv;
 import dev.etcdj.client.transport.Calls;
 import dev.etcdj.client.transport.Errors;
 import dev.etcdj.client.transport.Futures;
@@ -31,6 +33,8 @@ import org.jspecify.annotations.Nullable;
 /// After a broken connection, the watch resumes at [#nextRevision] and drops late responses from
 /// the old stream. That revision is based on the last event, not on the response header, whose
 /// revision can be ahead of undelivered events (WATCH-46).
+/// If it resumes in another cluster, or in one whose revision has gone back, that position means
+/// nothing, and the watch ends with [WatchResponse.Compacted].
 /// Invariant: nextRevision never decreases.
 ///
 /// ```java
@@ -56,6 +60,10 @@ public final class Watcher implements AutoCloseable {
   private final Queue<WatchResponse> ready = new ArrayDeque<>();
   private final Queue<CompletableFuture<WatchResponse>> waiting = new ArrayDeque<>();
   private long nextRevision;
+
+  /// The header with the highest revision so far. It names the history that the reader knows.
+  private ResponseHeader newest;
+
   private @Nullable Stream stream;
   private @Nullable WatchResponse end;
 
@@ -66,7 +74,9 @@ public final class Watcher implements AutoCloseable {
   private int leaderless;
   private int renewals;
 
-  Watcher(Calls calls, WatchRequest request) {
+  /// @param known the header of the read that this watch continues, or [ResponseHeader#NONE]
+  Watcher(Calls calls, WatchRequest request, ResponseHeader known) {
+    this.newest = known;
     this.calls = calls;
     this.request = request;
     this.nextRevision = request.startRevision();
@@ -282,6 +292,48 @@ public final class Watcher implements AutoCloseable {
         calls.transport().scheduler().schedule(this::connect, spread, TimeUnit.MILLISECONDS);
   }
 
+  /// Returns the newest header before `header`.
+  private synchronized ResponseHeader advanceNewest(ResponseHeader header) {
+    ResponseHeader before = newest;
+    if (header.revision() > before.revision()) {
+      newest = header;
+    }
+    return before;
+  }
+
+  static boolean isOtherCluster(ResponseHeader one, ResponseHeader other) {
+    return one.clusterId() != 0 && other.clusterId() != 0 && one.clusterId() != other.clusterId();
+  }
+
+  /// The member of `behind` has a lower revision than `known`. Usually it only lags. A linearizable
+  /// read shows whether the whole cluster has gone back.
+  private void checkHistory(Stream behind, ResponseHeader known) {
+    synchronized (this) {
+      if (behind != stream) {
+        return;
+      }
+    }
+    ByteString key = request.range().key();
+    var unused =
+        new Kv(calls)
+            .get(key.isEmpty() ? ByteString.copyFrom(new byte[1]) : key)
+            .whenComplete(
+                (read, error) -> {
+                  if (error == null && read.header().revision() < known.revision()) {
+                    finish(new WatchResponse.Compacted(read.header(), read.header().revision()));
+                  } else if (error != null && Errors.isTransient(error)) {
+                    var unusedTimer =
+                        calls
+                            .transport()
+                            .scheduler()
+                            .schedule(
+                                () -> checkHistory(behind, known),
+                                MAX_PAUSE_MILLIS,
+                                TimeUnit.MILLISECONDS);
+                  }
+                });
+  }
+
   /// Whether `error` is a reason to try again with a new token.
   private synchronized boolean renewsToken(Stream rejected, String error) {
     // Older versions say "permission denied" for an expired token, too.
@@ -367,7 +419,10 @@ public final class Watcher implements AutoCloseable {
     @Override
     public void onMessage(dev.etcdj.proto.etcdserverpb.WatchResponse wire) {
       ResponseHeader header = ResponseHeader.of(wire.getHeader());
-      if (wire.getCanceled() && renewsToken(this, wire.getCancelReason())) {
+      ResponseHeader known = advanceNewest(header);
+      if (isOtherCluster(known, header)) {
+        finish(new WatchResponse.Compacted(header, header.revision()));
+      } else if (wire.getCanceled() && renewsToken(this, wire.getCancelReason())) {
         end(); // the watch resumes as after any broken stream
       } else if (wire.getCanceled()) {
         finish(
@@ -376,6 +431,9 @@ public final class Watcher implements AutoCloseable {
                 : new WatchResponse.Refused(header, wire.getCancelReason()));
       } else if (wire.getCreated()) {
         created(header);
+        if (header.revision() < known.revision()) {
+          checkHistory(this, known);
+        }
       } else if (wire.getEventsCount() == 0) {
         deliver(this, new WatchResponse.Progress(header), header.revision() + 1);
       } else {

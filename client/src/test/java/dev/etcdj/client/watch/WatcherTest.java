@@ -10,6 +10,9 @@ import dev.etcdj.client.ClientConfig;
 import dev.etcdj.client.FaultyServer;
 import dev.etcdj.client.kv.KeyRange;
 import dev.etcdj.client.transport.CallSettings;
+import dev.etcdj.proto.etcdserverpb.KVGrpc;
+import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.proto.etcdserverpb.RangeResponse;
 import dev.etcdj.proto.etcdserverpb.ResponseHeader;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchGrpc;
@@ -219,6 +222,57 @@ class WatcherTest {
       server.creates.take();
       assertEquals(21, server.creates.take().getStartRevision());
     }
+  }
+
+  /// The first stream reaches revision 9 of cluster 1. The second begins with `resumed`.
+  private static WatchResponse afterResuming(ResponseHeader.Builder resumed, long clusterRevision)
+      throws Exception {
+    CompletableFuture<Void> read = new CompletableFuture<>();
+    Scripted server =
+        new Scripted(
+            (_, out) -> {
+              out.onNext(created(9).toBuilder().setHeader(header(1, 9)).build());
+              out.onError(Status.UNAVAILABLE.asRuntimeException());
+            },
+            (_, out) -> {
+              out.onNext(created(0).toBuilder().setHeader(resumed).build());
+              if (clusterRevision >= 9) {
+                read.thenRun(() -> out.onNext(events(10, 10)));
+              }
+            });
+    var kv =
+        new KVGrpc.KVImplBase() {
+          @Override
+          public void range(RangeRequest request, StreamObserver<RangeResponse> to) {
+            to.onNext(RangeResponse.newBuilder().setHeader(header(1, clusterRevision)).build());
+            to.onCompleted();
+            read.complete(null);
+          }
+        };
+    try (FaultyServer running = FaultyServer.start(0, server, kv);
+        Client client = Client.open(running.endpoint());
+        Watcher watcher = client.watch().start(WatchRequest.of(RANGE))) {
+      return next(watcher);
+    }
+  }
+
+  private static ResponseHeader.Builder header(long clusterId, long revision) {
+    return ResponseHeader.newBuilder().setClusterId(clusterId).setRevision(revision);
+  }
+
+  @Test
+  void endsInAnotherCluster() throws Exception {
+    assertInstanceOf(WatchResponse.Compacted.class, afterResuming(header(2, 50), 50));
+  }
+
+  @Test
+  void endsIfTheRevisionHasGoneBack() throws Exception {
+    assertInstanceOf(WatchResponse.Compacted.class, afterResuming(header(1, 4), 4));
+  }
+
+  @Test
+  void continuesOnAMemberThatOnlyLags() throws Exception {
+    assertEquals(List.of(10L), revisions(afterResuming(header(1, 4), 9)));
   }
 
   @Test
