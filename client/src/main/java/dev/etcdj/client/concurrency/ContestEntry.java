@@ -48,14 +48,18 @@ final class ContestEntry {
     /// The create revision of the key; 0 until it is known.
     long createRevision;
 
+    /// The create revision in the last ownership that a caller got; 0 if none has.
+    long grantedRevision;
+
     /// Whether only `unlock` ends it, because a claim was granted or its future was cancelled.
     boolean kept;
   }
 
-  ContestEntry(LeaseSession session, ByteString name, Object lock) {
+  /// @param deletedRevision when an earlier entry deleted the key; 0 if none did
+  ContestEntry(LeaseSession session, ByteString name, long deletedRevision, Object lock) {
     this.session = session;
     this.name = name;
-    this.key = new ContestKey(session, name);
+    this.key = new ContestKey(session, name, deletedRevision);
     this.lock = lock;
   }
 
@@ -109,6 +113,27 @@ final class ContestEntry {
     return current == null ? List.of() : List.copyOf(current.waiting);
   }
 
+  /// Reads the key, and returns whether a caller holds an ownership whose key is gone.
+  CompletableFuture<Boolean> hasLostItsKey() {
+    long held = grantedRevision();
+    if (held == 0) {
+      return CompletableFuture.completedFuture(false);
+    }
+    return session
+        .kv()
+        .get(key.bytes())
+        .thenApply(
+            found ->
+                found.kvs().stream().noneMatch(pair -> pair.createRevision() == held)
+                    && grantedRevision() == held);
+  }
+
+  private long grantedRevision() {
+    synchronized (lock) {
+      return current == null ? 0 : current.grantedRevision;
+    }
+  }
+
   private CompletableFuture<ResponseHeader> release() {
     current = null;
     return enqueue(key::delete);
@@ -150,7 +175,7 @@ final class ContestEntry {
           SharedEventLoops.shared()
               .schedule(this::sweep, session.pollMillis(), TimeUnit.MILLISECONDS);
     } else {
-      session.removeEntry(name, this);
+      session.removeEntry(name, this, key.deletedRevision());
     }
   }
 
@@ -286,8 +311,11 @@ final class ContestEntry {
     private void grant(ContestKey.Place place, ResponseHeader header) {
       if (session.hasEnded()) {
         expire();
-      } else if (decided.compareAndSet(false, true)) {
-        granted.complete(new Ownership(key.bytes(), place.createRevision(), header));
+      } else if (decided.compareAndSet(false, true)
+          && granted.complete(new Ownership(key.bytes(), place.createRevision(), header))) {
+        synchronized (lock) {
+          acquisition.grantedRevision = place.createRevision();
+        }
       }
     }
 

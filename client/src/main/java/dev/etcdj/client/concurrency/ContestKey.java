@@ -38,6 +38,10 @@ final class ContestKey {
   /// The newest mod revision that was seen. No request under way compares a later one.
   private long modRevision = -1;
 
+  /// The revision at which the key was last deleted; 0 once it has been created again. If a key
+  /// from before then exists, a restore has brought it back.
+  private volatile long deletedRevision;
+
   private volatile boolean deletionPending;
   private volatile long lostCreationNanos = System.nanoTime() - MAX_DELAY_NANOS;
 
@@ -46,10 +50,20 @@ final class ContestKey {
   /// @param first whether no older key existed at the revision of `header`
   record Place(long createRevision, boolean first, ResponseHeader header) {}
 
-  ContestKey(LeaseSession session, ByteString name) {
+  ContestKey(LeaseSession session, ByteString name, long deletedRevision) {
+    this.deletedRevision = deletedRevision;
     this.session = session;
     this.contest = contest(name);
-    this.key = name.concat(ByteString.copyFromUtf8("/" + Long.toHexString(session.leaseId())));
+    this.key = name.concat(suffix(session));
+  }
+
+  /// Returns what follows the name in each key of `session`.
+  static ByteString suffix(LeaseSession session) {
+    return ByteString.copyFromUtf8("/" + Long.toHexString(session.leaseId()));
+  }
+
+  long deletedRevision() {
+    return deletedRevision;
   }
 
   /// Returns the range of all keys in the queue `name`.
@@ -107,6 +121,11 @@ final class ContestKey {
   private CompletableFuture<Place> created(TxnResponse response, ByteString value) {
     boolean first =
         ((GetResponse) response.responses().getLast()).kvs().getFirst().key().equals(key);
+    if (!response.succeeded() && found(response).getFirst().createRevision() <= deletedRevision) {
+      deletionPending = true;
+      return create(value);
+    }
+    deletedRevision = 0;
     if (response.succeeded()) {
       modRevision = response.header().revision();
       return CompletableFuture.completedFuture(new Place(modRevision, first, response.header()));
@@ -150,6 +169,7 @@ final class ContestKey {
               if (!response.succeeded() && !found(response).isEmpty()) {
                 return delete();
               }
+              deletedRevision = response.header().revision();
               deletionPending = false;
               return CompletableFuture.completedFuture(response.header());
             });

@@ -1,8 +1,10 @@
 package dev.etcdj.client.concurrency;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.client.eventloop.SharedEventLoops;
 import dev.etcdj.client.kv.Kv;
 import dev.etcdj.client.lease.KeepAlive;
+import dev.etcdj.client.lease.KeepAlives;
 import dev.etcdj.client.lease.Lease;
 import dev.etcdj.client.transport.Errors;
 import dev.etcdj.client.transport.Futures;
@@ -12,10 +14,14 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -36,6 +42,9 @@ public final class LeaseSession implements AutoCloseable {
   private static final long MIN_POLL_SECONDS = 1;
   private static final long MAX_POLL_SECONDS = 5;
 
+  /// How many released names a session remembers, the newest ones.
+  private static final int MAX_RELEASED_NAMES = 10_000;
+
   private final Kv kv;
   private final Watch watch;
   private final Lease lease;
@@ -44,6 +53,11 @@ public final class LeaseSession implements AutoCloseable {
 
   /// The locks and elections in use, by name. Its monitor guards it and all entries.
   private final Map<ByteString, ContestEntry> entries = new HashMap<>();
+
+  /// The revision at which the key of each name without an entry was deleted. `entries` guards it.
+  private final SequencedMap<ByteString, Long> released = new LinkedHashMap<>();
+
+  private final AtomicBoolean listingKeys = new AtomicBoolean();
 
   private LeaseSession(Kv kv, Watch watch, Lease lease, KeepAlive keepAlive, long ttlSeconds) {
     this.kv = kv;
@@ -58,9 +72,21 @@ public final class LeaseSession implements AutoCloseable {
   /// Opens a session. Applications use `Client.session`.
   public static CompletableFuture<LeaseSession> open(
       Kv kv, Watch watch, Lease lease, long ttlSeconds) {
+    CompletableFuture<LeaseSession> opened = new CompletableFuture<>();
     return Futures.acquire(
-        lease.grantAndKeepAlive(ttlSeconds, renewed -> {}),
-        keepAlive -> new LeaseSession(kv, watch, lease, keepAlive, ttlSeconds),
+        lease.grantAndKeepAlive(
+            ttlSeconds,
+            renewed -> {
+              if (opened.isDone()) {
+                opened.resultNow().deleteRevivedKeys();
+              }
+            }),
+        keepAlive -> {
+          LeaseSession session = new LeaseSession(kv, watch, lease, keepAlive, ttlSeconds);
+          opened.complete(session);
+          session.scheduleHeldKeyCheck();
+          return session;
+        },
         LeaseSession::end);
   }
 
@@ -71,6 +97,9 @@ public final class LeaseSession implements AutoCloseable {
 
   /// Completes when the lease has expired or is about to. Other sessions may then acquire this
   /// session's locks. See [KeepAlive#ended].
+  ///
+  /// It also completes, with [KeepAlive.End#GONE], if the key of a lock or leadership that the
+  /// session holds is gone, as after a restore or a deletion. The lease is then no longer renewed.
   public CompletableFuture<KeepAlive.End> ended() {
     return keepAlive.ended();
   }
@@ -140,14 +169,87 @@ public final class LeaseSession implements AutoCloseable {
   /// Calls `action` with the entry of `name`, under the lock that guards it.
   <T> T withEntry(ByteString name, Function<ContestEntry, T> action) {
     synchronized (entries) {
-      return action.apply(
-          entries.computeIfAbsent(name, absent -> new ContestEntry(this, name, entries)));
+      return action.apply(entries.computeIfAbsent(name, this::newEntry));
     }
   }
 
-  void removeEntry(ByteString name, ContestEntry idle) {
+  private ContestEntry newEntry(ByteString name) {
+    return new ContestEntry(
+        this, name, Objects.requireNonNullElse(released.remove(name), 0L), entries);
+  }
+
+  /// @param deletedRevision when the entry deleted its key; 0 if it did not
+  void removeEntry(ByteString name, ContestEntry idle, long deletedRevision) {
     synchronized (entries) {
-      entries.remove(name, idle);
+      if (entries.remove(name, idle) && deletedRevision != 0) {
+        released.put(name, deletedRevision);
+        if (released.size() > MAX_RELEASED_NAMES) {
+          released.pollFirstEntry();
+        }
+      }
+    }
+  }
+
+  private void scheduleHeldKeyCheck() {
+    if (!hasEnded()) {
+      var unused =
+          SharedEventLoops.shared()
+              .schedule(this::checkHeldKeys, pollMillis, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  /// Ends the session if a key that it holds is gone. It reads one key at a time, and leaves a
+  /// failed read to the next round.
+  private void checkHeldKeys() {
+    List<ContestEntry> inUse;
+    synchronized (entries) {
+      inUse = List.copyOf(entries.values());
+    }
+    CompletableFuture<Boolean> lost = CompletableFuture.completedFuture(false);
+    for (ContestEntry entry : inUse) {
+      lost =
+          lost.thenCompose(
+              found ->
+                  found || hasEnded()
+                      ? CompletableFuture.completedFuture(found)
+                      : entry.hasLostItsKey().exceptionally(error -> false));
+    }
+    var unused =
+        lost.thenAccept(
+            found -> {
+              if (found) {
+                deleteRevivedKeys(); // No renewal will do it.
+                KeepAlives.abandon(keepAlive);
+              } else {
+                scheduleHeldKeyCheck();
+              }
+            });
+  }
+
+  /// Deletes the released keys that a restore has brought back. They would block their queues for
+  /// as long as the session lives. After a failure, the next renewal tries again.
+  private void deleteRevivedKeys() {
+    synchronized (entries) {
+      if (released.isEmpty() || !listingKeys.compareAndSet(false, true)) {
+        return;
+      }
+    }
+    var unused =
+        lease
+            .timeToLive(leaseId(), true)
+            .thenAccept(found -> found.keys().forEach(this::deleteIfReleased))
+            .whenComplete((done, error) -> listingKeys.set(false));
+  }
+
+  private void deleteIfReleased(ByteString key) {
+    ByteString suffix = ContestKey.suffix(this);
+    if (key.endsWith(suffix)) {
+      ByteString name = key.substring(0, key.size() - suffix.size());
+      synchronized (entries) {
+        if (released.containsKey(name)) {
+          var unused = ContestEntry.leave(this, name);
+        }
+      }
     }
   }
 

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 public interface KeepAlive extends AutoCloseable {
   /// Why renewals ended.
   enum End {
-    /// The lease has expired or was revoked.
+    /// The lease has expired or was revoked, or the key of a lock that its session held is gone.
     GONE,
     /// No renewal succeeded for a whole TTL, so the lease has expired or is about to.
     LOST,

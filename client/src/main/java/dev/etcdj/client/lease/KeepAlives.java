@@ -83,6 +83,11 @@ public final class KeepAlives {
     return handle;
   }
 
+  /// Stops the renewals of `alive`, which then ends with [KeepAlive.End#GONE].
+  public static void abandon(KeepAlive alive) {
+    ((Handle) alive).end(KeepAlive.End.GONE);
+  }
+
   private void open() {
     if (leases.isEmpty() || stream != null || loggingIn) {
       return;
@@ -295,13 +300,17 @@ public final class KeepAlives {
 
     @Override
     public void close() {
+      end(End.CLOSED);
+    }
+
+    void end(End why) {
       loop.execute(
           () -> {
+            ended.publish(why);
             Renewed lease = leases.get(id);
             if (lease != null) {
               lease.remove(this);
             }
-            ended.publish(End.CLOSED);
           });
     }
   }
