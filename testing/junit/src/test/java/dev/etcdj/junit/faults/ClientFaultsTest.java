@@ -1,15 +1,22 @@
 package dev.etcdj.junit.faults;
 
 import static org.junit.jupiter.api.Assertions.assertAll;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+import dev.etcdj.client.Client;
+import dev.etcdj.client.blocking.BlockingKv;
 import dev.etcdj.client.eventloop.SharedEventLoops;
+import dev.etcdj.junit.faults.callers.RestoreRun;
 import dev.etcdj.junit.faults.callers.SeedRun;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// Method: many seeds run at once on one embedded cluster, which has a learner, compacts all the
 /// time, and loses a follower. Each seed has its own faulty links and callers; see [SeedRun].
+/// Other seeds go through each kind of restore on a member of their own.
 ///
 /// `-Dseeds=N -Dseed=FIRST` chooses the seeds, and `-DseedsAtOnce=N` the load. A seed fixes the
 /// faults and the callers' choices, but not the order of threads, so a replay may need several
@@ -99,6 +107,57 @@ class ClientFaultsTest {
                       "compacted watches",
                       "revoked registrations")),
           counts::toString);
+    }
+  }
+
+  /// The seeds of a batch share one member and its restore; see [RestoreRun].
+  @Test
+  void theClientFollowsARestore(@TempDir Path folder) throws Exception {
+    long first = Long.getLong("seed", 1);
+    long end =
+        first + Long.getLong("seeds", System.getProperty("seed") == null ? SEEDS_AT_ONCE : 1);
+    for (long from = first; from < end; from += SEEDS_AT_ONCE) {
+      for (RestoredMember.Kind kind : RestoredMember.Kind.values()) {
+        try (RestoredMember member = new RestoredMember(folder.resolve(from + "-" + kind))) {
+          restore(member, kind, from, Math.min(end, from + SEEDS_AT_ONCE));
+        }
+      }
+    }
+    System.out.println((end - first) + " seeds reached " + new TreeMap<>(counts));
+    if (end - first >= 20) {
+      assertEquals(Set.of("lost keys", "revived keys"), counts.keySet());
+    }
+  }
+
+  private void restore(RestoredMember member, RestoredMember.Kind kind, long from, long to)
+      throws Exception {
+    Map<Long, RestoreRun> runs = new TreeMap<>();
+    try (Client direct = Client.open(member.endpoint())) {
+      BlockingKv kv = direct.blocking().kv();
+      ByteString key = ByteString.copyFromUtf8("other");
+      for (long seed = from; seed < to; seed++) {
+        runs.put(seed, new RestoreRun(seed, member.port(), direct.blocking()));
+        runs.get(seed).work();
+      }
+      long point = kv.put(key, key).header().revision();
+      // The checks' own writes must not take the new history past the revisions that clients know.
+      for (int i = 0; i < 10 * runs.size(); i++) {
+        kv.put(key, key);
+      }
+      for (RestoreRun run : runs.values()) {
+        run.work();
+        run.catchUp();
+      }
+      member.restore(point, kind);
+      for (Map.Entry<Long, RestoreRun> run : runs.entrySet()) {
+        assertDoesNotThrow(
+            () -> run.getValue().check(situation -> counts.merge(situation, 1, Integer::sum)),
+            "-Dseed=" + run.getKey() + ", " + kind);
+      }
+    } finally {
+      for (RestoreRun run : runs.values()) {
+        run.close();
+      }
     }
   }
 
