@@ -10,6 +10,7 @@ import io.grpc.SynchronizationContext.ScheduledHandle;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -68,7 +69,7 @@ final class MemberBalancer extends LoadBalancer {
     }
     for (EquivalentAddressGroup known : List.copyOf(members.keySet())) {
       if (!addresses.contains(known)) {
-        members.remove(known).close();
+        Objects.requireNonNull(members.remove(known)).close();
       }
     }
     for (EquivalentAddressGroup address : addresses) {
