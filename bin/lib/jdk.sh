@@ -257,11 +257,13 @@ aot_cache_is_current() {
 # take_jvm_environment: moves the options that a JVM would find in its environment into the array
 # `environment_options`. The JVM says on the screen that it has picked them up, and a log that has to
 # be JSON has no room for that. What holds quotes is left to the JVM.
+# Sets $collector to the collector that the user has chosen, such as Serial; it is empty without a choice.
 take_jvm_environment() {
-  environment_options=()
-  local name value collector='.*(-XX:[+]Use(Serial|Parallel|G1|Z|Shenandoah)GC)'
+  environment_options=() collector=''
+  local name value choice='.*(-XX:[+]Use(Serial|Parallel|G1|Z|Shenandoah)GC)'
   # The JVM refuses two collectors, so the user's replaces the launcher's. The argument has further options of the user.
-  if [[ "${JDK_JAVA_OPTIONS:-} ${JAVA_TOOL_OPTIONS:-} ${1:-} ${_JAVA_OPTIONS:-}" =~ $collector ]]; then
+  if [[ "${JDK_JAVA_OPTIONS:-} ${JAVA_TOOL_OPTIONS:-} ${1:-} ${_JAVA_OPTIONS:-}" =~ $choice ]]; then
+    collector=${BASH_REMATCH[2]}
     environment_options=(-XX:-UseG1GC -XX:-UseSerialGC "${BASH_REMATCH[1]}")
   fi
   for name in JDK_JAVA_OPTIONS JAVA_TOOL_OPTIONS; do

@@ -97,6 +97,7 @@ memory_limit() {
 # take_memory_limit ARGUMENT…: sets the array `memory_options` to the JVM's options for the limit. The
 # JVM's own part is 128 MiB: classes, compiled code, stacks. Of the rest the heap gets 5/8 and the
 # buffers of connections a quarter and 8 MiB; what remains is for pages of the store's file.
+# $collector is the user's choice, if any. Without one, it becomes Serial for a very small heap.
 take_memory_limit() {
   memory_options=()
   local bytes rest heap
@@ -108,18 +109,20 @@ take_memory_limit() {
   heap=$((rest * 5 / 8))
   [ "$heap" -le 31744 ] || heap=31744
   memory_options=("-Xmx${heap}m")
-  # A small heap has no room for a young generation that grows with it.
-  [ "$rest" -gt 1600 ] || memory_options=("-XX:MaxNewSize=$((heap < 100 ? rest / 8 : 64))m" "-Xmx${heap}m"
-    "-XX:NewSize=$((rest < 384 ? rest / 16 : 24))m")
-  memory_options+=("-XX:MaxDirectMemorySize=$((rest / 4 + 8))m")
-  if [ "$heap" -lt 100 ]; then
+  if [ "$heap" -lt 100 ] && [ "${collector:-Serial}" = Serial ]; then
     # G1 gives a value of 1.1 MiB two whole regions. This heap has too few for the copies on a write's path,
     # and is small enough to be collected in one pause.
-    memory_options=(-XX:-UseG1GC -XX:+UseSerialGC "-Xms${heap}m" "${memory_options[@]}")
-  elif [ "$rest" -le 3200 ]; then
+    collector=Serial
+    memory_options=(-XX:-UseG1GC -XX:+UseSerialGC "-Xms${heap}m" "-XX:MaxNewSize=$((rest / 8))m" "-Xmx${heap}m"
+      "-XX:NewSize=$((rest / 16))m")
+  elif [ "${collector:-G1}" = G1 ]; then
+    # A small heap has no room for a young generation that grows with it.
+    [ "$rest" -gt 1600 ] || memory_options=("-XX:MaxNewSize=$((heap < 100 ? rest / 8 : 64))m" "-Xmx${heap}m"
+      "-XX:NewSize=$((rest < 384 ? rest / 16 : 24))m")
     # A small heap needs more regions than the launcher's size would give it.
-    memory_options=(-XX:G1HeapRegionSize=1m "${memory_options[@]}")
+    [ "$rest" -gt 3200 ] || memory_options=(-XX:G1HeapRegionSize=1m "${memory_options[@]}")
   fi
+  memory_options+=("-XX:MaxDirectMemorySize=$((rest / 4 + 8))m")
 }
 
 # take_thread_limit: sets the array `thread_options`. Pools that are sized by the machine's cores can
@@ -130,9 +133,10 @@ take_thread_limit() {
   for limit in $(cgroup_limit '' pids; ulimit -u); do
     if [ "$limit" != unlimited ] && [ "$limit" -lt "$lowest" ]; then
       lowest=$limit
-      thread_options=(-XX:ParallelGCThreads=2 -XX:ConcGCThreads=1 -XX:G1ConcRefinementThreads=2 -XX:CICompilerCount=2
+      thread_options=(-XX:ParallelGCThreads=2 -XX:ConcGCThreads=1 -XX:CICompilerCount=2
         -Djdk.virtualThreadScheduler.maxPoolSize=4 -Djava.util.concurrent.ForkJoinPool.common.parallelism=2
         -Detcdj.maxPasswordThreads=4 "-Detcdj.maxListThreads=$((limit / 5))")
+      [ "${collector:-G1}" != G1 ] || thread_options+=(-XX:G1ConcRefinementThreads=2)
     fi
   done
 }
