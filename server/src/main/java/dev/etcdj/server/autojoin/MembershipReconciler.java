@@ -86,8 +86,8 @@ final class MembershipReconciler {
         return;
       }
       Member learner = new Member(request.id(), "", request.peerUrls(), List.of(), true);
-      propose(
-          "adding a learner", Kind.ADD_LEARNER_NODE, learner, MemberJson.encode(learner), answer);
+      byte[] context = MemberJson.encodeAddition(learner, maxLearners);
+      propose("adding a learner", Kind.ADD_LEARNER_NODE, learner, context, answer);
     } else if (former.id() != request.replaces()) {
       refuse(answer, "the members have changed since the request was made");
     } else if (parts.isConnected(former)) {

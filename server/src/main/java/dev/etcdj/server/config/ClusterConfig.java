@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// @param token mixed into the ids of cluster and members
 /// @param forceNew a member that has data makes a cluster of itself alone
 /// @param strictChanges whether changes are refused that might cost the majority
-/// @param maxLearners at once; has to be the same on all members (CLUS-72)
+/// @param maxLearners the limit for the learners that are added through this member (CLUS-72)
 /// @param autoJoin if enabled, `state` is ignored and the order of `initialMembers` matters
 public record ClusterConfig(
     SequencedMap<String, List<URI>> initialMembers,

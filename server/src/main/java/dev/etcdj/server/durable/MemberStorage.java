@@ -293,7 +293,6 @@ public record MemberStorage(
         requireWhole(view, dir);
         List<Member> members = ClusterMembership.members(view);
         requireSameMember(recovery, members, view, dir);
-        requireFewLearners(members, config);
       }
       WalRecovery log = new QuorumRecovery(config, files, backend, revisions).run(recovery);
       try (ReadView view = backend.read()) {
@@ -327,7 +326,8 @@ public record MemberStorage(
     }
   }
 
-  /// With more learners than this member allows it would refuse what the others apply (CLUS-23).
+  /// For a member that joins or converts a directory. It replays additions that may carry no limit,
+  /// and with too low a flag it would refuse what the others have applied (CLUS-23).
   public static void requireFewLearners(List<Member> members, ServerConfig config)
       throws StartException {
     long learners = members.stream().filter(Member::learner).count();

@@ -43,6 +43,7 @@ final class Reconfiguration {
             config.timing().requestTimeoutNanos(),
             nanoClock),
         metrics::promoted,
-        InstantSource.system());
+        InstantSource.system(),
+        config.cluster().maxLearners());
   }
 }

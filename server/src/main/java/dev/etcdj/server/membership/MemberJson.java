@@ -11,27 +11,42 @@ import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 
 /// JSON of members, as it stands in the backend, in configuration changes and in the answer of
-/// `GET /members` on the peer port (wire reference: raft payloads, backend schema).
+/// `GET /members` on the peer port. Source: etcd's `membership/member.go`.
 ///
 /// Keys come in the order id, peerURLs, isLearner, name, clientURLs; what is false or empty is
 /// left out. Ids are unsigned decimal numbers.
 public final class MemberJson {
   /// A member as a configuration change carries it. `promote`: an existing learner becomes a
   /// voter, nothing else changes.
-  public record Context(Member member, boolean promote) {}
+  ///
+  /// @param maxLearners the proposer's `--max-learners`, if the change adds a learner. etcd and
+  ///     releases before 0.5.0 neither write nor read this key.
+  public record Context(Member member, boolean promote, OptionalInt maxLearners) {
+    public Context(Member member, boolean promote) {
+      this(member, promote, OptionalInt.empty());
+    }
+  }
 
   private MemberJson() {}
 
   /// Bytes of one member.
   public static byte[] encode(Member member) {
-    return write(json -> member(json, member, false));
+    return encodeContext(new Context(member, false));
   }
 
   /// Context of a configuration change.
   public static byte[] encodeContext(Context context) {
-    return write(json -> member(json, context.member(), context.promote()));
+    return write(json -> member(json, context));
+  }
+
+  /// Context of the change that adds `member`. That of a learner carries the proposer's limit, so
+  /// that all members apply the change by the same one (CLUS-72).
+  public static byte[] encodeAddition(Member member, int maxLearners) {
+    OptionalInt limit = member.learner() ? OptionalInt.of(maxLearners) : OptionalInt.empty();
+    return encodeContext(new Context(member, false, limit));
   }
 
   /// @throws IllegalArgumentException when `bytes` is not the JSON of a member
@@ -59,7 +74,9 @@ public final class MemberJson {
         });
   }
 
-  private static void member(JsonWriter json, Member member, boolean promote) throws IOException {
+  private static void member(JsonWriter json, Context context) throws IOException {
+    Member member = context.member();
+    boolean promote = context.promote();
     json.beginObject();
     json.name("id").jsonValue(Long.toUnsignedString(member.id()));
     if (promote) {
@@ -79,6 +96,9 @@ public final class MemberJson {
     if (promote) {
       json.name("isPromote").value(true);
     }
+    if (context.maxLearners().isPresent()) {
+      json.name("maxLearners").value(context.maxLearners().getAsInt());
+    }
     json.endObject();
   }
 
@@ -97,6 +117,7 @@ public final class MemberJson {
     List<String> clientUrls = List.of();
     boolean learner = false;
     boolean promote = false;
+    OptionalInt maxLearners = OptionalInt.empty();
     json.beginObject();
     while (json.hasNext()) {
       switch (json.nextName()) {
@@ -106,11 +127,12 @@ public final class MemberJson {
         case "clientURLs" -> clientUrls = strings(json);
         case "isLearner" -> learner = json.nextBoolean();
         case "isPromote" -> promote = json.nextBoolean();
+        case "maxLearners" -> maxLearners = OptionalInt.of(json.nextInt());
         default -> json.skipValue();
       }
     }
     json.endObject();
-    return new Context(new Member(id, name, peerUrls, clientUrls, learner), promote);
+    return new Context(new Member(id, name, peerUrls, clientUrls, learner), promote, maxLearners);
   }
 
   private static List<String> strings(JsonReader json) throws IOException {

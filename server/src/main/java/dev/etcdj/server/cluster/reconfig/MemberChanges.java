@@ -37,9 +37,11 @@ public final class MemberChanges {
   private final PromotionForwarder forwarder;
   private final Consumer<ApplyResult> promotions;
   private final InstantSource wallClock;
+  private final int maxLearners;
 
   /// @param promotions told what came of each promotion that this member has decided
   /// @param wallClock part of the ids of new members (CLUS-2)
+  /// @param maxLearners the limit for the learners that are added through this member (CLUS-72)
   public MemberChanges(
       QuorumGuard guard,
       Succession succession,
@@ -47,7 +49,8 @@ public final class MemberChanges {
       CommittedWait committed,
       PromotionForwarder forwarder,
       Consumer<ApplyResult> promotions,
-      InstantSource wallClock) {
+      InstantSource wallClock,
+      int maxLearners) {
     this.guard = guard;
     this.succession = succession;
     this.proposer = proposer;
@@ -56,6 +59,7 @@ public final class MemberChanges {
     this.forwarder = forwarder;
     this.promotions = promotions;
     this.wallClock = wallClock;
+    this.maxLearners = maxLearners;
   }
 
   /// Adds a member that has yet to start.
@@ -68,7 +72,7 @@ public final class MemberChanges {
     return propose(
         learner ? Kind.ADD_LEARNER_NODE : Kind.ADD_NODE,
         id,
-        MemberJson.encode(new Member(id, "", urls, List.of(), learner)),
+        MemberJson.encodeAddition(new Member(id, "", urls, List.of(), learner), maxLearners),
         callback);
   }
 

@@ -51,7 +51,7 @@ public final class ClusterMembership implements Membership, StatePart {
 
   private final long self;
   private final long clusterId;
-  private final int maxLearners;
+  private final int fallbackMaxLearners;
   private final PeerDirectory directory;
   // Written by the apply loop, read by any thread.
   private volatile Records records;
@@ -61,11 +61,14 @@ public final class ClusterMembership implements Membership, StatePart {
 
   /// Knows of nobody until it is loaded.
   ///
+  /// @param fallbackMaxLearners the limit for an entry that carries none. Its proposer was etcd or
+  ///     a release before 0.5.0, which leave the check to each member's own flag (CLUS-72).
   /// @param directory told of every member that comes, changes its URLs or goes
-  public ClusterMembership(long self, long clusterId, int maxLearners, PeerDirectory directory) {
+  public ClusterMembership(
+      long self, long clusterId, int fallbackMaxLearners, PeerDirectory directory) {
     this.self = self;
     this.clusterId = clusterId;
-    this.maxLearners = maxLearners;
+    this.fallbackMaxLearners = fallbackMaxLearners;
     this.directory = directory;
     this.records = new Records(new TreeMap<>(Long::compareUnsigned), Set.of(), null);
   }
@@ -271,6 +274,7 @@ public final class ClusterMembership implements Membership, StatePart {
         if (urlInUse(context.member().peerUrls(), id)) {
           yield RpcError.PEER_URL_EXIST;
         }
+        int maxLearners = context.maxLearners().orElse(fallbackMaxLearners);
         yield context.member().learner() && learners() + 1 > maxLearners
             ? RpcError.TOO_MANY_LEARNERS
             : null;

@@ -169,6 +169,26 @@ class ApplierTest {
     assertInstanceOf(ApplyResult.Members.class, change(ConfChange.Kind.REMOVE_NODE, 42, ""));
   }
 
+  /// CLUS-72. This member's own limit is 1.
+  @Test
+  void theLimitInTheEntryDecidesAboutALearner() {
+    String tooMany = "etcdserver: too many learner members in cluster";
+    assertEquals(tooMany, addLearner(41, ",\"maxLearners\":0"));
+    assertEquals("", addLearner(42, ""));
+    assertEquals(tooMany, addLearner(43, ""), "an entry of etcd has no limit");
+    assertEquals("", addLearner(44, ",\"maxLearners\":2"));
+    assertEquals(tooMany, addLearner(45, ",\"maxLearners\":2"));
+  }
+
+  /// Returns the text of the refusal, or an empty one.
+  private String addLearner(long id, String limit) {
+    String json =
+        "{\"id\":%d,\"peerURLs\":[\"http://l%d\"],\"isLearner\":true%s}".formatted(id, id, limit);
+    return change(ConfChange.Kind.ADD_LEARNER_NODE, id, json) instanceof ApplyResult.Refused refused
+        ? refused.error().text()
+        : "";
+  }
+
   private ApplyResult change(ConfChange.Kind kind, long node, String json) {
     Bytes context = Bytes.wrap(json.getBytes(StandardCharsets.UTF_8));
     var _ =

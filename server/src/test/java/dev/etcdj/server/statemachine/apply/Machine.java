@@ -214,7 +214,8 @@ public final class Machine {
             7 * SECOND,
             nanos::get),
         promotions::add,
-        InstantSource.fixed(Instant.ofEpochSecond(1_700_000_000)));
+        InstantSource.fixed(Instant.ofEpochSecond(1_700_000_000)),
+        1);
   }
 
   private static final PeerDirectory NO_PEERS =

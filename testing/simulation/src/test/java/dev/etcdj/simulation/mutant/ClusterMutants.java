@@ -57,6 +57,11 @@ final class ClusterMutants {
                   + "members = Changer.apply(members, change);"
                   + "for (long stays : members.members().toList()) removed = removed.without(stays);"),
           Mutant.of(
+              "a member's own limit decides about a learner",
+              SERVER + "statemachine/state/ClusterMembership.java",
+              "context.maxLearners().orElse(fallbackMaxLearners)",
+              "fallbackMaxLearners"),
+          Mutant.of(
               "a promoted learner forgets",
               SERVER + "statemachine/state/ClusterMembership.java",
               "private void put(Member member, WriteBatch batch) {",

@@ -11,11 +11,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
 
-/// The settings of a simulated member.
+/// The settings of a simulated member. Limits differ between the members, so that the checks notice
+/// if one of them decides what an entry does.
 final class Configs {
   static final int HEARTBEAT_MILLIS = 100;
   static final int ELECTION_MILLIS = 1_000;
   private static final long MILLI = 1_000_000L;
+
+  /// Of three members, two add a learner when they are asked to.
+  private static final int[] MAX_LEARNERS = {2, 1, 0};
 
   private Configs() {}
 
@@ -52,6 +56,7 @@ final class Configs {
                   settings
                       .initialMembers(cluster)
                       .token("sim")
+                      .maxLearners(MAX_LEARNERS[number % MAX_LEARNERS.length])
                       .state(joins ? ClusterConfig.State.EXISTING : ClusterConfig.State.NEW))
           .timing(
               timing ->
@@ -71,10 +76,15 @@ final class Configs {
                       .dataDir(Path.of("/sim/m" + number))
                       .snapshotCount(scenario.snapshotCount())
                       .snapshotCatchupEntries(scenario.catchupEntries())
-                      .backendBatchLimit(scenario.tinyBatches() ? 5 : 10_000)
+                      .backendBatchLimit(scenario.tinyBatches() ? 3 + number : 10_000)
                       .walSegmentBytes(scenario.segmentBytes()))
-          .limits(limits -> limits.quotaBackendBytes(smallQuota ? 10_000 : 0))
-          .compaction(compaction -> compaction.batchLimit(7).sleepNanos(5 * MILLI))
+          .limits(
+              limits ->
+                  limits
+                      .quotaBackendBytes(smallQuota ? 10_000 : 0)
+                      .maxTxnOps(128 * number)
+                      .maxRequestBytes((number + 1) * 768 << 10))
+          .compaction(compaction -> compaction.batchLimit(5 + number).sleepNanos(5 * MILLI))
           .build();
     } catch (ConfigException impossible) {
       throw new IllegalStateException(impossible);

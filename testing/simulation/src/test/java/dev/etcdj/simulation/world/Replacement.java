@@ -145,6 +145,7 @@ final class Replacement {
             0,
             at.clock()),
         _ -> {},
-        () -> Instant.ofEpochMilli(1_700_000_000_000L + world.time().now() / MILLI));
+        () -> Instant.ofEpochMilli(1_700_000_000_000L + world.time().now() / MILLI),
+        Configs.of(world.scenario(), at.number()).cluster().maxLearners());
   }
 }
