@@ -205,7 +205,7 @@ final class UtlUndo implements UtlCommand {
         "To continue after an interruption: etcdutl-j undo --resume " + arguments + "\n");
     root.out.print("To take this back: etcdutl-j undo --revert " + arguments + "\n");
     root.out.print(
-        "That file holds the keys' values. Delete it and its .progress when you are done.\n");
+        "That file holds the keys' values. Delete it, its .progress and its .written when you are done.\n");
     root.out.flush();
     UtlUndoReport result = new UtlUndoReport(root, keys, listsAll, planned);
     try {

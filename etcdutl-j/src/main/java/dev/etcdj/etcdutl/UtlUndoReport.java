@@ -37,6 +37,8 @@ final class UtlUndoReport implements UndoListener {
   /// The planned writes by Kubernetes kind. Kinds beyond the limit are counted together.
   private final Map<String, long[]> objects = new TreeMap<>();
 
+  private final long[] leasedKeys = new long[Kind.values().length];
+  private long keysDeletedLater;
   private long markedObjects;
   private long terminatingObjects;
   private long droppedWrites;
@@ -58,7 +60,7 @@ final class UtlUndoReport implements UndoListener {
 
   @Override
   public void on(Outcome outcome, KeyChange change) {
-    long number = ++counts[outcome.ordinal()][change.kind().ordinal()];
+    long total = ++counts[outcome.ordinal()][change.kind().ordinal()];
     hasMatch = hasMatch || chosen.contains(change.key());
     if (outcome == Outcome.IGNORED) {
       staysTerminating |=
@@ -73,11 +75,16 @@ final class UtlUndoReport implements UndoListener {
       terminatingObjects += ObjectPreview.isMarked(change.before()) ? 1 : 0;
     } else if (outcome == Outcome.ACCEPTED && planned == 0) {
       countObject(change);
+      // Keys with a lease are listed apart, so that many other keys cannot hide a lock.
+      int kind = change.kind().ordinal();
+      boolean isLeased = change.after().lease() != 0;
+      long number = isLeased ? ++leasedKeys[kind] : total - leasedKeys[kind];
+      String label = (isLeased ? "with a lease: " : "") + change.kind().verb();
       if (listsAll || number <= LISTED_KEYS) {
-        list(change.kind().verb(), change);
+        list(label, change);
         ObjectPreview.of(change).forEach(line -> root.out.print("            " + line + "\n"));
       } else if (number == LISTED_KEYS + 1) {
-        root.out.print("  " + change.kind().verb() + "  ... (--list-all shows the others)\n");
+        root.out.print("  " + label + "  ... (--list-all shows the others)\n");
       }
     }
     seen++;
@@ -109,6 +116,14 @@ final class UtlUndoReport implements UndoListener {
     droppedWrites += writes;
     if (++droppedKeys <= LISTED_KEYS || listsAll) {
       root.out.print("  later writes dropped  " + text(key) + "\n");
+    }
+  }
+
+  @Override
+  public void deletedLater(ByteString key) {
+    keysDeletedLater++;
+    if (listsAll) {
+      root.out.print("  deleted later  " + text(key) + "\n");
     }
   }
 
@@ -160,12 +175,19 @@ final class UtlUndoReport implements UndoListener {
     leftOut(
         count(Outcome.NOT_ASKED, Kind.CHANGE), "changed since then, which --overwrite puts back");
     leftOut(count(Outcome.NOT_ASKED, Kind.DELETE), "created since then, which --delete removes");
+    leftOut(keysDeletedLater, "deleted after --through-revision");
     leftOut(count(Outcome.LEASE_ENDED), "whose lease has ended");
     leftOut(count(Outcome.CONFLICT), "that another client has written meanwhile");
     leftOut(count(Outcome.UNKNOWN), "that may have been written, and deleted again");
     leftOut(
         count(Outcome.TOO_LARGE),
         "too large for a guarded write; raise the members' --max-request-bytes");
+    long leased = Arrays.stream(leasedKeys).sum();
+    if (leased > 0) {
+      root.out.printf(
+          "With a lease: %s of the plan. A lock among them would be held again; --match can leave it out.\n",
+          keys(leased));
+    }
     if (droppedWrites > 0) {
       root.out.printf(
           "Dropped: %s later %s to %s. With --last-values, a key that is gone gets its last value.\n",

@@ -13,8 +13,10 @@ import dev.etcdj.etcdutl.undo.RevisionTimes;
 import dev.etcdj.etcdutl.undo.ScratchFolder;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupRestore;
+import dev.etcdj.server.backup.archive.LogHeader;
 import dev.etcdj.server.backup.archive.RestoreTarget;
 import dev.etcdj.server.config.ConfigException;
+import dev.etcdj.server.durable.RecoveryRevision;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,6 +41,10 @@ final class UtlUndoSource {
           Flag.bool(
               "last-values",
               "Give each key that was deleted after --revision or --time its last value without a deletion mark"),
+          Flag.unsigned(
+              "through-revision",
+              0,
+              "With --last-values, take only the keys that were deleted up to this revision"),
           Flag.bool("other-cluster", "Accept a snapshot or a backup of another cluster"),
           Flag.text("since", "1h", "List a backup's changes from this time on, at least"),
           Flag.text(
@@ -64,6 +70,7 @@ final class UtlUndoSource {
   final @Nullable String backupUrl;
   final long timeline;
   final boolean takesLastValues;
+  private final @Nullable Long throughRevision;
   private final boolean acceptsOtherCluster;
   private final String since;
   private final boolean hasSince;
@@ -79,6 +86,7 @@ final class UtlUndoSource {
     location = new UtlBackup.Location(line, List.of());
     timeline = line.number("timeline");
     takesLastValues = line.is("last-values");
+    throughRevision = line.has("through-revision") ? line.number("through-revision") : null;
     acceptsOtherCluster = line.is("other-cluster");
     since = line.text("since");
     hasSince = line.has("since");
@@ -103,6 +111,11 @@ final class UtlUndoSource {
         snapshotFile == null || time == null,
         "a snapshot file has no times: leave out --time to use its newest revision");
     UtlUndo.require(!takesLastValues || hasPoint(), "--last-values needs --time or --revision");
+    UtlUndo.require(
+        throughRevision == null || takesLastValues, "--through-revision needs --last-values");
+    UtlUndo.require(
+        throughRevision == null || throughRevision > (revision == null ? 0 : revision),
+        "--through-revision must be above --revision");
     UtlUndo.require(
         !acceptsOtherCluster || snapshotFile != null || backupUrl != null,
         "--other-cluster needs --backup-url or --snapshot-file");
@@ -187,6 +200,7 @@ final class UtlUndoSource {
     long compacted = cluster.oldestRevision(keys.prefix());
     long chosen;
     Extent extent;
+    boolean isOlderTimeline = false;
     if (snapshotFile != null) {
       extent = versions.ofSnapshot(snapshotFile, report);
       chosen = revision == null ? extent.newest() : revision;
@@ -197,7 +211,12 @@ final class UtlUndoSource {
       }
       root.out.printf("Going back to revision %s of %s.\n", chosen, snapshotFile);
     } else if (backupUrl != null) {
-      BackupRestore.Versions read = replay(versions, scratch, compacted);
+      BackupRestore.Versions read;
+      try (Backup backup = location.open()) {
+        read = replay(backup, versions, scratch, compacted);
+        LogHeader head = backup.newestHeader();
+        isOlderTimeline = head != null && head.end().timeline() > read.target().timeline();
+      }
       extent = new Extent(read.oldest(), read.newest(), read.members());
       chosen = read.target().revision();
       root.out.printf("Going back to %s of the backup.\n", read.target());
@@ -209,11 +228,52 @@ final class UtlUndoSource {
       extent = new Extent(base, base, Set.of());
     }
     requireOwn(cluster, extent);
+    long end = extent.newest();
+    // A recovery raises the revision by far, and marks the history as compacted up to there.
+    boolean isBeforeRecovery = isOlderTimeline || compacted - end >= RecoveryRevision.BUMP;
+    if (isBeforeRecovery) {
+      end = ignoreDroppedWrites(root, keys, chosen, end);
+    }
     if (!acceptsOtherCluster) {
       keys.requireSameWrites(extent.oldest(), extent.newest());
-      addLaterChanges(root, cluster, keys, extent.newest());
+      if (addLaterChanges(root, cluster, keys, extent.newest()) && !isBeforeRecovery) {
+        end = header.revision();
+      }
     }
     choose(root, keys, chosen, extent.oldest());
+    if (throughRevision != null) {
+      endMistake(root, keys, throughRevision, end);
+    }
+  }
+
+  /// No source records where a restore has left its history. So only the revisions that the
+  /// operator has named are used.
+  ///
+  /// @return the last of them
+  private long ignoreDroppedWrites(UtlRoot root, KeyHistories keys, long chosen, long newest)
+      throws IOException {
+    if (backupUrl != null && timeline == 0 && !acceptsOtherCluster) {
+      throw new IOException(
+          "the cluster was restored or recovered after revision %d, which may have dropped that state. Choose a later one, or confirm this one with --timeline and the number above"
+              .formatted(chosen));
+    }
+    long named = Math.clamp(throughRevision == null ? chosen : throughRevision, chosen, newest);
+    if (named < newest) {
+      keys.ignore(named, newest);
+      root.out.printf(
+          "The cluster was restored or recovered since, which may have dropped the source's revisions %s to %s. The plan takes no values from them.\n",
+          named + 1, newest);
+    }
+    return named;
+  }
+
+  private static void endMistake(UtlRoot root, KeyHistories keys, long last, long completeThrough) {
+    long end = keys.endMistakeAt(last, completeThrough);
+    if (end != Long.MAX_VALUE) {
+      root.out.printf(
+          "The keys that were deleted after revision %s%s stay deleted.\n",
+          end, end > last ? ", when the deletion of the namespace ended," : "");
+    }
   }
 
   private void choose(UtlRoot root, KeyHistories keys, long chosen, long oldest)
@@ -233,7 +293,8 @@ final class UtlUndoSource {
     }
   }
 
-  private void addLaterChanges(UtlRoot root, LiveCluster cluster, KeyHistories keys, long after)
+  /// @return whether the cluster still had all of them
+  private boolean addLaterChanges(UtlRoot root, LiveCluster cluster, KeyHistories keys, long after)
       throws IOException, InterruptedException {
     try {
       long compacted = keys.addChanges(cluster, after);
@@ -246,11 +307,13 @@ final class UtlUndoSource {
                 ? "may have older values, and keys that were deleted earlier"
                 : "does not count their writes");
       }
+      return compacted == 0;
     } catch (IOException e) {
       if (takesLastValues) {
         throw e;
       }
       root.out.print("The plan does not count all later writes: " + e.getMessage() + ".\n");
+      return false;
     }
   }
 
@@ -273,22 +336,20 @@ final class UtlUndoSource {
   }
 
   /// @param compacted the cluster's own history has the changes after this revision
-  private BackupRestore.Versions replay(UtlUndoVersions versions, Path scratch, long compacted)
-      throws ConfigException, IOException {
+  private BackupRestore.Versions replay(
+      Backup backup, UtlUndoVersions versions, Path scratch, long compacted) throws IOException {
     RestoreTarget target =
         instant == null
             ? new RestoreTarget(
                 RestoreTarget.Unit.REVISION, Objects.requireNonNull(revision), timeline)
             : new RestoreTarget(RestoreTarget.Unit.TIME_MILLIS, instant.toEpochMilli(), timeline);
-    try (Backup backup = location.open()) {
-      return versions.ofBackup(
-          backup,
-          target,
-          scratch,
-          (point, reached) ->
-              (acceptsOtherCluster || reached.revision() < compacted)
-                  && (takesLastValues
-                      || reached.timeMillis() - point.timeMillis() < COUNTED.toMillis()));
-    }
+    return versions.ofBackup(
+        backup,
+        target,
+        scratch,
+        (point, reached) ->
+            (acceptsOtherCluster || reached.revision() < compacted)
+                && (takesLastValues
+                    || reached.timeMillis() - point.timeMillis() < COUNTED.toMillis()));
   }
 }

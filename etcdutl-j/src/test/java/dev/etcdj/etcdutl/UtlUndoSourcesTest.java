@@ -157,6 +157,30 @@ class UtlUndoSourcesTest {
     assertEquals(Map.of("/a", "staging"), stored());
   }
 
+  @Test
+  void noValueComesFromTheHistoryThatARestoreHasDropped() throws Exception {
+    start("one", "backup");
+    long before = put("/a", "kept");
+    delete("/a");
+    long restored = revision;
+    put("/a", "dropped");
+    put("/b", "dropped");
+    awaitBackup();
+    stop();
+    Path data = folder.resolve("restored");
+    String source = "--backup-url=" + folder.resolve("backup");
+    List<String> restore =
+        List.of("backup", "restore", source, "--data-dir=" + data, "--revision=" + restored);
+    PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream(), true, UTF_8);
+    assertEquals(0, new Etcdutl(nowhere, nowhere).run(restore));
+    server = EtcdServer.builder().dataDir(data).start();
+    client = Client.open(server.endpoint());
+
+    String line = "/ --last-values --other-cluster --yes " + source + " --revision " + before;
+    assertHas(undo(0, line), "takes no values from them");
+    assertEquals(Map.of("/a", "kept"), stored());
+  }
+
   /// Returns the flags of a source. A compaction leaves a snapshot or a backup as the only one.
   private String source(String kind) throws Exception {
     if (kind.equals("history")) {

@@ -12,8 +12,10 @@ import dev.etcdj.client.kv.PutRequest;
 import dev.etcdj.server.embed.EtcdServer;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -77,6 +79,80 @@ class UtlUndoWarningsTest {
         "deleted more than once  /twice",
         "Deleted more than once: 1 key.",
         "--revision " + before + " without --last-values");
+  }
+
+  @Test
+  void keysThatWereDeletedAfterTheMistakeStayDeleted() {
+    put("/app/lost", "1");
+    put("/other", "1");
+    long before = put("/app/redone", "1");
+    long mistake = delete("/app/");
+    put("/app/job", "1");
+    put("/app/redone", "2");
+    delete("/");
+
+    assertUndo(
+        "/ --last-values --revision " + before + " --through-revision " + mistake,
+        1,
+        "create  /app/lost",
+        "Plan: 1 to create",
+        "Left out: 3 keys deleted after --through-revision");
+  }
+
+  @Test
+  void aDeletionThatTheMistakeHasBegunBelongsToIt() {
+    String marked = NAMESPACE.formatted("\"deletionTimestamp\":\"2026-01-01T00:00:00Z\"");
+    put("/registry/namespaces/shop", NAMESPACE.formatted(""));
+    put("/registry/secrets/shop/a", "secret");
+    put("/registry/pods/shop/slow", NAMESPACE.formatted(""));
+    long before = put("/registry/pods/shop/a", "pod");
+    put("/registry/namespaces/shop", marked);
+    put("/registry/pods/shop/slow", marked);
+    long last = delete("/registry/pods/shop/a");
+    delete("/registry/");
+    put("/registry/pods/shop/later", "pod");
+    delete("/registry/");
+
+    String line = " --last-values --revision " + before + " --through-revision " + last;
+    assertUndo("/registry/pods/" + line, 1, "Plan: 2 to create", "1 key deleted after");
+    assertUndo("--namespace shop" + line, 1, "Plan: 4 to create", "1 key deleted after");
+  }
+
+  @Test
+  void aKeyWithALeaseIsListedBehindManyOthers() {
+    for (int i = 0; i < 22; i++) {
+      put("/a" + i, "1");
+    }
+    long lease = client.lease().grant(600).join().id();
+    PutRequest lock = PutRequest.of(copyFromUtf8("/lock"), copyFromUtf8("")).withLease(lease);
+    long before = client.kv().put(lock).join().header().revision();
+    delete("/");
+
+    assertUndo("/ --revision " + before, 1, "with a lease: create  /lock", "With a lease: 1 key");
+  }
+
+  @Test
+  void aRevertLeavesWhatWasWrittenSinceEvenWithTheSameValue() throws Exception {
+    put("/again", "1");
+    long before = put("/untouched", "1");
+    delete("/");
+    put("/new", "1");
+    put("/queue", "1");
+    assertUndo("/ --delete --yes --revision " + before, 0, "2 created, 0 changed, 2 deleted");
+    delete("/again");
+    put("/again", "1");
+    put("/queue", "2");
+    delete("/queue");
+
+    try (Stream<Path> files = Files.list(folder)) {
+      Path plan = files.filter(file -> file.toString().endsWith(".plan")).findAny().orElseThrow();
+      assertUndo(
+          "--revert " + plan,
+          1,
+          "changed meanwhile  /again",
+          "changed meanwhile  /queue",
+          "Plan: 1 to create, 0 to change, 1 to delete");
+    }
   }
 
   @Test

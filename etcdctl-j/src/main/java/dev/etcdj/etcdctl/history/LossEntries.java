@@ -86,6 +86,7 @@ final class LossEntries {
   private static TimelineEntry entry(Observation largest, List<Observation> parts) {
     HistoryLoss loss = largest.loss;
     long first = parts.stream().mapToLong(part -> part.loss.getFirstRevision()).min().orElseThrow();
+    long last = parts.stream().mapToLong(part -> part.loss.getLastRevision()).max().orElseThrow();
     String summary =
         "%s of the %s keys %s %s."
             .formatted(
@@ -97,9 +98,9 @@ final class LossEntries {
                 loss.getByLease() ? "ended with their leases" : "were deleted");
     List<String> evidence = new ArrayList<>();
     evidence.add(
-        first == loss.getLastRevision()
+        first == last
             ? "That was revision " + first + "."
-            : "That took from revision " + first + " to " + loss.getLastRevision() + ".");
+            : "That took from revision " + first + " to " + last + ".");
     parts.stream()
         .map(Observation::client)
         .filter(client -> !client.isEmpty())
@@ -117,7 +118,7 @@ final class LossEntries {
     }
     evidence.add(
         "If that history is compacted, add --backup-url or --snapshot-file to the command.");
-    String state = "--revision " + (first - 1) + " --last-values ";
+    String state = "--revision " + (first - 1) + " --through-revision " + last + " --last-values ";
     if (largest.isOfNamespace()) {
       evidence.add("Stop every kube-controller-manager before the undo, and start them after it.");
       return entry.with(evidence, state + "--overwrite --namespace " + largest.namespace());

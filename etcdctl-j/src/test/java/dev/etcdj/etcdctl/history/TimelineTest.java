@@ -133,7 +133,7 @@ class TimelineTest {
     assertTrouble("100..100 800 of the 900 keys under /registry/pods/shop/ were deleted.");
     assertTrue(timeline().entries().getFirst().evidence().contains("The client was api:1."));
     assertEquals(
-        "Undo: etcdutl-j undo --revision 49 --last-values --overwrite --namespace shop",
+        "Undo: etcdutl-j undo --revision 49 --through-revision 900 --last-values --overwrite --namespace shop",
         timeline().lines().getLast().strip());
   }
 
@@ -141,7 +141,7 @@ class TimelineTest {
   void aPrefixThatAShellWouldCutIsNarrowedByAPattern() {
     loss(1, "n\0/", 900, 50);
     assertEquals(
-        "--revision 49 --last-values --match '^\\x{6e}\\x{0}\\x{2f}' n",
+        "--revision 49 --through-revision 50 --last-values --match '^\\x{6e}\\x{0}\\x{2f}' n",
         timeline().entries().getFirst().next());
   }
 
@@ -150,7 +150,9 @@ class TimelineTest {
     loss(1, "/registry/pods/shop/", 800, 50);
     loss(1, "", 900, 50);
     assertTrouble("100..100 900 of the 900 keys of the store were deleted.");
-    assertEquals("--revision 49 --last-values $''", timeline().entries().getFirst().next());
+    assertEquals(
+        "--revision 49 --through-revision 50 --last-values $''",
+        timeline().entries().getFirst().next());
   }
 
   @Test

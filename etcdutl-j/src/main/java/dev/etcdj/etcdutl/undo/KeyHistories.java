@@ -21,7 +21,17 @@ public final class KeyHistories implements Closeable {
   /// @param laterWrites the puts after that state, other than those with a deletion mark
   /// @param lastLease the lease of the last put
   /// @param earlierDelete the revision of the first delete, if it removed another value; else 0
-  record Choice(KeyValue wanted, long laterWrites, long lastLease, long earlierDelete) {}
+  /// @param isDeletedLater the key stays absent, because it was deleted after the mistake
+  record Choice(
+      KeyValue wanted,
+      long laterWrites,
+      long lastLease,
+      long earlierDelete,
+      boolean isDeletedLater) {
+    Choice(KeyValue wanted, long laterWrites, long lastLease, long earlierDelete) {
+      this(wanted, laterWrites, lastLease, earlierDelete, false);
+    }
+  }
 
   /// The source is not of the cluster that the undo would write to.
   public static final class OtherClusterException extends IOException {
@@ -46,6 +56,15 @@ public final class KeyHistories implements Closeable {
   private boolean takesLastValues;
   private long sharedAfter;
   private long sharedThrough;
+
+  /// The last revision of the mistake.
+  private long mistakeEnd = Long.MAX_VALUE;
+
+  /// Whether the versions include every change up to `mistakeEnd`.
+  private boolean hasWholeMistake;
+
+  private long ignoredAfter;
+  private long ignoredThrough;
 
   /// @param namespaceKey the key of the Namespace whose objects are chosen; empty if there is none
   public KeyHistories(
@@ -114,6 +133,12 @@ public final class KeyHistories implements Closeable {
     sharedThrough = through;
   }
 
+  /// Ignores the versions of these revisions, which a restore may have dropped.
+  public void ignore(long after, long through) {
+    ignoredAfter = after;
+    ignoredThrough = through;
+  }
+
   /// Gives each key the state that it had at a revision.
   public void chooseState(long at) {
     revision = at;
@@ -130,6 +155,22 @@ public final class KeyHistories implements Closeable {
     return revision;
   }
 
+  /// Limits [#chooseLastValues] to the keys that were deleted or marked up to a revision, and not
+  /// deleted again later. Call it after the last version was added.
+  ///
+  /// @param completeThrough the versions include every change up to this revision
+  /// @return `last`, or the end of the Namespace's deletion if that was going on by then; that is
+  ///     `Long.MAX_VALUE` while it has not ended
+  public long endMistakeAt(long last, long completeThrough) {
+    boolean isTerminating = Objects.requireNonNull(namespaceMarks.floorEntry(last)).getValue();
+    mistakeEnd =
+        isTerminating
+            ? Objects.requireNonNullElse(namespaceMarks.higherKey(last), Long.MAX_VALUE)
+            : last;
+    hasWholeMistake = completeThrough >= mistakeEnd;
+    return mistakeEnd;
+  }
+
   @Nullable ByteString peekKey() throws IOException {
     return sorter.peekKey();
   }
@@ -142,7 +183,15 @@ public final class KeyHistories implements Closeable {
     Summary summary = new Summary(KeyChange.absent(key));
     boolean isExplained = live.modRevision() <= sharedAfter || live.modRevision() > sharedThrough;
     for (KeyValue version = sorter.next(key); version != null; version = sorter.next(key)) {
+      long at = version.modRevision();
       isExplained |= version.equals(live);
+      if (at > ignoredAfter && at <= ignoredThrough) {
+        continue;
+      }
+      if (live.version() != 0 && at > live.modRevision() && at <= sharedThrough) {
+        throw new OtherClusterException(
+            "its revision %d is a write that this cluster lacks".formatted(at));
+      }
       summary.add(version);
     }
     if (!isExplained && filter.test(key)) {
@@ -169,6 +218,13 @@ public final class KeyHistories implements Closeable {
     private long putsSinceRevision;
     private long putsSinceDelete;
 
+    /// Whether the latest version within the mistake has a deletion mark. Kubernetes finishes that
+    /// deletion later, so the mistake also includes the key's next delete.
+    private boolean isTerminating;
+
+    private boolean isWrittenAfterMistake;
+    private boolean isDeletedAfterMistake;
+
     Summary(KeyValue absent) {
       atRevision = absent;
       last = absent;
@@ -176,8 +232,19 @@ public final class KeyHistories implements Closeable {
     }
 
     void add(KeyValue version) {
+      boolean isDelete = version.version() == 0;
       boolean isLater = version.modRevision() > revision;
-      if (version.version() == 0) {
+      boolean isMarked =
+          !isDelete && (isLater || takesLastValues) && ObjectPreview.isMarked(version);
+      if (version.modRevision() > mistakeEnd && !(isTerminating && (isDelete || isMarked))) {
+        isTerminating = false;
+        isWrittenAfterMistake = true;
+        isDeletedAfterMistake |= isDelete;
+        putsSinceDelete += isDelete || isMarked ? 0 : 1;
+        return;
+      }
+      isTerminating = isMarked;
+      if (isDelete) {
         deleted = isLater && last.version() != 0 ? last : deleted;
         if (firstDelete == 0 && deleted.version() != 0) {
           firstDelete = version.modRevision();
@@ -185,7 +252,7 @@ public final class KeyHistories implements Closeable {
         }
         last = KeyChange.absent(version.key());
         putsSinceDelete = 0;
-      } else if ((isLater || takesLastValues) && ObjectPreview.isMarked(version)) {
+      } else if (isMarked) {
         last = last.version() == 0 ? version : last;
       } else {
         last = version;
@@ -201,8 +268,14 @@ public final class KeyHistories implements Closeable {
     }
 
     Choice lastValue(KeyValue live) {
-      // The source may end before the delete.
+      if (isDeletedAfterMistake) {
+        return new Choice(live, 0, 0, 0, live.version() == 0);
+      }
       if (last.version() != 0 && (live.version() == 0 || ObjectPreview.isMarked(live))) {
+        // If the source ends too early, it does not tell whether the mistake took this key.
+        if (!isTerminating && (hasWholeMistake || isWrittenAfterMistake)) {
+          return new Choice(live, 0, 0, 0, live.version() == 0);
+        }
         return new Choice(last, 0, 0, earlierDelete(last));
       }
       return deleted.version() == 0

@@ -36,6 +36,11 @@ record PlanProgress(long revision, ByteString lastKey) {
     return new PlanProgress(Long.parseLong(line.group(1)), ByteString.fromHex(line.group(2)));
   }
 
+  /// Whether nothing was recorded, as for a plan of release 0.3.0.
+  boolean isEmpty() {
+    return lastKey.isEmpty();
+  }
+
   boolean mayHaveSent(ByteString key) {
     return KeyCursor.ORDER.compare(key, lastKey) <= 0;
   }

@@ -34,7 +34,8 @@ public final class PlanWriter {
     this.listener = listener;
   }
 
-  /// @param kept the plans with these changes that can be resumed; each gets a [PlanProgress]
+  /// @param kept the plans with these changes that can be resumed; each gets a [PlanProgress] and
+  ///     [PlanWrites]
   /// @throws EtcdException if the cluster stays unavailable or refuses writes. Keys of the last
   ///     batch may have been written, although the listener has not been told.
   public void write(Path plan, Path... kept) throws IOException {
@@ -69,12 +70,22 @@ public final class PlanWriter {
         batch.stream().map(change -> new Sent(change, cluster.send(request(change)))).toList();
     // No request is in flight any more when a failure ends the run.
     List<Sent> failed = new ArrayList<>();
+    PlanWrites writes = new PlanWrites();
     for (Sent one : sent) {
-      if (one.response.thenApply(TxnResponse::succeeded).exceptionally(_ -> false).join()) {
+      TxnResponse response = one.response.exceptionally(_ -> null).join();
+      if (response != null) {
+        writes.add(
+            one.change.key(),
+            response.succeeded() ? response.header().revision() : PlanWrites.NOT_WRITTEN);
+      }
+      if (response != null && response.succeeded()) {
         listener.on(Outcome.ACCEPTED, one.change);
       } else {
         failed.add(one);
       }
+    }
+    for (Path plan : kept) {
+      writes.appendTo(plan);
     }
     for (Sent one : failed) {
       Outcome outcome = finish(one);

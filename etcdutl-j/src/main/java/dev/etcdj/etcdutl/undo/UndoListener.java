@@ -28,6 +28,9 @@ public interface UndoListener {
   /// The result of the plan lacks this many later puts of a key.
   default void drops(ByteString key, long writes) {}
 
+  /// The plan leaves a key out, because it was deleted after the mistake.
+  default void deletedLater(ByteString key) {}
+
   /// A key was deleted again with another value, and the plan has that later value.
   ///
   /// @param firstRevision of the first delete

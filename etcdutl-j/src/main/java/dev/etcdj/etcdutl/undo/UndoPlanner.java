@@ -55,6 +55,9 @@ public final class UndoPlanner {
                 || (state.version() == 0 && !hasEnded(choice.lastLease())))) {
           listener.drops(state.key(), choice.laterWrites());
         }
+        if (choice.isDeletedLater()) {
+          listener.deletedLater(state.key());
+        }
         if (outcome == Outcome.ACCEPTED && choice.earlierDelete() > 0) {
           listener.deletedAgain(state.key(), choice.earlierDelete());
         }
@@ -70,18 +73,8 @@ public final class UndoPlanner {
   public void resume(Path earlier) throws IOException, InterruptedException {
     ByteString prefix = prefixOf(earlier);
     PlanProgress progress = PlanProgress.of(earlier);
-    long newest = cluster.header(prefix).revision();
-    try (VersionSorter written =
-        new VersionSorter(Objects.requireNonNull(file.getParent()), VersionSorter.RUN_BYTES)) {
-      boolean hasHistory =
-          progress.revision() >= newest
-              || EventReplay.read(
-                      cluster,
-                      KeyRange.prefix(prefix),
-                      progress.revision() + 1,
-                      newest,
-                      event -> written.add(KeyChange.absent(event.getKv().getKey())))
-                  == 0;
+    try (VersionSorter written = newSorter()) {
+      boolean hasHistory = addPutsAndDeletes(prefix, progress.revision(), written);
       replan(
           earlier,
           KeyChange::after,
@@ -96,13 +89,79 @@ public final class UndoPlanner {
     }
   }
 
-  /// Plans to take back the changes of an earlier plan that have been written.
-  public void revert(Path earlier) throws IOException {
-    var _ = prefixOf(earlier);
-    replan(
-        earlier,
-        KeyChange::before,
-        (change, state) -> change.hasLedTo(state) ? Outcome.ACCEPTED : Outcome.CONFLICT);
+  /// Plans to take back the changes of an earlier plan that have been written, except where
+  /// somebody has written the key since, even with the same value.
+  public void revert(Path earlier) throws IOException, InterruptedException {
+    ByteString prefix = prefixOf(earlier);
+    PlanProgress progress = PlanProgress.of(earlier);
+    try (VersionSorter own = newSorter();
+        VersionSorter history = newSorter()) {
+      PlanWrites.read(earlier, own::add);
+      // Only the history tells whether a key that is absent was created and deleted again.
+      if (hasDelete(earlier)) {
+        long start = Math.max(progress.revision(), cluster.oldestRevision(prefix));
+        var _ = addPutsAndDeletes(prefix, start, history);
+      }
+      replan(
+          earlier,
+          KeyChange::before,
+          (change, state) ->
+              change.hasLedTo(state)
+                      && (progress.isEmpty() || progress.mayHaveSent(change.key()))
+                      && isOwnWrite(state, own, history)
+                  ? Outcome.ACCEPTED
+                  : Outcome.CONFLICT);
+    }
+  }
+
+  /// A write whose response was lost has no record, so the key's value and version must do.
+  private static boolean isOwnWrite(KeyValue state, VersionSorter own, VersionSorter history)
+      throws IOException {
+    ByteString key = state.key();
+    long revision = -1;
+    for (KeyValue write = own.next(key); write != null; write = own.next(key)) {
+      revision = Math.max(revision, write.modRevision());
+    }
+    if (state.version() != 0) {
+      return revision < 0 || revision == state.modRevision();
+    }
+    for (KeyValue event = history.next(key); event != null; event = history.next(key)) {
+      if (revision < 0 ? event.version() != 0 : event.modRevision() > revision) {
+        return false;
+      }
+    }
+    return revision != PlanWrites.NOT_WRITTEN;
+  }
+
+  private static boolean hasDelete(Path plan) throws IOException {
+    try (PlanFile.Input changes = new PlanFile.Input(plan)) {
+      for (KeyChange change = changes.next(); change != null; change = changes.next()) {
+        if (change.kind() == KeyChange.Kind.DELETE) {
+          return true;
+        }
+      }
+      return false;
+    }
+  }
+
+  private VersionSorter newSorter() {
+    return new VersionSorter(Objects.requireNonNull(file.getParent()), VersionSorter.RUN_BYTES);
+  }
+
+  /// Adds the cluster's writes after a revision, without their values.
+  ///
+  /// @return false if a compaction has removed some
+  private boolean addPutsAndDeletes(ByteString prefix, long after, VersionSorter writes)
+      throws IOException, InterruptedException {
+    long newest = cluster.header(prefix).revision();
+    return after >= newest
+        || EventReplay.read(
+                cluster,
+                KeyRange.prefix(prefix),
+                after + 1,
+                newest,
+                event -> writes.add(KeyValue.of(event.getKv().toBuilder().clearValue().build())))
+            == 0;
   }
 
   /// @throws IOException also if the plan is for another cluster

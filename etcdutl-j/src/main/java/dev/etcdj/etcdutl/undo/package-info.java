@@ -2,8 +2,8 @@
 ///
 /// Read in this order: [KeyHistories] takes the versions of a source and chooses one for each key.
 /// [UndoPlanner] compares it with the [LiveCluster], and writes each [KeyChange] to a [PlanFile].
-/// [PlanWriter] applies that file, and records its [PlanProgress]. [RevisionTimes] and
-/// [RecentChanges] help to find the revision.
+/// [PlanWriter] applies that file, and records its [PlanProgress] and [PlanWrites].
+/// [RevisionTimes] and [RecentChanges] help to find the revision.
 ///
 /// Everything runs on the caller's thread and blocks. Memory does not grow with the number of keys.
 ///

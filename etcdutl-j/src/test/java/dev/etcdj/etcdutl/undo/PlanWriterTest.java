@@ -100,6 +100,28 @@ class PlanWriterTest {
   }
 
   @Test
+  void format1OfTheWritesIsReadPastATornLine() throws Exception {
+    Files.writeString(
+        folder.resolve("plan.written"), "etcd-j undo written 1\n7 2f61;\n8 2f\n0 2f63;\n");
+    List<String> read = new ArrayList<>();
+    PlanWrites.read(
+        folder.resolve("plan"), one -> read.add(one.key().toStringUtf8() + one.modRevision()));
+    assertEquals(List.of("/a7", "/c0"), read);
+  }
+
+  @Test
+  void aSourceWithAWriteThatTheClusterLacksIsRefused() throws Exception {
+    client.kv().put(PutRequest.of(PREFIX, PREFIX)).join();
+    try (KeyHistories keys = new KeyHistories(PREFIX, _ -> true, ByteString.EMPTY, folder)) {
+      keys.add(new KeyValue(PREFIX, 2, 2, 1, PREFIX, 0));
+      keys.add(new KeyValue(PREFIX, 2, 3, 2, copyFromUtf8("dropped"), 0));
+      keys.requireSameWrites(1, 3);
+      UndoPlanner planner = new UndoPlanner(cluster, folder.resolve("plan"), _ -> true, listener);
+      assertThrows(KeyHistories.OtherClusterException.class, () -> planner.undo(keys, Set.of()));
+    }
+  }
+
+  @Test
   void aSourceWithAnotherWriteAtTheSameRevisionIsRefused() throws Exception {
     client.kv().put(PutRequest.of(PREFIX, copyFromUtf8("production"))).join();
     try (KeyHistories keys = new KeyHistories(PREFIX, _ -> true, ByteString.EMPTY, folder)) {

@@ -31,7 +31,6 @@ import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -111,6 +110,7 @@ class UndoPropertyTest {
     prefix = seed + "/m/";
     model.clear();
     Files.deleteIfExists(folder.resolve("plan.progress"));
+    Files.deleteIfExists(folder.resolve("plan.written"));
     long lasting = client.lease().grant(3_600).join().id();
     long ending = client.lease().grant(3_600).join().id();
     writeSome(40, 0, 0, 0, lasting, ending);
@@ -157,20 +157,21 @@ class UndoPropertyTest {
     checkRevert(shown);
   }
 
-  private void checkRevert(Map<String, KeyChange> shown) throws IOException {
+  private void checkRevert(Map<String, KeyChange> shown) throws Exception {
     for (int i = 0; i < 5; i++) {
       put(0);
     }
     planner("back", (_, _) -> {}).revert(folder.resolve("plan"));
     new PlanWriter(cluster, (_, _) -> {}).write(folder.resolve("back"));
+    Map<String, Stored> result = stored();
     shown.forEach(
         (key, change) -> {
-          // A key that both have deleted does not tell who was first.
-          if (change.kind() == Kind.DELETE && isDeletedMeanwhile(key)) {
+          // After a lost response, a key that both have deleted does not tell who was first.
+          if (change.kind() == Kind.DELETE && isDeletedMeanwhile(key) && result.containsKey(key)) {
             model.put(key, Stored.of(change.before()));
           }
         });
-    assertEquals(model, stored(), "after the revert");
+    assertEquals(model, result, "after the revert");
   }
 
   private boolean isDeletedMeanwhile(String key) {

@@ -242,7 +242,7 @@ class HistoryCommandsTest {
   @Test
   void lostKeysAreToldWithTheirUndoAlsoAfterARestart() throws Exception {
     String told =
-        "(?s)120 of the 120 keys under /orders/ were deleted.*The client was 127.0.0.1:.*Undo: etcdutl-j undo --revision 121 --last-values '?/orders/";
+        "(?s)120 of the 120 keys under /orders/ were deleted.*The client was 127.0.0.1:.*Undo: etcdutl-j undo --revision 121 --through-revision \\d+ --last-values '?/orders/";
     try (EtcdServer _ = start()) {
       ManagedChannel writer = connect();
       for (int i = 0; i < 120; i++) {
