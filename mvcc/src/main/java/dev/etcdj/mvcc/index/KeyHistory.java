@@ -3,6 +3,7 @@ package dev.etcdj.mvcc.index;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// The superseded changes of one key, oldest first, in rows that are as wide as the widest needs:
@@ -47,6 +48,11 @@ sealed class KeyHistory {
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
 
+  /// No search for the start of a generation looks at more rows than this.
+  static final int STRIDE = 256;
+
+  private static final int[] NO_STARTS = {};
+
   private final byte[] bytes;
   private final int count;
 
@@ -74,6 +80,55 @@ sealed class KeyHistory {
     }
   }
 
+  /// A history of at least [#STRIDE] rows also keeps where its generations start.
+  private static final class Indexed extends KeyHistory {
+    /// The further fields, and the header of `starts`.
+    private static final int EXTRA_BYTES = 24;
+
+    private final long sum;
+    private final int[] starts;
+
+    Indexed(byte[] bytes, int count, long sum, int[] starts) {
+      super(bytes, count);
+      this.sum = sum;
+      this.starts = starts;
+    }
+
+    @Override
+    long valueBytes() {
+      return sum;
+    }
+
+    @Override
+    int[] starts() {
+      return starts;
+    }
+
+    @Override
+    long bytes() {
+      return super.bytes() + EXTRA_BYTES + (long) Integer.BYTES * starts.length;
+    }
+  }
+
+  /// Element `i` is the oldest row of the generation of row `(i + 1) * STRIDE`.
+  int[] starts() {
+    return NO_STARTS;
+  }
+
+  /// Returns this with all of its [#starts], of which `known` are the first.
+  private KeyHistory withStarts(int[] known) {
+    if (count < STRIDE) {
+      return this;
+    }
+    int[] starts = known.length == count / STRIDE ? known : Arrays.copyOf(known, count / STRIDE);
+    for (int i = known.length; i < starts.length; i++) {
+      int floor = i * STRIDE;
+      int first = generationFrom(floor, floor + STRIDE);
+      starts[i] = first > floor || i == 0 ? first : starts[i - 1];
+    }
+    return new Indexed(bytes, count, valueBytes(), starts);
+  }
+
   private static KeyHistory of(byte[] bytes, int count, long valueBytes) {
     return count > 1 ? new Summed(bytes, count, valueBytes) : new KeyHistory(bytes, count);
   }
@@ -90,7 +145,7 @@ sealed class KeyHistory {
                 head(create, version - 1, main, length, new Widths(1, width(sub), 0), 1), 0)
             : history.withRoomFor(main, sub, history.encodeLength(length, deletes));
     roomy.write(roomy.count, main, sub, deletes, length);
-    return of(roomy.bytes, roomy.count + 1, roomy.valueBytes() + length);
+    return of(roomy.bytes, roomy.count + 1, roomy.valueBytes() + length).withStarts(roomy.starts());
   }
 
   private KeyHistory withRoomFor(long main, int sub, long encodedLength) {
@@ -165,8 +220,7 @@ sealed class KeyHistory {
     return (bytes[start(row)] & 1) != 0;
   }
 
-  /// Main revision that began the generation of a put. Looks through the generation, like
-  /// [#version].
+  /// Main revision that began the generation of a put.
   long create(int row) {
     int first = generation(row);
     return first == 0 ? field(CREATE) : main(first);
@@ -180,8 +234,15 @@ sealed class KeyHistory {
 
   /// Oldest row that is known of a put's generation.
   private int generation(int row) {
+    int floor = row - row % STRIDE;
+    int first = generationFrom(floor, row);
+    return first > floor || floor == 0 ? first : starts()[floor / STRIDE - 1];
+  }
+
+  /// The same, but at least `floor`.
+  private int generationFrom(int floor, int row) {
     int first = row;
-    while (first > 0 && !deletes(first - 1)) {
+    while (first > floor && !deletes(first - 1)) {
       first--;
     }
     return first;
@@ -242,7 +303,7 @@ sealed class KeyHistory {
         copy.write(row - first, main(row), sub(row), deletes(row), length(row));
       }
     }
-    return copy;
+    return copy.withStarts(first == 0 ? starts() : NO_STARTS);
   }
 
   private void write(int row, long main, int sub, boolean deletes, int length) {

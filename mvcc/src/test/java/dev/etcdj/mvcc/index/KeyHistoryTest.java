@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class KeyHistoryTest {
   /// `version`, `create` and `length` are 0 for a deletion.
@@ -37,6 +38,45 @@ class KeyHistoryTest {
           changes.subList(oldest, changes.size()),
           read(changes.getLast().after(rest)),
           "seed " + seed);
+    }
+  }
+
+  @Test
+  void generationsThatSpanManyRowsAreFoundAlsoAfterACompaction() {
+    for (int seed = 0; seed < 30; seed++) {
+      Random random = new Random(seed);
+      int meanPuts = 1 << (1 + seed % 10);
+      List<Change> changes = new ArrayList<>();
+      KeyHistory history = null;
+      Change last = new Change(100, 0, 7, 40, 9);
+      while (last.main < 100 + 8 * KeyHistory.STRIDE) {
+        long main = last.main + 1;
+        last =
+            last.version > 0 && random.nextInt(meanPuts) == 0
+                ? new Change(main, 0, 0, 0, 0)
+                : new Change(main, 0, last.version == 0 ? main : last.create, last.version + 1, 9);
+        changes.add(last);
+        history = last.after(history);
+        if (main % 1_000 == 0) {
+          int oldest = random.nextInt(400);
+          changes.subList(0, oldest).clear();
+          history = history.without(oldest);
+        }
+      }
+      assertEquals(changes, read(history), "seed " + seed);
+    }
+  }
+
+  /// A search through the whole generation would look at 45 billion rows.
+  @Test
+  @Timeout(20)
+  void theVersionsOfAHotKeyAreCountedWithoutAWalk() {
+    KeyHistory history = null;
+    for (int put = 1; put <= 300_000; put++) {
+      history = KeyHistory.append(history, put, 0, 1, put, 1);
+    }
+    for (int row = 0; row < history.count(); row++) {
+      assertEquals(row + 1, history.version(row));
     }
   }
 
