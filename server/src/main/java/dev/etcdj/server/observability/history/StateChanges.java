@@ -78,14 +78,18 @@ public final class StateChanges {
   private void pollMembers(List<HistoryEvent.Builder> events) {
     Map<Long, String> before = members;
     members = membership.members().stream().collect(Collectors.toMap(Member::id, Member::name));
+    connected.keySet().retainAll(members.keySet());
+    // Until a joining member finds itself, it catches up on changes from before its time.
+    if (!before.containsKey(membership.self())) {
+      return;
+    }
     before.forEach(
         (id, name) -> {
           if (!members.containsKey(id)) {
             events.add(event(Kind.MEMBER_REMOVED).setMember(id).setDetail(name));
-            connected.remove(id);
           }
         });
-    // A new member learns of the first members before it knows a leader.
+    // A founding member learns of the others before it knows a leader.
     if (leader != 0) {
       Sets.difference(members.keySet(), before.keySet())
           .forEach(id -> events.add(about(Kind.MEMBER_ADDED, id)));
