@@ -19,14 +19,18 @@ import org.jspecify.annotations.Nullable;
 /// holds no more than a piece, whereas protobuf's printer needs the whole message as objects. The
 /// text equals that of [JsonEncoder].
 ///
-/// The member has written the message itself, so its fields are known, in the order of their
-/// numbers, and not packed. The keys of its maps are strings. One thread at a time.
+/// The member has written the message itself, so its fields are in the order of their numbers, and
+/// not packed. The keys of its maps are strings. Unknown fields are left out: a stored message may
+/// be from a newer release. One thread at a time.
 final class JsonTranscoder {
   private enum Expected {
     TAG,
     NUMBER,
     LENGTH,
-    CONTENT
+    CONTENT,
+    UNKNOWN_NUMBER,
+    UNKNOWN_LENGTH,
+    UNKNOWN_CONTENT
   }
 
   /// A message whose object is open.
@@ -73,6 +77,11 @@ final class JsonTranscoder {
     while (wire.isReadable()) {
       if (expected == Expected.CONTENT) {
         readContent(wire);
+      } else if (expected == Expected.UNKNOWN_CONTENT) {
+        int bytes = (int) Math.min(wire.readableBytes(), contentEnd - position);
+        wire.skipBytes(bytes);
+        position += bytes;
+        skip(contentEnd - position);
       } else {
         readVarintByte(wire.readByte());
       }
@@ -100,7 +109,9 @@ final class JsonTranscoder {
       case TAG -> tag((int) value);
       case NUMBER -> number(value);
       case LENGTH -> length(value);
-      case CONTENT -> throw new IllegalStateException("content is no varint");
+      case UNKNOWN_NUMBER -> skip(0);
+      case UNKNOWN_LENGTH -> skip(value);
+      case CONTENT, UNKNOWN_CONTENT -> throw new IllegalStateException("content is no varint");
     }
   }
 
@@ -108,10 +119,28 @@ final class JsonTranscoder {
     Descriptor type = levels.element().type;
     field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
     int wireType = WireFormat.getTagWireType(tag);
-    if (field == null || wireType != field.getLiteType().getWireType()) {
-      throw new IllegalStateException("cannot print tag " + tag + " of " + type.getFullName());
+    if (field == null) {
+      switch (wireType) {
+        case WireFormat.WIRETYPE_VARINT -> expected = Expected.UNKNOWN_NUMBER;
+        case WireFormat.WIRETYPE_LENGTH_DELIMITED -> expected = Expected.UNKNOWN_LENGTH;
+        case WireFormat.WIRETYPE_FIXED32 -> skip(Integer.BYTES);
+        case WireFormat.WIRETYPE_FIXED64 -> skip(Long.BYTES);
+        default -> throw unprintable(tag, type);
+      }
+    } else if (wireType == field.getLiteType().getWireType()) {
+      expected = wireType == WireFormat.WIRETYPE_VARINT ? Expected.NUMBER : Expected.LENGTH;
+    } else {
+      throw unprintable(tag, type);
     }
-    expected = wireType == WireFormat.WIRETYPE_VARINT ? Expected.NUMBER : Expected.LENGTH;
+  }
+
+  private static IllegalStateException unprintable(int tag, Descriptor type) {
+    return new IllegalStateException("cannot print tag " + tag + " of " + type.getFullName());
+  }
+
+  private void skip(long bytes) {
+    contentEnd = position + bytes;
+    expected = bytes == 0 ? Expected.TAG : Expected.UNKNOWN_CONTENT;
   }
 
   private FieldDescriptor field() {

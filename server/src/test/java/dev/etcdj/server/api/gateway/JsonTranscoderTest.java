@@ -9,6 +9,7 @@ import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.ServiceDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
 import dev.etcdj.proto.etcdjpb.DescribeResponse;
 import dev.etcdj.proto.etcdserverpb.TxnResponse;
 import io.netty.buffer.ByteBuf;
@@ -20,7 +21,8 @@ import org.junit.jupiter.api.Test;
 
 /// Guarantee: a response that is printed in pieces has the text that protobuf's printer gives it.
 ///
-/// Method: random messages of every type of response, cut at random places.
+/// Method: random messages of every type of response, some with unknown fields, cut at random
+/// places.
 class JsonTranscoderTest {
   private final Random random = new Random(Long.getLong("seed", 1));
 
@@ -71,7 +73,21 @@ class JsonTranscoderTest {
         }
       }
     }
+    if (random.nextInt(3) == 0) {
+      message.setUnknownFields(fieldOfANewerRelease());
+    }
     return message.build();
+  }
+
+  private UnknownFieldSet fieldOfANewerRelease() {
+    UnknownFieldSet.Field field =
+        UnknownFieldSet.Field.newBuilder()
+            .addVarint(random.nextLong())
+            .addFixed32(random.nextInt())
+            .addFixed64(random.nextLong())
+            .addLengthDelimited(ByteString.copyFromUtf8("newer".repeat(random.nextInt(3))))
+            .build();
+    return UnknownFieldSet.newBuilder().addField(9_999, field).build();
   }
 
   private Object value(FieldDescriptor field, int depth) {
