@@ -3,10 +3,17 @@ package dev.etcdj.etcdctl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.gson.JsonPrimitive;
+import dev.etcdj.etcdctl.decode.DocumentText;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: `get` and `watch` print every pair with `--decode`, whatever its value is.
 class DecodeFlagTest {
+  @Test
+  void anEmptyValueIsOneDocument() {
+    assertEquals("\"\"\n", DocumentText.yaml(new JsonPrimitive("")));
+  }
+
   @Test
   void printsObjectsTextsAndEncryptedValues() {
     try (TestServer server = TestServer.startAnother()) {

@@ -94,6 +94,10 @@ public final class DocumentText {
 
   /// Returns YAML that ends with a line break.
   public static String yaml(JsonElement document) {
+    // The emitter would begin this document with a marker of its own.
+    if (document.equals(new JsonPrimitive(""))) {
+      return "\"\"\n";
+    }
     DumperOptions options = new DumperOptions();
     options.setSplitLines(false);
     StringWriter text = new StringWriter();
