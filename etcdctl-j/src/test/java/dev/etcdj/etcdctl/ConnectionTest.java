@@ -66,6 +66,8 @@ class ConnectionTest {
 
       assertCause("authentication handshake failed: ", secure + trust);
       assertCause("certific", secure);
+      String wrongKey = " --cert=" + own.certificate() + " --key=" + own.certificate();
+      assertCause("Error: tls: no private key in ", secure + wrongKey);
       assertCause("the server requires TLS", secure.replace("unixs", "unix"));
       assertCause("the server does not use TLS", "https://" + server.endpoint());
     }

@@ -22,6 +22,7 @@ import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.x509.LenientCertificateProvider;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -165,6 +167,9 @@ public final class Session implements AutoCloseable {
       open = Client.open(config(endpoints));
     } catch (IllegalArgumentException e) {
       throw new Failure(Failure.BAD_CONNECTION, String.valueOf(e.getMessage()));
+    } catch (UncheckedIOException e) {
+      throw new Failure(
+          Failure.BAD_ARGS, "tls: " + Objects.requireNonNull(e.getCause()).getMessage());
     }
     contacted.addAll(endpoints);
     try {
