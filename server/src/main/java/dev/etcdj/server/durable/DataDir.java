@@ -16,7 +16,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/// Layout of a data directory (wire reference: data directory):
+/// Layout of a data directory, which has etcd's names:
 ///
 /// ```
 /// <root>/member/wal/<seq>-<index>.wal   the log
