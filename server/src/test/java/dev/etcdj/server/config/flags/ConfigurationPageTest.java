@@ -89,17 +89,43 @@ class ConfigurationPageTest {
       }
     }
     page.append("\n## Features\n\n`--feature-gates` enables and disables these.\n\n");
-    page.append("| feature | stage | default | |\n|---|---|---|---|\n");
+    page.append("| feature | stage | default | meaning |\n|---|---|---|---|\n");
     for (Feature feature : Feature.values()) {
       page.append(
           "| `%s` | %s | %s | %s |\n"
-              .formatted(
-                  feature.label(),
-                  feature.stage(),
-                  feature.byDefault(),
-                  feature.reason().isEmpty() ? "" : "*no effect*: " + feature.reason()));
+              .formatted(feature.label(), feature.stage(), feature.byDefault(), meaning(feature)));
     }
     return page.toString();
+  }
+
+  /// A new gate does not compile without its text.
+  private static String meaning(Feature feature) {
+    return switch (feature) {
+      case ALL_ALPHA -> "Sets every ALPHA gate that is not named.";
+      case ALL_BETA -> "Sets every BETA gate that is not named.";
+      case COMPACT_HASH_CHECK ->
+          "The leader compares the members' hashes of recent compactions, every `--compact-hash-check-time`.";
+      case FAST_LEASE_KEEP_ALIVE ->
+          "The leader renews a lease that it knows without first applying all committed entries.";
+      case INITIAL_CORRUPT_CHECK ->
+          "At its start, a member compares its data with that of the others, and exits if it differs.";
+      case LEASE_CHECKPOINT ->
+          "The leader records the remaining time of leases in the log, so that a change of leader does not renew them. Off in etcd.";
+      case LEASE_CHECKPOINT_PERSIST ->
+          "Needs `LeaseCheckpoint`. Checkpoints are stored on disk with or without it.";
+      case PRIORITY_REQUEST -> "Lease revocations do not wait behind other writes in an overload.";
+      case SET_MEMBER_LOCAL_ADDR ->
+          "Connections to peers come from an address of `--initial-advertise-peer-urls`.";
+      case STOP_GRPC_SERVICE_ON_DEFRAG ->
+          "The gRPC health service reports NOT_SERVING during a defragmentation that a client has requested.";
+      case TXN_MODE_WRITE_WITH_SHARED_BUFFER -> "*No effect*: " + feature.reason() + ".";
+      case FORCE_NEW_CLUSTER_BUMP ->
+          "`--force-new-cluster` raises the revision above all that clients may have seen. Not in etcd.";
+      case GRPC_FAST_PATH ->
+          "The most frequent gRPC calls bypass grpc-java's server, which saves CPU time. Not in etcd.";
+      case PROGRESS_AFTER_READS ->
+          "After a progress request, a stream gets [further notifications](divergence.md#watches). Not in etcd.";
+    };
   }
 
   private static String code(String text) {
