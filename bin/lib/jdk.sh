@@ -263,6 +263,7 @@ take_jvm_environment() {
   local name value choice='.*(-XX:[+]Use(Serial|Parallel|G1|Z|Shenandoah)GC)'
   # The JVM refuses two collectors, so the user's replaces the launcher's. The argument has further options of the user.
   if [[ "${JDK_JAVA_OPTIONS:-} ${JAVA_TOOL_OPTIONS:-} ${1:-} ${_JAVA_OPTIONS:-}" =~ $choice ]]; then
+    # shellcheck disable=SC2034 # the launcher reads it
     collector=${BASH_REMATCH[2]}
     environment_options=(-XX:-UseG1GC -XX:-UseSerialGC "${BASH_REMATCH[1]}")
   fi
