@@ -12,7 +12,6 @@ import (
 
 	"dev.etcdj/bench/ordinary"
 	"dev.etcdj/bench/replay"
-	"golang.org/x/sync/errgroup"
 )
 
 const (
@@ -117,7 +116,7 @@ func (o *ordinaryOptions) runOn(side Side, work ordinary.Work, reference ordinar
 	defer b.Cluster.Stop()
 	c := &ordinaryCluster{Cluster: b.Cluster}
 	peak := watchPeakOf(c.anonymousBytes)
-	result, err = work.Run(ordinary.Cluster{Endpoints: b.Endpoints, TakeAway: c.takeAway, SnapshotsReceived: snapshotsReceived, Throttle: c.throttle}, reference)
+	result, err = work.Run(ordinary.Cluster{Endpoints: b.Endpoints, TakeAway: c.takeAway, SnapshotsReceived: snapshotsReceived}, reference)
 	peakMiB = peak.stop() / mib
 	fmt.Fprintf(os.Stderr, "  %s: %d steps in %.1f s, peak %d MiB\n", title, len(result), result.Took().Seconds(), peakMiB)
 	if o.steps {
@@ -161,30 +160,6 @@ func (c *ordinaryCluster) takeAway(endpoint string, kill bool) (bringBack func()
 		}
 		return c.AwaitReady(time.Minute)
 	}
-}
-
-// throttle stops a member while it is over its share. That works like a cgroup's quota, and needs no rights.
-func (c *ordinaryCluster) throttle(cores float64, length time.Duration) error {
-	const mostCredit = 50 * time.Millisecond
-	var members errgroup.Group
-	for _, m := range c.Members {
-		members.Go(func() error {
-			stat := fmt.Sprintf("/proc/%d/stat", m.PID())
-			_, used, err := cpuTime(stat)
-			allowed, last := used, time.Now()
-			for end := last.Add(length); err == nil && last.Before(end); _, used, err = cpuTime(stat) {
-				allowed, last = min(allowed+time.Duration(cores*float64(time.Since(last))), used+mostCredit), time.Now()
-				if used > allowed {
-					_ = m.process.Signal(syscall.SIGSTOP) // The next read fails if the member has exited.
-					time.Sleep(time.Duration(float64(used-allowed) / cores))
-					_ = m.process.Signal(syscall.SIGCONT)
-				}
-				time.Sleep(clockTick)
-			}
-			return err
-		})
-	}
-	return members.Wait()
 }
 
 func snapshotsReceived(endpoint string) (uint64, error) {

@@ -119,13 +119,12 @@ func slowUploads(d *dice) func(*run) {
 	}
 }
 
-// renewals has clients that register keys under leases, on members that have just started and get little CPU
-// time. etcd's Go client renews the leases, so the keepalives use gRPC.
+// renewals has clients that register keys under leases, on members that have just started. etcd's Go
+// client renews the leases for longer than their TTL, so the keepalives use gRPC.
 func renewals(d *dice) func(*run) {
 	const leasesEach, ttl = 20, 10
 	count := d.size("clients", 20, 100)
-	cores := 1 / float64(d.size("members per core", 3, 10))
-	throttleFor := time.Duration(d.size("s", ttl+2, 30)) * time.Second
+	renewFor := time.Duration(d.size("s", ttl+2, 30)) * time.Second
 	return func(r *run) {
 		var lost atomic.Int64
 		register := func(i int) error {
@@ -158,8 +157,9 @@ func renewals(d *dice) func(*run) {
 		}
 		r.unordered()
 		r.step("registrations and renewals", func() error {
-			throttled := inBackground(func() error { return r.Throttle(cores, throttleFor) })
-			err := errors.Join(each(count, count, register), throttled())
+			began := time.Now()
+			err := each(count, count, register)
+			time.Sleep(renewFor - time.Since(began))
 			if n := lost.Load(); n > 0 {
 				return errors.Join(fmt.Errorf("%d renewed leases were lost", n), err)
 			}

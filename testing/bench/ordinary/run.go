@@ -27,8 +27,6 @@ type Cluster struct {
 	TakeAway func(endpoint string, kill bool) (bringBack func() error)
 	// SnapshotsReceived is the number of Raft snapshots that a member has received.
 	SnapshotsReceived func(endpoint string) (uint64, error)
-	// Throttle limits each member to a share of a core, and returns when it has lifted the limit.
-	Throttle func(cores float64, length time.Duration) error
 }
 
 // Step is a part of a work that is timed and compared by itself.

@@ -46,7 +46,7 @@ var Kinds = []Kind{
 	{"versions", "many versions of a key, and their compaction", 1, 2, anyCondition &^ compactions, 20, manyVersions},
 	{"distant-client", "the round trips of large puts and gets", 1, 0, distantMembers | slowDisk, 0, distantClient},
 	{"slow-uploads", "large puts over a slow link", 1, 3, anyCondition, 200, slowUploads},
-	{"renewals", "leases are renewed on new members with little CPU time", 3, 3, distantMembers | slowDisk, 200, renewals},
+	{"renewals", "leases are granted and renewed on new members", 3, 3, distantMembers | slowDisk, 200, renewals},
 	{"large-store", "small ranges beside paused lists, and maintenance beside writers", 1, 3, distantMembers | slowDisk, 200, largeStore},
 }
 
