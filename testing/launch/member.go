@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"syscall"
 )
 
 // Member is the identity of a member, which outlasts its processes.
@@ -35,6 +36,8 @@ type Options struct {
 	Log string
 	// Stdout, if it is not nil, gets the standard output instead of the log.
 	Stdout *os.File
+	// OwnSession starts a session. Where Linux shares the CPU among sessions, a member that starts then takes less from the others.
+	OwnSession bool
 }
 
 // Start starts a process of the member. It does not wait until the member serves.
@@ -54,6 +57,7 @@ func (m Member) Start(o Options) (*Process, error) {
 	}
 	command := exec.Command(o.Command[0], slices.Concat(o.Command[1:], flags, o.Flags)...)
 	command.Dir, command.Env = o.Dir, append(os.Environ(), o.Env...)
+	command.SysProcAttr = &syscall.SysProcAttr{Setsid: o.OwnSession}
 	if o.Stdout != nil {
 		command.Stdout = o.Stdout
 	}

@@ -29,7 +29,10 @@ func Start(command *exec.Cmd, log string) (*Process, error) {
 	if command.Stderr = out; command.Stdout == nil {
 		command.Stdout = out
 	}
-	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	if command.SysProcAttr == nil {
+		command.SysProcAttr = &syscall.SysProcAttr{}
+	}
+	command.SysProcAttr.Pdeathsig = syscall.SIGKILL
 	if err := command.Start(); err != nil {
 		return nil, err
 	}

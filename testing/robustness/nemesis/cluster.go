@@ -55,16 +55,18 @@ type cluster struct {
 
 func newCluster(o *options, p *programs, logf func(string, ...any)) (*cluster, error) {
 	c := &cluster{options: o, programs: p, logf: logf, exits: map[string]int{}}
-	var err error
-	if c.ca, err = launch.NewCA(filepath.Join(o.folder, "pki")); err != nil {
-		return nil, err
-	}
-	if c.clientCertificate, err = c.ca.Issue("client", "127.0.0.1"); err != nil {
-		return nil, err
+	if o.usesTLS() {
+		var err error
+		if c.ca, err = launch.NewCA(filepath.Join(o.folder, "pki")); err != nil {
+			return nil, err
+		}
+		if c.clientCertificate, err = c.ca.Issue("client", "127.0.0.1"); err != nil {
+			return nil, err
+		}
 	}
 	c.http = &http.Client{Transport: &http.Transport{TLSClientConfig: c.clientTLS(), DisableKeepAlives: true}}
 	for number := 1; number <= o.members; number++ {
-		m, err := c.newMember(fmt.Sprint("m", number), number)
+		m, err := c.newMember(fmt.Sprint(o.clusterName, number), o.clusterNumber*o.members+number)
 		if err != nil {
 			return nil, err
 		}
@@ -113,7 +115,9 @@ func (c *cluster) newMember(name string, number int) (*member, error) {
 	if m.address, err = addNamespace(name, number); err != nil {
 		return nil, err
 	}
-	m.certificate, err = c.ca.Issue(name, m.address)
+	if c.options.usesTLS() {
+		m.certificate, err = c.ca.Issue(name, m.address)
+	}
 	if err := errors.Join(err, os.MkdirAll(m.disk, 0o700), m.setClock(0),
 		syscall.Mount("tmpfs", m.disk, "tmpfs", 0, fmt.Sprint("size=", diskBytes))); err != nil {
 		return nil, err
@@ -126,7 +130,19 @@ func (c *cluster) newMember(name string, number int) (*member, error) {
 	return m, err
 }
 
-func (c *cluster) clientTLS() *tls.Config { return c.clientCertificate.Client.Clone() }
+func (c *cluster) clientTLS() *tls.Config {
+	if !c.options.usesTLS() {
+		return nil
+	}
+	return c.clientCertificate.Client.Clone()
+}
+
+func (c *cluster) scheme() string {
+	if c.options.usesTLS() {
+		return "https://"
+	}
+	return "http://"
+}
 
 // isOurs returns whether all members run etcd-j.
 func (c *cluster) isOurs() bool { return c.options.server != realEtcd && c.options.etcdMembers == 0 }
@@ -156,6 +172,13 @@ func (c *cluster) initialCluster(m *member) (all []launch.Member) {
 
 // flags returns the flags of a member, without those of its identity and its certificate. The caller holds m.mu.
 func (c *cluster) flags(m *member) []string {
+	if c.options.comparesHiccups() {
+		// Only the memory limit differs from the defaults.
+		if m.realEtcd {
+			return nil
+		}
+		return []string{"--memory-limit=" + c.options.memoryLimit}
+	}
 	flags := []string{
 		// A member that misses some seconds of writes needs a snapshot.
 		"--snapshot-count=200", "--snapshot-catchup-entries=100", fmt.Sprint("--max-wals=", maxWALs),

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -15,13 +16,29 @@ import (
 // maxDelayedPackets is the capacity of a delay line. When it is full, the kernel drops packets as a router does.
 const maxDelayedPackets = 8192
 
+// drainTime is twice the longest delay.
+const drainTime = 200 * time.Millisecond
+
 // delayLines counts the delay lines, to give each a device and a routing table of its own.
 var delayLines atomic.Int32
 
-// delay slows the links between the members and their peers, in both directions. Many kernels lack netem,
-// so the hub routes these packets into a TUN device, and the harness writes them back later.
+// delay slows the links between the members and their peers, in both directions.
 func (n *nemesis) delay(f fault, members []*member) (bool, error) {
 	latency := oneOf[time.Duration](f.random(), 2, 15, 40, 100) * time.Millisecond
+	n.logf("each packet is delayed by %v", latency)
+	return n.divert(f, members, func() time.Time { return time.Now().Add(latency) })
+}
+
+// stallLinks holds the packets of those links until the fault ends. Unlike after a partition, the links then
+// work at once, whatever TCP's timers have come to.
+func (n *nemesis) stallLinks(f fault, members []*member) (bool, error) {
+	end := sync.OnceValue(func() time.Time { return time.Now().Add(f.lasts) })
+	return n.divert(f, members, end)
+}
+
+// divert delivers each packet of those links at the time that due returns on its arrival. Many kernels lack
+// netem, so the hub routes the packets into a TUN device, and the harness writes them back.
+func (n *nemesis) divert(f fault, members []*member, due func() time.Time) (bool, error) {
 	table := 1000 + delayLines.Add(1)
 	name := fmt.Sprint("delay", table)
 	device, err := openTUN(name)
@@ -30,7 +47,7 @@ func (n *nemesis) delay(f fault, members []*member) (bool, error) {
 	}
 	defer device.Close()
 	var delayed atomic.Bool
-	go echoPackets(device, latency, &delayed)
+	go echoPackets(device, due, &delayed)
 
 	var rules strings.Builder
 	for _, m := range members {
@@ -45,11 +62,10 @@ func (n *nemesis) delay(f fault, members []*member) (bool, error) {
 	if _, err := runTool(route+rules.String(), "ip", "-batch", "-"); err != nil {
 		return false, err
 	}
-	n.logf("%s delays each packet by %v", name, latency)
 	time.Sleep(f.lasts)
 	_, err = runTool(strings.ReplaceAll(rules.String(), "rule add", "rule delete"), "ip", "-batch", "-")
 	// The packets that are under way still arrive.
-	time.Sleep(2 * latency)
+	time.Sleep(drainTime)
 	return delayed.Load(), err
 }
 
@@ -70,8 +86,8 @@ func openTUN(name string) (*os.File, error) {
 	return os.NewFile(uintptr(descriptor), name), nil
 }
 
-// echoPackets writes each IPv4 packet back after the latency, until the device is closed.
-func echoPackets(device *os.File, latency time.Duration, echoed *atomic.Bool) {
+// echoPackets writes each IPv4 packet back when it is due, until the device is closed.
+func echoPackets(device *os.File, due func() time.Time, echoed *atomic.Bool) {
 	type packet struct {
 		due   time.Time
 		bytes []byte
@@ -92,7 +108,7 @@ func echoPackets(device *os.File, latency time.Duration, echoed *atomic.Bool) {
 			return
 		}
 		if version := buffer[0] >> 4; version == 4 {
-			queue <- packet{time.Now().Add(latency), bytes.Clone(buffer[:length])}
+			queue <- packet{due(), bytes.Clone(buffer[:length])}
 		}
 	}
 }

@@ -1,5 +1,6 @@
 // Command nemesis runs a cluster under seeded faults, beside clients that record a history and a
-// Kubernetes control plane, and then checks the result. The script `run` builds and starts it.
+// Kubernetes control plane, and then checks the result. With --hiccups it compares a build with
+// etcd and the last release through short faults. The script `run` builds and starts it.
 package main
 
 import (
@@ -9,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -36,11 +38,20 @@ type options struct {
 	memoryLimit    string
 	folder         string
 	keep           bool
+	// hiccups has the seeds of the comparison of hiccups, which takes the place of the rounds of faults.
+	hiccups []int64
+	plays   int
+	// clusterName begins the names of a cluster's members. clusterNumber counts the clusters of a run, from 0.
+	clusterName   string
+	clusterNumber int
 	// root is the checkout that contains this program.
 	root string
 }
 
-const realEtcd = "etcd"
+const (
+	realEtcd  = "etcd"
+	noRelease = "none"
+)
 
 func main() {
 	o, err := parseOptions(os.Args[1:])
@@ -64,7 +75,7 @@ func main() {
 }
 
 func parseOptions(arguments []string) (*options, error) {
-	o := &options{root: os.Getenv("ETCDJ_NEMESIS_ROOT")}
+	o := &options{root: os.Getenv("ETCDJ_NEMESIS_ROOT"), clusterName: "m"}
 	if o.root == "" {
 		return nil, errors.New("start this program with testing/robustness/nemesis/run")
 	}
@@ -74,7 +85,8 @@ func parseOptions(arguments []string) (*options, error) {
 	flags.DurationVar(&o.stagger, "stagger", 20*time.Second, "the time between the starts of two seeds")
 	flags.DurationVar(&o.duration, "duration", fullRun, "how long the faults go on; from 5m, at least until each kind has had an effect")
 	flags.StringVar(&o.server, "server", o.root, "a built checkout of etcd-j, or `etcd` for real etcd")
-	flags.StringVar(&o.release, "release", "", "the built checkout that the members are upgraded from; by default that of .ci/release. Real etcd begins on 3.6")
+	flags.StringVar(&o.release, "release", "", "the built checkout that the members are upgraded from; by default that of .ci/release. Real etcd begins on 3.6.\n"+
+		"With --hiccups, the baseline beside etcd, or "+noRelease)
 	flags.IntVar(&o.members, "members", 3, "the number of members, with the learner")
 	flags.BoolVar(&o.learner, "learner", false, "the last member is a learner")
 	flags.IntVar(&o.etcdMembers, "etcd-members", 0, "this many of the last members run real etcd")
@@ -88,6 +100,8 @@ func parseOptions(arguments []string) (*options, error) {
 	flags.StringVar(&o.memoryLimit, "memory-limit", "384MiB", "the --memory-limit of etcd-j's members")
 	flags.StringVar(&o.folder, "folder", filepath.Join(o.root, "target", "nemesis"), "where each run makes a folder for its logs")
 	flags.BoolVar(&o.keep, "keep", false, "keeps the folder of a run that passed too")
+	hiccups := flags.String("hiccups", "", "compares --server with etcd and --release through the short faults of these `seeds`, such as 1-20 or 3,7")
+	flags.IntVar(&o.plays, "plays", 5, "with --hiccups, a seed fails if a cost is higher in each of this many plays")
 	if err := flags.Parse(arguments); err != nil {
 		return nil, err
 	}
@@ -105,6 +119,12 @@ func parseOptions(arguments []string) (*options, error) {
 	}
 	if o.server == realEtcd && (o.planted != "" || o.etcdMembers > 0 || o.leaseReads) {
 		return nil, errors.New("--planted, --etcd-members and --lease-reads need a checkout of etcd-j as --server")
+	}
+	if *hiccups != "" {
+		if err := o.takeHiccups(flags, *hiccups); err != nil {
+			return nil, err
+		}
+		*faults = "none"
 	}
 	if o.planted != "" {
 		bug, err := planted.Find(o.planted)
@@ -129,7 +149,7 @@ func parseOptions(arguments []string) (*options, error) {
 		}
 	}
 	for _, path := range []*string{&o.server, &o.release, &o.folder} {
-		if *path == "" || path == &o.server && *path == realEtcd {
+		if *path == "" || path == &o.server && *path == realEtcd || o.comparesHiccups() && *path == noRelease {
 			continue
 		}
 		var err error
@@ -139,6 +159,41 @@ func parseOptions(arguments []string) (*options, error) {
 	}
 	return o, nil
 }
+
+// hiccupFlags are the flags that apply to --hiccups.
+var hiccupFlags = []string{"hiccups", "plays", "server", "release", "memory-limit", "folder", "keep"}
+
+func (o *options) takeHiccups(flags *flag.FlagSet, seeds string) (err error) {
+	flags.Visit(func(f *flag.Flag) {
+		if !slices.Contains(hiccupFlags, f.Name) {
+			err = fmt.Errorf("--%s does not apply to --hiccups", f.Name)
+		}
+	})
+	if o.plays < 1 {
+		return errors.New("--plays must be above 0")
+	}
+	for part := range strings.SplitSeq(seeds, ",") {
+		from, to, isRange := strings.Cut(part, "-")
+		if !isRange {
+			to = from
+		}
+		first, firstErr := strconv.ParseUint(from, 10, 20)
+		last, lastErr := strconv.ParseUint(to, 10, 20)
+		if firstErr != nil || lastErr != nil || first < 1 || last < first {
+			return fmt.Errorf("--hiccups: %q is neither a seed from 1 to a million nor a range of them", part)
+		}
+		for seed := first; seed <= last; seed++ {
+			o.hiccups = append(o.hiccups, int64(seed))
+		}
+	}
+	o.noControlPlane, o.proxies = true, 0
+	return err
+}
+
+func (o *options) comparesHiccups() bool { return len(o.hiccups) > 0 }
+
+// usesTLS is false for hiccups, whose twelve members must leave most of a small machine idle.
+func (o *options) usesTLS() bool { return !o.comparesHiccups() }
 
 func isSet(flags *flag.FlagSet, name string) (set bool) {
 	flags.Visit(func(f *flag.Flag) { set = set || f.Name == name })
@@ -158,6 +213,11 @@ func (o *options) includes(kind string) bool { return slices.Contains(o.faults, 
 
 // arguments returns the command line that plays one seed with these options.
 func (o *options) arguments(seed int64) []string {
+	if o.comparesHiccups() {
+		seeds := strings.ReplaceAll(strings.Trim(fmt.Sprint(o.hiccups), "[]"), " ", ",")
+		return []string{"--hiccups=" + seeds, fmt.Sprint("--plays=", o.plays), "--server=" + o.server, "--release=" + o.release,
+			"--memory-limit=" + o.memoryLimit}
+	}
 	faults := strings.Join(o.faults, ",")
 	if faults == "" {
 		faults = "none"

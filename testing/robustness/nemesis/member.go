@@ -66,8 +66,8 @@ func (p *process) running() bool {
 	}
 }
 
-func (m *member) clientURL() string { return "https://" + m.address + ":2379" }
-func (m *member) peerURL() string   { return "https://" + m.address + ":2380" }
+func (m *member) clientURL() string { return m.cluster.scheme() + m.address + ":2379" }
+func (m *member) peerURL() string   { return m.cluster.scheme() + m.address + ":2380" }
 func (m *member) dataDir() string   { return filepath.Join(m.disk, "data") }
 func (m *member) clockFile() string { return filepath.Join(m.folder, "clock") }
 
@@ -129,7 +129,8 @@ func (m *member) startLocked() error {
 	}
 	p.Process, err = m.identity().Start(launch.Options{Command: []string{"nsenter", "--net=/run/netns/" + m.name, m.program},
 		Cluster: m.cluster.initialCluster(m), Existing: m.joined, Certificate: m.certificate, Flags: m.cluster.flags(m),
-		Env: m.cluster.environment(m, temporary), Dir: m.folder, Log: log, Stdout: stdout})
+		Env: m.cluster.environment(m, temporary), Dir: m.folder, Log: log, Stdout: stdout,
+		OwnSession: m.cluster.options.comparesHiccups()})
 	if err != nil {
 		return err
 	}

@@ -98,7 +98,7 @@ func (n *nemesis) filter(f fault, rules []string) (bool, error) {
 }
 
 func (n *nemesis) filterDuring(f fault, rules []string, during func()) (bool, error) {
-	table := fmt.Sprintf("fault%x", f.seed)
+	table := fmt.Sprintf("%s_fault%x", n.cluster.options.clusterName, f.seed)
 	var script strings.Builder
 	fmt.Fprintf(&script, "add table inet %s\n", table)
 	for _, hook := range []string{"forward", "input", "output"} {

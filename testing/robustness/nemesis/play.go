@@ -65,6 +65,10 @@ func playInside(o *options) error {
 		return err
 	}
 	r := &run{options: o, logf: log.New(file, "", log.Ltime|log.Lmicroseconds|log.LUTC).Printf}
+	if o.comparesHiccups() {
+		r.compareHiccups(&p)
+		return r.writeSummary()
+	}
 	if r.cluster, err = newCluster(o, &p, r.logf); err != nil {
 		return err
 	}
@@ -79,8 +83,12 @@ func playInside(o *options) error {
 		r.judge(r.playRounds())
 	}
 	r.end()
+	return r.writeSummary()
+}
+
+func (r *run) writeSummary() error {
 	text, err := json.Marshal(r.summary)
-	return errors.Join(err, os.WriteFile(filepath.Join(o.folder, summaryFile), text, 0o600))
+	return errors.Join(err, os.WriteFile(filepath.Join(r.options.folder, summaryFile), text, 0o600))
 }
 
 func (r *run) start() error {

@@ -6,13 +6,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
 // programs are the paths of what a run starts. A path that the run does not need is empty.
 type programs struct {
 	Server, Release string
-	// Etcd is the program of the etcd members of a mixed cluster.
+	// Etcd is the program of the etcd members of a mixed cluster, and of the clusters that hiccups compare with.
 	Etcd string
 	// Utility is etcdutl-j or etcdutl.
 	Utility string
@@ -29,7 +30,7 @@ func findPrograms(o *options) (*programs, error) {
 	}
 	p := &programs{}
 	needed := map[string]string{"ip": "iproute2", "ss": "iproute2", "nsenter": "util-linux", "nft": "nftables"}
-	if o.includes(slowDisk) || o.includes(stalledDisk) {
+	if o.includes(slowDisk) || o.includes(stalledDisk) || o.comparesHiccups() {
 		needed["strace"] = "strace"
 	}
 	var missing []error
@@ -52,6 +53,9 @@ func findPrograms(o *options) (*programs, error) {
 	find := p.findOurs
 	if o.server == realEtcd {
 		find = p.findEtcd
+	}
+	if o.comparesHiccups() {
+		find = p.findContestants
 	}
 	if err := find(o); err != nil || o.noControlPlane {
 		return p, err
@@ -90,6 +94,34 @@ func (p *programs) findOurs(o *options) error {
 	if !o.includes(upgrade) {
 		return nil
 	}
+	return p.findRelease(o)
+}
+
+// findContestants leaves out the release if etcd is under test, unless the options name one.
+func (p *programs) findContestants(o *options) error {
+	folder, err := printedBy(filepath.Join(o.root, "testing/oracle/build"))
+	if err != nil {
+		return err
+	}
+	p.Etcd = filepath.Join(folder, "etcd")
+	p.Server = p.Etcd
+	launchers := []string{filepath.Join(o.root, "bin/etcdctl-j")}
+	if o.server != realEtcd {
+		p.Server = filepath.Join(o.server, "bin/etcd-j")
+		launchers = append(launchers, p.Server, filepath.Join(o.server, "bin/etcdctl-j"))
+	}
+	for _, launcher := range slices.Compact(slices.Sorted(slices.Values(launchers))) {
+		if _, err := printedBy(launcher, "--help"); err != nil {
+			return err
+		}
+	}
+	if o.release == noRelease || o.release == "" && o.server == realEtcd {
+		return nil
+	}
+	return p.findRelease(o)
+}
+
+func (p *programs) findRelease(o *options) error {
 	release := o.release
 	if release == "" {
 		var err error

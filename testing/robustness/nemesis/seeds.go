@@ -65,7 +65,7 @@ func playSeeds(o *options) error {
 			return err
 		}
 	}
-	if o.server == realEtcd {
+	if o.server == realEtcd && !o.comparesHiccups() {
 		fmt.Println(noClockJumps)
 	}
 	summaries := make([]summary, o.seeds)
@@ -97,7 +97,11 @@ func playSeed(o *options, p *programs, seed int64) summary {
 		prefix = fmt.Sprintf("seed %d: ", seed)
 	}
 	var result summary
-	folder, err := os.MkdirTemp(o.folder, fmt.Sprintf("seed-%d-", seed))
+	name := fmt.Sprintf("seed-%d-", seed)
+	if o.comparesHiccups() {
+		name = "hiccups-"
+	}
+	folder, err := os.MkdirTemp(o.folder, name)
 	if err == nil {
 		result, err = runInNamespaces(append(o.arguments(seed), "--folder="+folder), p, folder, prefix)
 	}

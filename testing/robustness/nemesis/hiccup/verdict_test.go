@@ -1,0 +1,70 @@
+package hiccup
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+func playsOf(item Item, values ...float64) (plays []Costs) {
+	for _, value := range values {
+		plays = append(plays, Costs{item: value})
+	}
+	return plays
+}
+
+func TestJudge(t *testing.T) {
+	type values = []float64
+	for _, test := range []struct {
+		name                 string
+		measure              Measure
+		build, etcd, release values
+		worseThan            string
+	}{
+		{"equal", failedCalls, values{5}, values{5, 5}, values{5}, ""},
+		{"better", failedCalls, values{0}, values{9, 9}, values{9}, ""},
+		{"within the margin", abnormalCalls, values{2}, values{0, 0}, values{0}, ""},
+		{"worse than both", failedCalls, values{3}, values{0, 0}, values{0}, Etcd + Release},
+		{"as bad as the release", timeToNormal, values{9}, values{1, 1}, values{9}, Etcd},
+		{"as bad as etcd", timeToNormal, values{9}, values{9, 9}, values{1}, Release},
+		{"no release", timeToNormal, values{9}, values{1, 1}, nil, Etcd},
+		{"etcd differs from etcd as much", timeToNormal, values{9}, values{1, 8}, values{1}, ""},
+		{"worse in one play only", timeToNormal, values{9, 1}, values{1, 1, 1, 1}, values{1, 1}, ""},
+		{"the release was as bad once", timeToNormal, values{9, 9}, values{9, 9, 9, 9}, values{1, 9}, ""},
+		{"one watch ends", endedWatches, values{1, 1}, values{0, 0, 0, 0}, values{1, 1}, Etcd},
+		{"etcd lost the lease once", lostLeases, values{1, 1}, values{0, 0, 1, 0}, values{0, 0}, ""},
+	} {
+		item := Item{"Go", onlyFollower, put, test.measure}
+		worse, deliberate := Judge(Draw(1), Plays{playsOf(item, test.build...), playsOf(item, test.etcd...), playsOf(item, test.release...)})
+		baselines := ""
+		for _, f := range worse {
+			baselines += f.Baseline
+		}
+		if baselines != test.worseThan || len(deliberate) > 0 {
+			t.Errorf("%s: worse %v, deliberate %v", test.name, worse, deliberate)
+		}
+	}
+}
+
+func TestASlowStartIsExcusedOnlyAgainstEtcdAndForClientsThatNeedTheMember(t *testing.T) {
+	s := Schedule{Hiccups: []Hiccup{{Kind: "kill", Members: []int{Follower}}}}
+	for route, excused := range map[Route]int{onlyFollower: 1, onlyLeader: 0, allEndpoints: 0, balanced: 0} {
+		item := Item{"Java", route, put, timeToNormal}
+		worse, deliberate := Judge(s, Plays{playsOf(item, 9), playsOf(item, 1, 1), playsOf(item, 1)})
+		if len(deliberate) != excused || len(worse) != 2-excused || worse[len(worse)-1].Baseline != Release {
+			t.Errorf("%s: worse %v, deliberate %v", route, worse, deliberate)
+		}
+	}
+}
+
+func TestTheManualGivesTheReasonOfEachDifference(t *testing.T) {
+	page, err := os.ReadFile("../../../../docs/testing.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, d := range differences {
+		if !strings.Contains(string(page), d.reason) {
+			t.Errorf("docs/testing.md lacks %q", d.reason)
+		}
+	}
+}

@@ -1,0 +1,251 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"dev.etcdj/nemesis/check"
+	"dev.etcdj/nemesis/hiccup"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"golang.org/x/sync/errgroup"
+)
+
+const (
+	// The clients go on after the hiccups until all are served normally, within these bounds.
+	shortestAftermath, longestAftermath = 6 * time.Second, 30 * time.Second
+	// mostPrinted limits the findings in a verdict. The log has all.
+	mostPrinted = 12
+)
+
+// contestant is one of the clusters on which the hiccups play at the same time. The clusters share no link
+// and no disk, only the CPU.
+type contestant struct {
+	*nemesis
+	clients hiccup.Cluster
+	// costs is where its plays of the current schedule are added.
+	costs *[]hiccup.Costs
+}
+
+// comparison plays schedules of hiccups. Its clusters and JVMs serve all of them.
+type comparison struct {
+	*run
+	contestants []*contestant
+	jvms        map[string]*hiccup.JVM
+	plays       hiccup.Plays
+}
+
+func (r *run) compareHiccups(p *programs) {
+	c, began := &comparison{run: r, jvms: map[string]*hiccup.JVM{}}, time.Now()
+	err := c.start(p)
+	for _, seed := range r.options.hiccups {
+		if err == nil {
+			err = c.judge(hiccup.Draw(seed))
+		}
+	}
+	for _, each := range c.contestants {
+		r.members = append(r.members, each.cluster.members...)
+	}
+	err = errors.Join(err, r.killMembers())
+	for _, each := range c.contestants {
+		err = errors.Join(err, each.cluster.checkExits(nil).Err)
+	}
+	r.report(check.Result{Name: "all clusters serve before each hiccup, and no member exits by itself", Err: err,
+		Detail: fmt.Sprintf("%d clusters, %.0f s; CPU seconds: members %.0f, harness with Go clients %.0f", len(c.contestants),
+			time.Since(began).Seconds(), memberCPU.total().Seconds(), usedCPU(syscall.RUSAGE_SELF).Seconds())})
+	for _, m := range r.members {
+		os.RemoveAll(filepath.Join(m.folder, "tmp"))
+	}
+}
+
+func (c *comparison) start(p *programs) error {
+	o := c.options
+	var err error
+	add := func(name, server string, programs programs, costs *[]hiccup.Costs) {
+		options := *o
+		options.server, options.clusterName, options.clusterNumber = server, name, len(c.contestants)
+		if err == nil {
+			err = c.add(&options, &programs, costs)
+		}
+	}
+	add("etcd", realEtcd, programs{Server: p.Etcd}, &c.plays.Etcd)
+	add("control", realEtcd, programs{Server: p.Etcd}, &c.plays.Etcd)
+	add("build", o.server, programs{Server: p.Server}, &c.plays.Build)
+	if p.Release != "" {
+		add("release", filepath.Dir(filepath.Dir(p.Release)), programs{Server: p.Release, Release: p.Release}, &c.plays.Release)
+	}
+	if err != nil {
+		return err
+	}
+	return c.onAll(func(_ int, each *contestant) error { return each.cluster.start() })
+}
+
+// add gives a cluster of etcd-j the Java client of its own checkout, and etcd that of this one.
+func (c *comparison) add(o *options, p *programs, costs *[]hiccup.Costs) error {
+	logf := func(format string, values ...any) { c.logf(o.clusterName+": "+format, values...) }
+	cluster, err := newCluster(o, p, logf)
+	if err != nil {
+		return err
+	}
+	checkout := o.server
+	if checkout == realEtcd {
+		checkout = o.root
+	}
+	if c.jvms[checkout] == nil {
+		script := filepath.Join(o.root, "testing/robustness/nemesis/hiccup/java-clients")
+		if c.jvms[checkout], err = hiccup.StartJVM(script, checkout, filepath.Join(o.folder, o.clusterName+"-java.log")); err != nil {
+			return err
+		}
+	}
+	clients := hiccup.Cluster{Name: o.clusterName, Endpoints: cluster.endpoints(), JVM: c.jvms[checkout], Logf: logf}
+	for _, m := range cluster.members {
+		clients.Members = append(clients.Members, m.client)
+	}
+	clients.Leases = hiccup.StartLeases(pb.NewLeaseClient(clients.Members[hiccup.Follower].ActiveConnection()))
+	c.contestants = append(c.contestants, &contestant{&nemesis{cluster: cluster, logf: logf}, clients, costs})
+	return nil
+}
+
+func (c *comparison) onAll(f func(int, *contestant) error) error {
+	var calls errgroup.Group
+	for i, each := range c.contestants {
+		calls.Go(func() error {
+			if err := f(i, each); err != nil {
+				return fmt.Errorf("%s: %w", each.clients.Name, err)
+			}
+			return nil
+		})
+	}
+	return calls.Wait()
+}
+
+// judge repeats the schedule while the build has been worse in every play.
+func (c *comparison) judge(s hiccup.Schedule) error {
+	c.plays = hiccup.Plays{}
+	var worse, deliberate []hiccup.Finding
+	for len(c.plays.Build) == 0 || len(worse) > 0 && len(c.plays.Build) < c.options.plays {
+		c.logf("%v begins", s)
+		if err := c.play(s); err != nil {
+			return fmt.Errorf("%v: %w", s, err)
+		}
+		worse, deliberate = hiccup.Judge(s, c.plays)
+		for _, f := range slices.Concat(worse, deliberate) {
+			c.logf("after play %d of seed %d: %v; %s", len(c.plays.Build), s.Seed, f, cmp.Or(f.Reason, "not deliberate"))
+		}
+	}
+	result := check.Result{Name: s.String(), Detail: fmt.Sprintf("play %d had %v", len(c.plays.Build), c.plays.Build[len(c.plays.Build)-1])}
+	reasons := map[string]int{}
+	for _, f := range deliberate {
+		reasons[f.Reason]++
+	}
+	for _, reason := range slices.Sorted(maps.Keys(reasons)) {
+		result.Detail += fmt.Sprintf("; %d costs are higher because %s", reasons[reason], reason)
+	}
+	if len(worse) > 0 {
+		lines := []string{fmt.Sprintf("%d costs were higher in each of %d plays", len(worse), len(c.plays.Build))}
+		for _, f := range worse[:min(len(worse), mostPrinted)] {
+			lines = append(lines, f.String())
+		}
+		result.Err = errors.New(strings.Join(lines, "\n"))
+	}
+	c.report(result)
+	return nil
+}
+
+func (c *comparison) play(s hiccup.Schedule) error {
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	loads, ends := make([]*hiccup.Load, len(c.contestants)), make([]time.Time, len(c.contestants))
+	err := c.onAll(func(i int, each *contestant) (err error) {
+		if err = errors.Join(each.cluster.awaitService(each.cluster.members), each.cluster.moveLeaderTo(hiccup.Leader)); err == nil {
+			loads[i], err = hiccup.Start(ctx, each.clients, s)
+		}
+		return err
+	})
+	if err == nil {
+		// A cluster may have had an election while it waited for the others.
+		err = c.onAll(func(i int, each *contestant) error {
+			return errors.Join(each.cluster.moveLeaderTo(hiccup.Leader), loads[i].Compact())
+		})
+	}
+	if err != nil {
+		return err
+	}
+	start := time.Now()
+	err = c.onAll(func(i int, each *contestant) error {
+		err := each.injectAll(s)
+		ends[i] = time.Now()
+		time.Sleep(shortestAftermath)
+		for loads[i].CheckNormal(ends[i]) != nil && time.Since(ends[i]) < longestAftermath {
+			time.Sleep(200 * time.Millisecond)
+		}
+		return err
+	})
+	for i, each := range c.contestants {
+		costs := loads[i].Costs(start, ends[i])
+		each.logf("the play of seed %d had %v", s.Seed, costs)
+		*each.costs = append(*each.costs, costs)
+	}
+	return err
+}
+
+// stalledLink is in no round of faults, whose delays and partitions cover it.
+var stalledLink = kind{name: "stalled-link", several: true, inject: (*nemesis).stallLinks}
+
+func hiccupKind(name string) *kind {
+	if name == stalledLink.name {
+		return &stalledLink
+	}
+	return kindNamed(name)
+}
+
+// injectAll returns when all hiccups of the schedule are over.
+func (c *contestant) injectAll(s hiccup.Schedule) error {
+	var faults errgroup.Group
+	for _, h := range s.Hiccups {
+		var members []*member
+		for _, position := range h.Members {
+			members = append(members, c.cluster.members[position])
+		}
+		k, groups := hiccupKind(h.Kind), [][]*member{members}
+		if !k.several {
+			groups = slices.Collect(slices.Chunk(members, 1))
+		}
+		for i, group := range groups {
+			faults.Go(func() error {
+				time.Sleep(h.At)
+				c.logf("%s begins", h.Kind)
+				f := fault{kind: k, lasts: h.Lasts, alone: true, seed: h.Seed + uint64(i)}
+				hadEffect, err := k.inject(c.nemesis, f, group)
+				c.logf("%s is over, and had an effect: %t", h.Kind, hadEffect)
+				return err
+			})
+		}
+	}
+	return faults.Wait()
+}
+
+func (c *cluster) moveLeaderTo(position int) error {
+	return eventually("move the leadership", func(ctx context.Context) error {
+		leader := c.leader()
+		if leader == position {
+			return nil
+		}
+		if leader < 0 {
+			return errors.New("no member leads")
+		}
+		status, err := c.members[position].status(ctx)
+		if err == nil {
+			_, err = c.members[leader].maintenance().MoveLeader(ctx, status.Header.MemberId)
+		}
+		return err
+	})
+}
