@@ -32,6 +32,13 @@ const (
 	longestSecond = 4 * time.Second
 )
 
+// The bands of lengths and the sets of members take turns too, so that few seeds have them all. The bands
+// are: beyond an election, beyond the server's timeout of a request, and about an election timeout.
+var (
+	bands   = [3][2]time.Duration{{3 * time.Second, 7 * time.Second}, {7 * time.Second, longest}, {shortest, 3 * time.Second}}
+	several = [3][]int{{Leader, Follower}, {Leader, Follower, OtherFollower}, {Follower, OtherFollower}}
+)
+
 // Kinds are faults of the nemesis. They take turns, from seed 1 on.
 var Kinds = []string{"stalled-link", "stalled-disk", "pause", restart, "partition", "one-way", "slow-disk", "unplug"}
 
@@ -64,17 +71,15 @@ type Schedule struct {
 func Draw(seed int64) Schedule {
 	random := rand.New(rand.NewPCG(uint64(seed), 0))
 	between := func(low, high time.Duration) time.Duration {
-		// Most trouble is short, so half of the times are in the lowest quarter.
-		share := random.Float64()
-		return (low + time.Duration(share*share*float64(high-low))).Round(100 * time.Millisecond)
+		return (low + time.Duration(random.Float64()*float64(high-low))).Round(100 * time.Millisecond)
 	}
-	turn, kind := (seed-1)/int64(len(Kinds)), Kinds[(seed-1)%int64(len(Kinds))]
+	turn, place := (seed-1)/int64(len(Kinds)), (seed-1)%int64(len(Kinds))
+	kind, band := Kinds[place], bands[(place+turn+turn/3)%3]
 	if kind == restart {
 		kind = restartKinds[turn%2]
 	}
-	first := Hiccup{Kind: kind, Lasts: between(shortest, longest), Seed: random.Uint64()}
-	several := [][]int{{Leader, Follower}, {Follower, OtherFollower}, {Leader, Follower, OtherFollower}}
-	first.Members = [][]int{{Follower}, {Leader}, several[random.IntN(len(several))]}[turn%3]
+	first := Hiccup{Kind: kind, Lasts: between(band[0], band[1]), Seed: random.Uint64()}
+	first.Members = [][]int{{Follower}, {Leader}, several[(place+turn/9)%3]}[turn%3]
 	s := Schedule{Seed: seed, Hiccups: []Hiccup{first}, SessionTTL: []int{5, 10, 20}[random.IntN(3)]}
 	if random.IntN(3) > 0 || s.restarts() {
 		return s
