@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 /// |----------------------------|-------------------------------------------|
 /// | the reads of a connection  | 1 ms                                      |
 /// | the writes of a connection | 1 MiB, or the rest of a background slice  |
-/// | the tasks of calls         | as long as they waited, from 1 ms to 2 s  |
+/// | the tasks of calls         | as long as they waited, from 1 to 100 ms  |
 /// | background tasks           | as long as they waited, from 0.2 to 50 ms |
 ///
 /// So either kind of task gets all of an idle loop, and as much of a busy loop as all other work.
@@ -41,10 +41,7 @@ public final class LoopScheduler {
   public static final int WRITE_SLICE_BYTES = 1 << 20;
 
   private static final long SLICE_NANOS = 1_000_000;
-
-  /// Under a CPU quota a turn can take seconds, and the responses still need their half of it.
-  private static final long MAX_SLICE_NANOS = 2_000_000_000;
-
+  private static final long MAX_SLICE_NANOS = 100_000_000;
   private static final long MIN_BACKGROUND_NANOS = 200_000;
   private static final long MAX_BACKGROUND_NANOS = 50_000_000;
   private static final int TASKS_PER_CLOCK_READ = 4;
@@ -63,6 +60,7 @@ public final class LoopScheduler {
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
   private final AtomicBoolean tasksScheduled = new AtomicBoolean();
+  private final Runnable beginTasks = () -> runTasks(SLICE_NANOS);
 
   private final Queue<Runnable> background = new ArrayDeque<>();
   private boolean backgroundScheduled;
@@ -102,13 +100,8 @@ public final class LoopScheduler {
   public void enqueue(Runnable task) {
     tasks.add(task);
     if (tasksScheduled.compareAndSet(false, true)) {
-      executeOnLoop(nextSlice());
+      executeOnLoop(beginTasks);
     }
-  }
-
-  private Runnable nextSlice() {
-    long since = clock.getAsLong();
-    return () -> runTasks(waitedNanos(since, SLICE_NANOS, MAX_SLICE_NANOS));
   }
 
   /// An [Error] ends the slice and Netty logs it. The remaining tasks run in the next slice.
@@ -126,7 +119,8 @@ public final class LoopScheduler {
       // A task that is added after this line schedules itself, or the check below sees it.
       tasksScheduled.set(false);
       if (!tasks.isEmpty() && tasksScheduled.compareAndSet(false, true)) {
-        afterPoll(nextSlice());
+        long since = clock.getAsLong();
+        afterPoll(() -> runTasks(waitedNanos(since, SLICE_NANOS, MAX_SLICE_NANOS)));
       }
     }
   }

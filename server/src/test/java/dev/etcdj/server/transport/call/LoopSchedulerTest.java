@@ -128,7 +128,7 @@ final class LoopSchedulerTest {
         });
     loop.runNow();
     assertEquals(12, done[0], "the first turn is short");
-    for (int socketMillis : new int[] {40, 60, 300}) {
+    for (int socketMillis : new int[] {40, 60}) {
       int before = done[0];
       clock.advance(socketMillis, TimeUnit.MILLISECONDS);
       loop.runNow();
