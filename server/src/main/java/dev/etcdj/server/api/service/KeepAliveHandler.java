@@ -2,18 +2,24 @@ package dev.etcdj.server.api.service;
 
 import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.cluster.lease.LeaseRenewals;
-import dev.etcdj.server.consensus.raftnode.RaftView;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.cluster.lease.LeaseOutcome;
+import dev.etcdj.server.cluster.lease.LeaseOutcome.Found;
+import dev.etcdj.server.cluster.lease.LeaseOutcome.NotFound;
+import dev.etcdj.server.cluster.lease.LeaseOutcome.Unavailable;
+import dev.etcdj.server.cluster.lease.Renewal;
 import dev.etcdj.server.consensus.read.ReadCallback;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.wire.KeepAliveReply;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 
 /// One `LeaseKeepAlive` stream. It renews many leases at a time, so that none expires behind
 /// another's round trip, and sends responses and errors in request order (LEASE-40).
+///
+/// A client counts a TTL from the response. So a renewal that is half a second old when its turn
+/// comes is repeated. If the second one is late too, the response states the time that is left.
 ///
 /// It reads no further request while [#MAX_PENDING] are unanswered, while the pool has no memory
 /// for one, or while the client does not read.
@@ -25,16 +31,9 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
 
   private final LeaseOperations.KeepAlive operation;
   private final ServiceContext context;
-  private final LateKeepAlives late;
   private final StreamCall call;
   private final Access access;
   private final Queue<Pending> pending = new ArrayDeque<>(2);
-
-  /// Whether a task that responds is queued. One task serves all outcomes of a batch.
-  private final AtomicBoolean responseDue = new AtomicBoolean();
-
-  /// When a lease was last not found. Responses wait behind its revoke even on an idle member.
-  private long notFoundNanos;
 
   private int heldBytes;
   private boolean requested;
@@ -43,17 +42,11 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
   private boolean draining;
 
   KeepAliveHandler(
-      LeaseOperations.KeepAlive operation,
-      ServiceContext context,
-      LateKeepAlives late,
-      StreamCall call,
-      Access access) {
+      LeaseOperations.KeepAlive operation, ServiceContext context, StreamCall call, Access access) {
     this.operation = operation;
     this.context = context;
-    this.late = late;
     this.call = call;
     this.access = access;
-    this.notFoundNanos = context.timers().nanoTime();
     requested = true;
     call.request(1);
   }
@@ -96,15 +89,7 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
 
   /// Sends the outcomes that no earlier request holds up.
   private void respond() {
-    responseDue.set(false);
-    while (!call.hasEnded() && !pending.isEmpty()) {
-      Runnable outcome = pending.element().outcome;
-      if (outcome == null) {
-        break;
-      }
-      pending.remove();
-      outcome.run();
-    }
+    while (!call.hasEnded() && !pending.isEmpty() && sendFirst()) {}
     if (call.hasEnded()) {
       return;
     }
@@ -120,15 +105,49 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
     }
   }
 
-  /// A keepalive without a response. Its callbacks come on any thread.
-  private final class Pending implements LeaseRenewals.KeepAliveCallback, ReadCallback {
+  /// @return false if the first keepalive has to wait
+  private boolean sendFirst() {
+    Pending first = pending.element();
+    long now = context.timers().nanoTime();
+    if (first.isStale(now)) {
+      // The renewals behind it have waited too, and can share its round trip.
+      List<Pending> stale = pending.stream().filter(each -> each.isStale(now)).toList();
+      stale.forEach(Pending::discardRenewal);
+      call.loop().enqueue(() -> stale.forEach(Pending::renew));
+      return false;
+    }
+    switch (first.state) {
+      case State.Waiting() -> {
+        return false;
+      }
+      case State.Renewed(Renewal renewal) -> pending.remove().send(secondsLeft(renewal, now));
+      case State.Unknown() -> pending.remove().send(0);
+      case State.Failed(EtcdException why) -> call.fail(why);
+    }
+    return true;
+  }
+
+  /// Rounds to the nearest second.
+  private static long secondsLeft(Renewal renewal, long now) {
+    return renewal.ttlSeconds() - Math.round((now - renewal.sinceNanos()) / 1e9);
+  }
+
+  private sealed interface State {
+    record Waiting() implements State {}
+
+    record Renewed(Renewal renewal) implements State {}
+
+    record Unknown() implements State {}
+
+    record Failed(EtcdException why) implements State {}
+  }
+
+  /// A keepalive without a response. Its callbacks come on any thread, and go to the event loop.
+  private final class Pending implements ReadCallback {
     private final LeaseKeepAliveRequest request;
     private byte[] header = {};
-    private long beganNanos;
-    private final RaftView view = context.raft().view();
-
-    /// Sends the response or the error; null until that is known.
-    private volatile @Nullable Runnable outcome;
+    private State state = new State.Waiting();
+    private boolean repeated;
 
     Pending(LeaseKeepAliveRequest request) {
       this.request = request;
@@ -139,8 +158,7 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
         // Before the renewal: no client sees a lease renewed at a revision at which it was gone
         // already (LEASE-44).
         header = context.headers().encode(context.stores().kv().revision());
-        beganNanos = context.timers().nanoTime();
-        context.leases().keepAlive(request.getID(), this);
+        context.leases().keepAlive(request.getID(), this::received);
       }
     }
 
@@ -169,32 +187,41 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
     }
 
     @Override
-    public void renewed(long ttlSeconds) {
-      outcome = () -> send(ttlSeconds);
-      if (responseDue.compareAndSet(false, true)) {
-        call.loop().execute(KeepAliveHandler.this::respond);
-      }
-    }
-
-    private void send(long ttlSeconds) {
-      call.send(new KeepAliveReply(header, request.getID(), ttlSeconds));
-      long now = context.timers().nanoTime();
-      if (ttlSeconds == 0) {
-        notFoundNanos = now;
-      } else {
-        late.renewed(Math.min(now - beganNanos, now - notFoundNanos), view);
-      }
-    }
-
-    @Override
     public void failed(EtcdException why) {
+      settle(new State.Failed(why));
+    }
+
+    private void received(LeaseOutcome<Renewal> outcome) {
+      settle(
+          switch (outcome) {
+            case Found(Renewal renewal) -> new State.Renewed(renewal);
+            case NotFound() -> new State.Unknown();
+            case Unavailable(RpcError why) -> new State.Failed(why.exception());
+          });
+    }
+
+    private void settle(State outcome) {
       call.loop()
           .execute(
               () -> {
-                draining = true;
-                outcome = () -> call.fail(why);
+                state = outcome;
+                draining |= outcome instanceof State.Failed;
                 respond();
               });
+    }
+
+    boolean isStale(long now) {
+      return state instanceof State.Renewed(Renewal renewal)
+          && secondsLeft(renewal, now) < (repeated ? 1 : renewal.ttlSeconds());
+    }
+
+    void discardRenewal() {
+      state = new State.Waiting();
+      repeated = true;
+    }
+
+    void send(long ttlSeconds) {
+      call.send(new KeepAliveReply(header, request.getID(), ttlSeconds));
     }
   }
 }

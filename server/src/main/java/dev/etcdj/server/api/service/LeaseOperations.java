@@ -14,7 +14,11 @@ import dev.etcdj.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.etcdj.proto.etcdserverpb.ResponseHeader;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.cluster.lease.LeaseRenewals;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.cluster.lease.LeaseOutcome;
+import dev.etcdj.server.cluster.lease.LeaseOutcome.Found;
+import dev.etcdj.server.cluster.lease.LeaseOutcome.NotFound;
+import dev.etcdj.server.cluster.lease.LeaseOutcome.Unavailable;
 import dev.etcdj.server.cluster.lease.Lessor;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
 import dev.etcdj.server.statemachine.auth.LeaseKeys;
@@ -117,6 +121,10 @@ final class LeaseOperations {
 
   /// Asked of the leader, which alone knows when a lease ends.
   static final class TimeToLive extends UnaryOperation<LeaseTimeToLiveRequest> {
+    /// LEASE-63
+    private static final Lessor.TimeToLive UNKNOWN =
+        new Lessor.TimeToLive(false, false, 0, -1, List.of());
+
     private final ServiceContext context;
 
     TimeToLive(ServiceContext context) {
@@ -148,17 +156,18 @@ final class LeaseOperations {
           .timeToLive(
               request.getID(),
               request.getKeys(),
-              new LeaseRenewals.TimeToLiveCallback() {
-                @Override
-                public void done(Lessor.TimeToLive found) {
-                  call.loop().execute(() -> answer(call, who, found));
-                }
+              outcome -> call.loop().execute(() -> received(call, who, outcome)));
+    }
 
-                @Override
-                public void failed(EtcdException why) {
-                  call.failed(why);
-                }
-              });
+    private void received(
+        UnaryCall<LeaseTimeToLiveRequest> call,
+        AuthInfo who,
+        LeaseOutcome<Lessor.TimeToLive> outcome) {
+      switch (outcome) {
+        case Found(Lessor.TimeToLive lease) -> answer(call, who, lease);
+        case NotFound() -> answer(call, who, UNKNOWN);
+        case Unavailable(RpcError why) -> call.fail(why.exception());
+      }
     }
 
     /// Keys may have come to the lease meanwhile, and users have changed (LEASE-60). Without keys,
@@ -233,16 +242,14 @@ final class LeaseOperations {
 
   static final class KeepAlive extends StreamOperation<LeaseKeepAliveRequest> {
     private final ServiceContext context;
-    private final LateKeepAlives late;
 
-    KeepAlive(ServiceContext context, LateKeepAlives late) {
+    KeepAlive(ServiceContext context) {
       super(
           "etcdserverpb.Lease/LeaseKeepAlive",
           LeaseKeepAliveRequest.getDefaultInstance(),
           LearnerPolicy.REFUSED,
           false);
       this.context = context;
-      this.late = late;
     }
 
     @Override
@@ -253,7 +260,7 @@ final class LeaseOperations {
 
     @Override
     protected StreamHandler<LeaseKeepAliveRequest> open(StreamCall call, Access access) {
-      return new KeepAliveHandler(this, context, late, call, access);
+      return new KeepAliveHandler(this, context, call, access);
     }
   }
 }

@@ -45,7 +45,7 @@ public final class Operations {
         .row(all.watch)
         .row(grant)
         .row(new LeaseOperations.Revoke(context))
-        .row(new LeaseOperations.KeepAlive(context, pipeline.lateKeepAlives()))
+        .row(new LeaseOperations.KeepAlive(context))
         .row(new LeaseOperations.TimeToLive(context))
         .row(new LeaseOperations.Leases(context))
         .row(new ClusterOperations.MemberList(context))

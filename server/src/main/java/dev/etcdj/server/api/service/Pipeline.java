@@ -29,7 +29,6 @@ public final class Pipeline {
   private final Access access;
   private final WriteSizes writeSizes;
   private final QuotaCheck quotas;
-  private final LateKeepAlives lateKeepAlives;
   private final OpenStreams streams = new OpenStreams();
 
   public Pipeline(
@@ -38,7 +37,6 @@ public final class Pipeline {
       Credentials credentials,
       Authenticator authenticator) {
     this.context = context;
-    this.lateKeepAlives = new LateKeepAlives(context);
     this.operations = Operations.of(context, status, credentials, this);
     this.preconditions =
         new Preconditions(context.membership(), context.raft(), context.proposer());
@@ -70,10 +68,6 @@ public final class Pipeline {
 
   public QuotaCheck quotas() {
     return quotas;
-  }
-
-  LateKeepAlives lateKeepAlives() {
-    return lateKeepAlives;
   }
 
   ClientShedding shedding() {
@@ -118,14 +112,8 @@ public final class Pipeline {
         serializable && context.health().isInstalling() && !operation.key(request).isEmpty();
     if ((awaitsStore || !serializable) && shedding.refusesToWait(call)) {
       shedding.refuse(call);
-      return;
-    }
-    if (awaitsStore) {
+    } else if (awaitsStore) {
       context.reads().await(call);
-      return;
-    }
-    if (operation instanceof LeaseOperations.Grant && lateKeepAlives.delaysGrants()) {
-      lateKeepAlives.delay(call);
     } else if (route != UnaryOperation.Route.READ_LINEARIZABLE) {
       resume(call);
     } else if (operation.learners() == LearnerPolicy.SERIALIZABLE_ONLY

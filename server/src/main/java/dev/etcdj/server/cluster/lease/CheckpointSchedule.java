@@ -14,8 +14,9 @@ import java.util.TreeSet;
 /// Decides when a lease's remaining time goes into the log (LEASE-81), and how much of it a new
 /// leader gives the lease (LEASE-75). Guarded by the [Lessor].
 ///
-/// The first checkpoint is due when a keepalive at a third of the TTL has failed to come. Further
-/// ones follow at each tenth of the TTL, until a renewal resets the checkpoint to 0 (LEASE-54).
+/// The first checkpoint is due when a keepalive at a third of the TTL has failed to come, or after
+/// the longest interval if this leader has never renewed the lease. Further ones follow at each
+/// tenth of the TTL, until a renewal resets the checkpoint to 0 (LEASE-54).
 ///
 /// Invariant: no renewal is acknowledged while the log holds a checkpoint of the lease, or may yet
 /// get one.
@@ -102,11 +103,23 @@ final class CheckpointSchedule {
     return Math.min(Math.max(left, failoverNanos), ttl + electionNanos);
   }
 
-  /// Schedules a lease that a new leader has found. A long lease waits no longer than the longest
-  /// interval, so that it expires under leaders that each last less than a third of its TTL.
+  /// Schedules a lease that a new leader has found.
   void promoted(LeaseDeadline deadline, long now) {
-    long wait = Math.min(silenceNanos(deadline.lease), maxIntervalNanos);
-    schedule(deadline, mayHaveCheckpoint(deadline) ? now : now + wait);
+    schedule(deadline, mayHaveCheckpoint(deadline) ? now : now + firstWaitNanos(deadline.lease));
+  }
+
+  /// Schedules a new lease. A checkpoint in flight may be meant for an earlier lease with its ID.
+  void granted(LeaseDeadline deadline, long now) {
+    schedule(deadline, now + firstWaitNanos(deadline.lease));
+    if (mayHaveCheckpoint(deadline)) {
+      resets.add(deadline);
+    }
+  }
+
+  /// A long lease that nobody renews must also expire under leaders that each last less than a
+  /// third of its TTL.
+  private long firstWaitNanos(LeaseRecord lease) {
+    return Math.min(silenceNanos(lease), maxIntervalNanos);
   }
 
   /// Counts the silence under the previous leader, whose remaining time the lease has got.
@@ -118,7 +131,7 @@ final class CheckpointSchedule {
     }
   }
 
-  /// Records a grant or a keepalive.
+  /// Records a keepalive.
   ///
   /// @return whether a checkpoint must be reset, which is then due
   boolean renewed(LeaseDeadline deadline, long now) {
@@ -160,15 +173,11 @@ final class CheckpointSchedule {
   }
 
   /// Takes up to `max` checkpoints for the next entry, in seconds that are rounded up.
-  ///
-  /// @param stalled whether the leader has stood still lately. It cannot tell a silent holder from
-  ///     an unread keepalive, and needless checkpoints and resets would slow it further. So the
-  ///     first checkpoint of a short lease waits
-  List<Lease> take(int max, long now, boolean stalled) {
+  List<Lease> take(int max, long now) {
     List<Lease> taken = new ArrayList<>();
     while (taken.size() < max && hasResets()) {
       LeaseDeadline next = resets.removeFirst();
-      if (mayHaveCheckpoint(next) || !next.waiting.isEmpty()) {
+      if (mayHaveCheckpoint(next)) {
         taken.add(checkpoint(next.lease, 0));
       }
     }
@@ -181,11 +190,8 @@ final class CheckpointSchedule {
         if (mayHaveCheckpoint(next)) {
           taken.add(checkpoint(lease, 0));
         }
-      } else if (stalled && isShort(lease) && !mayHaveCheckpoint(next)) {
-        schedule(next, now + SECOND);
       } else if (seconds > 0
           && seconds < lease.ttlSeconds()
-          && next.waiting.isEmpty()
           // A new leader gives every lease this much.
           && lease.inheritedSeconds() * SECOND > failoverNanos) {
         taken.add(checkpoint(lease, seconds));

@@ -63,7 +63,7 @@ public final class LeaseCheckpointer {
 
   private void propose() {
     long term = leadership.term();
-    List<Lease> remaining = lessor.takeCheckpoints(maxPerEntry, leadership.needsQuorum());
+    List<Lease> remaining = lessor.takeCheckpoints(maxPerEntry);
     if (remaining.isEmpty()) {
       underWay.set(false);
       if (lessor.hasResetsDue()) {

@@ -1,8 +1,6 @@
 package dev.etcdj.server.cluster.lease;
 
 import dev.etcdj.server.statemachine.state.LeaseRecord;
-import java.util.ArrayList;
-import java.util.List;
 
 /// When a lease expires, on the leader. Everything in it is guarded by the [Lessor] that made it.
 final class LeaseDeadline {
@@ -21,9 +19,6 @@ final class LeaseDeadline {
   boolean provisional;
   // A transfer has extended the expiry since the last renewal.
   boolean extended;
-
-  // Renewals that wait for the revoke of an overdue lease (LEASE-53), or for its checkpoint.
-  final List<Lessor.Renewal> waiting = new ArrayList<>(0);
 
   LeaseDeadline(LeaseRecord lease, long expiryNanos) {
     this.lease = lease;

@@ -114,7 +114,7 @@ public final class LeaseHandOver {
   public void serve(byte[] body, PeerCalls.Answer answer) {
     RemainingTimes times = RemainingTimes.decode(membership.clusterId(), body);
     if (times == null) {
-      answer.done(400, PeerAnswers.text("error unmarshalling request"));
+      answer.done(400, LeaseMessages.text("error unmarshalling request"));
     } else {
       answer.done(lessor.inherit(times) ? 200 : 409, new byte[0]);
     }

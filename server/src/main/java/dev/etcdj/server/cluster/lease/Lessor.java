@@ -3,6 +3,10 @@ package dev.etcdj.server.cluster.lease;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.leasepb.Lease;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.cluster.lease.LeaseOutcome.Found;
+import dev.etcdj.server.cluster.lease.LeaseOutcome.NotFound;
+import dev.etcdj.server.cluster.lease.LeaseOutcome.Unavailable;
 import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.statemachine.state.LeaseListener;
 import dev.etcdj.server.statemachine.state.LeaseRecord;
@@ -93,23 +97,19 @@ public final class Lessor implements LeaseListener {
   // ---- leadership -------------------------------------------------------------------------------
 
   /// Takes note of who leads. Losing leadership ends all expiry (LEASE-77). Raft loop only.
-  public void leadershipChanged(RaftView view) {
-    List<Renewal> stranded = List.of();
-    synchronized (this) {
-      if (ledTerm != 0 && (!view.isLeader() || view.term() != ledTerm)) {
-        ledTerm = 0;
-        stranded = demote();
-      }
-      if (view.isLeader()) {
-        ledTerm = view.term();
-      }
-      if (view.hasLeader() && view.term() == begunTerm) {
-        leaderlessSinceNanos = null;
-      } else if (leaderlessSinceNanos == null) {
-        leaderlessSinceNanos = nanoClock.getAsLong();
-      }
+  public synchronized void leadershipChanged(RaftView view) {
+    if (ledTerm != 0 && (!view.isLeader() || view.term() != ledTerm)) {
+      ledTerm = 0;
+      demote();
     }
-    stranded.forEach(renewal -> renewal.done(Renewed.NOT_PRIMARY, 0));
+    if (view.isLeader()) {
+      ledTerm = view.term();
+    }
+    if (view.hasLeader() && view.term() == begunTerm) {
+      leaderlessSinceNanos = null;
+    } else if (leaderlessSinceNanos == null) {
+      leaderlessSinceNanos = nanoClock.getAsLong();
+    }
   }
 
   /// Ends this member's time as the primary, so that it renews no lease after this. Raft loop only.
@@ -119,7 +119,6 @@ public final class Lessor implements LeaseListener {
     // Read first, so that the deadlines include every entry up to it.
     long applied = appliedIndex.getAsLong();
     List<RemainingTimes.Remaining> remaining = new ArrayList<>();
-    List<Renewal> stranded;
     long term;
     synchronized (this) {
       long now = nanoClock.getAsLong();
@@ -130,9 +129,8 @@ public final class Lessor implements LeaseListener {
                       id, Math.max(0, deadline.expiryNanos - now), deadline.extended)));
       term = ledTerm;
       ledTerm = 0;
-      stranded = demote();
+      demote();
     }
-    stranded.forEach(renewal -> renewal.done(Renewed.NOT_PRIMARY, 0));
     return new RemainingTimes(term, applied, remaining);
   }
 
@@ -197,16 +195,12 @@ public final class Lessor implements LeaseListener {
     }
   }
 
-  /// @return the renewals that wait here in vain
   @GuardedBy("this")
-  private List<Renewal> demote() {
+  private void demote() {
     primary = false;
-    List<Renewal> stranded = new ArrayList<>();
-    deadlines.values().forEach(deadline -> stranded.addAll(deadline.waiting));
     deadlines.clear();
     queue.clear();
     checkpoints.clear();
-    return stranded;
   }
 
   /// The first entry of `term` is applied. If this member leads in that term, it begins to expire
@@ -269,7 +263,7 @@ public final class Lessor implements LeaseListener {
     lease.grantedAt(now);
     synchronized (this) {
       if (primary) {
-        var _ = checkpoints.renewed(schedule(lease, now + lease.ttlSeconds() * NANOS), now);
+        checkpoints.granted(schedule(lease, now + lease.ttlSeconds() * NANOS), now);
       }
     }
   }
@@ -280,36 +274,21 @@ public final class Lessor implements LeaseListener {
   }
 
   @Override
-  public void removed(long id) {
-    List<Renewal> waiting;
-    synchronized (this) {
-      LeaseDeadline deadline = deadlines.remove(id);
-      if (deadline == null) {
-        return;
-      }
+  public synchronized void removed(long id) {
+    LeaseDeadline deadline = deadlines.remove(id);
+    if (deadline != null) {
       queue.remove(deadline);
       checkpoints.remove(deadline);
-      waiting = List.copyOf(deadline.waiting);
     }
-    waiting.forEach(renewal -> renewal.done(Renewed.NOT_FOUND, 0));
   }
 
   @Override
-  public void replaced() {
-    List<Renewal> stranded;
-    synchronized (this) {
-      begunTerm = 0;
-      stranded = demote();
-    }
-    stranded.forEach(renewal -> renewal.done(Renewed.NOT_PRIMARY, 0));
+  public synchronized void replaced() {
+    begunTerm = 0;
+    demote();
   }
 
   // ---- expiry -----------------------------------------------------------------------------------
-
-  /// Whether this member expires and renews leases. Any thread.
-  public synchronized boolean isPrimary() {
-    return primary;
-  }
 
   /// Whether a lease may be overdue. Any thread.
   synchronized boolean hasOverdue() {
@@ -373,109 +352,57 @@ public final class Lessor implements LeaseListener {
 
   /// Takes the checkpoints and resets for one entry. Unless there are none, [#checkpointsEnded]
   /// must follow before the next call. Any thread.
-  synchronized List<Lease> takeCheckpoints(int max, boolean stalled) {
-    return checkpoints.take(max, nanoClock.getAsLong(), stalled);
+  synchronized List<Lease> takeCheckpoints(int max) {
+    return checkpoints.take(max, nanoClock.getAsLong());
   }
 
-  /// Resumes the renewals that have waited for an entry from [#takeCheckpoints]. Any thread.
+  /// Reports the end of the proposal of an entry from [#takeCheckpoints]. Any thread.
   ///
   /// @param applied false if the proposal has failed, though its entry may still be applied
-  void checkpointsEnded(List<Lease> taken, boolean applied) {
-    List<Runnable> resumed = new ArrayList<>();
-    synchronized (this) {
-      if (applied) {
-        checkpoints.settled();
-      }
-      for (Lease lease : taken) {
-        LeaseDeadline deadline = deadlines.get(lease.getID());
-        if (deadline == null) {
-          continue;
-        }
-        if (!applied && lease.getRemainingTTL() == 0) {
-          checkpoints.resetAgain(deadline);
-        }
-        for (Renewal renewal : deadline.waiting) {
-          resumed.add(
-              applied
-                  ? () -> renew(lease.getID(), renewal)
-                  : () -> renewal.done(Renewed.NOT_PRIMARY, 0));
-        }
-        deadline.waiting.clear();
+  synchronized void checkpointsEnded(List<Lease> taken, boolean applied) {
+    if (applied) {
+      checkpoints.settled();
+      return;
+    }
+    for (Lease lease : taken) {
+      LeaseDeadline deadline = deadlines.get(lease.getID());
+      if (deadline != null && lease.getRemainingTTL() == 0) {
+        checkpoints.resetAgain(deadline);
       }
     }
-    resumed.forEach(Runnable::run);
   }
 
   // ---- clients ----------------------------------------------------------------------------------
 
-  /// What came of a keepalive.
-  public enum Renewed {
-    RENEWED,
-    NOT_FOUND,
-    /// This member cannot renew the lease now. The caller asks the leader again.
-    NOT_PRIMARY
-  }
-
-  /// Receives the outcome of a keepalive, at once or later, from any thread.
-  @FunctionalInterface
-  public interface Renewal {
-    /// @param ttlSeconds the granted TTL when renewed
-    void done(Renewed outcome, long ttlSeconds);
-  }
-
-  /// Moves the expiry to now + TTL. An overdue lease is never resurrected: the renewal waits for
-  /// its revoke, or for the end of this leadership (LEASE-53). The renewal of a checkpointed lease
-  /// waits for the reset (LEASE-54). Any thread.
-  public void renew(long id, Renewal renewal) {
-    renew(id, true, renewal);
-  }
-
-  /// The same where there is nothing to wait for. Any thread.
-  ///
-  /// @return the granted TTL in seconds; 0 when the lease was not renewed
-  long renewAtOnce(long id) {
-    long[] granted = {0};
-    renew(id, false, (_, ttlSeconds) -> granted[0] = ttlSeconds);
-    return granted[0];
-  }
-
-  private void renew(long id, boolean mayWait, Renewal renewal) {
-    Renewed outcome;
-    long ttl = 0;
-    boolean needsReset = false;
+  /// Moves the expiry to now + TTL. An overdue lease is never revived, and is unavailable until it
+  /// is revoked (LEASE-53). A lease with a checkpoint is extended, but is unavailable until the
+  /// checkpoint is reset (LEASE-54). Any thread.
+  LeaseOutcome<Renewal> renew(long id) {
     synchronized (this) {
-      LeaseDeadline deadline = deadlines.get(id);
       if (!primary) {
-        outcome = Renewed.NOT_PRIMARY;
-      } else if (deadline == null) {
-        outcome = Renewed.NOT_FOUND;
-      } else {
-        long now = nanoClock.getAsLong();
-        if (deadline.expiryNanos - now <= 0) {
-          if (mayWait) {
-            deadline.waiting.add(renewal);
-          }
-          return;
-        }
-        ttl = deadline.lease.ttlSeconds();
-        // A deposed leader may renew the lease later than this, until its election timeout ends.
-        // So a renewal does not take back the extra time that the promotion gave for that.
-        deadline.expiryNanos = now + Math.max(ttl * NANOS, deadline.expiryNanos - now);
-        deadline.extended = false;
-        deadline.provisional = false;
-        // The expiry has moved already, so that the lease does not expire during the reset.
-        needsReset = checkpoints.renewed(deadline, now);
-        if (needsReset && mayWait) {
-          deadline.waiting.add(renewal);
-        }
-        outcome = Renewed.RENEWED;
+        return new Unavailable<>(RpcError.NOT_PRIMARY_LESSOR);
+      }
+      LeaseDeadline deadline = deadlines.get(id);
+      if (deadline == null) {
+        return new NotFound<>();
+      }
+      long now = nanoClock.getAsLong();
+      if (deadline.expiryNanos - now <= 0) {
+        return new Unavailable<>(RpcError.TIMEOUT);
+      }
+      long ttl = deadline.lease.ttlSeconds();
+      // A deposed leader may renew the lease later than this, until its election timeout ends.
+      // So a renewal does not take back the extra time that the promotion gave for that.
+      deadline.expiryNanos = now + Math.max(ttl * NANOS, deadline.expiryNanos - now);
+      deadline.extended = false;
+      deadline.provisional = false;
+      boolean needsReset = checkpoints.renewed(deadline, now);
+      if (!needsReset) {
+        return new Found<>(new Renewal(ttl, now));
       }
     }
-    if (needsReset) {
-      resetDue.run();
-    } else {
-      renewal.done(outcome, ttl);
-    }
+    resetDue.run();
+    return new Unavailable<>(RpcError.TIMEOUT);
   }
 
   /// A lease as its time-to-live is asked for.

@@ -7,12 +7,15 @@ import dev.etcdj.server.cluster.lease.LeaseExpirer;
 import dev.etcdj.server.cluster.lease.LeaseHandOver;
 import dev.etcdj.server.cluster.lease.LeaseRenewals;
 import dev.etcdj.server.cluster.lease.LeaseRoutes;
+import dev.etcdj.server.cluster.lease.LocalLeader;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.consensus.raftnode.RaftLoop;
+import dev.etcdj.server.consensus.raftnode.RaftView;
+import dev.etcdj.server.consensus.read.CommittedWait;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
@@ -21,6 +24,7 @@ final class LeaseTasks {
   final LeaseRenewals renewals;
   final LeaseHandOver handOver;
   final LeaseExpirer expirer;
+  private final LocalLeader leader;
   private final LeaseCheckpointer checkpointer;
 
   LeaseTasks(
@@ -33,17 +37,20 @@ final class LeaseTasks {
     long electionNanos = config.timing().electionNanos();
     LeadershipCheck leadership =
         new LeadershipCheck(raft, machine.reads(), clock, config.timing().heartbeatNanos());
+    this.leader =
+        new LocalLeader(
+            machine.lessor(),
+            leadership,
+            new CommittedWait(raft, machine.appliedWaits(), machine.timers()),
+            config.features().has(Feature.FAST_LEASE_KEEP_ALIVE));
     this.renewals =
         new LeaseRenewals(
-            new LeaseRenewals.Limits(
-                config.timing().requestTimeoutNanos(),
-                electionNanos,
-                config.features().has(Feature.FAST_LEASE_KEEP_ALIVE)),
-            machine.lessor(),
-            new LeaseRenewals.Leader(raft, machine.membership(), leadership, calls),
-            machine.appliedWaits(),
-            machine.timers(),
-            clock);
+            new LeaseRenewals.Limits(config.timing().requestTimeoutNanos(), electionNanos),
+            leader,
+            raft,
+            machine.membership(),
+            calls,
+            machine.timers());
     this.handOver =
         new LeaseHandOver(
             machine.lessor(), machine.membership(), calls, machine.timers(), electionNanos);
@@ -69,8 +76,16 @@ final class LeaseTasks {
     checkpointer.start(timers);
   }
 
+  /// Raft loop.
+  void viewChanged(RaftView before, RaftView now) {
+    handOver.leadershipChanged(now);
+    if (now.leader() != before.leader()) {
+      renewals.leaderChanged();
+    }
+  }
+
   void addPeerRoutes(BiConsumer<String, PeerServer.Answering> routes) {
-    LeaseRoutes.serve(routes, renewals);
+    new LeaseRoutes(leader).addTo(routes);
     routes.accept(LeaseHandOver.PATH, handOver::serve);
   }
 }

@@ -26,7 +26,6 @@ import dev.etcdj.server.cluster.health.MemberHealth;
 import dev.etcdj.server.cluster.health.SlowSyncs;
 import dev.etcdj.server.cluster.leadership.DiskHandOver;
 import dev.etcdj.server.cluster.leadership.LeaderPriority;
-import dev.etcdj.server.cluster.lease.LeaseHandOver;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.consensus.peer.MemberCalls;
@@ -153,7 +152,7 @@ public final class Replica implements AutoCloseable {
         new WalWriter(
             storage.log().wal(), limits.queues().wal(), wakeups.wal(), syncs, listener::failed);
     this.events =
-        new ReplicaRaftEvents(seams.trace(), this::machine, this::leaseHandOver, this::health);
+        new ReplicaRaftEvents(seams.trace(), this::machine, this::leaseTasks, this::health);
     this.catchUpLog =
         new CatchUpLog(
             storage.log().memory(),
@@ -505,8 +504,8 @@ public final class Replica implements AutoCloseable {
     return machine.applyLoop();
   }
 
-  private LeaseHandOver leaseHandOver() {
-    return leaseTasks.handOver;
+  private LeaseTasks leaseTasks() {
+    return leaseTasks;
   }
 
   private ClusterMembership membership() {

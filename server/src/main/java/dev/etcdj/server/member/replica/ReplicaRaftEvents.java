@@ -3,7 +3,6 @@ package dev.etcdj.server.member.replica;
 import dev.etcdj.raft.ReadState;
 import dev.etcdj.raft.trace.TraceSink;
 import dev.etcdj.server.cluster.health.MemberHealth;
-import dev.etcdj.server.cluster.lease.LeaseHandOver;
 import dev.etcdj.server.consensus.raftnode.LeaderNews;
 import dev.etcdj.server.consensus.raftnode.RaftEvents;
 import dev.etcdj.server.consensus.raftnode.RaftView;
@@ -19,14 +18,14 @@ import java.util.function.Supplier;
 final class ReplicaRaftEvents implements RaftEvents {
   private final TraceSink trace;
   private final Supplier<StateMachine> machine;
-  private final Supplier<LeaseHandOver> leases;
+  private final Supplier<LeaseTasks> leases;
   private final Supplier<MemberHealth> health;
   private final Map<TransferReason.Kind, Long> transfers = new ConcurrentHashMap<>();
 
   ReplicaRaftEvents(
       TraceSink trace,
       Supplier<StateMachine> machine,
-      Supplier<LeaseHandOver> leases,
+      Supplier<LeaseTasks> leases,
       Supplier<MemberHealth> health) {
     this.trace = trace;
     this.machine = machine;
@@ -38,12 +37,12 @@ final class ReplicaRaftEvents implements RaftEvents {
   public void changed(RaftView before, RaftView now) {
     LeaderNews.of(before, now).ifPresent(line -> trace.event(now.self(), now.term(), line));
     machine.get().changed(before, now);
-    leases.get().leadershipChanged(now);
+    leases.get().viewChanged(before, now);
   }
 
   @Override
   public CompletableFuture<Void> steppedDownFor(long successor) {
-    return leases.get().send(successor);
+    return leases.get().handOver.send(successor);
   }
 
   @Override

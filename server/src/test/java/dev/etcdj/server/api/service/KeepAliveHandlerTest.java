@@ -2,9 +2,6 @@ package dev.etcdj.server.api.service;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
@@ -14,20 +11,16 @@ import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.etcdj.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.cluster.lease.LeadershipCheck;
-import dev.etcdj.server.cluster.lease.LeaseCheckpointer;
-import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.statemachine.apply.Machine;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /// Guarantee: a keepalive that waits does not delay the renewals behind it, responses and errors
-/// keep their order (LEASE-40), and a stream holds a bounded number of requests.
+/// keep their order (LEASE-40), a stream holds a bounded number of requests, and a TTL is true when
+// it is sent.
 ///
 /// Method: the keepalive of an overdue lease waits until the test revokes it (LEASE-53).
 class KeepAliveHandlerTest {
@@ -40,7 +33,7 @@ class KeepAliveHandlerTest {
   private final StreamLifecycle<LeaseKeepAliveRequest> call =
       new StreamLifecycle<>(
           pipeline,
-          new LeaseOperations.KeepAlive(fixture.context, pipeline.lateKeepAlives()),
+          new LeaseOperations.KeepAlive(fixture.context),
           new TestClient(pipeline),
           new Transport());
   private int wanted;
@@ -87,10 +80,15 @@ class KeepAliveHandlerTest {
   }
 
   private void revokeOverdue() {
+    revoke(OVERDUE);
+  }
+
+  private void revoke(long id) {
     fixture.commit(
         InternalRaftRequest.newBuilder()
-            .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(OVERDUE))
+            .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id))
             .build());
+    fixture.machine.advance(Machine.SECOND / 100);
   }
 
   private void keepAlive(long id) {
@@ -134,77 +132,34 @@ class KeepAliveHandlerTest {
     assertEquals(1, wanted);
   }
 
-  private TestClient.Exchange requestGrant() {
-    var grant =
-        new TestClient(pipeline)
-            .call(
-                new LeaseOperations.Grant(fixture.context),
-                LeaseGrantRequest.newBuilder().setTTL(60).build());
-    fixture.machine.run();
-    return grant;
+  private long secondsLeft(long id) {
+    return fixture.machine.lessor.timeToLive(id, false).remainingSeconds();
   }
 
-  private void pass(int seconds) {
-    fixture.machine.advance(seconds * Machine.SECOND);
-    fixture.machine.run();
-  }
-
-  private void reportLateKeepAlives(RaftView then) {
-    for (int i = 0; i < 100; i++) {
-      pipeline.lateKeepAlives().renewed(2 * Machine.SECOND, then);
-    }
-  }
-
-  /// The keepalives are late because the reset of a checkpoint takes two seconds.
-  @ParameterizedTest
-  @CsvSource({"1, 1", "100, 4"})
-  void aGrantWaitsLongerAfterMoreLateKeepAlives(int keepAlives, int seconds) {
-    Machine machine = fixture.machine;
-    var leadership =
-        new LeadershipCheck(fixture.raft, machine.reads, machine.nanos::get, Machine.SECOND);
-    new LeaseCheckpointer(machine.lessor, leadership, machine.proposer, () -> true, 1 << 20)
-        .start(machine.timers);
-    fixture.raft.lastTickNanos = machine.nanos.get() + 30 * Machine.SECOND;
-    pass(30);
-    for (int i = 0; i < keepAlives; i++) {
-      keepAlive(LIVE);
-    }
-    pass(2);
-    assertEquals(keepAlives, received.size());
-    var grant = requestGrant();
-    for (int i = 0; i < seconds; i++) {
-      assertNull(grant.response);
-      pass(1);
-    }
-    assertNotNull(grant.response);
-  }
-
+  /// LEASE-4
   @Test
-  void aSlowRevokeDelaysNoGrant() {
+  void aRenewalThatWasHeldIsRepeatedBeforeItsResponse() {
     keepAlive(OVERDUE);
     keepAlive(LIVE);
-    pass(2);
+    keepAlive(LIVE);
+    fixture.machine.advance(4 * Machine.SECOND);
     revokeOverdue();
-    assertNotNull(requestGrant().response);
+    assertEquals(List.of("1: 0", "2: 60", "2: 60"), received);
+    assertEquals(60, secondsLeft(LIVE));
   }
 
+  /// LEASE-4. The short lease is overdue when its renewal is repeated, and holds up the next one.
   @Test
-  void aGrantGoesAheadThoughKeepAlivesStayLate() {
-    reportLateKeepAlives(fixture.raft.view());
-    var grant = requestGrant();
-    for (int i = 0; i < LateKeepAlives.MAX_WAIT_NANOS / Machine.SECOND; i++) {
-      assertNull(grant.response);
-      reportLateKeepAlives(fixture.raft.view());
-      pass(1);
-    }
-    assertNotNull(grant.response);
-  }
-
-  @Test
-  void anElectionDelaysNoGrant() {
-    RaftView before = fixture.raft.view();
-    fixture.raft.lead(before.term() + 1);
-    reportLateKeepAlives(before);
-    assertFalse(pipeline.lateKeepAlives().delaysGrants());
+  void aRenewalThatIsHeldTwiceStatesTheTimeThatIsLeft() {
+    grant(3, 3);
+    keepAlive(OVERDUE);
+    keepAlive(3);
+    keepAlive(LIVE);
+    fixture.machine.advance(4 * Machine.SECOND);
+    revokeOverdue();
+    assertEquals(List.of("1: 0"), received);
+    fixture.machine.advance(2 * Machine.SECOND);
+    revoke(3);
+    assertEquals(List.of("1: 0", "3: 0", "2: 58"), received);
   }
 }

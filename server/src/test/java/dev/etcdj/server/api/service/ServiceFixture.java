@@ -22,7 +22,9 @@ import dev.etcdj.server.cluster.health.HealthCluster;
 import dev.etcdj.server.cluster.health.MemberHealth;
 import dev.etcdj.server.cluster.lease.LeadershipCheck;
 import dev.etcdj.server.cluster.lease.LeaseRenewals;
+import dev.etcdj.server.cluster.lease.LocalLeader;
 import dev.etcdj.server.consensus.peer.MemberCalls;
+import dev.etcdj.server.consensus.read.CommittedWait;
 import dev.etcdj.server.statemachine.apply.Machine;
 import dev.etcdj.server.statemachine.apply.ScriptedRaft;
 import dev.etcdj.server.statemachine.auth.AuthInfo;
@@ -102,16 +104,16 @@ final class ServiceFixture {
             new ServiceContext.Consensus(
                 raft, machine.proposer, machine.reads, machine.ids, machine.memberChanges()),
             new LeaseRenewals(
-                new LeaseRenewals.Limits(7 * Machine.SECOND, Machine.SECOND, true),
-                machine.lessor,
-                new LeaseRenewals.Leader(
-                    raft,
-                    machine.membership,
+                new LeaseRenewals.Limits(7 * Machine.SECOND, Machine.SECOND),
+                new LocalLeader(
+                    machine.lessor,
                     leadership,
-                    (_, _, _, _, answer) -> answer.done(0, new byte[0])),
-                machine.appliedWaits,
-                machine.timers,
-                machine.nanos::get),
+                    new CommittedWait(raft, machine.appliedWaits, machine.timers),
+                    true),
+                raft,
+                machine.membership,
+                (_, _, _, _, answer) -> answer.done(0, new byte[0]),
+                machine.timers),
             watches,
             machine.timers,
             new ResponseHeaders(0xc1, ScriptedRaft.SELF, machine.applier::headerTerm),

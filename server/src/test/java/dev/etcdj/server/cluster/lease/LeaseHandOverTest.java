@@ -3,6 +3,7 @@ package dev.etcdj.server.cluster.lease;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.mvcc.backend.Backend;
@@ -110,7 +111,7 @@ class LeaseHandOverTest {
   @Test
   void theTimeOfTheElectionDoesNotCount() {
     transfer();
-    assertEquals(0, old.lessor.renewAtOnce(LEASE));
+    assertInstanceOf(LeaseOutcome.Unavailable.class, old.lessor.renew(LEASE));
     next.lessor.leadershipChanged(new RaftView(2, 0, Role.CANDIDATE, 2, 0, 0));
     nanos += 3 * SECOND;
     next.lead(2);
@@ -157,7 +158,7 @@ class LeaseHandOverTest {
     nanos += 19 * SECOND;
     pass(old, next, 2);
     pass(next, old, 3);
-    assertEquals(60, old.lessor.renewAtOnce(LEASE));
+    assertEquals(new LeaseOutcome.Found<>(new Renewal(60, nanos)), old.lessor.renew(LEASE));
     nanos += 59 * SECOND;
     pass(old, next, 4);
     assertExpiresAfter(2);
@@ -166,7 +167,7 @@ class LeaseHandOverTest {
   @Test
   void aRenewalByTheSuccessorStands() {
     next.lead(2);
-    assertEquals(60, next.lessor.renewAtOnce(LEASE));
+    assertEquals(new LeaseOutcome.Found<>(new Renewal(60, nanos)), next.lessor.renew(LEASE));
     transfer();
     // The renewal keeps the election timeout that the promotion has added.
     assertEquals(61, next.lessor.timeToLive(LEASE, false).remainingSeconds());

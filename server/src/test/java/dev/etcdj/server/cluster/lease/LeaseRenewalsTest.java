@@ -1,6 +1,5 @@
 package dev.etcdj.server.cluster.lease;
 
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,24 +12,31 @@ import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.etcdj.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.etcdj.proto.leasepb.LeaseInternalRequest;
 import dev.etcdj.proto.leasepb.LeaseInternalResponse;
-import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.raft.ReadState;
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.peer.PeerServer;
+import dev.etcdj.server.consensus.read.CommittedWait;
 import dev.etcdj.server.statemachine.apply.Machine;
 import dev.etcdj.server.statemachine.apply.ScriptedRaft;
 import dev.etcdj.server.statemachine.state.LeaseRecord;
 import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantees how keepalives and time-to-live queries find a leader. Source: LEASE-40..66,
 /// LEASE-90..92.
@@ -44,22 +50,72 @@ class LeaseRenewalsTest {
   private final LeadershipCheck leadership =
       new LeadershipCheck(machine.raft, machine.reads, machine.nanos::get, Machine.SECOND / 10);
   private final LeaseRenewals renewals = renewals(true);
+  private final Map<String, PeerServer.Answering> routes = new HashMap<>();
+  private final List<Post> open = new ArrayList<>();
+  private byte[] lastBody = new byte[0];
+
+  /// A request that the leader has not responded to.
+  private record Post(byte[] body, PeerCalls.Answer answer) {}
+
+  @BeforeEach
+  void addRoutes() {
+    new LeaseRoutes(local(true)).addTo(routes::put);
+  }
+
+  private LocalLeader local(boolean fast) {
+    var committed = new CommittedWait(machine.raft, machine.appliedWaits, machine.timers);
+    return new LocalLeader(machine.lessor, leadership, committed, fast);
+  }
 
   private LeaseRenewals renewals(boolean fast) {
     return new LeaseRenewals(
-        new LeaseRenewals.Limits(7 * Machine.SECOND, Machine.SECOND, fast),
-        machine.lessor,
-        new LeaseRenewals.Leader(
-            machine.raft,
-            machine.membership,
-            leadership,
-            (urls, path, body, nanos, answer) -> {
-              posts.add(String.join(",", urls) + path);
-              forwarder.post(urls, path, body, nanos, answer);
-            }),
-        machine.appliedWaits,
-        machine.timers,
-        machine.nanos::get);
+        new LeaseRenewals.Limits(7 * Machine.SECOND, Machine.SECOND),
+        local(fast),
+        machine.raft,
+        machine.membership,
+        (urls, path, body, nanos, answer) -> {
+          posts.add(String.join(",", urls) + path);
+          forwarder.post(urls, path, body, nanos, answer);
+        },
+        machine.timers);
+  }
+
+  /// Lets time pass in small steps, while the raft loop ticks.
+  private void passMillis(int millis) {
+    for (int i = 0; i < millis; i++) {
+      machine.raft.lastTickNanos = machine.nanos.get();
+      machine.advance(Machine.SECOND / 1_000);
+    }
+  }
+
+  private static byte[] batchResponse(byte[] request, Function<Long, Long> code) {
+    return LeaseMessages.batch(LeaseMessages.numbers(request).stream().map(code).toList());
+  }
+
+  private void leaderRenewsAll() {
+    forwarder = (_, _, body, _, answer) -> answer.done(200, batchResponse(body, _ -> 30L));
+  }
+
+  private void followSilentLeader() {
+    addLeaderTwo();
+    follow(2);
+    forwarder = (_, _, body, _, answer) -> open.add(new Post(body, answer));
+  }
+
+  private void serve(String path, byte[] body) {
+    routes
+        .get(path)
+        .serve(
+            body,
+            (status, response) -> {
+              outcomes.add("" + status);
+              lastBody = response;
+            });
+  }
+
+  private List<Long> serveBatch(String path, Long... ids) {
+    serve(path, LeaseMessages.batch(List.of(ids)));
+    return LeaseMessages.numbers(lastBody);
   }
 
   private void lead() {
@@ -90,17 +146,13 @@ class LeaseRenewalsTest {
   private void keepAlive(LeaseRenewals asked, long id) {
     asked.keepAlive(
         id,
-        new LeaseRenewals.KeepAliveCallback() {
-          @Override
-          public void renewed(long ttlSeconds) {
-            outcomes.add("ttl " + ttlSeconds);
-          }
-
-          @Override
-          public void failed(EtcdException why) {
-            outcomes.add(why.text());
-          }
-        });
+        outcome ->
+            outcomes.add(
+                switch (outcome) {
+                  case LeaseOutcome.Found(Renewal renewal) -> "ttl " + renewal.ttlSeconds();
+                  case LeaseOutcome.NotFound() -> "not found";
+                  case LeaseOutcome.Unavailable(RpcError why) -> why.text();
+                }));
   }
 
   private void addLeaderTwo() {
@@ -128,7 +180,8 @@ class LeaseRenewalsTest {
     grant(1, 10);
     keepAlive(1);
     keepAlive(9);
-    assertEquals(List.of("ttl 10", "ttl 0"), outcomes);
+    assertEquals(1, renewals.renewedTotal());
+    assertEquals(List.of("ttl 10", "not found"), outcomes);
   }
 
   @Test
@@ -139,13 +192,11 @@ class LeaseRenewalsTest {
     keepAlive(1);
     assertEquals(List.of(), outcomes);
     // LEASE-50
-    machine.advance(Machine.SECOND);
-    assertEquals(
-        List.of("etcdserver: request timed out, waiting for the applied index took too long"),
-        outcomes);
+    passMillis(2_500);
+    assertEquals(List.of(), outcomes);
     machine.raft.committed(applied);
-    keepAlive(1);
-    assertEquals("ttl 0", outcomes.getLast());
+    grant(1, 10);
+    assertEquals(List.of("ttl 10"), outcomes);
   }
 
   @Test
@@ -211,6 +262,7 @@ class LeaseRenewalsTest {
       keepAlive(id);
     }
     machine.run();
+    passMillis(1);
     assertEquals(Collections.nCopies(100, "ttl 60"), outcomes);
     assertEquals(before + 3, machine.raft.log.size());
   }
@@ -233,6 +285,7 @@ class LeaseRenewalsTest {
     keepAlive(1);
     assertEquals(List.of(), outcomes);
     machine.run();
+    passMillis(1);
     // LEASE-54
     assertEquals(List.of("ttl 1000"), outcomes);
     keepAlive(1);
@@ -279,13 +332,25 @@ class LeaseRenewalsTest {
     assertEquals(List.of("ttl 10"), outcomes);
     keepAlive(slow, 1);
     assertEquals(List.of("ttl 10"), outcomes);
-    machine.advance(Machine.SECOND);
-    assertEquals(
-        "etcdserver: request timed out, waiting for the applied index took too long",
-        outcomes.getLast());
     machine.raft.committed(applied);
-    keepAlive(slow, 1);
-    assertEquals("ttl 10", outcomes.getLast());
+    grant(2, 10);
+    assertEquals(List.of("ttl 10", "ttl 10"), outcomes);
+  }
+
+  /// LEASE-53
+  @Test
+  void anOverdueLeaseIsNotFoundOnceItIsRevoked() {
+    lead();
+    grant(1, 2);
+    passMillis(2_000);
+    keepAlive(1);
+    passMillis(100);
+    assertEquals(List.of(), outcomes);
+    startExpirer();
+    passMillis(500);
+    machine.run();
+    passMillis(250);
+    assertEquals(List.of("not found"), outcomes);
   }
 
   @Test
@@ -295,68 +360,114 @@ class LeaseRenewalsTest {
     forwarder =
         (_, _, _, nanos, answer) -> machine.timers.after(nanos, () -> answer.done(0, new byte[0]));
     keepAlive(1);
-    machine.advance(Machine.SECOND);
-    forwarder = (_, _, body, _, answer) -> answer.done(200, RenewalBatches.answer(body, _ -> 30));
-    for (int i = 0; i < 150; i++) {
-      machine.advance(Machine.SECOND / 20);
-    }
+    leaderRenewsAll();
+    passMillis(2_001);
     assertEquals(List.of("ttl 30"), outcomes);
   }
 
+  /// LEASE-55, LEASE-92: no response, a refusal, and a response of the wrong length.
+  @ParameterizedTest
+  @ValueSource(ints = {0, 400, 200})
+  void aFollowerRepeatsAFailedRequestAfterAPause(int status) {
+    followSilentLeader();
+    keepAlive(1);
+    assertEquals(List.of("http://one:2380,http://two:2380" + LeaseRoutes.BATCH), posts);
+    leaderRenewsAll();
+    open.getFirst().answer().done(status, new byte[0]);
+    assertEquals(List.of(), outcomes);
+    passMillis(1);
+    assertEquals(List.of("ttl 30"), outcomes);
+  }
+
+  /// LEASE-43
   @Test
-  void aFollowerAsksTheLeaderInRounds() {
+  void thePausesGrowAndTheTimeoutEndsThem() {
     addLeaderTwo();
     follow(2);
     keepAlive(1);
-    String urls = "http://one:2380,http://two:2380";
-    assertEquals(List.of(urls + LeaseRoutes.BATCH), posts);
-    forwarder = (_, _, body, _, answer) -> answer.done(200, RenewalBatches.answer(body, _ -> 30));
+    passMillis(6_999);
     assertEquals(List.of(), outcomes);
-    // LEASE-55: after a pause.
-    machine.advance(Machine.SECOND / 20);
-    assertEquals(List.of("ttl 30"), outcomes);
-    assertEquals(2, posts.size());
-    // LEASE-92
-    forwarder = (_, _, _, _, answer) -> answer.done(404, new byte[0]);
-    keepAlive(1);
-    assertEquals("ttl 0", outcomes.getLast());
-    forwarder = (_, _, _, _, answer) -> answer.done(0, new byte[0]);
-    keepAlive(1);
-    for (int i = 0; i < 150; i++) {
-      machine.advance(Machine.SECOND / 20);
-    }
-    // LEASE-43
-    assertEquals("etcdserver: request timed out", outcomes.getLast());
+    passMillis(1);
+    assertEquals(List.of("etcdserver: request timed out"), outcomes);
+    assertTrue(posts.size() > 28 && posts.size() < 40, () -> posts.size() + " requests");
     follow(0);
     keepAlive(1);
-    for (int i = 0; i < 8; i++) {
-      machine.advance(Machine.SECOND);
-    }
+    passMillis(7_000);
     assertEquals("etcdserver: no leader", outcomes.getLast());
   }
 
   @Test
-  void anEtcdLeaderGetsALimitedNumberOfRequestsAtATime() {
-    addLeaderTwo();
-    follow(2);
-    List<PeerCalls.Answer> open = new ArrayList<>();
-    forwarder =
-        (_, path, _, _, answer) -> {
-          if (!path.equals(LeaseRoutes.KEEP_ALIVE)) {
-            answer.done(404, new byte[0]);
-          } else {
-            open.add(answer);
-          }
-        };
-    for (int i = 0; i < 1_000; i++) {
+  void keepAlivesShareTheNextRequestWhichNamesEachLeaseOnce() {
+    followSilentLeader();
+    int inFlight = RemoteLeader.Route.BATCH.maxInFlight;
+    for (int i = 0; i < inFlight + 10; i++) {
       keepAlive(1);
     }
+    for (int id = 2; id <= LeaseMessages.MAX_BATCH_LEASES + 1; id++) {
+      keepAlive(id);
+    }
+    List<Integer> sizes = new ArrayList<>();
+    while (!open.isEmpty()) {
+      assertTrue(open.size() <= inFlight);
+      Post post = open.removeFirst();
+      sizes.add(post.body().length / Long.BYTES);
+      post.answer().done(200, batchResponse(post.body(), _ -> 30L));
+    }
+    assertEquals(List.of(1, 1, 1, 1, LeaseMessages.MAX_BATCH_LEASES, 1), sizes);
+    assertEquals(inFlight + 10 + LeaseMessages.MAX_BATCH_LEASES, outcomes.size());
+  }
+
+  @Test
+  void eachCodeOfABatchHasItsOutcome() {
+    addLeaderTwo();
+    follow(2);
+    forwarder = (_, _, body, _, answer) -> answer.done(200, body);
+    keepAlive(-1);
+    keepAlive(-2);
+    keepAlive(20);
+    assertEquals(List.of("not found", "ttl 20"), outcomes);
+    leaderRenewsAll();
+    passMillis(1);
+    assertEquals("ttl 30", outcomes.getLast());
+  }
+
+  @Test
+  void aForwardedRenewalCountsFromItsRequest() {
+    followSilentLeader();
+    List<LeaseOutcome<Renewal>> received = new ArrayList<>();
+    long sentNanos = machine.nanos.get();
+    renewals.keepAlive(1, received::add);
+    passMillis(900);
+    open.getFirst().answer().done(200, LeaseMessages.batch(List.of(30L)));
+    assertEquals(List.of(new LeaseOutcome.Found<>(new Renewal(30, sentNanos))), received);
+  }
+
+  @Test
+  void aLeaderWithoutBatchesGetsALimitedNumberOfRequestsAtATime() {
+    addLeaderTwo();
+    follow(2);
+    forwarder =
+        (_, path, body, _, answer) -> {
+          if (path.equals(LeaseRoutes.KEEP_ALIVE)) {
+            open.add(new Post(body, answer));
+          } else {
+            answer.done(404, new byte[0]);
+          }
+        };
+    for (int id = 1; id <= 1_000; id++) {
+      keepAlive(id);
+    }
+    passMillis(1);
     for (int left = 1_000; left > 0; left--) {
-      assertEquals(Math.min(left, RenewalBatches.MAX_ALONE), open.size());
-      open.removeFirst().done(200, PeerAnswers.keepAlive(1, 30));
-      var _ = machine.timers.doWork();
+      assertEquals(Math.min(left, RemoteLeader.Route.ETCD.maxInFlight), open.size());
+      open.removeFirst().answer().done(200, LeaseMessages.keepAliveResponse(1, 30));
     }
     assertEquals(Collections.nCopies(1_000, "ttl 30"), outcomes);
+    assertEquals(1_001, posts.size());
+    keepAlive(1);
+    // LEASE-92
+    open.removeFirst().answer().done(404, new byte[0]);
+    assertEquals("not found", outcomes.getLast());
   }
 
   /// The two ends of a forward, joined without a network.
@@ -365,58 +476,36 @@ class LeaseRenewalsTest {
     lead();
     grant(7, 60);
     byte[] keepAlive = LeaseKeepAliveRequest.newBuilder().setID(7).build().toByteArray();
-    renewals.serveKeepAlive(keepAlive, this::record);
+    serve(LeaseRoutes.KEEP_ALIVE, keepAlive);
     assertEquals("200", outcomes.getLast());
     assertEquals(60, LeaseKeepAliveResponse.parseFrom(lastBody).getTTL());
-    renewals.serveKeepAlive(
-        LeaseKeepAliveRequest.newBuilder().setID(8).build().toByteArray(), this::record);
+    serve(
+        LeaseRoutes.KEEP_ALIVE, LeaseKeepAliveRequest.newBuilder().setID(8).build().toByteArray());
     assertEquals("404", outcomes.getLast());
-    renewals.serveKeepAlive(new byte[] {-1}, this::record);
+    serve(LeaseRoutes.KEEP_ALIVE, new byte[] {-1});
     assertEquals("400", outcomes.getLast());
     byte[] query =
         LeaseInternalRequest.newBuilder()
             .setLeaseTimeToLiveRequest(LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true))
             .build()
             .toByteArray();
-    renewals.serveInternal(query, this::record);
+    serve(LeaseRoutes.INTERNAL, query);
     assertEquals("200", outcomes.getLast());
     assertEquals(
         60, LeaseInternalResponse.parseFrom(lastBody).getLeaseTimeToLiveResponse().getGrantedTTL());
     // A follower of etcd's ends by a panic without it.
     assertTrue(LeaseInternalResponse.parseFrom(lastBody).getLeaseTimeToLiveResponse().hasHeader());
     machine.raft.committed(machine.applier.appliedIndex() + 1);
-    renewals.serveInternal(query, this::record);
+    serve(LeaseRoutes.INTERNAL, query);
     machine.advance(Machine.SECOND);
     // LEASE-91
     assertEquals("408", outcomes.getLast());
     machine.raft.committed(machine.applier.appliedIndex());
     follow(2);
-    renewals.serveInternal(query, this::record);
+    serve(LeaseRoutes.INTERNAL, query);
     assertEquals("500", outcomes.getLast());
-    renewals.serveKeepAlive(keepAlive, this::record);
+    serve(LeaseRoutes.KEEP_ALIVE, keepAlive);
     assertEquals("400", outcomes.getLast());
-  }
-
-  @Test
-  void aLeaderWithoutWaitingBatchesIsAskedForTheRestAlone() {
-    addLeaderTwo("http://one:2380");
-    follow(2);
-    forwarder =
-        (_, path, body, _, answer) -> {
-          if (path.equals(LeaseRoutes.BATCH)) {
-            answer.done(200, RenewalBatches.answer(body, id -> id == 1 ? 30 : 0));
-          } else {
-            answer.done(404, new byte[0]);
-          }
-        };
-    keepAlive(1);
-    keepAlive(2);
-    assertEquals(List.of("ttl 30", "ttl 0"), outcomes);
-    String batch = "http://one:2380" + LeaseRoutes.BATCH;
-    assertEquals(
-        List.of(
-            batch, batch, "http://one:2380" + LeaseRoutes.WAITING_BATCH, "http://one:2380/leases"),
-        posts);
   }
 
   /// LEASE-53: the overdue lease is not renewed, and the others do not wait for its revoke.
@@ -425,36 +514,42 @@ class LeaseRenewalsTest {
     lead();
     grant(1, 60);
     grant(2, 2);
-    machine.advance(5 * Machine.SECOND);
-    machine.raft.lastTickNanos = machine.nanos.get();
-    byte[] ids = ByteBuffer.allocate(24).putLong(2).putLong(1).putLong(9).array();
-    renewals.serveBatch(ids, this::record);
-    assertArrayEquals(ByteBuffer.allocate(24).putLong(8, 60).array(), lastBody);
+    passMillis(3_000);
+    assertEquals(List.of(-1L, 60L, -2L), serveBatch("/members/waiting-renewals", 2L, 1L, 9L));
     assertEquals(60, machine.lessor.timeToLive(1, false).remainingSeconds());
-    assertEquals(1, renewals.renewedTotal());
-    renewals.serveBatch(new byte[7], this::record);
+    // A follower before release 0.4.0 would pass a negative number on as the TTL.
+    assertEquals(List.of(0L, 60L, 0L), serveBatch("/members/renewals", 2L, 1L, 9L));
     follow(2);
-    renewals.serveBatch(ids, this::record);
-    assertEquals(List.of("200", "400", "400"), outcomes);
+    assertEquals(List.of(-1L), serveBatch(LeaseRoutes.BATCH, 1L));
+    serve(LeaseRoutes.BATCH, new byte[7]);
+    assertEquals(List.of("200", "200", "200", "400"), outcomes);
   }
 
-  private byte[] lastBody = new byte[0];
-
-  private void record(int status, byte[] body) {
-    outcomes.add("" + status);
-    lastBody = body;
-  }
-
+  /// LEASE-50
   @Test
-  void expiryRevokesThroughTheLog() {
-    LeaseExpirer expirer =
-        new LeaseExpirer(
+  void aStalledApplyLoopFailsOnlyTheUnknownLeasesOfABatch() {
+    lead();
+    grant(1, 60);
+    machine.raft.committed(machine.applier.appliedIndex() + 1);
+    assertEquals(List.of(60L), serveBatch(LeaseRoutes.BATCH, 1L));
+    serve(LeaseRoutes.BATCH, LeaseMessages.batch(List.of(1L, 9L)));
+    passMillis(1_000);
+    assertEquals(List.of(60L, -1L), LeaseMessages.numbers(lastBody));
+  }
+
+  private void startExpirer() {
+    new LeaseExpirer(
             machine.lessor,
             leadership,
             machine.proposer,
             () -> machine.state.auth().current().member(),
-            7 * Machine.SECOND);
-    expirer.start(machine.timers);
+            7 * Machine.SECOND)
+        .start(machine.timers);
+  }
+
+  @Test
+  void expiryRevokesThroughTheLog() {
+    startExpirer();
     lead();
     for (int id = 1; id <= 2_000; id++) {
       grant(id, 2);
@@ -481,36 +576,17 @@ class LeaseRenewalsTest {
   }
 
   @Test
-  void theResponseOfASlowLeaderCounts() {
-    addLeaderTwo();
-    follow(2);
-    forwarder =
-        (_, _, body, nanos, answer) ->
-            machine.timers.after(
-                Math.min(nanos, 4 * Machine.SECOND),
-                () ->
-                    answer.done(
-                        nanos > 4 * Machine.SECOND ? 200 : 0,
-                        RenewalBatches.answer(body, _ -> 30)));
-    keepAlive(1);
-    machine.advance(4 * Machine.SECOND);
-    assertEquals(List.of("ttl 30"), outcomes);
-  }
-
-  @Test
-  void aNewTermEndsTheWaitForTheOldLeader() {
-    addLeaderTwo();
-    follow(2);
-    List<PeerCalls.Answer> hanging = new ArrayList<>();
-    forwarder = (_, _, _, _, answer) -> hanging.add(answer);
-    keepAlive(1);
-    keepAlive(2);
-    forwarder = (_, _, body, _, answer) -> answer.done(200, RenewalBatches.answer(body, _ -> 30));
+  void aNewLeaderEndsTheWaitForTheOldOne() {
+    followSilentLeader();
+    for (int id = 1; id <= 10; id++) {
+      keepAlive(id);
+    }
+    leaderRenewsAll();
     machine.raft.follow(2, 4);
-    machine.advance(Machine.SECOND / 4);
-    machine.advance(Machine.SECOND / 20);
-    hanging.getFirst().done(200, ByteBuffer.allocate(8).putLong(99).array());
-    assertEquals(List.of("ttl 30", "ttl 30"), outcomes);
+    renewals.leaderChanged();
+    passMillis(2);
+    open.getFirst().answer().done(200, LeaseMessages.batch(List.of(99L)));
+    assertEquals(Collections.nCopies(10, "ttl 30"), outcomes);
   }
 
   @Test
@@ -526,52 +602,5 @@ class LeaseRenewalsTest {
     machine.reads.onReadState(
         new ReadState(machine.applier.appliedIndex(), machine.raft.readIndexes.getLast()));
     assertEquals(List.of("ttl 10"), outcomes);
-  }
-
-  @Test
-  void aWaitingBatchIsAnsweredWhenTheCheckpointIsReset() {
-    new LeaseCheckpointer(machine.lessor, leadership, machine.proposer, () -> true, 1 << 20)
-        .start(machine.timers);
-    lead();
-    grant(1, 60);
-    machine.advance(30 * Machine.SECOND);
-    machine.run();
-    renewals.serveWaitingBatch(ByteBuffer.allocate(16).putLong(1).putLong(9).array(), this::record);
-    assertEquals(List.of(), outcomes);
-    machine.run();
-    assertArrayEquals(
-        ByteBuffer.allocate(16).putLong(60).putLong(RenewalBatches.NOT_FOUND).array(), lastBody);
-  }
-
-  @Test
-  void aFollowerNeedsNoRequestForEachLeaseThatWaits() {
-    addLeaderTwo();
-    follow(2);
-    forwarder =
-        (_, path, body, _, answer) ->
-            answer.done(
-                200,
-                RenewalBatches.answer(
-                    body,
-                    id ->
-                        path.equals(LeaseRoutes.BATCH)
-                            ? 0
-                            : id == 1 ? 30 : RenewalBatches.NOT_FOUND));
-    keepAlive(1);
-    keepAlive(2);
-    assertEquals(List.of("ttl 30", "ttl 0"), outcomes);
-    assertTrue(posts.stream().noneMatch(post -> post.endsWith(LeaseRoutes.KEEP_ALIVE)));
-  }
-
-  @Test
-  void aSlowRevokeHoldsUpAWaitingBatchOnlyForAnElectionTimeout() {
-    lead();
-    grant(1, 60);
-    grant(2, 2);
-    machine.advance(5 * Machine.SECOND);
-    renewals.serveWaitingBatch(ByteBuffer.allocate(16).putLong(1).putLong(2).array(), this::record);
-    machine.advance(Machine.SECOND);
-    assertArrayEquals(
-        ByteBuffer.allocate(16).putLong(60).putLong(RenewalBatches.FAILED).array(), lastBody);
   }
 }

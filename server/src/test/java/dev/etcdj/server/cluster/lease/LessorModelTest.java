@@ -140,7 +140,7 @@ class LessorModelTest {
         (id, lease) -> {
           if (lease.renewalsLeft > 0 && lease.nextRenewal <= now) {
             mayBeRenewed(lease);
-            leader.lessor.renew(id, (outcome, _) -> answered(lease, outcome));
+            answered(lease, leader.lessor.renew(id));
           }
         });
   }
@@ -150,9 +150,8 @@ class LessorModelTest {
     lease.silentSince = now;
   }
 
-  private void answered(Expected lease, Lessor.Renewed outcome) {
-    mayBeRenewed(lease);
-    if (outcome == Lessor.Renewed.RENEWED) {
+  private void answered(Expected lease, LeaseOutcome<Renewal> outcome) {
+    if (outcome instanceof LeaseOutcome.Found) {
       lease.earliest = now + lease.ttl;
       lease.nextRenewal = now + lease.period;
       lease.renewalsLeft--;
@@ -180,7 +179,7 @@ class LessorModelTest {
       leader.lessor.checkpointsEnded(proposed, true);
     }
     leader.lessor.checkpointShortLeases(checkpoints);
-    proposed = leader.lessor.takeCheckpoints(LEASES, false);
+    proposed = leader.lessor.takeCheckpoints(LEASES);
     for (Lease checkpoint : proposed) {
       Expected lease = model.get(checkpoint.getID());
       assertTrue(checkpoints, "a short lease was checkpointed in a mixed cluster");

@@ -16,7 +16,6 @@ import dev.etcdj.proto.leasepb.Lease;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.raft.Role;
-import dev.etcdj.server.cluster.lease.Lessor.Renewed;
 import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.statemachine.state.LeaseStore;
 import java.util.ArrayList;
@@ -65,9 +64,12 @@ class LessorTest {
   }
 
   private String renew(long id) {
-    List<String> outcome = new ArrayList<>();
-    lessor.renew(id, (renewed, ttl) -> outcome.add(renewed + " " + ttl));
-    return outcome.isEmpty() ? "waits" : outcome.getFirst();
+    return switch (lessor.renew(id)) {
+      case LeaseOutcome.Found(Renewal renewal) -> "RENEWED " + renewal.ttlSeconds();
+      case LeaseOutcome.NotFound() -> "NOT_FOUND";
+      case LeaseOutcome.Unavailable(RpcError why) ->
+          why == RpcError.NOT_PRIMARY_LESSOR ? "NOT_PRIMARY" : "waits";
+    };
   }
 
   private static RpcError refused(Runnable call) {
@@ -103,7 +105,7 @@ class LessorTest {
     nanos.addAndGet(100 * SECOND);
     assertFalse(lessor.hasOverdue());
     assertEquals(List.of(), lessor.takeOverdue(10, SECOND));
-    assertEquals("NOT_PRIMARY 0", renew(1));
+    assertEquals("NOT_PRIMARY", renew(1));
     // LEASE-75: full TTL and an election timeout from the promotion on.
     lead(3);
     nanos.addAndGet(11 * SECOND - 1);
@@ -167,18 +169,9 @@ class LessorTest {
     // LEASE-53, LEASE-62: overdue, alive until revoked.
     assertTrue(leases.exists(1));
     assertEquals(0, lessor.timeToLive(1, false).remainingSeconds());
-    List<Renewed> outcomes = new ArrayList<>();
-    lessor.renew(1, (renewed, _) -> outcomes.add(renewed));
-    assertEquals(List.of(), outcomes);
+    assertEquals("waits", renew(1));
     inUnit(unit -> leases.remove(1, unit));
-    assertEquals(List.of(Renewed.NOT_FOUND), outcomes);
-    assertEquals("NOT_FOUND 0", renew(1));
-    // Demotion sends a waiting renewal to the next leader.
-    inUnit(unit -> leases.grant(2, 2, unit));
-    nanos.addAndGet(3 * SECOND);
-    lessor.renew(2, (renewed, _) -> outcomes.add(renewed));
-    lessor.leadershipChanged(view(false, 2));
-    assertEquals(List.of(Renewed.NOT_FOUND, Renewed.NOT_PRIMARY), outcomes);
+    assertEquals("NOT_FOUND", renew(1));
   }
 
   @Test
@@ -186,20 +179,20 @@ class LessorTest {
     lessor.leadershipChanged(view(true, 5));
     lessor.leadershipChanged(view(false, 5));
     assertFalse(lessor.termBegan(5));
-    assertFalse(lessor.isPrimary());
+    assertEquals("NOT_PRIMARY", renew(1));
     // Won again before apply got to the first term's entry.
     lessor.leadershipChanged(view(true, 7));
     assertFalse(lessor.termBegan(5));
-    assertFalse(lessor.isPrimary());
+    assertEquals("NOT_PRIMARY", renew(1));
     assertTrue(lessor.termBegan(7));
-    assertTrue(lessor.isPrimary());
+    assertEquals("NOT_FOUND", renew(1));
     // Straight from one term to the next.
     lessor.leadershipChanged(view(true, 8));
-    assertFalse(lessor.isPrimary());
+    assertEquals("NOT_PRIMARY", renew(1));
   }
 
   private String takeCheckpoints(int max) {
-    List<Lease> taken = lessor.takeCheckpoints(max, false);
+    List<Lease> taken = lessor.takeCheckpoints(max);
     inUnit(
         unit ->
             taken.forEach(
@@ -318,9 +311,18 @@ class LessorTest {
   @Test
   void aLongLeaseRunsDownUnderLeadersThatLastLessThanAThirdOfIt() {
     leadWithLease(3_600);
+    assertEquals("RENEWED 3600", renew(1));
     assertEquals("", run(600));
     failOver(2, 0);
     assertEquals("1:3301 1:3001", run(600));
+  }
+
+  /// LEASE-81
+  @Test
+  void aLeaseThatWasNeverRenewedIsCheckpointedAfterFiveMinutes() {
+    leadWithLease(3_600);
+    assertEquals("", run(299));
+    assertEquals("1:3300", run(1));
   }
 
   @Test
@@ -338,13 +340,11 @@ class LessorTest {
   void aRenewalWaitsForTheResetAndTheLeaseLivesMeanwhile() {
     leadWithLease(60);
     run(59);
-    List<Renewed> outcomes = new ArrayList<>();
-    lessor.renew(1, (outcome, _) -> outcomes.add(outcome));
+    assertEquals("waits", renew(1));
     nanos.addAndGet(2 * SECOND);
-    assertEquals(List.of(), outcomes);
     assertEquals(List.of(), lessor.takeOverdue(1, SECOND));
     assertEquals("1:0", takeCheckpoints(10));
-    assertEquals(List.of(Renewed.RENEWED), outcomes);
+    assertEquals("RENEWED 60", renew(1));
     failOver(2, 0);
     assertEquals(61, secondsLeft());
   }
@@ -353,11 +353,9 @@ class LessorTest {
   void aCheckpointThatHasTimedOutMayStillCommit() {
     leadWithLease(60);
     nanos.addAndGet(30 * SECOND);
-    List<Lease> taken = lessor.takeCheckpoints(10, false);
-    List<Renewed> outcomes = new ArrayList<>();
-    lessor.renew(1, (outcome, _) -> outcomes.add(outcome));
+    List<Lease> taken = lessor.takeCheckpoints(10);
+    assertEquals("waits", renew(1));
     lessor.checkpointsEnded(taken, false);
-    assertEquals(List.of(Renewed.NOT_PRIMARY), outcomes);
     assertEquals("waits", renew(1));
     assertEquals("1:0", takeCheckpoints(10));
     assertEquals("RENEWED 60", renew(1));
@@ -367,7 +365,7 @@ class LessorTest {
   void aCheckpointDoesNotShortenANewLeaseWithTheSameId() {
     leadWithLease(60);
     nanos.addAndGet(50 * SECOND);
-    assertEquals(1, lessor.takeCheckpoints(10, false).size());
+    assertEquals(1, lessor.takeCheckpoints(10).size());
     inUnit(unit -> leases.remove(1, unit));
     inUnit(unit -> leases.grant(1, 60, unit));
     assertTrue(lessor.hasResetsDue());
@@ -485,15 +483,5 @@ class LessorTest {
         }
       }
     }
-  }
-
-  @Test
-  void aLeaderThatStoodStillPostponesOnlyTheFirstCheckpoint() {
-    leadWithLease(60);
-    nanos.addAndGet(23 * SECOND);
-    assertEquals(List.of(), lessor.takeCheckpoints(10, true));
-    assertEquals("1:36", run(1));
-    nanos.addAndGet(6 * SECOND);
-    assertEquals(30, lessor.takeCheckpoints(10, true).getFirst().getRemainingTTL());
   }
 }

@@ -84,8 +84,8 @@ final class Mutants {
           Mutant.of(
               "let a deposed leader expire a lease",
               SERVER + "cluster/lease/Lessor.java",
-              "        ledTerm = 0;\n        stranded = demote();\n",
-              "        ledTerm = 0;\n",
+              "!= ledTerm)) {\n      ledTerm = 0;\n      demote();\n",
+              "!= ledTerm)) {\n      ledTerm = 0;\n",
               SERVER + "cluster/lease/LeaseExpirer.java",
               "leadership.confirm(this::revokeOverdue, () -> {});",
               "revokeOverdue();"),

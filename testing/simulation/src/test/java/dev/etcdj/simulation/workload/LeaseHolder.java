@@ -6,8 +6,8 @@ import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
-import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.cluster.lease.LeaseRenewals;
+import dev.etcdj.server.cluster.lease.LeaseOutcome;
+import dev.etcdj.server.cluster.lease.Renewal;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.simulation.world.World;
 import java.util.SplittableRandom;
@@ -113,22 +113,7 @@ final class LeaseHolder extends Client {
         3_000 * MILLI,
         FAILED,
         (member, answer) ->
-            member
-                .services()
-                .leases()
-                .keepAlive(
-                    lease,
-                    new LeaseRenewals.KeepAliveCallback() {
-                      @Override
-                      public void renewed(long ttlSeconds) {
-                        answer.accept(ttlSeconds);
-                      }
-
-                      @Override
-                      public void failed(EtcdException why) {
-                        answer.accept(FAILED);
-                      }
-                    }),
+            member.services().leases().keepAlive(lease, outcome -> answer.accept(ttlOf(outcome))),
         ttl -> {
           if (ttl != null && ttl > 0) {
             world.stats().renewals++;
@@ -144,6 +129,14 @@ final class LeaseHolder extends Client {
                     200 * MILLI + random.nextLong((renewsLate ? 6_000 : 700) * MILLI), this::renew);
           }
         });
+  }
+
+  private static long ttlOf(LeaseOutcome<Renewal> outcome) {
+    return switch (outcome) {
+      case LeaseOutcome.Found(Renewal renewal) -> renewal.ttlSeconds();
+      case LeaseOutcome.NotFound() -> 0;
+      case LeaseOutcome.Unavailable(_) -> FAILED;
+    };
   }
 
   private void letGo() {
