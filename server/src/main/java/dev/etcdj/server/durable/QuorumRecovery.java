@@ -13,6 +13,7 @@ import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
 import dev.etcdj.server.durable.snapshot.DemandingCommit;
+import dev.etcdj.server.durable.snapshot.LeaseCheckpoints;
 import dev.etcdj.server.membership.PeerDirectory;
 import dev.etcdj.server.statemachine.state.AlarmStore;
 import dev.etcdj.server.statemachine.state.ClusterMembership;
@@ -104,6 +105,7 @@ final class QuorumRecovery {
 
   private WalRecovery raiseRevision(WalRecovery log, long applied) {
     long revision = apply(log, applied);
+    LeaseCheckpoints.removeAll(backend);
     RestoredDataDir.bumpTo(revision, revisions.above(Math.max(revision, mark.read())), backend);
     commit();
     WalSnapshot begin = log.snapshot();

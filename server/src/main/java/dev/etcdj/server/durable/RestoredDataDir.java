@@ -10,6 +10,7 @@ import dev.etcdj.mvcc.schema.RevisionKey;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.HardState;
 import dev.etcdj.server.config.StorageConfig;
+import dev.etcdj.server.durable.snapshot.LeaseCheckpoints;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.statemachine.state.ClusterMembership;
@@ -63,7 +64,8 @@ public final class RestoredDataDir implements AutoCloseable {
     return parts;
   }
 
-  /// Gives the store the members of the new cluster, and their common place in the log.
+  /// Gives the store the members of the new cluster, and their common place in the log. Its
+  /// leases start with their full TTL.
   ///
   /// @param bump how much the revision grows, the history up to there being compacted, so that
   ///     clients which have seen newer revisions than the backup's notice; 0: not at all
@@ -75,6 +77,7 @@ public final class RestoredDataDir implements AutoCloseable {
     }
     Meta.putApplied(batch, members.size(), TERM);
     batch.publish();
+    LeaseCheckpoints.removeAll(backend);
     if (bump > 0) {
       long latest = OfflineKeys.open(backend).revision();
       bumpTo(latest, latest + bump, backend);

@@ -52,7 +52,7 @@ record PeerLink(Supplier<Replica> replica, SnapshotTransfers snapshots, Runnable
 
   @Override
   public CompletableFuture<SnapshotSource> openSnapshot() {
-    return snapshots.open();
+    return snapshots.openForFollower();
   }
 
   @Override

@@ -21,8 +21,13 @@ record SnapshotTransfers(
     MemberMetrics metrics,
     LongSupplier nanoClock) {
 
-  /// Opens a snapshot of the applied state, for a follower or a backup.
+  /// Opens a snapshot of the applied state, for a client that saves a backup.
   CompletableFuture<SnapshotSource> open() {
+    return timed(() -> taker.get().takeToSave(folder, SnapshotTransfers::startWalk));
+  }
+
+  /// Opens one for a follower.
+  CompletableFuture<SnapshotSource> openForFollower() {
     return timed(() -> taker.get().takeToSend(folder, SnapshotTransfers::startWalk));
   }
 

@@ -142,7 +142,7 @@ public final class BackupRestore {
         restored = store.restore();
         store.replay().close();
         try (ReadView view = store.backend().read()) {
-          StoreSnapshot.copy(view, BboltWriter.create(made));
+          StoreSnapshot.copyForRestore(view, BboltWriter.create(made));
         }
         store.commit();
       }

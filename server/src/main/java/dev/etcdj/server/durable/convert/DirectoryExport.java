@@ -13,7 +13,6 @@ import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.mvcc.bbolt.BboltWriter;
 import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.proto.check.StorageException;
-import dev.etcdj.proto.leasepb.Lease;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.server.config.StorageConfig;
 import dev.etcdj.server.durable.DataDir;
@@ -21,6 +20,7 @@ import dev.etcdj.server.durable.RefetchMark;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.StoreMap;
 import dev.etcdj.server.durable.snapshot.BackgroundSync;
+import dev.etcdj.server.durable.snapshot.LeaseCheckpoints;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.SnapshotInstall;
 import dev.etcdj.server.membership.V2Store;
@@ -41,7 +41,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -144,20 +143,11 @@ public final class DirectoryExport {
         }
         try (ReadView view = backend.read()) {
           StoreRows rows = StoreRows.of(view);
-          clearLeaseCheckpoints(rows);
+          rows.edit(Bucket.LEASE).replaceAll((_, row) -> LeaseCheckpoints.removeFrom(row));
           convert(rows, log);
         }
         ConversionFiles.removeUnused(dir, "{db-lock,db-owner,watermarks}");
       }
-    }
-  }
-
-  /// With its default feature gates etcd never resets a checkpoint. Each keepalive would then
-  /// renew the lease only by the remaining TTL, and it could expire under a client that renews it.
-  private static void clearLeaseCheckpoints(StoreRows rows) throws IOException {
-    for (Map.Entry<byte[], byte[]> row : rows.edit(Bucket.LEASE).entrySet()) {
-      Lease lease = Lease.parseFrom(row.getValue());
-      row.setValue(lease.toBuilder().clearRemainingTTL().build().toByteArray());
     }
   }
 

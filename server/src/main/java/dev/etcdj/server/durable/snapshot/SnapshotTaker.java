@@ -42,7 +42,19 @@ public final class SnapshotTaker {
   public CompletableFuture<SnapshotSource> takeToSend(Path folder, Executor writer) {
     return take()
         .thenApplyAsync(
-            taken -> StreamedSnapshot.begin(folder, taken, PATIENCE_NANOS, writer), writer);
+            taken ->
+                StreamedSnapshot.begin(folder, taken, StoreSnapshot::copy, PATIENCE_NANOS, writer),
+            writer);
+  }
+
+  /// As [#takeToSend], for a client that saves a backup: without the [LeaseCheckpoints].
+  public CompletableFuture<SnapshotSource> takeToSave(Path folder, Executor writer) {
+    return take()
+        .thenApplyAsync(
+            taken ->
+                StreamedSnapshot.begin(
+                    folder, taken, StoreSnapshot::copyForRestore, PATIENCE_NANOS, writer),
+            writer);
   }
 
   /// As [#takeToSend], for a member of etcd-j: the values stay compressed.

@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.function.BiConsumer;
+import java.util.function.UnaryOperator;
 
 /// The store as of one applied entry, written into a file that is deleted when it was sent.
 public final class StoreSnapshot implements SnapshotSource {
@@ -94,10 +95,21 @@ public final class StoreSnapshot implements SnapshotSource {
 
   /// Gives `writer` all that `view` shows, and closes it.
   public static void copy(ReadView view, BboltWriter writer) {
+    copy(view, writer, UnaryOperator.identity());
+  }
+
+  /// As [#copy(ReadView, BboltWriter)], without the [LeaseCheckpoints].
+  public static void copyForRestore(ReadView view, BboltWriter writer) {
+    copy(view, writer, LeaseCheckpoints::removeFrom);
+  }
+
+  private static void copy(ReadView view, BboltWriter writer, UnaryOperator<byte[]> leaseRow) {
     try (writer) {
       for (Bucket bucket : Bucket.values()) {
         writer.bucket(bucket.text());
-        if (bucket != Bucket.KEY) {
+        if (bucket == Bucket.LEASE) {
+          forEachRow(view, bucket, (key, row) -> writer.put(key, leaseRow.apply(row)));
+        } else if (bucket != Bucket.KEY) {
           forEachRow(view, bucket, writer::put);
         } else if (writer.measures()) {
           measureKeys(view, writer);

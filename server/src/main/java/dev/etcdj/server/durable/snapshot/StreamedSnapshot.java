@@ -9,6 +9,7 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 
 /// The store as of one applied entry, as a bbolt file that is made while it is sent. Gigabytes
 /// written to the disk would hold up the syncs of the log (bench case `snapshot`), so that happens
@@ -29,18 +30,23 @@ final class StreamedSnapshot implements SnapshotSource {
 
   /// Blocks for the first walk. The view is closed after the second, or a failure.
   ///
+  /// @param copy makes one walk, as [StoreSnapshot#copy] does
   /// @param patienceNanos see [Spool]
   /// @param maker runs the second walk, on another thread
   /// @throws StorageException when the store cannot be read
   static StreamedSnapshot begin(
-      Path folder, AppliedSnapshot taken, long patienceNanos, Executor maker) {
+      Path folder,
+      AppliedSnapshot taken,
+      BiConsumer<ReadView, BboltWriter> copy,
+      long patienceNanos,
+      Executor maker) {
     ReadView view = taken.view();
     Path file = StoreSnapshot.fileIn(folder, taken.metadata(), view);
     try {
-      Outline outline = Outline.of(view, file);
+      Outline outline = Outline.of(view, file, copy);
       Spool spool = Spool.of(folder, taken, patienceNanos);
       var snapshot = new StreamedSnapshot(taken.metadata(), outline, spool);
-      maker.execute(() -> snapshot.make(view, file));
+      maker.execute(() -> snapshot.make(view, file, copy));
       return snapshot;
     } catch (RuntimeException | Error failure) {
       view.close();
@@ -53,7 +59,7 @@ final class StreamedSnapshot implements SnapshotSource {
     private byte[] head = {};
     private long bytes;
 
-    static Outline of(ReadView view, Path file) {
+    static Outline of(ReadView view, Path file, BiConsumer<ReadView, BboltWriter> copy) {
       Outline outline = new Outline();
       BboltWriter writer =
           BboltWriter.measuring(
@@ -62,15 +68,15 @@ final class StreamedSnapshot implements SnapshotSource {
                 outline.head = new byte[slice.remaining()];
                 slice.get(outline.head);
               });
-      StoreSnapshot.copy(view, writer);
+      copy.accept(view, writer);
       outline.bytes = writer.bytes();
       return outline;
     }
   }
 
-  private void make(ReadView view, Path file) {
+  private void make(ReadView view, Path file, BiConsumer<ReadView, BboltWriter> copy) {
     try (view) {
-      StoreSnapshot.copy(view, new BboltWriter(file, this::passOn));
+      copy.accept(view, new BboltWriter(file, this::passOn));
       spool.complete();
     } catch (RuntimeException | Error failure) {
       spool.end(new IOException(failure.getMessage(), failure));

@@ -177,7 +177,8 @@ class PackedSnapshotTest {
     assertArrayEquals(expected, installed(packed));
     assertTrue(packed.length < expected.length / 2, packed.length + " of " + expected.length);
     var taken = new AppliedSnapshot(STATE, store.openSlicedView());
-    assertArrayEquals(expected, bytesOf(StreamedSnapshot.begin(folder, taken, 0, maker)));
+    assertArrayEquals(
+        expected, bytesOf(StreamedSnapshot.begin(folder, taken, StoreSnapshot::copy, 0, maker)));
   }
 
   @Test

@@ -3,13 +3,17 @@ package dev.etcdj.server.durable.snapshot;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.mvcc.backend.WriteBatch;
+import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.mvcc.schema.RevisionKey;
+import dev.etcdj.mvcc.schema.RowKeys;
+import dev.etcdj.proto.leasepb.Lease;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Snapshot;
@@ -86,9 +90,33 @@ class StreamedSnapshotTest {
     assertThrows(IOException.class, () -> receive(source));
   }
 
+  /// LEASE-4
+  @Test
+  void aBackupHasNoLeaseCheckpointsAndAFollowersCopyHasThem(@TempDir Path files)
+      throws IOException {
+    Lease lease = Lease.newBuilder().setID(7).setTTL(30).setRemainingTTL(9).build();
+    WriteBatch batch = backend.begin();
+    batch.put(Bucket.LEASE, RowKeys.lease(7), lease.toByteArray());
+    batch.publish();
+    assertEquals(lease, firstLease(begin(folder, PATIENT), files.resolve("follower")));
+    var taken = new AppliedSnapshot(STATE, backend.read());
+    var backup =
+        StreamedSnapshot.begin(folder, taken, StoreSnapshot::copyForRestore, PATIENT, maker);
+    assertEquals(
+        lease.toBuilder().clearRemainingTTL().build(), firstLease(backup, files.resolve("backup")));
+  }
+
+  private Lease firstLease(SnapshotSource source, Path file) throws IOException {
+    try (BboltReader reader = BboltReader.open(Files.write(file, receive(source)))) {
+      BboltReader.Cursor leases = reader.cursor(Bucket.LEASE.text());
+      assertTrue(leases.next());
+      return Lease.parseFrom(leases.value());
+    }
+  }
+
   private SnapshotSource begin(Path in, long patienceNanos) {
     return StreamedSnapshot.begin(
-        in, new AppliedSnapshot(STATE, backend.read()), patienceNanos, maker);
+        in, new AppliedSnapshot(STATE, backend.read()), StoreSnapshot::copy, patienceNanos, maker);
   }
 
   private void writeAllRowsAnew() {
