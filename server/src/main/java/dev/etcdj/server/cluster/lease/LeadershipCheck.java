@@ -5,24 +5,16 @@ import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.consensus.read.LinearizableReads;
 import dev.etcdj.server.consensus.read.ReadCallback;
-import java.util.function.LongSupplier;
 
 /// Makes sure that this member leads, not only that it did before its disk or process stalled
 /// (LEASE-52), or before the others chose a successor of whom it has not heard.
 public final class LeadershipCheck {
-  private static final int FRESH_TICKS = 3;
-
   private final RaftHandle raft;
   private final LinearizableReads reads;
-  private final LongSupplier nanoClock;
-  private final long freshNanos;
 
-  public LeadershipCheck(
-      RaftHandle raft, LinearizableReads reads, LongSupplier nanoClock, long tickNanos) {
+  public LeadershipCheck(RaftHandle raft, LinearizableReads reads) {
     this.raft = raft;
     this.reads = reads;
-    this.nanoClock = nanoClock;
-    this.freshNanos = FRESH_TICKS * tickNanos;
   }
 
   /// The present term.
@@ -32,7 +24,7 @@ public final class LeadershipCheck {
 
   /// Whether [#confirm] on a leader has to wait for a read-index round.
   boolean needsQuorum() {
-    return nanoClock.getAsLong() - raft.lastTickNanos() > freshNanos || raft.mayHaveSuccessor();
+    return raft.mayHaveSuccessor();
   }
 
   /// Runs one of the two: at once while raft ticks steadily, else after a read-index round.

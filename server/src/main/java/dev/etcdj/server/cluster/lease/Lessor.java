@@ -345,7 +345,7 @@ public final class Lessor implements LeaseListener {
     resetDue = listener;
   }
 
-  /// Sets whether short leases get checkpoints; see [CheckpointSupport]. Any thread.
+  /// Sets whether short leases get checkpoints, which all members must accept. Any thread.
   synchronized void checkpointShortLeases(boolean allowed) {
     checkpoints.includeShortLeases(allowed);
   }

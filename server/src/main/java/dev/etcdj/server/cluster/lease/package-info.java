@@ -6,7 +6,7 @@
 ///
 /// Then read [LeaseExpirer] (proposes an ordinary revoke), [LeaseHandOver] (sends the remaining
 /// times to the next leader), `CheckpointSchedule` and [LeaseCheckpointer] (keep them in the log,
-/// for a leader that dies), and [CheckpointSupport].
+/// for a leader that dies).
 ///
 /// Renewals run on the caller's event loop. Retries and expiry start on the `timers` thread.
 /// Nothing blocks.

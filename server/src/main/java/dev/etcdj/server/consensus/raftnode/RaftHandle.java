@@ -82,8 +82,6 @@ public interface RaftHandle {
   /// than three heartbeat intervals.
   long pausedNanos();
 
-  long lastTickNanos();
-
   /// Whether the loop has stood still, or has offered its leadership to another member, within its
   /// last two election timeouts, or leads and has heard no quorum for nearly one. The others may
   /// have another leader by now, and raft has not had the time to notice.

@@ -589,9 +589,9 @@ public final class RaftLoop implements Agent, RaftHandle {
     return syncStallNanos;
   }
 
-  @Override
-  public long lastTickNanos() {
-    return schedule.nextNanos() - schedule.intervalNanos();
+  /// When the next tick is due. It changes with each tick, which the simulation counts.
+  public long nextTickNanos() {
+    return schedule.nextNanos();
   }
 
   @Override

@@ -35,8 +35,7 @@ final class LeaseTasks {
       PeerStates peers,
       LongSupplier clock) {
     long electionNanos = config.timing().electionNanos();
-    LeadershipCheck leadership =
-        new LeadershipCheck(raft, machine.reads(), clock, config.timing().heartbeatNanos());
+    LeadershipCheck leadership = new LeadershipCheck(raft, machine.reads());
     this.leader =
         new LocalLeader(
             machine.lessor(),

@@ -65,8 +65,7 @@ final class ServiceFixture {
             () -> {},
             () -> {});
     watches.attach(machine.kv);
-    LeadershipCheck leadership =
-        new LeadershipCheck(raft, machine.reads, machine.nanos::get, Machine.SECOND / 10);
+    LeadershipCheck leadership = new LeadershipCheck(raft, machine.reads);
     admission =
         new Admission(
             new Admission.Limits(

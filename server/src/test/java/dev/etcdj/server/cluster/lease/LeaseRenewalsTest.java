@@ -47,8 +47,7 @@ class LeaseRenewalsTest {
   private final List<String> outcomes = new ArrayList<>();
   private final List<String> posts = new ArrayList<>();
   private PeerCalls forwarder = (_, _, _, _, answer) -> answer.done(0, new byte[0]);
-  private final LeadershipCheck leadership =
-      new LeadershipCheck(machine.raft, machine.reads, machine.nanos::get, Machine.SECOND / 10);
+  private final LeadershipCheck leadership = new LeadershipCheck(machine.raft, machine.reads);
   private final LeaseRenewals renewals = renewals(true);
   private final Map<String, PeerServer.Answering> routes = new HashMap<>();
   private final List<Post> open = new ArrayList<>();
@@ -83,7 +82,6 @@ class LeaseRenewalsTest {
   /// Lets time pass in small steps, while the raft loop ticks.
   private void passMillis(int millis) {
     for (int i = 0; i < millis; i++) {
-      machine.raft.lastTickNanos = machine.nanos.get();
       machine.advance(Machine.SECOND / 1_000);
     }
   }
@@ -204,7 +202,7 @@ class LeaseRenewalsTest {
     lead();
     addLeaderTwo();
     grant(1, 10);
-    machine.raft.lastTickNanos = machine.nanos.get() - Machine.SECOND;
+    machine.raft.mayHaveSuccessor = true;
     keepAlive(1);
     // LEASE-52
     assertEquals(List.of(), outcomes);

@@ -30,7 +30,6 @@ public final class ScriptedRaft implements RaftHandle {
   public final List<ProposalListener> listeners = new ArrayList<>();
   public final List<Bytes> held = new ArrayList<>();
   public volatile boolean mayHaveSuccessor;
-  public volatile long lastTickNanos = Long.MAX_VALUE / 2;
   public volatile boolean accept = true;
   public volatile boolean hold;
   public Predicate<ApplyTask> applyLoop = _ -> true;
@@ -177,11 +176,6 @@ public final class ScriptedRaft implements RaftHandle {
   @Override
   public RaftView view() {
     return view;
-  }
-
-  @Override
-  public long lastTickNanos() {
-    return lastTickNanos;
   }
 
   @Override

@@ -66,7 +66,7 @@ final class Elections {
   /// Counts the ticks in which a leader hears from nobody (thesis §6.2).
   private void countSilence(Member member) {
     int number = member.number();
-    long tick = member.replica().raft().lastTickNanos();
+    long tick = member.replica().raft().nextTickNanos();
     if (tick != lastTickNanos[number] && member.isLeader() && world.scenario().members() > 1) {
       lastTickNanos[number] = tick;
       Broken.unless(
