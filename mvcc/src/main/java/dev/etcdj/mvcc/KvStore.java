@@ -216,7 +216,8 @@ public final class KvStore implements AutoCloseable {
   /// thread.
   public long tombstoneBytes(ByteString key, ByteString rangeEnd) {
     long[] bytes = {0};
-    readableState()
+    // A closed store does not refuse, because the delete is applied to its successor.
+    state
         .index()
         .scan(
             IndexRange.of(key, rangeEnd),

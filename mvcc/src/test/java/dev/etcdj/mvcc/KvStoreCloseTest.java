@@ -54,6 +54,7 @@ class KvStoreCloseTest {
     KvStore store = fixture.store;
     store.close();
     store.discardIndex();
+    assertEquals(0, store.tombstoneBytes(ByteString.copyFromUtf8("a"), ByteString.EMPTY));
     assertThrows(EtcdException.class, () -> store.range(EVERYTHING));
     assertThrows(EtcdException.class, () -> store.openRange(EVERYTHING, Long.MAX_VALUE));
     assertThrows(EtcdException.class, () -> store.hash(0));
