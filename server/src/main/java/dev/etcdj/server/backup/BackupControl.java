@@ -1,7 +1,7 @@
 package dev.etcdj.server.backup;
 
 import dev.etcdj.proto.etcdjpb.BackupResponse;
-import dev.etcdj.server.api.service.BackupOperations;
+import dev.etcdj.server.api.service.backup.BackupOperations;
 import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.upload.BackupHealth;
 import dev.etcdj.server.backup.upload.BackupUploader;

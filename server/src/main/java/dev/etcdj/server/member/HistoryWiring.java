@@ -3,7 +3,7 @@ package dev.etcdj.server.member;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.etcdjpb.BackupResponse;
-import dev.etcdj.server.api.service.InspectOperations;
+import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.consensus.peer.HttpPeerTransport;
 import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.DataDir;

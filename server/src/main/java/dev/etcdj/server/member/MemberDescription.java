@@ -2,7 +2,7 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.proto.etcdjpb.CertificateInfo;
 import dev.etcdj.proto.etcdjpb.DescribeResponse;
-import dev.etcdj.server.api.service.StatusReporter;
+import dev.etcdj.server.api.service.maintenance.StatusReporter;
 import dev.etcdj.server.config.CompactionConfig.Auto;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;

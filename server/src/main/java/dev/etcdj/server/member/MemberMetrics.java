@@ -9,7 +9,7 @@ import dev.etcdj.raft.message.ReadConfirmation;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.memory.MemoryBudget;
-import dev.etcdj.server.api.service.ServiceContext;
+import dev.etcdj.server.api.pipeline.ServiceContext;
 import dev.etcdj.server.consensus.raftnode.RaftLoop;
 import dev.etcdj.server.consensus.raftnode.TransferReason;
 import dev.etcdj.server.member.replica.StateMachine;

@@ -9,13 +9,14 @@ import dev.etcdj.server.agent.AgentThreads;
 import dev.etcdj.server.api.grpc.GrpcServices;
 import dev.etcdj.server.api.login.Credentials;
 import dev.etcdj.server.api.login.TokenOptions;
-import dev.etcdj.server.api.service.BackupOperations;
-import dev.etcdj.server.api.service.BigReads;
-import dev.etcdj.server.api.service.InspectOperations;
-import dev.etcdj.server.api.service.Pipeline;
-import dev.etcdj.server.api.service.ServiceContext;
-import dev.etcdj.server.api.service.StatusReporter;
-import dev.etcdj.server.api.service.TokenAuthenticator;
+import dev.etcdj.server.api.pipeline.BigReads;
+import dev.etcdj.server.api.pipeline.Pipeline;
+import dev.etcdj.server.api.pipeline.ServiceContext;
+import dev.etcdj.server.api.service.Services;
+import dev.etcdj.server.api.service.auth.TokenAuthenticator;
+import dev.etcdj.server.api.service.backup.BackupOperations;
+import dev.etcdj.server.api.service.inspect.InspectOperations;
+import dev.etcdj.server.api.service.maintenance.StatusReporter;
 import dev.etcdj.server.backup.BackupControl;
 import dev.etcdj.server.backup.ContinuousBackup;
 import dev.etcdj.server.backup.archive.Backup;
@@ -236,13 +237,14 @@ final class MemberParts {
                 snapshots::open,
                 new WatchClock(metrics.storage(), nanoClock)));
     StatusReporter status = new StatusReporter(context);
-    Pipeline pipeline =
-        new Pipeline(
+    Services operations =
+        new Services(
             context, status, credentials, new TokenAuthenticator(context, credentials.tokens()));
+    Pipeline pipeline = operations.pipeline();
     this.services = new GrpcServices(pipeline, metrics.grpc()::sentAlong);
     laterServices.set(services);
-    this.backupCalls = pipeline.operations().backup();
-    InspectOperations inspect = pipeline.operations().inspect();
+    this.backupCalls = operations.backup();
+    InspectOperations inspect = operations.inspect();
     this.quotaFile =
         UsageWiring.connect(
             config, machine.state(), inspect, pipeline.quotas(), metrics, slowWork, nanoClock);
@@ -277,7 +279,7 @@ final class MemberParts {
     replica.addPeerRoutes(peerServer::answer);
     StoreAccess access =
         new StoreAccess(machine.membership(), transport::activeSince, observers::peerRequest);
-    PeerRoutes.serve(peerServer, raft, machine, taker, pipeline, snapshotFolder, access);
+    PeerRoutes.serve(peerServer, raft, machine, taker, operations, snapshotFolder, access);
     memberMetrics.bind(raft, machine, context, replica.counters(), memory);
     certificates.bind(metrics);
     this.clients =
@@ -300,7 +302,7 @@ final class MemberParts {
     replica.health().onShedding(clients::setShedding);
     clients.whenLost(lifecycle::fail);
     peerLoops.whenLost(lifecycle::fail);
-    observers.start(pipeline.operations(), machine, context.watches(), metrics.server());
+    observers.start(operations, machine, context.watches(), metrics.server());
     this.history =
         new HistoryWiring(
             DataDir.of(config.storage()),

@@ -1,6 +1,6 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.server.api.service.StatusReporter;
+import dev.etcdj.server.api.service.maintenance.StatusReporter;
 import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.transport.http.Versions;

@@ -1,7 +1,7 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.server.api.promotion.PromotionRoute;
-import dev.etcdj.server.api.service.Pipeline;
+import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.cluster.corruption.PeerHashes;
 import dev.etcdj.server.cluster.join.StoreAccess;
 import dev.etcdj.server.cluster.join.StoreRoute;
@@ -24,10 +24,10 @@ final class PeerRoutes {
       RaftHandle raft,
       StateMachine machine,
       SnapshotTaker snapshots,
-      Pipeline pipeline,
+      Services services,
       Path copies,
       StoreAccess access) {
-    new PromotionRoute(pipeline, machine.membership()).addTo(server);
+    new PromotionRoute(services, machine.membership()).addTo(server);
     PeerHashes.serve(server, machine.membership(), machine.state()::kv);
     StoreRoute store =
         new StoreRoute(

@@ -4,11 +4,11 @@ import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.AuthStatusRequest;
 import dev.etcdj.server.admission.memory.MemoryBudget;
-import dev.etcdj.server.api.service.CallLifecycle;
-import dev.etcdj.server.api.service.InspectOperations;
-import dev.etcdj.server.api.service.Operations;
-import dev.etcdj.server.api.service.RequestObserver;
-import dev.etcdj.server.api.service.RequestRecord;
+import dev.etcdj.server.api.pipeline.CallLifecycle;
+import dev.etcdj.server.api.pipeline.RequestObserver;
+import dev.etcdj.server.api.pipeline.RequestRecord;
+import dev.etcdj.server.api.service.Services;
+import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.config.LogConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.member.replica.StateMachine;
@@ -62,7 +62,7 @@ final class RequestObservers implements RequestObserver, AutoCloseable {
   }
 
   /// Call it before any port listens.
-  void start(Operations operations, StateMachine machine, WatchHub watches, ServerMetrics metrics) {
+  void start(Services operations, StateMachine machine, WatchHub watches, ServerMetrics metrics) {
     InspectOperations inspect = operations.inspect();
     inspect.top.connect(slowWork.reports(), request -> traffic.top(request, nanos()));
     inspect.slowRequests.connect(slowWork.reports(), slowLog::latest);
@@ -83,7 +83,7 @@ final class RequestObservers implements RequestObserver, AutoCloseable {
     AuthStore auth = machine.state().auth();
     unranked =
         request -> request.call().claimsToInspect() && mayStayUnranked(request, auth.current());
-    operations.observe(this);
+    operations.pipeline().operations().observe(this);
   }
 
   /// Any client can claim to inspect, so the claim hides no write of a key, and holds only for a

@@ -1,6 +1,6 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.server.api.service.UnaryLifecycle;
+import dev.etcdj.server.api.pipeline.UnaryLifecycle;
 import dev.etcdj.server.observability.metrics.Histogram;
 import dev.etcdj.server.observability.metrics.ServerMetrics;
 import dev.etcdj.server.observability.slowlog.SlowLines;

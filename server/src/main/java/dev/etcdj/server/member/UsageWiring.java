@@ -2,8 +2,8 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.mvcc.StoreUsage;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
-import dev.etcdj.server.api.service.InspectOperations;
-import dev.etcdj.server.api.service.QuotaCheck;
+import dev.etcdj.server.api.pipeline.QuotaCheck;
+import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.observability.usage.UsageReports;

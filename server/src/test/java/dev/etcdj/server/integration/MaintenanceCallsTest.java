@@ -63,7 +63,8 @@ class MaintenanceCallsTest {
             .limits(limits -> limits.quotaBackendBytes(800_000))
             .build();
     Logger logger =
-        (Logger) LoggerFactory.getLogger("dev.etcdj.server.api.service.SnapshotHandler");
+        (Logger)
+            LoggerFactory.getLogger("dev.etcdj.server.api.service.maintenance.SnapshotHandler");
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
     logger.addAppender(log);

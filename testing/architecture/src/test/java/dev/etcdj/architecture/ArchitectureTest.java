@@ -157,6 +157,7 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideInAnyPackage(
+              "dev.etcdj.server.api.pipeline..",
               "dev.etcdj.server.api.service..",
               "dev.etcdj.server.admission",
               "dev.etcdj.server.statemachine.wire..",
@@ -202,6 +203,7 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
+              "dev.etcdj.server.api.pipeline..",
               "dev.etcdj.server.api.service..",
               "dev.etcdj.server.consensus.propose..",
               "dev.etcdj.server.consensus.read..");
@@ -214,7 +216,7 @@ class ArchitectureTest {
               "dev.etcdj.server.consensus.propose..", "dev.etcdj.server.consensus.read..")
           .should()
           .dependOnClassesThat()
-          .resideInAPackage("dev.etcdj.server.api.service..");
+          .resideInAnyPackage("dev.etcdj.server.api.pipeline..", "dev.etcdj.server.api.service..");
 
   @ArchTest
   static final ArchRule THE_GRPC_ADAPTER_KNOWS_NO_PORT =
@@ -321,6 +323,7 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideInAnyPackage(
+              "dev.etcdj.server.api.pipeline..",
               "dev.etcdj.server.api.service..",
               "dev.etcdj.server.cluster.corruption..",
               "dev.etcdj.server.durable..")

@@ -3,7 +3,7 @@ package dev.etcdj.server.api.gateway;
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.server.admission.RefusalReason;
-import dev.etcdj.server.api.service.Call;
+import dev.etcdj.server.api.pipeline.Call;
 import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.http.Route;
 

@@ -2,9 +2,9 @@ package dev.etcdj.server.api.gateway;
 
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.service.Operation;
-import dev.etcdj.server.api.service.Pipeline;
-import dev.etcdj.server.api.service.UnaryOperation;
+import dev.etcdj.server.api.pipeline.Operation;
+import dev.etcdj.server.api.pipeline.Pipeline;
+import dev.etcdj.server.api.pipeline.UnaryOperation;
 import dev.etcdj.server.transport.http.Route;
 import dev.etcdj.server.transport.http.Router;
 import io.grpc.ServerStreamTracer;

@@ -2,9 +2,9 @@ package dev.etcdj.server.api.gateway;
 
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.api.eventloop.CallLoop;
-import dev.etcdj.server.api.service.Call;
-import dev.etcdj.server.api.service.CallOrigin;
-import dev.etcdj.server.api.service.Caller;
+import dev.etcdj.server.api.pipeline.Call;
+import dev.etcdj.server.api.pipeline.CallOrigin;
+import dev.etcdj.server.api.pipeline.Caller;
 import dev.etcdj.server.transport.http.Route;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.util.concurrent.Future;

@@ -1,5 +1,5 @@
 /// The API as JSON by HTTP/1.1, for clients without gRPC: one more adapter in front of
-/// [dev.etcdj.server.api.service.Pipeline].
+/// [dev.etcdj.server.api.pipeline.Pipeline].
 ///
 /// Read in this order: [dev.etcdj.server.api.gateway.Gateway] finds the RPC of a path, which
 /// `GatewayRoutes` lists; `GatewayMethod` makes a `GatewayUnaryCall` or a `GatewayStreamCall`, and

@@ -2,10 +2,10 @@ package dev.etcdj.server.api.grpc;
 
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.api.service.Operation;
-import dev.etcdj.server.api.service.Pipeline;
-import dev.etcdj.server.api.service.StreamOperation;
-import dev.etcdj.server.api.service.UnaryOperation;
+import dev.etcdj.server.api.pipeline.Operation;
+import dev.etcdj.server.api.pipeline.Pipeline;
+import dev.etcdj.server.api.pipeline.StreamOperation;
+import dev.etcdj.server.api.pipeline.UnaryOperation;
 import dev.etcdj.server.transport.grpcnetty.PackedMessages;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCallHandler;

@@ -1,7 +1,7 @@
 package dev.etcdj.server.api.grpc;
 
-import dev.etcdj.server.api.service.Operation;
-import dev.etcdj.server.api.service.Pipeline;
+import dev.etcdj.server.api.pipeline.Operation;
+import dev.etcdj.server.api.pipeline.Pipeline;
 import dev.etcdj.server.transport.grpcnetty.PackedMessages;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;

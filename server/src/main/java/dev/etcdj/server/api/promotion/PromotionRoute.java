@@ -5,12 +5,12 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.api.eventloop.CallLoop;
-import dev.etcdj.server.api.service.CallExecutor;
-import dev.etcdj.server.api.service.CallOrigin;
-import dev.etcdj.server.api.service.Caller;
-import dev.etcdj.server.api.service.Pipeline;
-import dev.etcdj.server.api.service.UnaryLifecycle;
-import dev.etcdj.server.api.service.UnaryTransport;
+import dev.etcdj.server.api.pipeline.CallExecutor;
+import dev.etcdj.server.api.pipeline.CallOrigin;
+import dev.etcdj.server.api.pipeline.Caller;
+import dev.etcdj.server.api.pipeline.UnaryLifecycle;
+import dev.etcdj.server.api.pipeline.UnaryTransport;
+import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.cluster.reconfig.PromotionForwarder;
 import dev.etcdj.server.consensus.peer.PeerIdentity;
 import dev.etcdj.server.consensus.peer.PeerServer;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Handles the promotions that other members forward to the leader (CLUS-100). Each goes through
 /// the pipeline like a client's call, with the token of the original request.
-public record PromotionRoute(Pipeline pipeline, Membership membership) {
+public record PromotionRoute(Services services, Membership membership) {
   public void addTo(PeerServer server) {
     server.addHandler("POST", PromotionForwarder.PATH, this::promote);
   }
@@ -50,8 +50,7 @@ public record PromotionRoute(Pipeline pipeline, Membership membership) {
     Promotion(HttpCall http, CompletableFuture<HttpReply> reply) {
       Origin origin =
           new Origin(http, CallLoop.current(() -> end(HttpReply.error(500, "internal error"))));
-      this.call =
-          new UnaryLifecycle<>(pipeline, pipeline.operations().memberPromote(), origin, this);
+      this.call = new UnaryLifecycle<>(services.pipeline(), services.memberPromote(), origin, this);
       this.reply = reply;
     }
 

@@ -1,25 +1,7 @@
-/// Defines one operation for each RPC, and the pipeline that every call passes on any transport.
+/// Lists every RPC with the operation that serves it.
 ///
-/// Read in this order: [UnaryLifecycle] and [StreamLifecycle] (the state of a call),
-/// [UnaryTransport] and [StreamTransport] (what an adapter implements), [Pipeline] (the stages in
-/// order), [UnaryOperation] and [StreamOperation] (what an RPC implements), [Operations] (the table
-/// of RPCs), then `KvOperations` and its siblings. [Access] identifies the caller with an
-/// [Authenticator] and checks its permissions. A [RequestObserver] gets the [RequestRecord] of each
-/// request that ends.
-///
-/// The package does not use gRPC, HTTP or Netty.
-///
-/// | thread | does | may block on |
-/// |---|---|---|
-/// | the call's event loop | runs the call and its operation | nothing |
-/// | apply-loop | notifies calls that wait for a proposal or an index | nothing |
-/// | timers | finds streams whose member has lost the leader | nothing |
-/// | big-reads | reads large ranges, a few at a time | the store |
-/// | hash-kv | hashes the store, a few at a time | the store |
-///
-/// Invariants: a call completes once, and only its event loop touches its state. The caller's
-/// identity is a parameter and never thread-local. A call that waits for its client holds no read
-/// of the store.
+/// [Services] is the table. Each package below holds the operations of one gRPC service, which run
+/// in the package `pipeline` and on its threads. None uses gRPC, HTTP or Netty.
 @NullMarked
 package dev.etcdj.server.api.service;
 

@@ -1,8 +1,8 @@
 package dev.etcdj.server.member.replica;
 
-import dev.etcdj.server.api.service.BigReads;
-import dev.etcdj.server.api.service.ServiceContext;
-import dev.etcdj.server.api.service.WatchTimes;
+import dev.etcdj.server.api.pipeline.BigReads;
+import dev.etcdj.server.api.pipeline.ServiceContext;
+import dev.etcdj.server.api.pipeline.WatchTimes;
 import dev.etcdj.server.cluster.reconfig.MemberChanges;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import dev.etcdj.server.statemachine.space.Defragmentation;

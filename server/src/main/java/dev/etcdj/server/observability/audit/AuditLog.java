@@ -8,7 +8,7 @@ import dev.etcdj.proto.etcdserverpb.DowngradeRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.service.RequestRecord;
+import dev.etcdj.server.api.pipeline.RequestRecord;
 import dev.etcdj.server.config.LogConfig;
 import dev.etcdj.server.observability.logging.RotatingFile;
 import dev.etcdj.server.observability.requests.ProposedRequest;

@@ -5,7 +5,7 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreEvent;
 import dev.etcdj.proto.check.OwnedBy;
-import dev.etcdj.server.api.service.CallLifecycle;
+import dev.etcdj.server.api.pipeline.CallLifecycle;
 import dev.etcdj.server.statemachine.apply.AppliedEntry;
 import dev.etcdj.server.statemachine.apply.ApplyListener;
 import dev.etcdj.server.statemachine.apply.EntryTimes;

@@ -5,7 +5,7 @@ import dev.etcdj.proto.etcdjpb.DescribeResponse;
 import dev.etcdj.proto.etcdjpb.HistoryReading;
 import dev.etcdj.proto.etcdjpb.QuotasRequest;
 import dev.etcdj.proto.etcdserverpb.StatusResponse;
-import dev.etcdj.server.api.service.InspectOperations;
+import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.observability.metrics.Metrics;

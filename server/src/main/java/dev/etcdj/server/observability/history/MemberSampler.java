@@ -16,7 +16,7 @@ import dev.etcdj.proto.etcdjpb.WatchStreamInfo;
 import dev.etcdj.proto.etcdjpb.WatchStreamsRequest;
 import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
-import dev.etcdj.server.api.service.InspectOperations;
+import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.observability.metrics.StorageMetrics;
 import dev.etcdj.server.observability.requests.RequestText;

@@ -12,7 +12,7 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.api.service.RequestRecord;
+import dev.etcdj.server.api.pipeline.RequestRecord;
 import dev.etcdj.server.observability.requests.RequestText;
 import dev.etcdj.server.observability.requests.RequestedRange;
 import java.time.InstantSource;

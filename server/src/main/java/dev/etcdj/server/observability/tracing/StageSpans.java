@@ -1,7 +1,7 @@
 package dev.etcdj.server.observability.tracing;
 
 import dev.etcdj.server.api.grpc.ContextCall;
-import dev.etcdj.server.api.service.UnaryLifecycle;
+import dev.etcdj.server.api.pipeline.UnaryLifecycle;
 import dev.etcdj.server.statemachine.apply.AppliedEntry;
 import dev.etcdj.server.statemachine.apply.ApplyListener;
 import dev.etcdj.server.statemachine.apply.EntryTimes;

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.server.api.pipeline.Operation;
+import dev.etcdj.server.api.pipeline.ServiceFixture;
 import dev.etcdj.server.statemachine.auth.Permission;
 import java.util.Map;
 import java.util.TreeMap;

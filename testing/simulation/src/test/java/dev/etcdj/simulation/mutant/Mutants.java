@@ -126,12 +126,12 @@ final class Mutants {
                   + "  batch.put(dev.etcdj.mvcc.backend.Bucket.CLUSTER, new byte[1], new byte[1]);"),
           Mutant.of(
               "a stream that ends CANCELLED",
-              SERVER + "api/service/CallErrors.java",
+              SERVER + "api/pipeline/CallErrors.java",
               "return RpcError.STOPPED.exception();",
               "return new EtcdException(RpcError.Code.CANCELED, \"context canceled\");"),
           Mutant.of(
               "refuse an applied write whose response has no room",
-              SERVER + "api/service/UnaryLifecycle.java",
+              SERVER + "api/pipeline/UnaryLifecycle.java",
               "case WAITING -> awaitMemory(response);",
               "case WAITING -> { if (finish()) transport.sendError("
                   + "dev.etcdj.server.admission.RefusalReason.RESPONSE_MEMORY.exception()); }"),

@@ -9,11 +9,12 @@ import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.trace.TraceSink;
 import dev.etcdj.server.api.login.Credentials;
-import dev.etcdj.server.api.service.BigReads;
-import dev.etcdj.server.api.service.Pipeline;
-import dev.etcdj.server.api.service.ServiceContext;
-import dev.etcdj.server.api.service.StatusReporter;
-import dev.etcdj.server.api.service.WatchTimes;
+import dev.etcdj.server.api.pipeline.BigReads;
+import dev.etcdj.server.api.pipeline.Pipeline;
+import dev.etcdj.server.api.pipeline.ServiceContext;
+import dev.etcdj.server.api.pipeline.WatchTimes;
+import dev.etcdj.server.api.service.Services;
+import dev.etcdj.server.api.service.maintenance.StatusReporter;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.durable.InitialCluster;
@@ -184,7 +185,8 @@ public final class Member {
                 Runnable::run,
                 null,
                 WatchTimes.NONE));
-    return new Pipeline(services, new StatusReporter(services), new Credentials(null, null), null);
+    return new Services(services, new StatusReporter(services), new Credentials(null, null), null)
+        .pipeline();
   }
 
   public ServiceContext services() {

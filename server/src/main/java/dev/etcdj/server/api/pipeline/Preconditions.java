@@ -1,0 +1,63 @@
+package dev.etcdj.server.api.pipeline;
+
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.consensus.propose.Proposer;
+import dev.etcdj.server.consensus.raftnode.RaftHandle;
+import dev.etcdj.server.membership.Membership;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/// What every call must pass before its request is looked at (KV-20). Any thread.
+final class Preconditions {
+  private final Membership membership;
+  private final RaftHandle raft;
+  private final Proposer proposer;
+
+  Preconditions(Membership membership, RaftHandle raft, Proposer proposer) {
+    this.membership = membership;
+    this.raft = raft;
+    this.proposer = proposer;
+  }
+
+  /// Why the call is refused, or null.
+  @Nullable EtcdException refusal(Operation<?> operation, Call call) {
+    if (operation.learners() == LearnerPolicy.REFUSED && isLearner()) {
+      return RpcError.NOT_SUPPORTED_FOR_LEARNER.exception();
+    }
+    byte[] version = call.clientApiVersion();
+    if (version != null && !isUtf8(version)) {
+      return RpcError.INVALID_CLIENT_API_VERSION.exception();
+    }
+    return call.requiresLeader() && !hasLeaderFor(operation) ? CallErrors.noLeader() : null;
+  }
+
+  /// A follower forgets its leader as soon as the leader's process exits, which is also when the
+  /// leader's clients reconnect. etcd's Go client gives up a watch that is refused with NoLeader,
+  /// so streams are accepted for the election timeout in which etcd would still know the leader.
+  private boolean hasLeaderFor(Operation<?> operation) {
+    return raft.view().hasLeader()
+        || (operation instanceof StreamOperation<?> && proposer.knewLeaderRecently());
+  }
+
+  /// Whether this member is a learner.
+  boolean isLearner() {
+    return membership.isLearner();
+  }
+
+  private static boolean isUtf8(byte[] bytes) {
+    for (byte b : bytes) {
+      if (b < 0) {
+        try {
+          var _ = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes));
+          return true;
+        } catch (CharacterCodingException e) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+}

@@ -1,0 +1,322 @@
+package dev.etcdj.server.api.pipeline;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.wire.WireMessage;
+import dev.etcdj.server.admission.Flow;
+import dev.etcdj.server.admission.RefusalReason;
+import dev.etcdj.server.admission.StreamMessages;
+import org.jspecify.annotations.Nullable;
+
+/// A streaming call from its admission to its last byte, on every transport. It stands between the
+/// adapter and the [StreamHandler]: the handler hears nothing after the end, and what it throws
+/// ends this call only.
+@OwnedBy("event-loop")
+public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
+    implements StreamCall, StreamMessages.Stream {
+  private enum Stage {
+    /// No response headers were sent yet.
+    NEW,
+    OPEN,
+    ENDED,
+    /// The status waits behind messages that the client has not read.
+    ENDED_UNREAD
+  }
+
+  private final StreamOperation<Q> operation;
+  private final StreamTransport transport;
+  private final Messages messages;
+  private final StreamRecords records;
+
+  private Stage stage = Stage.NEW;
+  private StreamHandler<Q> handler = new NoHandler<>();
+  private ByteString key = ByteString.EMPTY;
+
+  /// Stands in before the stream is served and after it has ended.
+  private record NoHandler<Q extends MessageLite>() implements StreamHandler<Q> {
+    @Override
+    public void onRequest(Q request) {}
+
+    @Override
+    public void onHalfClose() {}
+  }
+
+  public StreamLifecycle(
+      Pipeline pipeline,
+      StreamOperation<Q> operation,
+      CallOrigin origin,
+      StreamTransport transport) {
+    super(pipeline, operation, origin);
+    this.operation = operation;
+    this.transport = transport;
+    this.records = new StreamRecords(this, operation.takesOneRequest());
+    this.messages = new Messages(this);
+  }
+
+  // ---- from the adapter -------------------------------------------------------------------------
+
+  /// Begins to serve an admitted call. No request may be delivered before this returns.
+  public void onOpen() {
+    if (!hasEnded() && pipeline.checkPreconditions(operation, this)) {
+      start();
+    }
+  }
+
+  /// Serves a stream whose preconditions hold.
+  public void start() {
+    try {
+      handler = pipeline.open(operation, this);
+    } catch (RuntimeException e) {
+      thrown(e);
+    }
+    if (hasEnded()) {
+      release();
+    }
+  }
+
+  /// A request that the handler has asked for has arrived.
+  public void onRequest(Q request) {
+    try {
+      if (!hasEnded()) {
+        records.received(request);
+        handler.onRequest(request);
+      }
+    } catch (RuntimeException e) {
+      thrown(e);
+    }
+  }
+
+  /// The client sends no more requests.
+  public void onHalfClose() {
+    try {
+      handler.onHalfClose();
+    } catch (RuntimeException e) {
+      thrown(e);
+    }
+  }
+
+  /// The transport has room for a message again.
+  public void onReady() {
+    if (wasAdmitted()) {
+      unread().drained();
+      onMemory();
+    }
+  }
+
+  @Override
+  public void onMemory() {
+    try {
+      handler.onReady();
+    } catch (RuntimeException e) {
+      thrown(e);
+    }
+  }
+
+  @Override
+  void release() {
+    records.end(RequestRecord.CLIENT_GONE);
+    StreamHandler<Q> ending = handler;
+    handler = new NoHandler<>();
+    messages.putBack = null;
+    runCloseActions();
+    ending.onEnd();
+  }
+
+  /// The stream ends as at a shutdown, after which clients resume on another member.
+  @Override
+  public void endIfMemberSheds() {
+    if (!hasEnded() && pipeline.shedding().refuses(operation)) {
+      handler.beforeMove();
+      fail(CallErrors.stopped());
+    }
+  }
+
+  @Override
+  boolean awaitsClient() {
+    return hasEnded() || (unread().holdsMemory() && !transport.isReady());
+  }
+
+  @Override
+  public long shed(long bytes) {
+    long held = account().bytes();
+    handler.shed(bytes);
+    if (account().bytes() < held) {
+      return held - account().bytes();
+    }
+    if (stage == Stage.ENDED_UNREAD) {
+      disconnect();
+    } else if (hasEnded()) {
+      // The next flush closes it. To disconnect would end the connection's other calls too.
+      return 0;
+    } else {
+      fail(RefusalReason.OPEN_CALLS.exception());
+    }
+    return held;
+  }
+
+  /// The size of all messages so far. Any thread.
+  public long sentBytes() {
+    return records.sentBytes();
+  }
+
+  // ---- for the handler --------------------------------------------------------------------------
+
+  @Override
+  public Flow flow(ByteString key) {
+    return Flow.of(user(), key);
+  }
+
+  @Override
+  public void request(int count) {
+    transport.request(count);
+  }
+
+  @Override
+  public void open() {
+    if (stage == Stage.NEW && !hasEnded()) {
+      stage = Stage.OPEN;
+      records.opened();
+      transport.sendHeaders();
+    }
+  }
+
+  @Override
+  public boolean isReady() {
+    return !hasEnded() && transport.isReady();
+  }
+
+  @Override
+  public long readPauses() {
+    return transport.readPauses();
+  }
+
+  @Override
+  public void limitQueuedBytes(int bytes) {
+    transport.limitQueuedBytes(bytes);
+  }
+
+  @Override
+  public boolean reserve(long bytes) {
+    return !hasEnded() && unread().reserve(bytes);
+  }
+
+  @Override
+  public StreamMessages unread() {
+    return account().messages(this);
+  }
+
+  @Override
+  public Flow reads(ByteString first) {
+    key = Flow.copy(first, Flow.MAX_PREFIX_BYTES);
+    return flow(key);
+  }
+
+  @Override
+  public ByteString key() {
+    return key;
+  }
+
+  @Override
+  public void enqueue(Runnable task) {
+    loop().enqueue(task);
+  }
+
+  @Override
+  public void releaseUnused() {
+    unread().releaseCredit();
+  }
+
+  @Override
+  public void send(WireMessage message) {
+    if (!hasEnded()) {
+      open();
+      unread().add(message.serializedSize());
+      records.sent(message);
+      transport.send(message);
+      written();
+    }
+  }
+
+  @Override
+  public boolean sendNext(MessageSource source) {
+    messages.source = source;
+    WireMessage first = hasEnded() ? null : messages.poll();
+    if (first == null) {
+      return false;
+    }
+    open();
+    boolean more = transport.sendBatch(first, messages);
+    written();
+    return more;
+  }
+
+  /// The write may have closed the call, after which nothing would give its memory back.
+  private void written() {
+    if (!hasEnded()) {
+      unread().written();
+    }
+  }
+
+  @Override
+  public void complete() {
+    end(null);
+  }
+
+  @Override
+  public void fail(EtcdException why) {
+    end(why);
+  }
+
+  @Override
+  public void failed(EtcdException why) {
+    loop().execute(() -> fail(why));
+  }
+
+  private void end(@Nullable EtcdException error) {
+    if (finish()) {
+      stage = transport.isReady() ? Stage.ENDED : Stage.ENDED_UNREAD;
+      records.end(error);
+      release();
+      transport.sendStatus(error == null ? null : pipeline.admission().record(error));
+    }
+  }
+
+  /// The messages of a handler, for a transport that sends several in one write.
+  public static final class Messages implements MessageSource {
+    private @Nullable MessageSource source;
+    private @Nullable WireMessage putBack;
+
+    private final StreamLifecycle<?> call;
+
+    private Messages(StreamLifecycle<?> call) {
+      this.call = call;
+    }
+
+    @Override
+    public @Nullable WireMessage poll() {
+      WireMessage kept = putBack;
+      putBack = null;
+      if (kept != null || source == null) {
+        return kept;
+      }
+      WireMessage next = source.poll();
+      if (next != null) {
+        call.unread().add(next.serializedSize());
+        call.records.sent(next);
+      }
+      return next;
+    }
+
+    @Override
+    public boolean mayFollow() {
+      return source != null && source.mayFollow() && call.unread().mayBatch();
+    }
+
+    /// Keeps a message that did not fit; the next write begins with it.
+    public void putBack(WireMessage message) {
+      putBack = message;
+    }
+  }
+}

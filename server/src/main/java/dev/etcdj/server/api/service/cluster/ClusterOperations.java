@@ -1,0 +1,220 @@
+package dev.etcdj.server.api.service.cluster;
+
+import com.google.protobuf.MessageLite;
+import dev.etcdj.proto.etcdserverpb.Member;
+import dev.etcdj.proto.etcdserverpb.MemberAddRequest;
+import dev.etcdj.proto.etcdserverpb.MemberAddResponse;
+import dev.etcdj.proto.etcdserverpb.MemberListRequest;
+import dev.etcdj.proto.etcdserverpb.MemberListResponse;
+import dev.etcdj.proto.etcdserverpb.MemberPromoteRequest;
+import dev.etcdj.proto.etcdserverpb.MemberPromoteResponse;
+import dev.etcdj.proto.etcdserverpb.MemberRemoveRequest;
+import dev.etcdj.proto.etcdserverpb.MemberRemoveResponse;
+import dev.etcdj.proto.etcdserverpb.MemberUpdateRequest;
+import dev.etcdj.proto.etcdserverpb.MemberUpdateResponse;
+import dev.etcdj.proto.etcdserverpb.ResponseHeader;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.api.pipeline.LearnerPolicy;
+import dev.etcdj.server.api.pipeline.ServiceContext;
+import dev.etcdj.server.api.pipeline.UnaryCall;
+import dev.etcdj.server.api.pipeline.UnaryOperation;
+import dev.etcdj.server.cluster.reconfig.MemberChanges;
+import dev.etcdj.server.config.Urls;
+import dev.etcdj.server.consensus.propose.Proposer;
+import dev.etcdj.server.statemachine.auth.AuthInfo;
+import dev.etcdj.server.statemachine.auth.Permission;
+import dev.etcdj.server.statemachine.state.ApplyResult;
+import java.util.List;
+
+/// `etcdserverpb.Cluster`.
+public final class ClusterOperations {
+  private ClusterOperations() {}
+
+  /// CLUS-50..52.
+  public static final class MemberList extends UnaryOperation<MemberListRequest> {
+    private final ServiceContext context;
+
+    public MemberList(ServiceContext context) {
+      super(
+          "etcdserverpb.Cluster/MemberList",
+          MemberListRequest.getDefaultInstance(),
+          LearnerPolicy.REFUSED);
+      this.context = context;
+    }
+
+    @Override
+    public Permission permission(MemberListRequest request) {
+      return Permission.ANY_USER;
+    }
+
+    @Override
+    public Route route(MemberListRequest request) {
+      return request.getLinearizable() ? Route.READ_LINEARIZABLE : Route.READ_SERIALIZABLE;
+    }
+
+    @Override
+    protected void read(UnaryCall<MemberListRequest> call) {
+      call.reply(
+          MemberListResponse.newBuilder()
+              .setHeader(context.headers().message(0))
+              .addAllMembers(messages(context.membership().members()))
+              .build());
+    }
+  }
+
+  /// A change of the members. Is answered with all of them as they are after it (CLUS-64).
+  private abstract static class Change<Q extends MessageLite> extends UnaryOperation<Q> {
+    private final ServiceContext context;
+
+    Change(ServiceContext context, String method, Q example) {
+      super("etcdserverpb.Cluster/" + method, example, LearnerPolicy.REFUSED);
+      this.context = context;
+    }
+
+    final MemberChanges changes() {
+      return context.changes();
+    }
+
+    abstract MessageLite response(Q request, ResponseHeader header, List<Member> members);
+
+    /// CLUS-60.
+    @Override
+    public final Permission permission(Q request) {
+      return Permission.ROOT;
+    }
+
+    @Override
+    public final Route route(Q request) {
+      return Route.PROPOSE;
+    }
+
+    @Override
+    protected final void applied(UnaryCall<Q> call, ApplyResult result) {
+      if (!(result instanceof ApplyResult.Members(var members))) {
+        throw new IllegalStateException(name() + " came to " + result);
+      }
+      call.reply(response(call.request(), context.headers().message(0), messages(members)));
+    }
+  }
+
+  /// CLUS-75..79.
+  public static final class MemberAdd extends Change<MemberAddRequest> {
+    public MemberAdd(ServiceContext context) {
+      super(context, "MemberAdd", MemberAddRequest.getDefaultInstance());
+    }
+
+    @Override
+    public void validate(MemberAddRequest request) {
+      var _ = urls(request.getPeerURLsList());
+    }
+
+    @Override
+    protected void propose(Proposer proposer, UnaryCall<MemberAddRequest> call, AuthInfo who) {
+      MemberAddRequest request = call.request();
+      call.waitsFor(changes().add(urls(request.getPeerURLsList()), request.getIsLearner(), call));
+    }
+
+    @Override
+    MemberAddResponse response(
+        MemberAddRequest request, ResponseHeader header, List<Member> members) {
+      // No two members share a URL.
+      List<String> urls = urls(request.getPeerURLsList());
+      Member.Builder added = Member.newBuilder().addAllPeerURLs(urls);
+      members.stream()
+          .filter(member -> member.getPeerURLsList().equals(urls))
+          .findFirst()
+          .ifPresent(member -> added.setID(member.getID()).setIsLearner(member.getIsLearner()));
+      return MemberAddResponse.newBuilder()
+          .setHeader(header)
+          .setMember(added)
+          .addAllMembers(members)
+          .build();
+    }
+  }
+
+  /// CLUS-82..85.
+  public static final class MemberRemove extends Change<MemberRemoveRequest> {
+    public MemberRemove(ServiceContext context) {
+      super(context, "MemberRemove", MemberRemoveRequest.getDefaultInstance());
+    }
+
+    @Override
+    protected void propose(Proposer proposer, UnaryCall<MemberRemoveRequest> call, AuthInfo who) {
+      changes().remove(call.request().getID(), call);
+    }
+
+    @Override
+    MemberRemoveResponse response(
+        MemberRemoveRequest request, ResponseHeader header, List<Member> members) {
+      return MemberRemoveResponse.newBuilder().setHeader(header).addAllMembers(members).build();
+    }
+  }
+
+  /// CLUS-95, CLUS-96.
+  public static final class MemberUpdate extends Change<MemberUpdateRequest> {
+    public MemberUpdate(ServiceContext context) {
+      super(context, "MemberUpdate", MemberUpdateRequest.getDefaultInstance());
+    }
+
+    @Override
+    public void validate(MemberUpdateRequest request) {
+      var _ = urls(request.getPeerURLsList());
+    }
+
+    @Override
+    protected void propose(Proposer proposer, UnaryCall<MemberUpdateRequest> call, AuthInfo who) {
+      MemberUpdateRequest request = call.request();
+      call.waitsFor(changes().update(request.getID(), urls(request.getPeerURLsList()), call));
+    }
+
+    @Override
+    MemberUpdateResponse response(
+        MemberUpdateRequest request, ResponseHeader header, List<Member> members) {
+      return MemberUpdateResponse.newBuilder().setHeader(header).addAllMembers(members).build();
+    }
+  }
+
+  /// CLUS-100..103.
+  public static final class MemberPromote extends Change<MemberPromoteRequest> {
+    public MemberPromote(ServiceContext context) {
+      super(context, "MemberPromote", MemberPromoteRequest.getDefaultInstance());
+    }
+
+    @Override
+    protected void propose(Proposer proposer, UnaryCall<MemberPromoteRequest> call, AuthInfo who) {
+      changes().promote(call.request().getID(), call.caller().token(), call);
+    }
+
+    @Override
+    MemberPromoteResponse response(
+        MemberPromoteRequest request, ResponseHeader header, List<Member> members) {
+      return MemberPromoteResponse.newBuilder().setHeader(header).addAllMembers(members).build();
+    }
+  }
+
+  private static List<Member> messages(List<dev.etcdj.server.membership.Member> members) {
+    return members.stream()
+        .map(
+            member ->
+                Member.newBuilder()
+                    .setID(member.id())
+                    .setName(member.name())
+                    .addAllPeerURLs(member.peerUrls())
+                    .addAllClientURLs(member.clientUrls())
+                    .setIsLearner(member.learner())
+                    .build())
+        .toList();
+  }
+
+  /// Peer URLs as the member records have them: sorted, at least one (CLUS-75).
+  private static List<String> urls(List<String> texts) {
+    try {
+      if (texts.isEmpty()) {
+        throw RpcError.MEMBER_BAD_URLS.exception();
+      }
+      return texts.stream().map(text -> Urls.parse(text.strip()).toString()).sorted().toList();
+    } catch (IllegalArgumentException e) {
+      throw RpcError.MEMBER_BAD_URLS.exception();
+    }
+  }
+}

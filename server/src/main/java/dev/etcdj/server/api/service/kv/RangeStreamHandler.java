@@ -1,0 +1,210 @@
+package dev.etcdj.server.api.service.kv;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.mvcc.KvStore;
+import dev.etcdj.mvcc.txn.RangeQuery;
+import dev.etcdj.mvcc.txn.RangeResult;
+import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.Flow;
+import dev.etcdj.server.api.pipeline.Access;
+import dev.etcdj.server.api.pipeline.CallErrors;
+import dev.etcdj.server.api.pipeline.ServiceContext;
+import dev.etcdj.server.api.pipeline.StreamCall;
+import dev.etcdj.server.api.pipeline.StreamHandler;
+import dev.etcdj.server.consensus.read.ReadCallback;
+import dev.etcdj.server.statemachine.auth.AuthInfo;
+import dev.etcdj.server.statemachine.wire.Commands;
+import dev.etcdj.server.statemachine.wire.KeyRanges;
+import dev.etcdj.server.statemachine.wire.Replies;
+import dev.etcdj.server.statemachine.wire.StoredKeyValue;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// One `RangeStream`: reads a chunk whenever the client has room for one, so nothing piles up and
+/// no snapshot of the store is held meanwhile (KV-55..61).
+final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallback, Runnable {
+  private static final long FIRST_CHUNK_KEYS = 10;
+
+  private final KvOperations.RangeStream operation;
+  private final ServiceContext context;
+  private final StreamCall call;
+  private final Access access;
+  private @Nullable RangeRequest request;
+  private @Nullable RangeQuery query;
+  private AuthInfo who = AuthInfo.NONE;
+  private Flow flow = Flow.NONE;
+  private boolean queued;
+
+  /// Whether another thread is reading a chunk.
+  private boolean reading;
+
+  // Set by the first chunk: what is read, what the last chunk tells, and where to go on.
+  private boolean begun;
+  private long revision;
+  private long headerRevision;
+  private long count;
+  private long left;
+  private long chunkKeys = FIRST_CHUNK_KEYS;
+  private ByteString from = ByteString.EMPTY;
+
+  RangeStreamHandler(
+      KvOperations.RangeStream operation, ServiceContext context, StreamCall call, Access access) {
+    this.operation = operation;
+    this.context = context;
+    this.call = call;
+    this.access = access;
+    call.request(2);
+  }
+
+  @Override
+  public void onRequest(RangeRequest received) {
+    request = received;
+  }
+
+  @Override
+  public void onHalfClose() {
+    RangeRequest received = request;
+    if (received == null) {
+      call.fail(new EtcdException(RpcError.Code.INTERNAL, "half-closed without a request"));
+      return;
+    }
+    Validation.rangeStream(received);
+    if (received.getSerializable()) {
+      begin();
+    } else {
+      context.reads().await(this);
+    }
+  }
+
+  /// What is acknowledged may be read, or the caller can be recognised.
+  @Override
+  public void ready() {
+    call.loop().execute(this::begin);
+  }
+
+  @Override
+  public void failed(EtcdException why) {
+    call.failed(why);
+  }
+
+  private void begin() {
+    RangeRequest received = request;
+    AuthInfo admitted =
+        call.hasEnded() || received == null
+            ? null
+            : access.admitted(operation, received, call, this);
+    if (admitted == null || received == null) {
+      return;
+    }
+    who = admitted;
+    flow = call.reads(received.getKey());
+    call.open();
+    query = Commands.query(received);
+    from = received.getKey();
+    left = received.getLimit() > 0 ? received.getLimit() : Long.MAX_VALUE;
+    onReady();
+  }
+
+  /// Waits for its turn: what is sent from here would make room, and so on without end.
+  @Override
+  public void onReady() {
+    if (!queued) {
+      queued = true;
+      context.bigReads().turns().enqueue(call.loop(), flow, this);
+    }
+  }
+
+  /// Sends a chunk if there is room for one.
+  @Override
+  public void run() {
+    queued = false;
+    RangeQuery asked = query;
+    if (asked == null || reading || from.isEmpty() || call.hasEnded() || !call.isReady()) {
+      return;
+    }
+    RangeQuery chunk = chunk(asked, Math.min(chunkKeys, left));
+    KvStore store = context.stores().kv();
+    // The sizes of earlier chunks say nothing about the next values.
+    long maxBytes = context.readBytes() / 2;
+    boolean counts = !begun;
+    Supplier<RangeResult> read = () -> store.rangeChunk(chunk, maxBytes, counts);
+    if (context.mayBeCold()) {
+      reading = true;
+      context.bigReads().coldReads().submit(call, flow, read, result -> send(asked, result));
+    } else {
+      send(asked, read);
+    }
+  }
+
+  @Override
+  public void onEnd() {
+    context.bigReads().coldReads().cancel(call);
+  }
+
+  private void send(RangeQuery asked, Supplier<RangeResult> read) {
+    reading = false;
+    if (call.hasEnded()) {
+      return;
+    }
+    try {
+      RangeResult result = read.get();
+      // Without memory the chunk is dropped, and read again when there is room.
+      if (call.reserve(result.kvs().stream().mapToLong(kv -> kv.length).sum())) {
+        sendChunk(asked, result);
+        call.releaseUnused();
+        onReady();
+      }
+    } catch (RuntimeException e) {
+      CallErrors.thrown(call, operation.name(), e);
+    }
+  }
+
+  private void sendChunk(RangeQuery asked, RangeResult result) {
+    if (!begun) {
+      begun = true;
+      // An older revision stays as asked, the current one is pinned (KV-57).
+      revision = asked.revision() > 0 ? asked.revision() : result.revision();
+      headerRevision = result.revision();
+      count = result.count();
+    }
+    List<byte[]> kvs = result.kvs();
+    left -= kvs.size();
+    boolean last = !result.more() || left == 0 || kvs.isEmpty();
+    if (last) {
+      // KV-61
+      Access.requireCurrent(who, context.stores());
+    }
+    Replies.Range reply =
+        last
+            ? new Replies.Range(context.headers().encode(headerRevision), kvs, result.more(), count)
+            : new Replies.Range(null, kvs, false, 0);
+    call.send(Replies.Wrapped.chunk(reply));
+    if (last) {
+      call.complete();
+      return;
+    }
+    from = KeyRanges.after(StoredKeyValue.key(kvs.getLast()));
+    adjust(reply.serializedSize());
+  }
+
+  private RangeQuery chunk(RangeQuery asked, long keys) {
+    return RangeQuery.of(from, asked.rangeEnd())
+        .withRevision(begun ? revision : asked.revision())
+        .withLimit(keys)
+        .withKeysOnly(asked.keysOnly())
+        .withCountOnly(asked.countOnly());
+  }
+
+  /// KV-60.
+  private void adjust(int bytes) {
+    int target = context.limits().maxRequestBytes();
+    if (bytes < target / 2) {
+      chunkKeys = Math.min(chunkKeys * 2, Integer.MAX_VALUE);
+    } else if (bytes > 2L * target) {
+      chunkKeys = Math.max(1, chunkKeys / 2);
+    }
+  }
+}

@@ -1,0 +1,90 @@
+package dev.etcdj.server.api.service.lock;
+
+import com.google.protobuf.MessageLite;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.api.concurrency.Pending;
+import dev.etcdj.server.api.pipeline.Call;
+import dev.etcdj.server.api.pipeline.CallErrors;
+import dev.etcdj.server.api.pipeline.LearnerPolicy;
+import dev.etcdj.server.api.pipeline.UnaryCall;
+import dev.etcdj.server.api.pipeline.UnaryOperation;
+import dev.etcdj.server.statemachine.auth.Permission;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/// An RPC that is made of calls to others. These pass all stages with the identity of its caller,
+/// so nothing is asked of him before.
+abstract class ComposedOperation<Q extends MessageLite, R extends MessageLite>
+    extends UnaryOperation<Q> {
+  private final InProcessClient.Api api;
+
+  ComposedOperation(String name, Q example, InProcessClient.Api api) {
+    super(name, example, LearnerPolicy.REFUSED);
+    this.api = api;
+  }
+
+  @Override
+  public final Permission permission(Q request) {
+    return Permission.NOTHING;
+  }
+
+  @Override
+  public final Route route(Q request) {
+    return Route.COMPOSED;
+  }
+
+  /// Makes the calls. What is pending is cancelled when the caller is gone.
+  abstract Pending<R> compose(InProcessClient client, Q request);
+
+  /// For what answers soon: once begun, it is done whether or not somebody waits.
+  static <R> Pending<R> soon(CompletableFuture<R> answer) {
+    return new Pending<>(answer, () -> {});
+  }
+
+  @Override
+  protected final void read(UnaryCall<Q> call) {
+    InProcessClient client = new InProcessClient(api, call, requestClass());
+    Pending<R> pending = compose(client, call.request());
+    call.onClose(pending.cancel());
+    var _ =
+        pending
+            .answer()
+            .whenComplete(
+                (reply, failure) -> {
+                  if (client.hasWritten()) {
+                    call.markApplied();
+                  }
+                  if (failure == null) {
+                    call.reply(reply);
+                  } else {
+                    fail(call, failure);
+                  }
+                });
+  }
+
+  private void fail(Call call, Throwable failure) {
+    Throwable cause =
+        failure instanceof CompletionException && failure.getCause() != null
+            ? failure.getCause()
+            : failure;
+    switch (cause) {
+      case EtcdException e -> call.fail(ofComposed(e));
+      case RuntimeException e -> CallErrors.thrown(call, name(), e);
+      default -> CallErrors.thrown(call, name(), new IllegalStateException(cause));
+    }
+  }
+
+  /// Errors of the calls within keep their text and lose their code (CONC-2), but for that of a
+  /// member that stops or cannot serve, which clients go by.
+  private static EtcdException ofComposed(EtcdException inner) {
+    return switch (inner.code()) {
+      case CANCELED, DEADLINE_EXCEEDED, UNKNOWN -> inner;
+      default ->
+          inner.text().equals(RpcError.STOPPED.text())
+                  || inner.text().equals(RpcError.MEMBER_CANNOT_SERVE.text())
+              ? inner
+              : new EtcdException(RpcError.Code.UNKNOWN, inner.text());
+    };
+  }
+}

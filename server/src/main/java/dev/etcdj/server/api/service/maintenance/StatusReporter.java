@@ -1,0 +1,145 @@
+package dev.etcdj.server.api.service.maintenance;
+
+import dev.etcdj.mvcc.backend.Backend;
+import dev.etcdj.proto.etcdserverpb.AlarmMember;
+import dev.etcdj.proto.etcdserverpb.AlarmType;
+import dev.etcdj.proto.etcdserverpb.DowngradeInfo;
+import dev.etcdj.proto.etcdserverpb.StatusResponse;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.api.pipeline.ServiceContext;
+import dev.etcdj.server.cluster.health.MemberHealth;
+import dev.etcdj.server.consensus.raftnode.RaftView;
+import dev.etcdj.server.statemachine.space.StoreSpace;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// What the member says about itself, for the Status call and for HTTP. Any thread; nothing
+/// blocks.
+public final class StatusReporter {
+  private static final String CANNOT_SERVE = "etcdserver: member cannot serve: ";
+
+  private final ServiceContext context;
+
+  public StatusReporter(ServiceContext context) {
+    this.context = context;
+  }
+
+  /// CLUS-130..133.
+  public StatusResponse status() {
+    RaftView view = context.raft().view();
+    Backend backend = context.stores().backend();
+    StatusResponse.Builder status =
+        StatusResponse.newBuilder()
+            .setHeader(context.headers().message(context.stores().kv().revision()))
+            .setVersion(context.limits().version())
+            .setDbSize(backend.sizeBytes())
+            .setDbSizeInUse(backend.sizeInUseBytes())
+            .setLeader(view.leader())
+            .setRaftIndex(view.committed())
+            .setRaftTerm(context.state().applier().headerTerm())
+            .setRaftAppliedIndex(context.state().applier().appliedIndex())
+            .setIsLearner(isLearner())
+            .setStorageVersion(storageVersion())
+            .setDbSizeQuota(quotaBytes())
+            .setDowngradeInfo(downgrade());
+    if (!view.hasLeader()) {
+      status.addErrors(RpcError.NO_LEADER.text());
+    }
+    for (AlarmMember alarm : alarms()) {
+      status.addErrors(text(alarm));
+    }
+    String reason = context.health().reason();
+    if (reason != null) {
+      status.addErrors(CANNOT_SERVE + reason);
+    }
+    return status.build();
+  }
+
+  private DowngradeInfo downgrade() {
+    String target = context.stores().downgrade().target();
+    return target == null
+        ? DowngradeInfo.getDefaultInstance()
+        : DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion(target).build();
+  }
+
+  private long quotaBytes() {
+    long configured = context.limits().quotaConfiguredBytes();
+    return configured == 0 ? StoreSpace.DEFAULT_QUOTA_BYTES : configured;
+  }
+
+  /// `major.minor.0` of the schema: it follows the cluster version (RAFT-164), empty until that is
+  /// decided.
+  public String storageVersion() {
+    String cluster = context.membership().clusterVersion();
+    return cluster == null ? "" : cluster;
+  }
+
+  /// In the text form of Go's protobuf library (CLUS-132).
+  private static String text(AlarmMember alarm) {
+    AlarmType type = alarm.getAlarm();
+    String kind =
+        type == AlarmType.UNRECOGNIZED ? Integer.toString(alarm.getAlarmValue()) : type.name();
+    String member = Long.toUnsignedString(alarm.getMemberID());
+    return alarm.getMemberID() == 0 ? "alarm:" + kind : "memberID:" + member + " alarm:" + kind;
+  }
+
+  /// Active alarms of all members.
+  public List<AlarmMember> alarms() {
+    return context.stores().alarms().all();
+  }
+
+  /// What this member's disks or store lack, or null while there is room.
+  public @Nullable String shortage() {
+    return context.state().space().shortage();
+  }
+
+  /// Whether any member has the CORRUPT alarm.
+  public boolean corrupt() {
+    return context.stores().alarms().corrupt();
+  }
+
+  public boolean hasLeader() {
+    return context.raft().view().hasLeader();
+  }
+
+  public boolean isLearner() {
+    return context.membership().isLearner();
+  }
+
+  /// Completes when a linearizable read would be answered, exceptionally with the error it would
+  /// get (an [EtcdException]).
+  public CompletableFuture<Void> linearizableRead() {
+    MemberHealth health = context.health();
+    String reason = health.reason();
+    if (reason != null && (health.shedsClients() || health.isBlocked())) {
+      return CompletableFuture.failedFuture(
+          new EtcdException(RpcError.Code.UNAVAILABLE, CANNOT_SERVE + reason));
+    }
+    return context.reads().ready();
+  }
+
+  /// Reads one key locally; throws what a serializable Range would answer with. While a
+  /// snapshot replaces the store there is none to read, and a restart would only repeat the work.
+  public void serializableRead() {
+    try {
+      readKey();
+    } catch (EtcdException e) {
+      if (!context.health().isInstalling()) {
+        throw e;
+      }
+    }
+  }
+
+  private void readKey() {
+    var _ =
+        context
+            .stores()
+            .kv()
+            .range(
+                dev.etcdj.mvcc.txn.RangeQuery.of(
+                    com.google.protobuf.ByteString.copyFromUtf8("health"),
+                    com.google.protobuf.ByteString.EMPTY));
+  }
+}

@@ -1,0 +1,295 @@
+package dev.etcdj.server.api.pipeline;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.mvcc.txn.RangeQuery;
+import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
+import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.proto.etcdserverpb.RangeResponse;
+import dev.etcdj.proto.etcdserverpb.RequestOp;
+import dev.etcdj.proto.etcdserverpb.TxnRequest;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.proto.v3lockpb.LockRequest;
+import dev.etcdj.server.admission.Admission;
+import dev.etcdj.server.admission.Backlog;
+import dev.etcdj.server.admission.MemoryQueue;
+import dev.etcdj.server.admission.RefusalReason;
+import dev.etcdj.server.admission.memory.MemoryPool.Use;
+import dev.etcdj.server.api.service.kv.KvOperations;
+import dev.etcdj.server.api.service.lease.LeaseOperations;
+import dev.etcdj.server.statemachine.apply.Machine;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/// Guarantee: a refusal means that nothing happened. A write that was applied ends with its
+/// response, however late, or with an error that leaves the outcome unknown.
+///
+/// Method: the real pipeline, admission and store, with 800,000 bytes for responses and clients
+/// that read only when the test says so.
+class UnaryLifecycleTest {
+  private static final String TOO_MANY = RpcError.REQUEST_TOO_MANY_REQUESTS.text();
+  private static final int VALUE_BYTES = 300_000;
+
+  private final ServiceFixture member = new ServiceFixture();
+  private final Pipeline pipeline = member.pipeline();
+  private final KvOperations.Txn txn = new KvOperations.Txn(member.context);
+  private final KvOperations.Range range = new KvOperations.Range(member.context);
+  private final MemoryQueue memory = member.admission.responses();
+
+  private static ByteString key(String key) {
+    return ByteString.copyFromUtf8(key);
+  }
+
+  private static PutRequest put(String key, int bytes) {
+    return PutRequest.newBuilder()
+        .setKey(key(key))
+        .setValue(ByteString.copyFrom(new byte[bytes]))
+        .build();
+  }
+
+  private static RangeRequest get(String key) {
+    return RangeRequest.newBuilder().setKey(key(key)).setSerializable(true).build();
+  }
+
+  private void store(String key, int bytes) {
+    member.commit(InternalRaftRequest.newBuilder().setPut(put(key, bytes)).build());
+  }
+
+  private boolean exists(String key) {
+    return member.machine.kv.range(RangeQuery.of(key(key), ByteString.EMPTY)).count() == 1;
+  }
+
+  /// Puts `written` and reads `read`, on a connection of its own.
+  private TestClient.Exchange putAndGet(String written, int bytes, String read) {
+    TestClient.Exchange call = propose(written, bytes, read);
+    member.machine.run();
+    return call;
+  }
+
+  private TestClient.Exchange propose(String written, int bytes, String read) {
+    TxnRequest request =
+        TxnRequest.newBuilder()
+            .addSuccess(RequestOp.newBuilder().setRequestPut(put(written, bytes)))
+            .addSuccess(RequestOp.newBuilder().setRequestRange(get(read)))
+            .build();
+    return new TestClient(pipeline).call(txn, request);
+  }
+
+  /// Two responses that nobody reads, so that a third has no room.
+  private List<TestClient.Exchange> fillTheMemory() {
+    store("large", VALUE_BYTES);
+    return List.of(putAndGet("a", 1, "large"), putAndGet("b", 1, "large"));
+  }
+
+  @Test
+  void aWriteWaitsForTheMemoryOfItsResponseBeforeItIsProposed() {
+    List<TestClient.Exchange> unread = fillTheMemory();
+    TestClient.Exchange third = putAndGet("c", 1, "large");
+    assertFalse(exists("c"));
+    assertEquals("", third.error);
+    assertNotNull(putAndGet("d", 1, "a").response, "a small response never waits");
+
+    unread.getFirst().close();
+    member.machine.run();
+    assertTrue(exists("c"));
+    assertTrue(third.response.length > VALUE_BYTES);
+    unread.getLast().close();
+    third.close();
+    assertEquals(0, memory.usedBytes());
+  }
+
+  @Test
+  void aLargeValueAmongSmallOnesIsForeseenInARange() {
+    var _ = fillTheMemory();
+    for (int i = 0; i < 1_000; i++) {
+      store("small" + i, 1);
+    }
+    DeleteRangeRequest delete =
+        DeleteRangeRequest.newBuilder()
+            .setKey(key("l"))
+            .setRangeEnd(key("m"))
+            .setPrevKv(true)
+            .build();
+    new TestClient(pipeline).call(new KvOperations.DeleteRange(member.context), delete);
+    member.machine.run();
+    assertTrue(exists("large"));
+    assertEquals(1, memory.waiting());
+  }
+
+  @Test
+  void aWriteThatWaitsTooLongTimesOutAndIsNotApplied() {
+    var _ = fillTheMemory();
+    TestClient.Exchange third = putAndGet("c", 1, "large");
+    member.machine.advance(Admission.MAX_WAIT_NANOS + Machine.SECOND);
+    member.machine.run();
+    assertEquals(RpcError.TIMEOUT.text(), third.error);
+    assertFalse(exists("c"));
+    assertEquals(1, member.admission.refusedTotal(RefusalReason.RESPONSE_MEMORY));
+  }
+
+  /// These transactions read what they write themselves, which no estimate foresees.
+  @Test
+  void anUnexpectedResponseWaitsAndAtTheLimitItsOutcomeIsUnknown() {
+    List<TestClient.Exchange> unread = fillTheMemory();
+    member.admission.pool().add(Use.CALLS, 2_600_000);
+    List<TestClient.Exchange> late = new ArrayList<>();
+    for (String key : List.of("x", "y", "z")) {
+      late.add(propose(key, VALUE_BYTES, key));
+    }
+    member.machine.run();
+    assertTrue(exists("x") && exists("y") && exists("z"));
+    late.forEach(call -> assertNull(call.response));
+    assertTrue(member.admission.pool().heldBytes(Use.CALLS) > 2_600_000 + 2 * VALUE_BYTES);
+    assertEquals(
+        List.of("", "", RpcError.TIMEOUT.text()), late.stream().map(call -> call.error).toList());
+
+    member.admission.pool().add(Use.CALLS, -2_600_000);
+    unread.forEach(TestClient.Exchange::close);
+    assertNotNull(late.get(0).response);
+    assertNotNull(late.get(1).response);
+    assertTrue(member.admission.pool().heldBytes(Use.CALLS) < VALUE_BYTES);
+  }
+
+  @Test
+  void aReadWithoutRoomHoldsNothingAndIsServedLater() throws Exception {
+    List<TestClient.Exchange> unread = fillTheMemory();
+    long used = memory.usedBytes();
+    TestClient.Exchange read = new TestClient(pipeline).call(range, get("large"));
+    assertNull(read.response);
+    assertEquals(used, memory.usedBytes());
+
+    unread.getFirst().close();
+    assertEquals(VALUE_BYTES, RangeResponse.parseFrom(read.response).getKvs(0).getValue().size());
+  }
+
+  @Test
+  void aClientThatDoesNotReadDelaysOnlyItself() {
+    store("large", 250_000);
+    TestClient stalled = new TestClient(pipeline);
+    for (int i = 0; i < 10; i++) {
+      assertEquals(i < 2, stalled.call(range, get("large")).response != null);
+    }
+    assertNotNull(putAndGet("c", 1, "large").response);
+  }
+
+  @Test
+  void onlyAClientThatTakesNothingIsCutOffAndOnlyWhenOthersWait() {
+    store("large", VALUE_BYTES);
+    TestClient slow = new TestClient(pipeline);
+    TestClient stalled = new TestClient(pipeline);
+    slow.call(range, get("large"));
+    stalled.call(range, get("large"));
+    for (int second = 0; second < 120; second++) {
+      if (second == 60) {
+        assertNull(new TestClient(pipeline).call(range, get("large")).response);
+      }
+      if (second < 70) {
+        assertFalse(stalled.disconnected);
+      }
+      slow.takenBytes = second / 5;
+      member.machine.advance(Machine.SECOND);
+      member.machine.run();
+    }
+    assertTrue(stalled.disconnected);
+    assertFalse(slow.disconnected);
+  }
+
+  /// Fills the window with two writes under `/a/` whose events are not sent.
+  private void fallBehind() {
+    member.admission.window().report(2, List.of(new Backlog(key("/a/"), 1, 10_000)));
+    assertNotNull(putAndGet("/a/1", 200, "x").response);
+    assertNotNull(putAndGet("/a/2", 200, "x").response);
+  }
+
+  @Test
+  void aBacklogDelaysOnlyTheWritesOfItsPrefix() {
+    fallBehind();
+    TestClient.Exchange write = putAndGet("/a/3", 1, "x");
+    assertFalse(exists("/a/3"));
+    assertNotNull(new TestClient(pipeline).call(range, get("/a/1")).response);
+    assertNotNull(putAndGet("/b/1", 1, "x").response);
+    LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(1).setTTL(60).build();
+    TestClient.Exchange grant =
+        new TestClient(pipeline).call(new LeaseOperations.Grant(member.context), request);
+    member.machine.run();
+    assertNotNull(grant.response);
+    assertEquals(1, member.admission.delayedTotal());
+
+    member.admission.window().report(2, List.of());
+    member.machine.run();
+    assertNotNull(write.response);
+    assertEquals(0, member.admission.window().outstanding());
+  }
+
+  @Test
+  void withoutAQuorumWaitingWritesEndWithTheProposalsBeforeThem() {
+    member.raft.hold = true;
+    List<TestClient.Exchange> writes = new ArrayList<>();
+    do {
+      writes.add(putAndGet("k", VALUE_BYTES, "x"));
+    } while (member.admission.delayedTotal() < 2);
+    member.machine.advance(8 * Machine.SECOND);
+    member.machine.run();
+    assertFalse(writes.getFirst().error.isEmpty());
+    writes.forEach(write -> assertEquals(writes.getFirst().error, write.error));
+    assertEquals(0, member.admission.window().outstanding());
+  }
+
+  /// What waits may take more than half of the pool, at 64 KiB for a long request.
+  @Test
+  void aFloodIsRefusedByItsQueueWhileOthersStillFindMemory() {
+    fallBehind();
+    for (int i = 0; i < 36; i++) {
+      assertEquals(i < 35 ? "" : TOO_MANY, putAndGet("/a/" + i, VALUE_BYTES, "x").error);
+    }
+    assertNotNull(putAndGet("/b/1", 10_000, "x").response);
+    assertTrue(member.admission.refusedTotal(RefusalReason.WATCH_BACKLOG) > 0);
+  }
+
+  @Test
+  void aWriteThatIsCancelledWhileItWaitsIsNeverProposed() {
+    fallBehind();
+    putAndGet("/a/3", 1, "x").close();
+    member.admission.window().report(2, List.of());
+    member.machine.run();
+    assertFalse(exists("/a/3"));
+    assertEquals(0, member.admission.window().outstanding());
+  }
+
+  @Test
+  void aWriteThatWaitsForTheMemoryOfItsResponseIsNotInTheWindow() {
+    var _ = fillTheMemory();
+    assertNull(putAndGet("c", 1, "large").response);
+    assertEquals(0, member.admission.window().outstanding());
+  }
+
+  @Test
+  void aFloodThatHasUsedUpTheMemoryForRequestsRefusesNoOtherWrite() {
+    member.admission.requests().newRequest(this).setArriving(2 << 20);
+    assertNotNull(putAndGet("/b/1", 10_000, "x").response);
+  }
+
+  /// A lock without a lease writes twice: it grants a lease and then puts its key.
+  @Test
+  void aComposedCallIsNotRefusedAfterItsFirstWrite() {
+    @SuppressWarnings("unchecked")
+    var lock = (UnaryOperation<LockRequest>) pipeline.operations().named("v3lockpb.Lock/Lock");
+    LockRequest request = LockRequest.newBuilder().setName(key("lock")).build();
+    // The lease is granted, and then raft has no room for the transaction.
+    TestClient.Exchange call = new TestClient(pipeline).call(lock, request);
+    member.raft.accept = false;
+    member.machine.run();
+    assertEquals(RpcError.TIMEOUT.text(), call.error);
+
+    assertEquals(TOO_MANY, new TestClient(pipeline).call(lock, request).error);
+  }
+}

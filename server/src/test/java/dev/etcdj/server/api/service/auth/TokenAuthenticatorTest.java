@@ -1,0 +1,106 @@
+package dev.etcdj.server.api.service.auth;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import dev.etcdj.proto.etcdserverpb.InternalAuthenticateRequest;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.api.pipeline.Caller;
+import dev.etcdj.server.api.pipeline.RecordingCall;
+import dev.etcdj.server.api.pipeline.ServiceFixture;
+import dev.etcdj.server.consensus.read.ReadCallback;
+import dev.etcdj.server.statemachine.auth.AuthInfo;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// Guarantees who a caller is, from what he sends along. Method: tokens that the log makes, at a
+/// member without ports. Source: auth.md AUTH-40..43, AUTH-55..57.
+class TokenAuthenticatorTest {
+  private final ServiceFixture member = new ServiceFixture();
+  private final List<String> woken = new ArrayList<>();
+  private TokenAuthenticator authenticator;
+
+  private final ReadCallback waiting =
+      new ReadCallback() {
+        @Override
+        public void ready() {
+          woken.add("ready");
+        }
+
+        @Override
+        public void failed(EtcdException why) {
+          woken.add(why.text());
+        }
+      };
+
+  @BeforeEach
+  void start() {
+    member.enableAuth();
+    authenticator = new TokenAuthenticator(member.context, member.credentials.tokens());
+  }
+
+  private String logIn(String user) {
+    member.commit(
+        InternalRaftRequest.newBuilder()
+            .setAuthenticate(
+                InternalAuthenticateRequest.newBuilder().setName(user).setSimpleToken("letters"))
+            .build());
+    return "letters." + member.raft.log.size();
+  }
+
+  private AuthInfo who(String token, String certificateName) {
+    RecordingCall<RangeRequest> call =
+        new RecordingCall<>(1, RangeRequest.getDefaultInstance(), new ArrayList<>());
+    call.caller = new Caller(token, certificateName, null);
+    return authenticator.authenticate(call, waiting);
+  }
+
+  @Test
+  void aTokenStandsForItsUser() {
+    String token = logIn("alice");
+    assertEquals(member.now("alice"), who(token, null));
+    assertEquals(member.now("alice"), who("Bearer " + token, "root"));
+    member.grantRole("alice", "root");
+    // The header of that entry names nobody, so nothing has changed.
+    assertEquals(member.now("alice"), who(token, null));
+  }
+
+  @Test
+  void withoutATokenTheCertificateCounts() {
+    assertEquals(AuthInfo.NONE, who(null, null));
+    assertEquals(member.now("alice"), who(null, "alice"));
+    assertEquals(member.now(""), who(null, ""));
+  }
+
+  @Test
+  void aWrongTokenIsNotMadeGoodByACertificate() {
+    for (String token : List.of("", "letters", "letters.1", "letters.x", "Bearer ")) {
+      EtcdException e = assertThrows(EtcdException.class, () -> who(token, "root"), token);
+      assertEquals(RpcError.INVALID_AUTH_TOKEN.text(), e.text());
+    }
+  }
+
+  /// AUTH-56, with an end: everything that anybody has been told of is applied after the wait.
+  @Test
+  void aTokenOfAnEntryToComeIsLookedAtAgainAndThenRefused() {
+    assertNull(who("letters.1000", null));
+    assertEquals(List.of(RpcError.INVALID_AUTH_TOKEN.text()), woken);
+  }
+
+  @Test
+  void anUnusedTokenEnds() {
+    String used = logIn("alice");
+    String unused = logIn("alice");
+    for (int i = 0; i < 4; i++) {
+      member.machine.advance(200 * dev.etcdj.server.statemachine.apply.Machine.SECOND);
+      assertEquals(member.now("alice"), who(used, null));
+    }
+    assertThrows(EtcdException.class, () -> who(unused, null));
+  }
+}

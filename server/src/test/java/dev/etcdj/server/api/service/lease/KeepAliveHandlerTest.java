@@ -1,0 +1,170 @@
+package dev.etcdj.server.api.service.lease;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse;
+import dev.etcdj.proto.etcdserverpb.LeaseRevokeRequest;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.wire.WireMessage;
+import dev.etcdj.server.api.pipeline.Pipeline;
+import dev.etcdj.server.api.pipeline.ServiceFixture;
+import dev.etcdj.server.api.pipeline.StreamLifecycle;
+import dev.etcdj.server.api.pipeline.StreamTransport;
+import dev.etcdj.server.api.pipeline.TestClient;
+import dev.etcdj.server.statemachine.apply.Machine;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// Guarantee: a keepalive that waits does not delay the renewals behind it, responses and errors
+/// keep their order (LEASE-40), a stream holds a bounded number of requests, and a TTL is true when
+// it is sent.
+///
+/// Method: the keepalive of an overdue lease waits until the test revokes it (LEASE-53).
+class KeepAliveHandlerTest {
+  private static final long OVERDUE = 1;
+  private static final long LIVE = 2;
+
+  private final ServiceFixture fixture = new ServiceFixture();
+  private final Pipeline pipeline = fixture.pipeline();
+  private final List<String> received = new ArrayList<>();
+  private final StreamLifecycle<LeaseKeepAliveRequest> call =
+      new StreamLifecycle<>(
+          pipeline,
+          new LeaseOperations.KeepAlive(fixture.context),
+          new TestClient(pipeline),
+          new Transport());
+  private int wanted;
+  private boolean reads = true;
+
+  private final class Transport implements StreamTransport {
+    @Override
+    public void request(int count) {
+      wanted += count;
+    }
+
+    @Override
+    public boolean isReady() {
+      return reads;
+    }
+
+    @Override
+    public void send(WireMessage message) {
+      var response =
+          assertDoesNotThrow(() -> LeaseKeepAliveResponse.parseFrom(message.toByteArray()));
+      received.add(response.getID() + ": " + response.getTTL());
+    }
+
+    @Override
+    public void sendStatus(@Nullable EtcdException error) {
+      received.add(error == null ? "OK" : error.text());
+    }
+  }
+
+  @BeforeEach
+  void open() {
+    grant(OVERDUE, 2);
+    grant(LIVE, 60);
+    fixture.machine.advance(5 * Machine.SECOND);
+    assertTrue(call.admit());
+    call.start();
+  }
+
+  private void grant(long id, long ttl) {
+    fixture.commit(
+        InternalRaftRequest.newBuilder()
+            .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl))
+            .build());
+  }
+
+  private void revokeOverdue() {
+    revoke(OVERDUE);
+  }
+
+  private void revoke(long id) {
+    fixture.commit(
+        InternalRaftRequest.newBuilder()
+            .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id))
+            .build());
+    fixture.machine.advance(Machine.SECOND / 100);
+  }
+
+  private void keepAlive(long id) {
+    assertEquals(1, wanted--);
+    call.onRequest(LeaseKeepAliveRequest.newBuilder().setID(id).build());
+  }
+
+  @Test
+  void aLeaseIsRenewedBehindOneThatWaits() {
+    keepAlive(OVERDUE);
+    keepAlive(LIVE);
+    call.onHalfClose();
+    assertEquals(60, fixture.machine.lessor.timeToLive(LIVE, false).remainingSeconds());
+    assertEquals(List.of(), received);
+    revokeOverdue();
+    assertEquals(List.of("1: 0", "2: 60", "OK"), received);
+  }
+
+  @Test
+  void aRefusalFollowsTheEarlierResponses() {
+    keepAlive(OVERDUE);
+    fixture.enableAuth();
+    keepAlive(LIVE);
+    assertEquals(0, wanted);
+    revokeOverdue();
+    assertEquals(List.of("1: 0", "etcdserver: user name is empty"), received);
+  }
+
+  @Test
+  void aFullStreamOrAClientThatDoesNotReadStopsTheRequests() {
+    for (int i = 0; i < KeepAliveHandler.MAX_PENDING; i++) {
+      keepAlive(OVERDUE);
+    }
+    assertEquals(0, wanted);
+    reads = false;
+    revokeOverdue();
+    assertEquals(KeepAliveHandler.MAX_PENDING, received.size());
+    assertEquals(0, wanted);
+    reads = true;
+    call.onReady();
+    assertEquals(1, wanted);
+  }
+
+  private long secondsLeft(long id) {
+    return fixture.machine.lessor.timeToLive(id, false).remainingSeconds();
+  }
+
+  /// LEASE-4
+  @Test
+  void aRenewalThatWasHeldIsRepeatedBeforeItsResponse() {
+    keepAlive(OVERDUE);
+    keepAlive(LIVE);
+    keepAlive(LIVE);
+    fixture.machine.advance(4 * Machine.SECOND);
+    revokeOverdue();
+    assertEquals(List.of("1: 0", "2: 60", "2: 60"), received);
+    assertEquals(60, secondsLeft(LIVE));
+  }
+
+  /// LEASE-4. The short lease is overdue when its renewal is repeated, and holds up the next one.
+  @Test
+  void aRenewalThatIsHeldTwiceStatesTheTimeThatIsLeft() {
+    grant(3, 3);
+    keepAlive(OVERDUE);
+    keepAlive(3);
+    keepAlive(LIVE);
+    fixture.machine.advance(4 * Machine.SECOND);
+    revokeOverdue();
+    assertEquals(List.of("1: 0"), received);
+    fixture.machine.advance(2 * Machine.SECOND);
+    revoke(3);
+    assertEquals(List.of("1: 0", "3: 0", "2: 58"), received);
+  }
+}
