@@ -10,8 +10,7 @@
 /// | thread | does | may block on |
 /// |---|---|---|
 /// | the starting thread | opens the storage, builds the parts, starts agents | disk, peers |
-/// | serve-clients | begins to accept clients once the cluster knows the member | the acceptor loop
-// |
+/// | serve-clients | starts to accept clients once the cluster knows the member | the acceptor |
 /// | the closing thread | transfers leadership, drains calls, closes the parts | timeouts, disk |
 ///
 /// Each agent of the replica gets a thread of its own.
