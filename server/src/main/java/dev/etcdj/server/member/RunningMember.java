@@ -21,10 +21,10 @@ import dev.etcdj.server.member.replica.Replica;
 import dev.etcdj.server.member.replica.StateMachine;
 import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.transport.http.ListenPoint;
+import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -121,7 +121,7 @@ public final class RunningMember implements AutoCloseable {
     try {
       // An empty member may wait for others before it has a storage. One with data only loads it,
       // and its clients should meanwhile be refused, so that they try another member at once.
-      if (Files.notExists(DataDir.of(config.storage()).db())) {
+      if (!new RealFileStore().exists(DataDir.of(config.storage()).db())) {
         sockets.bind();
       }
       StorageOpener opener = joined.around(storage);
