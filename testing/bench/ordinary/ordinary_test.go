@@ -26,7 +26,7 @@ func checkDrawn(t *testing.T, seeds int, patterns []string) {
 
 func TestThirtySeedsCoverAllKindsAndConditions(t *testing.T) {
 	wanted := []string{" 2 ms between members", "30 ms between members", "200 ms to clients", "fsync of 5 ms", "ms pauses", "10 s pause",
-		"compactions", "100000 versions", "2000000 keys of 500 B", "400 watchers, 400 KB", "10 members per core", "over JSON", "over WebSocket"}
+		"compactions", "100000 versions", "2000000 keys of 500 B", "400 watchers, 400 KB", `renewals .*100 clients, 30 s`, "over JSON", "over WebSocket"}
 	for _, kind := range Kinds {
 		wanted = append(wanted, ", "+kind.Name+" over")
 	}
