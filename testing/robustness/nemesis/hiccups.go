@@ -68,7 +68,7 @@ func (r *run) compareHiccups(p *programs) {
 
 func (c *comparison) start(p *programs) error {
 	o := c.options
-	var err error
+	err := limitRetransmissionPause()
 	add := func(name, server string, programs programs, costs *[]hiccup.Costs) {
 		options := *o
 		options.server, options.clusterName, options.clusterNumber = server, name, len(c.contestants)
@@ -108,6 +108,9 @@ func (c *comparison) add(o *options, p *programs, costs *[]hiccup.Costs) error {
 	clients := hiccup.Cluster{Name: o.clusterName, Endpoints: cluster.endpoints(), JVM: c.jvms[checkout], Logf: logf}
 	for _, m := range cluster.members {
 		clients.Members = append(clients.Members, m.client)
+		if _, err := inNamespace(m.name, func() (any, error) { return nil, limitRetransmissionPause() }); err != nil {
+			return err
+		}
 	}
 	clients.Leases = hiccup.StartLeases(pb.NewLeaseClient(clients.Members[hiccup.Follower].ActiveConnection()))
 	c.contestants = append(c.contestants, &contestant{&nemesis{cluster: cluster, logf: logf}, clients, costs})

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -60,6 +61,18 @@ link set dev eth0 up
 route add default via HUB
 `), "ip", "-netns", name, "-batch", "-")
 	return address, err
+}
+
+// limitRetransmissionPause makes TCP repeat a lost packet every second in the caller's namespace. Otherwise the
+// pause doubles, and a link recovers up to its outage's length later, by when its first packet happened to be
+// lost. Kernels before Linux 6.15 lack the setting.
+func limitRetransmissionPause() error {
+	const pause = "/proc/sys/net/ipv4/tcp_rto_max_ms"
+	if _, err := os.Stat(pause); err != nil {
+		return nil
+	}
+	// The usual 15 repeats would now end a connection within a hiccup.
+	return errors.Join(os.WriteFile(pause, []byte("1000"), 0o644), os.WriteFile("/proc/sys/net/ipv4/tcp_retries2", []byte("255"), 0o644))
 }
 
 // inNamespace calls open in a member's network namespace. A socket stays in the namespace that it was made in.
