@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +23,7 @@ final class RetryingStore implements ObjectStore {
     void sleep(Duration time) throws InterruptedException;
   }
 
-  private interface Request<T extends @Nullable Object> {
+  private interface Request<T> {
     T send() throws IOException;
   }
 
@@ -46,7 +47,7 @@ final class RetryingStore implements ObjectStore {
     this.nextNoticeNanos = nanoClock.getAsLong();
   }
 
-  private <T extends @Nullable Object> T retry(Request<T> request) throws IOException {
+  private <T> T retry(Request<T> request) throws IOException {
     Long firstFailureNanos = null;
     while (true) {
       try {
@@ -109,7 +110,7 @@ final class RetryingStore implements ObjectStore {
 
   @Override
   public byte @Nullable [] get(String name, int maxBytes) throws IOException {
-    return this.<byte @Nullable []>retry(() -> store.get(name, maxBytes));
+    return retry(() -> Optional.ofNullable(store.get(name, maxBytes))).orElse(null);
   }
 
   @Override

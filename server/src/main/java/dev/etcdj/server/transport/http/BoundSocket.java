@@ -1,6 +1,5 @@
 package dev.etcdj.server.transport.http;
 
-import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
@@ -57,7 +56,7 @@ public final class BoundSocket implements AutoCloseable {
     return point;
   }
 
-  /// Returns the channel for one [ServerBootstrap] on the same acceptor loop. It begins to accept
+  /// Returns the channel for one `ServerBootstrap` on the same acceptor loop. It begins to accept
   /// when that bootstrap binds it. Blocks briefly; not for an event loop.
   public ServerChannel takeOver() {
     if (channel.isRegistered()) {
