@@ -7,8 +7,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// The operations that a pipeline serves, by the names of their RPCs. They are added before any
-// port
-/// listens.
+/// port listens.
 public final class Operations {
   private final Map<String, Operation<?>> served = new LinkedHashMap<>();
 

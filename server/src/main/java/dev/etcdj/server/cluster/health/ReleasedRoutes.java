@@ -17,13 +17,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | route | argument | response |
 /// |---|---|---|
-/// | `/members/disk` | an index | the priority in a byte, and three `long`s: the nanoseconds since
-// the disks were slow, stalled and full |
-/// | `/members/leader-priority` | an index | the priority in a byte, if the disks are trusted |
+/// | `/members/disk` | an index | the priority, and three times |
+/// | `/members/leader-priority` | an index | the priority, if the disks are trusted |
 /// | `/members/index-share` | | the share in bytes, as a `long` |
 /// | `/members/lease-checkpoints` | | a byte: 1 if the member accepts them |
 ///
-/// The first two respond with 503 if the member cannot lead, or has not applied that index.
+/// The priority is one byte. The times are `long`s: the nanoseconds since the disks were slow,
+/// stalled and full. The first two routes respond with 503 if the member cannot lead, or has not
+/// applied that index.
 ///
 /// @param own this member's state
 record ReleasedRoutes(MemberCalls calls, Supplier<MemberState> own, long electionNanos) {

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: a keepalive that waits does not delay the renewals behind it, responses and errors
-/// keep their order (LEASE-40), a stream holds a bounded number of requests, and a TTL is true when
-// it is sent.
+/// keep their order (LEASE-40), a stream holds a bounded number of requests, and a TTL is true
+/// when it is sent.
 ///
 /// Method: the keepalive of an overdue lease waits until the test revokes it (LEASE-53).
 class KeepAliveHandlerTest {
