@@ -27,6 +27,7 @@ import dev.etcdj.server.cluster.lease.LeadershipCheck;
 import dev.etcdj.server.cluster.lease.LeaseRenewals;
 import dev.etcdj.server.cluster.lease.LocalLeader;
 import dev.etcdj.server.consensus.peer.MemberCalls;
+import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.read.CommittedWait;
 import dev.etcdj.server.statemachine.apply.Machine;
 import dev.etcdj.server.statemachine.apply.ScriptedRaft;
@@ -51,6 +52,9 @@ public final class ServiceFixture {
   public final Credentials credentials;
   public final Admission admission;
   public final MemberHealth health;
+
+  /// Takes the keepalives that this member forwards.
+  public PeerCalls leader = (_, _, _, _, answer) -> answer.done(0, new byte[0]);
 
   public ServiceFixture() {
     WatchHub watches =
@@ -114,7 +118,7 @@ public final class ServiceFixture {
                     true),
                 raft,
                 machine.membership,
-                (_, _, _, _, answer) -> answer.done(0, new byte[0]),
+                (urls, path, body, nanos, answer) -> leader.post(urls, path, body, nanos, answer),
                 machine.timers),
             watches,
             machine.timers,

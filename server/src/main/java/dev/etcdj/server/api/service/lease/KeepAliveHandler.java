@@ -22,8 +22,8 @@ import java.util.Queue;
 /// One `LeaseKeepAlive` stream. It renews many leases at a time, so that none expires behind
 /// another's round trip, and sends responses and errors in request order (LEASE-40).
 ///
-/// A client counts a TTL from the response. So a renewal that is half a second old when its turn
-/// comes is repeated. If the second one is late too, the response states the time that is left.
+/// A client counts a TTL from the response, which therefore states the time that is left. A renewal
+/// that has waited half a second for its turn, or has no time left, is repeated once.
 ///
 /// It reads no further request while [#MAX_PENDING] are unanswered, while the pool has no memory
 /// for one, or while the client does not read.
@@ -32,6 +32,8 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
 
   /// The heap of one keepalive on its way to the leader. The stream's first one is not counted.
   private static final int PENDING_BYTES = 384;
+
+  private static final long HELD_NANOS = 500_000_000L;
 
   private final LeaseOperations.KeepAlive operation;
   private final ServiceContext context;
@@ -124,6 +126,8 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
       case State.Waiting() -> {
         return false;
       }
+      case State.Renewed(Renewal renewal) when secondsLeft(renewal, now) < 1 ->
+          call.fail(RpcError.TIMEOUT.exception());
       case State.Renewed(Renewal renewal) -> pending.remove().send(secondsLeft(renewal, now));
       case State.Unknown() -> pending.remove().send(0);
       case State.Failed(EtcdException why) -> call.fail(why);
@@ -151,6 +155,7 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
     private final LeaseKeepAliveRequest request;
     private byte[] header = {};
     private State state = new State.Waiting();
+    private long settledNanos;
     private boolean repeated;
 
     Pending(LeaseKeepAliveRequest request) {
@@ -209,14 +214,17 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
           .execute(
               () -> {
                 state = outcome;
+                settledNanos = context.timers().nanoTime();
                 draining |= outcome instanceof State.Failed;
                 respond();
               });
     }
 
     boolean isStale(long now) {
+      // A slow round trip alone is no reason, because the next would be as slow.
       return state instanceof State.Renewed(Renewal renewal)
-          && secondsLeft(renewal, now) < (repeated ? 1 : renewal.ttlSeconds());
+          && !repeated
+          && (now - settledNanos >= HELD_NANOS || secondsLeft(renewal, now) < 1);
     }
 
     void discardRenewal() {

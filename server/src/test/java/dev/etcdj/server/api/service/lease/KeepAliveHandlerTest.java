@@ -16,7 +16,9 @@ import dev.etcdj.server.api.pipeline.ServiceFixture;
 import dev.etcdj.server.api.pipeline.StreamLifecycle;
 import dev.etcdj.server.api.pipeline.StreamTransport;
 import dev.etcdj.server.api.pipeline.TestClient;
+import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.statemachine.apply.Machine;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -166,5 +168,21 @@ class KeepAliveHandlerTest {
     fixture.machine.advance(2 * Machine.SECOND);
     revoke(3);
     assertEquals(List.of("1: 0", "3: 0", "2: 58"), received);
+  }
+
+  @Test
+  void aSlowRoundTripIsNotRepeated() {
+    fixture.machine.memberChanges().add(List.of("http://leader:2380"), false, _ -> {});
+    fixture.machine.run();
+    fixture.machine.membership.members().stream()
+        .filter(member -> member.id() != fixture.machine.membership.self())
+        .forEach(leader -> fixture.raft.follow(leader.id(), 2));
+    List<PeerCalls.Answer> forwarded = new ArrayList<>();
+    fixture.leader = (_, _, _, _, answer) -> forwarded.add(answer);
+    keepAlive(LIVE);
+    fixture.machine.advance(Machine.SECOND * 6 / 10);
+    forwarded.getFirst().done(200, ByteBuffer.allocate(Long.BYTES).putLong(3).array());
+    assertEquals(List.of("2: 2"), received);
+    assertEquals(1, forwarded.size());
   }
 }
