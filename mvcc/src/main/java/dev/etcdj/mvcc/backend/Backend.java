@@ -65,7 +65,7 @@ public interface Backend extends AutoCloseable {
   /// How many bytes of tombstone rows can still be committed so that a compaction fits after them;
   /// negative if the disk lacks room for that even without them. Any thread.
   ///
-  /// @param wantedBytes the disk is asked only if the last commit left less than this
+  /// @param wantedBytes the disk is asked only if this is large, or more than the last commit left
   default long tombstoneBytesLeft(long wantedBytes) {
     return Long.MAX_VALUE;
   }

@@ -211,7 +211,7 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
     State seen = state;
     Memtable frozen = seen.frozen == null ? Memtable.EMPTY : seen.frozen;
     long left = budget.tombstoneBytesLeft(frozen, seen.active, seen.disk);
-    return left >= wantedBytes && noRoom == null
+    return left >= wantedBytes && wantedBytes < DiskBudget.SMALL_DELETE_BYTES && noRoom == null
         ? left
         : seen.engine.budget().tombstoneBytesLeft(frozen, seen.active, seen.disk);
   }

@@ -17,6 +17,10 @@ record DiskBudget(long freeBytes, long editBytes) {
   /// What a commit may need beyond what it writes: copied branch pages, the free list.
   static final long SLACK_BYTES = 1 << 20;
 
+  /// A smaller delete is judged by the last commit's budget. Other files may have filled the disk
+  /// of an idle store since then.
+  static final long SMALL_DELETE_BYTES = 16 << 10;
+
   private static final long MIN_MEMTABLE_BYTES = 128 << 10;
 
   /// What deletes leave, so that a compaction can begin to free their rows.
