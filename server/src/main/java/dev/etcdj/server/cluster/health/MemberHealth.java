@@ -224,7 +224,11 @@ public final class MemberHealth implements Connections {
         query -> {
           long sender = query.getLong();
           Fitness ofSender = Fitness.ofCode(query.getLong());
-          peers.heard(sender, ofSender);
+          // A query does not tell whether its sender is cut off, so a member with a fault goes by
+          // the responses to its own.
+          if (ofSender != Fitness.HEALTHY || verdict.fault().fitness() == Fitness.HEALTHY) {
+            peers.heard(sender, ofSender);
+          }
           // A member that is cut off from the leader is no better place for the sender's clients.
           boolean cutOff =
               ofSender != Fitness.HEALTHY

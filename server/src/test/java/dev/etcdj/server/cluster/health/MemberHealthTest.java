@@ -161,6 +161,11 @@ class MemberHealthTest {
     two.raft.follow(0, 2);
     assertEquals(List.of(1), sheddingAfter(1), "an election changes nothing");
     assertEquals(List.of(), sheddingAfter(4));
+    for (int check = 0; check < 4; check++) {
+      cluster.pass(0.25);
+      two.machine.advance(MemberHealth.PERIOD_NANOS);
+      assertFalse(one.health.shedsClients(), "its own queries do not make it better");
+    }
     assertTrue(cluster.node(4).health.canServe(2), "it can count for a quorum again at once");
   }
 
