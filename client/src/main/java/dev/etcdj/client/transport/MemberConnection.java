@@ -5,6 +5,7 @@ import io.grpc.ConnectivityStateInfo;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.LoadBalancer;
 import io.grpc.Status;
+import io.grpc.SynchronizationContext.ScheduledHandle;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The address may be that of a load balancer. So if its member keeps refusing calls, a second
 /// connection is made, which may reach another member. It replaces the first only once it is up:
-/// a Kubernetes Service accepts no connection while the whole cluster has no leader.
+/// a Kubernetes Service accepts no connection while the whole cluster has no leader. The same
+/// happens if a handshake gets no response, as from a member that waits for its quorum.
 ///
 /// Thread: gRPC's synchronization context. Calls report from any thread.
 final class MemberConnection {
@@ -25,6 +27,7 @@ final class MemberConnection {
   /// Limits the handshakes that a cluster without a quorum gets from each client.
   private static final long REPLACE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+  private static final long SILENT_HANDSHAKE_SECONDS = 5;
   private static final long PROBE_PAUSE_SECONDS = 1;
 
   private final LoadBalancer.Helper channel;
@@ -44,6 +47,7 @@ final class MemberConnection {
   private Status failure = Status.OK;
 
   private LoadBalancer.@Nullable Subchannel replacement;
+  private @Nullable ScheduledHandle handshakeCheck;
   private long nextReplacementNanos = System.nanoTime();
 
   /// The threads that end calls write it, and pickers read it.
@@ -71,7 +75,13 @@ final class MemberConnection {
 
   private void changed(LoadBalancer.Subchannel subchannel, ConnectivityStateInfo info) {
     ConnectivityState state = info.getState();
-    if (closed || state == ConnectivityState.CONNECTING || state == ConnectivityState.SHUTDOWN) {
+    if (closed || state == ConnectivityState.SHUTDOWN) {
+      return;
+    }
+    if (state == ConnectivityState.CONNECTING) {
+      if (subchannel.equals(current)) {
+        scheduleHandshakeCheck();
+      }
       return;
     }
     if (subchannel.equals(replacement)) {
@@ -87,6 +97,8 @@ final class MemberConnection {
     if (!subchannel.equals(current)) {
       return;
     }
+    cancelHandshakeCheck();
+    dropReplacement();
     ready = state == ConnectivityState.READY;
     failure = info.getStatus();
     refusingSinceNanos = null;
@@ -96,6 +108,29 @@ final class MemberConnection {
     }
     identify();
     balancer.update();
+  }
+
+  private void scheduleHandshakeCheck() {
+    cancelHandshakeCheck();
+    handshakeCheck =
+        channel
+            .getSynchronizationContext()
+            .schedule(
+                () -> {
+                  dropReplacement();
+                  replacement = connect();
+                  scheduleHandshakeCheck();
+                },
+                SILENT_HANDSHAKE_SECONDS,
+                TimeUnit.SECONDS,
+                channel.getScheduledExecutorService());
+  }
+
+  private void cancelHandshakeCheck() {
+    if (handshakeCheck != null) {
+      handshakeCheck.cancel();
+      handshakeCheck = null;
+    }
   }
 
   /// Starts to find out which cluster the connection leads to, if the balancer needs that.
@@ -212,6 +247,7 @@ final class MemberConnection {
   void close() {
     closed = true;
     generation++;
+    cancelHandshakeCheck();
     current.shutdown();
     dropReplacement();
   }

@@ -27,6 +27,9 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -70,6 +73,10 @@ class LeaderlessMemberTest {
       };
 
   private FaultyServer start() {
+    return start(0);
+  }
+
+  private FaultyServer start(int port) {
     BindableService kv =
         new KVGrpc.KVImplBase() {
           @Override
@@ -88,7 +95,7 @@ class LeaderlessMemberTest {
           }
         };
     return FaultyServer.start(
-        0,
+        port,
         () -> ServerInterceptors.intercept(kv, balancer),
         () -> ServerInterceptors.intercept(watch, balancer));
   }
@@ -109,6 +116,21 @@ class LeaderlessMemberTest {
         Watcher watcher =
             client.watch().start(dev.etcdj.client.watch.WatchRequest.of(KeyRange.all()))) {
       assertInstanceOf(dev.etcdj.client.watch.WatchResponse.Progress.class, watcher.take());
+    }
+  }
+
+  @Test
+  void aConnectionThatIsNeverServedIsReplaced() throws Exception {
+    try (ServerSocket waiting = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        Client client = Client.open("127.0.0.1:" + waiting.getLocalPort())) {
+      var put =
+          client.with(client.settings().withTimeout(Duration.ofSeconds(25))).kv().put(KEY, KEY);
+      try (Socket silent = waiting.accept()) {
+        waiting.close();
+        try (FaultyServer server = start(silent.getLocalPort())) {
+          assertEquals(0, put.get().header().revision());
+        }
+      }
     }
   }
 
