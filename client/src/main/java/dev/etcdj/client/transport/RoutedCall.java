@@ -28,6 +28,9 @@ final class RoutedCall<Q, R> extends ForwardingClientCall<Q, R> {
   /// Of a stream that its owner opens again when it breaks; null for any other call.
   private final Context.@Nullable CancellableContext context;
 
+  /// The listener runs in this context. A call that it starts must not end with the stream.
+  private final Context ownerContext = Context.current();
+
   // The picker writes these two fields, and the thread that closes the call reads them.
   private volatile @Nullable MemberConnection member;
   private volatile Status connection = Status.OK;
@@ -40,7 +43,7 @@ final class RoutedCall<Q, R> extends ForwardingClientCall<Q, R> {
     boolean resumes =
         method.getType() == MethodDescriptor.MethodType.BIDI_STREAMING
             && options.getDeadline() == null;
-    context = resumes ? Context.current().withCancellation() : null;
+    context = resumes ? ownerContext.withCancellation() : null;
     CallOptions routed = options.withOption(KEY, this);
     if (context == null) {
       call = newCall.apply(routed);
@@ -75,14 +78,24 @@ final class RoutedCall<Q, R> extends ForwardingClientCall<Q, R> {
               hasResponse = true;
               register(picked, message);
             }
-            super.onMessage(message);
+            ownerContext.run(() -> super.onMessage(message));
           }
 
           @Override
           public void onClose(Status status, Metadata trailers) {
             report(status);
             unregister();
-            super.onClose(explained(status), trailers);
+            ownerContext.run(() -> super.onClose(explained(status), trailers));
+          }
+
+          @Override
+          public void onHeaders(Metadata received) {
+            ownerContext.run(() -> super.onHeaders(received));
+          }
+
+          @Override
+          public void onReady() {
+            ownerContext.run(super::onReady);
           }
         },
         headers);

@@ -27,6 +27,7 @@ import dev.etcdj.client.watch.WatchResponse;
 import dev.etcdj.client.watch.Watcher;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import io.grpc.Context;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.Arrays;
@@ -54,6 +55,17 @@ class BlockingApiTest extends ServerUnderTest {
     assertEquals(
         revision,
         assertInstanceOf(WatchResponse.Compacted.class, watcher.take()).compactRevision());
+  }
+
+  /// gRPC cancels a call together with the context in which it was started.
+  @Test
+  void aCallThatAWatchsCallbackStartsDoesNotEndWithTheWatch() throws Exception {
+    try (Watcher watcher = etcd.watch(WatchRequest.of(KeyRange.all()).from(1))) {
+      var context = watcher.next().thenApply(_ -> Context.current());
+      etcd.kv().put(KEY, KEY);
+      await(context::isDone);
+      assertEquals(Context.current(), context.get());
+    }
   }
 
   @Test
