@@ -17,4 +17,9 @@ public interface Call extends CallOrigin {
 
   /// As [#fail], from any thread.
   void failed(EtcdException why);
+
+  /// As [#failed], for a stream that its client will resume: it may first be told where it stands.
+  default void move(EtcdException why) {
+    failed(why);
+  }
 }

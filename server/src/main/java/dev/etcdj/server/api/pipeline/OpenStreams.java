@@ -1,8 +1,8 @@
 package dev.etcdj.server.api.pipeline;
 
-import dev.etcdj.proto.status.EtcdException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /// The streams that are being served, for when the server has to end them. As many entries as there
@@ -31,21 +31,21 @@ final class OpenStreams {
 
   /// There has been no leader for too long.
   void leaderLost() {
-    end(Kind::wantsLeader, CallErrors.noLeader());
+    end(Kind::wantsLeader, stream -> stream.move(CallErrors.noLeader()));
   }
 
   /// The member is about to end: streams that would go on for ever end now, and so does each that
   /// still comes. Those that answer one request may finish.
   void drain() {
     draining = true;
-    end(Kind::endless, CallErrors.stopped());
+    end(Kind::endless, stream -> stream.failed(CallErrors.stopped()));
   }
 
-  private void end(Predicate<Kind> which, EtcdException why) {
+  private void end(Predicate<Kind> which, Consumer<Call> end) {
     streams.forEach(
         (stream, kind) -> {
           if (which.test(kind) && streams.remove(stream) != null) {
-            stream.failed(why);
+            end.accept(stream);
           }
         });
   }

@@ -127,10 +127,19 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
   /// The stream ends as at a shutdown, after which clients resume on another member.
   @Override
   public void endIfMemberSheds() {
-    if (!hasEnded() && pipeline.shedding().refuses(operation)) {
-      handler.beforeMove();
-      fail(CallErrors.stopped());
+    if (pipeline.shedding().refuses(operation)) {
+      move(CallErrors.stopped());
     }
+  }
+
+  @Override
+  public void move(EtcdException why) {
+    loop()
+        .execute(
+            () -> {
+              handler.beforeMove();
+              fail(why);
+            });
   }
 
   @Override

@@ -175,7 +175,7 @@ final class WatchHandlerTest {
 
     @Override
     public boolean requiresLeader() {
-      return false;
+      return true;
     }
 
     @Override
@@ -553,6 +553,17 @@ final class WatchHandlerTest {
     client.call.endIfMemberSheds();
     assertEquals(
         List.of("revision " + store.revision(), "etcdserver: server stopped"), client.ending);
+  }
+
+  @Test
+  void aQuietWatchLearnsItsRevisionBeforeItEndsWithoutALeader() {
+    Client client = new Client(ByteString.copyFromUtf8("quiet"), 0);
+    writeBacklog();
+    fixture.raft.follow(0, 2);
+    for (int check = 0; check < 3; check++) {
+      fixture.machine.advance(SECOND);
+    }
+    assertEquals(List.of("revision " + store.revision(), "etcdserver: no leader"), client.ending);
   }
 
   /// Takes a sample, and says whether a write of the current revision would stay in the window.
