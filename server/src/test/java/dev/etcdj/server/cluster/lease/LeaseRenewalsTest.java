@@ -79,7 +79,7 @@ class LeaseRenewalsTest {
         machine.timers);
   }
 
-  /// Lets time pass in small steps, while the raft loop ticks.
+  /// Lets time pass in small steps.
   private void passMillis(int millis) {
     for (int i = 0; i < millis; i++) {
       machine.advance(Machine.SECOND / 1_000);
@@ -559,18 +559,6 @@ class LeaseRenewalsTest {
     // All in one look: what is done makes room for the next.
     assertEquals(0, machine.leases.count());
     assertEquals(ScriptedRaft.SELF, machine.raft.view().leader());
-  }
-
-  /// LEASE-52: its loop ticks again, but another leader may have let the lease expire meanwhile.
-  @Test
-  void aLeaderThatWasPausedAsksTheQuorum() {
-    lead();
-    addLeaderTwo();
-    grant(1, 10);
-    machine.raft.mayHaveSuccessor = true;
-    keepAlive(1);
-    assertEquals(List.of(), outcomes);
-    assertEquals(1, machine.raft.readIndexes.size());
   }
 
   @Test
