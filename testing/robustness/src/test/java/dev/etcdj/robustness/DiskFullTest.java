@@ -19,6 +19,7 @@ import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchGrpc;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
+import dev.etcdj.testkit.FreePorts;
 import dev.etcdj.testkit.SmallDisk;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -29,6 +30,9 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -354,11 +358,16 @@ class DiskFullTest {
         random.nextBytes(incompressible);
         assertNull(put(cluster, 1, "key-" + i, incompressible));
       }
+      // The client port does not serve until the member has caught up.
+      String probes = "http://127.0.0.1:" + FreePorts.next();
+      cluster.member(0).flags("--listen-metrics-urls", probes);
       cluster.member(0).start();
       requireOneLine(cluster, 0);
       String log = cluster.member(0).logText();
       assertTrue(log.contains("applying snapshot") && !log.contains("applied snapshot"), log);
-      assertEquals("ok", cluster.member(0).get("/livez").strip(), "a restart would not help");
+      try (InputStream live = URI.create(probes + "/livez").toURL().openStream()) {
+        assertEquals("ok\n", new String(live.readAllBytes(), StandardCharsets.UTF_8));
+      }
       disk.remount("size=300m");
       cluster.awaitHealthy();
       cluster.reconnect();
