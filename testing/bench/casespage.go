@@ -22,7 +22,7 @@ func casesPage(rows []*Row, sides []Side) string {
 func (row *Row) addMainFigures(s *summary) {
 	about := row.Case.About + ": "
 	if row.hasOps() {
-		row.samples().addMedian(s, about+"operations per second", Sample.rate)
+		row.samples().addRate(s, about+"operations per second", Sample.rate)
 		row.samples().addMedian(s, about+"CPU per operation, µs", Sample.microsPerOp)
 		row.samples().addMedian(s, about+"p99, ms", func(s Sample) float64 { return inMillis(s.Latency.Quantile(0.99)) })
 	}

@@ -226,22 +226,22 @@ func (r *loadsRun) play(side Side, state string, load publishedLoad, scale float
 }
 
 func (r *loadsRun) report(state string, results loadsResults) error {
-	of := func(corner string, sides []Side, value func(metered) float64) *summary {
+	of := func(corner string, sides []Side, value func(metered) float64, isRate bool) *summary {
 		s := newSummary(state+" members: "+corner, sides)
 		for _, load := range r.loads {
-			results[load.name].addMedian(s, load.about, value)
+			results[load.name].addFigure(s, load.about, value, isRate)
 		}
 		return s
 	}
 	rates := func(sides []Side) *summary {
-		s := of("requests per second", sides, metered.rate)
+		s := of("requests per second", sides, metered.rate, true)
 		s.row("failed requests", func(side string) string {
 			return grouped(total(r.loads, func(l publishedLoad) int { return failuresOf(results[l.name][side]).failed }))
 		}, noRatio)
 		return s
 	}
 	costs := func(sides []Side) *summary {
-		s := of("CPU per request, µs", sides, metered.cpuMicros)
+		s := of("CPU per request, µs", sides, metered.cpuMicros, false)
 		// Goroutines move between threads, so the busiest thread of etcd bounds nothing.
 		for _, side := range slices.DeleteFunc(slices.Clone(sides), Side.isEtcd) {
 			s.rows[0] = append(s.rows[0], "busiest thread of "+side.Name)
@@ -251,7 +251,7 @@ func (r *loadsRun) report(state string, results loadsResults) error {
 		}
 		return s
 	}
-	fmt.Print(rates(r.sides).text(), of("p99, ms", r.sides, metered.p99Millis).text(), costs(r.sides).text())
+	fmt.Print(rates(r.sides).text(), of("p99, ms", r.sides, metered.p99Millis, false).text(), costs(r.sides).text())
 	err := r.publishPart(r.section+"-"+state, r.rounds, rates(pageSides(r.sides)).markdown())
 	if err == nil && state == warmState {
 		err = r.publishPart(r.section+"-cpu", r.rounds, costs(pageSides(r.sides)).markdown())

@@ -82,6 +82,7 @@ type pair struct{ side, reference string }
 
 var (
 	usToEtcd      = pair{us, theirs}
+	usToBaseline  = pair{us, baseline}
 	controlToEtcd = pair{control, theirs}
 )
 
@@ -89,7 +90,7 @@ func (p pair) String() string { return p.side + " / " + p.reference }
 
 func pairsOf(sides []Side) []pair {
 	has := func(name string) bool { return slices.ContainsFunc(sides, func(s Side) bool { return s.Name == name }) }
-	return slices.DeleteFunc([]pair{usToEtcd, {us, baseline}, controlToEtcd}, func(p pair) bool { return !has(p.side) || !has(p.reference) })
+	return slices.DeleteFunc([]pair{usToEtcd, usToBaseline, controlToEtcd}, func(p pair) bool { return !has(p.side) || !has(p.reference) })
 }
 
 // ratios has the ratio of each round.

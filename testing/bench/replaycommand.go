@@ -34,7 +34,7 @@ type replayOptions struct {
 type replayExtras struct {
 	counts, kill, restartMember bool
 	restartsSection             string
-	repeats                     int
+	repeats, warmupNodes        int
 	step, etcdWarmup, window    float64 // seconds
 }
 
@@ -47,6 +47,7 @@ func (e *replayExtras) addFlags(flags *flag.FlagSet) {
 	flags.Float64Var(&e.window, "window", 0, "`seconds` measured in a turn of --restart, --behind, --restart-member or --kill (default: --seconds, and at least 30)")
 	flags.Bool("one-cluster", true, "deprecated, and has no effect: a side plays all its rounds on one cluster")
 	flags.Float64Var(&e.step, "step", 5, "`seconds` measured in each step of --capacity")
+	flags.IntVar(&e.warmupNodes, "warmup-nodes", 0, "the warm-up has the rates of this many `nodes`, which may overload the members (default: as --nodes)")
 	flags.Float64Var(&e.etcdWarmup, "etcd-warmup", 0, "`seconds` of warm-up for etcd, which has no compiler to wait for (default: as --warmup)")
 }
 
@@ -173,8 +174,8 @@ func replayCommand(args []string) error {
 	}
 	o.replayExtras = extras
 	switch {
-	case o.step <= 0 || o.etcdWarmup < 0 || o.window < 0 || o.repeats < 0:
-		return errors.New("--step must be positive; --etcd-warmup, --window and --repeats must not be negative")
+	case o.step <= 0 || o.etcdWarmup < 0 || o.window < 0 || o.repeats < 0 || o.warmupNodes < 0:
+		return errors.New("--step must be positive; --etcd-warmup, --warmup-nodes, --window and --repeats must not be negative")
 	case o.restartMember && slices.Min(o.members) < 3:
 		return errors.New("--restart-member needs at least three members: add --members 3")
 	}

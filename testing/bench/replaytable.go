@@ -30,7 +30,7 @@ func (t *replayTable) write(w io.Writer) {
 	if len(pairsOf(t.sides)) > 0 {
 		fmt.Fprint(w, ratioLegend)
 	}
-	fmt.Fprint(w, t.notes.String())
+	fmt.Fprint(w, t.notes.String(), t.worse.String())
 }
 
 func (t *replayTable) note(format string, args ...any) { fmt.Fprintf(&t.notes, format+"\n\n", args...) }
@@ -57,11 +57,20 @@ func (t *replayTable) part(name string, length time.Duration, runs, warmup bySid
 	if runs == nil {
 		return false
 	}
-	t.runs = runs
+	t.runs, t.heading = runs, name+", "
 	t.row(fmt.Sprintf("**%s**, turns of %g s", name, length.Seconds()), func(string) string { return "" }, noRatio)
 	t.row("rounds carried", func(side string) string { return fmt.Sprintf("%d of %d", carriedRounds(runs[side]), len(runs[side])) }, noRatio)
 	t.summed("failed writes, reads and renewals", warmup, played.failedRequests)
 	t.summed(watchFailuresLabel, warmup, played.watchFailures)
+	if len(warmup) > 0 {
+		last := bySide[played]{}
+		for side, turns := range warmup {
+			last[side] = turns[len(turns)-1:]
+		}
+		last.addMedian(t.summary, "anonymous memory per member as the warm-up ends, MiB", func(p played) float64 {
+			return float64(p.servers.Anonymous) / mib / float64(t.options.members[0])
+		})
+	}
 	for _, side := range t.sides {
 		if reasons := reasonsOf(runs[side.Name]); reasons != "" {
 			t.note("In the first round that %s did not carry (%s): %s.", side.Name, name, reasons)
@@ -116,7 +125,7 @@ func (t *replayTable) loadRows() {
 	t.perWrite("CPU per write after the turn, all members, µs", func(p played) float64 { return float64(p.cpuAfter.Microseconds()) })
 	t.perWrite("CPU per write, load generator, µs", func(p played) float64 { return float64(p.generatorCPU.Microseconds()) })
 	t.perMember("RSS with mapped files", func(p played) float64 { return float64(p.servers.RSS) })
-	t.measured("writes/s acknowledged", func(p played) float64 { return float64(p.Writes.Succeeded) / max(p.Measured, o.seconds).Seconds() })
+	t.runs.addRate(t.summary, "writes/s acknowledged", func(p played) float64 { return float64(p.Writes.Succeeded) / max(p.Measured, o.seconds).Seconds() })
 	t.measured("watch lag after the write was sent p99, ms", func(p played) float64 { return millisOrNever(p.Lag, p.LagAfterSending.P99) })
 	t.measured("watch lag after the write's response p99, ms", func(p played) float64 { return millisOrNever(p.Lag, p.LagAfterResponse.P99) })
 	t.summed("watch events delivered", nil, func(p played) int { return p.DeliveredEvents })

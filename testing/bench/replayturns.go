@@ -114,7 +114,9 @@ func (o *replayOptions) warmInTurns(stages map[string]*stage) (bySide[played], e
 			if err := s.bench.Cluster.cacheStores(); err != nil {
 				return nil, fmt.Errorf("%s: %w", side.Name, err)
 			}
-			p, err := s.turn("warm-up", o.roundOf(0, min(length, warmupTurn)), nil)
+			round := o.roundOf(0, min(length, warmupTurn))
+			round.Rates = replay.SizeOf(cmp.Or(o.warmupNodes, o.nodes[0]))
+			p, err := s.turn("warm-up", round, nil)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", side.Name, err)
 			}

@@ -197,6 +197,7 @@ func (row *Row) extraRatios(p pair, name string) ratios {
 // ratioTable has a column for each pair of sides.
 func ratioTable(w io.Writer, rows []*Row, sides []Side, markdown bool) {
 	t, pairs := &table{}, pairsOf(sides)
+	var worse regressions
 	add := func(about, figure string, cell func(pair) string) {
 		var cells []string
 		for _, p := range pairs {
@@ -210,6 +211,7 @@ func ratioTable(w io.Writer, rows []*Row, sides []Side, markdown bool) {
 	for _, row := range rows {
 		common := func(name string, figure func(Sample) float64) {
 			add(row.Case.About, name, func(p pair) string { return row.samples().ratios(p, figure).String() })
+			worse.check(row.Case.About+", "+name, row.samples().ratios(usToBaseline, figure), name == "ops/s")
 		}
 		if row.hasOps() {
 			common("ops/s", Sample.rate)
@@ -220,11 +222,12 @@ func ratioTable(w io.Writer, rows []*Row, sides []Side, markdown bool) {
 		}
 		for _, e := range row.extras(sides) {
 			add(row.Case.About, e.Name, func(p pair) string { return row.extraRatios(p, e.Name).String() })
+			worse.check(row.Case.About+", "+e.Name, row.extraRatios(usToBaseline, e.Name), e.isRate())
 		}
 	}
 	if len(t.rows) > 1 {
 		t.print(w, markdown)
-		fmt.Fprint(w, ratioLegend)
+		fmt.Fprint(w, ratioLegend, worse.String())
 	}
 }
 

@@ -69,7 +69,7 @@ func (s *setup) register(flags *flag.FlagSet) (finish func() error) {
 }
 
 // pairedFlags are the shared flags of a paired command whose work is counted in requests, not in seconds.
-const pairedFlags = "only baseline try-flags try-java-options rounds profile page section"
+const pairedFlags = "only baseline release try-flags try-java-options rounds profile page section"
 
 // someFlags is register for a command that takes only the named flags, and those that say how members start.
 func (s *setup) someFlags(command, names string) (flags *flag.FlagSet, finish func() error) {
@@ -113,6 +113,7 @@ func (s *setup) registerSides(flags *flag.FlagSet) (choose func() error) {
 	ourCommand := flags.String("us", os.Getenv("ETCDJ_BENCH_US"), "command that starts etcd-j; a script must exec the JVM")
 	theirCommand := flags.String("etcd", os.Getenv("ETCDJ_BENCH_ETCD"), "command that starts real etcd")
 	baselineCommand := flags.String("baseline", "", "`command` that starts another build of etcd-j, which is measured as one more side")
+	release := flags.String("release", "", "a released `commit`, or last, which is built and measured as the baseline")
 	javaOptions := flags.String("java-options", "", "extra JVM options for etcd-j and the baseline")
 	var withControl bool
 	var tryFlags, tryJavaOptions string
@@ -129,7 +130,7 @@ func (s *setup) registerSides(flags *flag.FlagSet) (choose func() error) {
 		}
 		s.sides = append(s.sides, side)
 	}
-	return func() error {
+	return func() (err error) {
 		tries := tryFlags != "" || tryJavaOptions != ""
 		switch {
 		case !slices.Contains([]string{"", "us", "etcd", "both"}, *only):
@@ -138,6 +139,12 @@ func (s *setup) registerSides(flags *flag.FlagSet) (choose func() error) {
 			return errors.New("--control needs etcd, which --only us leaves out")
 		case tries && *only == "etcd":
 			return errors.New("--try-flags and --try-java-options need etcd-j, which --only etcd leaves out")
+		case *release != "" && *baselineCommand != "":
+			return errors.New("--release and --baseline both name the baseline")
+		case *release != "":
+			if *baselineCommand, err = releaseLauncher(*release); err != nil {
+				return err
+			}
 		}
 		if *only != "us" {
 			add(theirs, *theirCommand)

@@ -9,10 +9,13 @@ import (
 type summary struct {
 	table
 	sides []Side
+	worse regressions
+	// heading tells apart rows with the same label in the list of regressions.
+	heading string
 }
 
 func newSummary(corner string, sides []Side) *summary {
-	s := &summary{table{labels: 1}, sides}
+	s := &summary{table: table{labels: 1}, sides: sides}
 	s.row(corner, func(side string) string { return side }, pair.String)
 	return s
 }
@@ -35,11 +38,24 @@ func (s *summary) row(label string, cell func(side string) string, ratio func(pa
 	s.add(cells...)
 }
 
-// addMedian adds a row with the median of the turns, and the paired ratios.
+// addMedian adds a row with the median of the turns, and the paired ratios. Less is better.
 func (all bySide[T]) addMedian(s *summary, label string, value func(T) float64) {
+	all.addFigure(s, label, value, false)
+}
+
+// addRate is addMedian for a figure of which more is better.
+func (all bySide[T]) addRate(s *summary, label string, value func(T) float64) {
+	all.addFigure(s, label, value, true)
+}
+
+func (all bySide[T]) addFigure(s *summary, label string, value func(T) float64, isRate bool) {
 	s.row(label, func(side string) string { return figure(medianOf(all[side], value)) },
 		func(p pair) string { return all.ratios(p, value).String() })
+	s.worse.check(s.heading+label, all.ratios(usToBaseline, value), isRate)
 }
+
+// text is the table for the terminal, followed by what is worse than the baseline.
+func (s *summary) text() string { return s.table.text() + s.worse.String() }
 
 // addSum adds a row with a count of all turns. A count may be zero, so it has no ratio.
 func (all bySide[T]) addSum(s *summary, label string, count func(T) int) {
