@@ -29,10 +29,17 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-java@v4
-        with: {distribution: temurin, java-version: "25"}
+        with: {distribution: temurin, java-version: "25", check-latest: true}
       - run: sudo apt-get update && sudo apt-get install -y debian-archive-keyring lintian mmdebstrap skopeo
       - run: bin/release --tag "$GITHUB_REF_NAME" --arch ${{ matrix.arch }} ${{ matrix.parts }}
       - run: sudo --preserve-env=JAVA_HOME testing/packaging/packages target/release
+      - name: List what is outdated
+        run: |
+          cp target/release/*.cdx.json sbom.json
+          packaging/outdated sbom.json >"target/release/etcd-j-${GITHUB_REF_NAME#v}-linux-${{ matrix.arch }}.outdated.txt"
+      - name: Scan the SBOM
+        uses: anchore/scan-action@v6
+        with: {sbom: sbom.json, severity-cutoff: high, only-fixed: true, output-format: table}
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.arch }}
