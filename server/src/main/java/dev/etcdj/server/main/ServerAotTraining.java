@@ -45,16 +45,19 @@ final class ServerAotTraining {
     String client = "http://127.0.0.1:" + ports.get(0).getLocalPort();
     String secure = "https://127.0.0.1:" + ports.get(1).getLocalPort();
     String peer = "http://127.0.0.1:" + ports.get(2).getLocalPort();
-    String[] arguments = {
-      "--data-dir=" + folder.resolve("data"),
-      "--listen-client-urls=" + client + "," + secure,
-      "--cert-file=" + folder.resolve(SelfSigned.CERTIFICATE),
-      "--key-file=" + folder.resolve(SelfSigned.KEY),
-      "--advertise-client-urls=" + client,
-      "--listen-peer-urls=" + peer,
-      "--initial-advertise-peer-urls=" + peer,
-      "--initial-cluster=default=" + peer
-    };
+    // KubernetesTraining has read flags, so this member reads a file.
+    List<String> settings =
+        List.of(
+            "data-dir: " + quoted(folder.resolve("data")),
+            "listen-client-urls: " + client + "," + secure,
+            "advertise-client-urls: " + client,
+            "listen-peer-urls: " + peer,
+            "initial-advertise-peer-urls: " + peer,
+            "initial-cluster: default=" + peer,
+            "client-transport-security:",
+            "  cert-file: " + quoted(folder.resolve(SelfSigned.CERTIFICATE)),
+            "  key-file: " + quoted(folder.resolve(SelfSigned.KEY)));
+    String[] arguments = {"--config-file=" + Files.write(folder.resolve("member.yaml"), settings)};
     try (EtcdCluster cluster =
         EtcdServer.builder().dataDir(folder.resolve("cluster")).startCluster(MEMBERS)) {
       Process clients =
@@ -76,6 +79,10 @@ final class ServerAotTraining {
       cluster.restart(leader);
       clients.getOutputStream().close();
     }
+  }
+
+  private static String quoted(Path path) {
+    return "'" + path.toString().replace("'", "''") + "'";
   }
 
   static Process startClients(Class<?> main, Stream<String> arguments) throws IOException {

@@ -88,6 +88,7 @@ final class TrainingLoad {
     for (String path : List.of("/health", "/readyz", "/version", "/metrics")) {
       probe(urls[0] + path);
     }
+    GatewayLoad.run(urls[0]);
     List<TrainingLoad> members = new ArrayList<>();
     for (int at = 2; at < urls.length; at++) {
       members.add(new TrainingLoad(urls[at]));
