@@ -28,7 +28,21 @@ public final class MessageBuffers extends AbstractByteBufAllocator {
         }
       };
 
+  /// Chunks of 32 pages, or 256 KiB. The heap buffers hold single TLS records. Netty's usual chunk
+  /// of 4 MiB would take two regions of G1 for each event loop.
+  private static final int HEAP_CHUNK_ORDER = 5;
+
   private final ByteBufAllocator pool;
+  private final ByteBufAllocator heapPool =
+      new PooledByteBufAllocator(
+          false,
+          PooledByteBufAllocator.defaultNumHeapArena(),
+          0,
+          PooledByteBufAllocator.defaultPageSize(),
+          HEAP_CHUNK_ORDER,
+          PooledByteBufAllocator.defaultSmallCacheSize(),
+          PooledByteBufAllocator.defaultNormalCacheSize(),
+          PooledByteBufAllocator.defaultUseCacheForAllThreads());
 
   private MessageBuffers(ByteBufAllocator pool) {
     super(true);
@@ -64,7 +78,7 @@ public final class MessageBuffers extends AbstractByteBufAllocator {
 
   @Override
   protected ByteBuf newHeapBuffer(int initialCapacity, int maxCapacity) {
-    return pool.heapBuffer(initialCapacity, maxCapacity);
+    return heapPool.heapBuffer(initialCapacity, maxCapacity);
   }
 
   @Override
