@@ -44,7 +44,12 @@ public record PeerIdentity(long self, long clusterId, String version, List<Strin
         headers.get(SERVER_VERSION, "2.0.0"), headers.get(MIN_CLUSTER_VERSION, "2.0.0"))) {
       return "incompatible version";
     }
-    return clusterHex().equals(headers.get(CLUSTER_ID)) ? "" : "cluster ID mismatch";
+    return isOwnCluster(headers) ? "" : "cluster ID mismatch";
+  }
+
+  /// Whether a request or a response is from a member of this cluster.
+  boolean isOwnCluster(HttpHeaders headers) {
+    return clusterHex().equals(headers.get(CLUSTER_ID));
   }
 
   private boolean compatible(String theirs, String theirMinimum) {

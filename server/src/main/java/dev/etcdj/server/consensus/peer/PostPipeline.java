@@ -94,7 +94,7 @@ final class PostPipeline {
   }
 
   private void done(URI url, PeerClient.@Nullable Response response) {
-    if (response != null && RaftRoutes.saysRemoved(response)) {
+    if (response != null && RaftRoutes.saysRemoved(response, context.identity())) {
       peer.removedByPeer();
     } else if (response == null || response.status() != 204) {
       peer.failed(url);

@@ -145,9 +145,10 @@ final class RaftRoutes {
   }
 
   /// Whether the response to a message says that its sender was removed. A member that has replaced
-  /// the recipient at the same URL responds with 403 too.
-  static boolean saysRemoved(PeerClient.Response response) {
+  /// the recipient at the same URL responds with 403 too, and so may a proxy.
+  static boolean saysRemoved(PeerClient.Response response, PeerIdentity sender) {
     return response.status() == 403
+        && sender.isOwnCluster(response.headers())
         && !new String(response.body(), StandardCharsets.UTF_8).contains(WRONG_RECIPIENT);
   }
 

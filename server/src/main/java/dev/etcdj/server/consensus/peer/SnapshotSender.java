@@ -177,7 +177,7 @@ final class SnapshotSender {
       long timeoutSeconds = ANSWER_TIMEOUT_SECONDS + bytes / BYTES_PER_ANSWER_SECOND;
       PeerClient.Response response = answer.get(timeoutSeconds, TimeUnit.SECONDS);
       int status = response.status();
-      if (RaftRoutes.saysRemoved(response)) {
+      if (RaftRoutes.saysRemoved(response, context.identity())) {
         peer.removedByPeer();
       }
       withSize(

@@ -185,7 +185,7 @@ final class StreamReader {
       }
       reason = "answered with status " + status;
       context.mismatches().check(head.headers(), String.valueOf(url));
-      if (status == 410) {
+      if (status == 410 && context.identity().isOwnCluster(head.headers())) {
         peer.removedByPeer();
       }
       ctx.close();

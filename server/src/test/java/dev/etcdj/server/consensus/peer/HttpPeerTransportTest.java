@@ -6,17 +6,23 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.net.httpserver.HttpServer;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.Snapshot;
 import dev.etcdj.raft.message.Message;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Transports that talk over real sockets: what arrives, in which order, and what is said of what
 /// does not.
@@ -205,6 +211,37 @@ class HttpPeerTransportTest {
       a.transport.send(List.of(heartbeat(1, 2)));
       await(() -> a.unreachable.get() > 0 || a.removedCalls.get() > 0, "403 on a post");
       assertEquals(0, a.removedCalls.get());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aStrangerAtAPeersAddressRemovesNobody(boolean namesACluster) throws Exception {
+    AtomicInteger streams = new AtomicInteger();
+    HttpServer stranger =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    stranger.createContext(
+        "/",
+        exchange -> {
+          if (namesACluster) {
+            exchange.getResponseHeaders().set(PeerIdentity.CLUSTER_ID, "5742a9e2");
+          }
+          boolean isStream = exchange.getRequestURI().getPath().startsWith("/raft/stream/");
+          streams.addAndGet(isStream ? 1 : 0);
+          exchange.sendResponseHeaders(isStream ? 410 : 403, -1);
+          exchange.close();
+        });
+    stranger.start();
+    try (TestMember a = new TestMember(1)) {
+      a.transport.addPeer(2, List.of("http://127.0.0.1:" + stranger.getAddress().getPort()));
+      a.transport.send(List.of(heartbeat(1, 2)));
+      // Each of the two streams is dialled again only after its response was handled.
+      await(
+          () -> a.removedCalls.get() > 0 || (a.unreachable.get() > 0 && streams.get() > 2),
+          "403 on a post, and 410 on a stream");
+      assertEquals(0, a.removedCalls.get());
+    } finally {
+      stranger.stop(0);
     }
   }
 
