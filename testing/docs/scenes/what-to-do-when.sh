@@ -80,12 +80,19 @@ stop_the_recovered_cluster() {
   stop_all; set_aside 1 2
 }
 
-bring_an_old_volume() {
+bring_a_replaced_volume() {
   mv m2.etcd/set-aside-1 m2.etcd/member
   member 0; member 1; member 2
   healthy 0 1; recovered hello
-  logs 2 set-aside
+  logs 2 'cluster was replaced'
+  if wait "${pids[2]}"; then return 1; fi
   about 2
+}
+
+start_the_old_volume() {
+  member 2
+  logs 2 'revoked the take-over'
+  logs 2 set-aside
 }
 
 regret_it() {

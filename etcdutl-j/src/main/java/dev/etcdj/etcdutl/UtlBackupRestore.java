@@ -39,6 +39,9 @@ final class UtlBackupRestore implements UtlCommand {
               Flag.unsigned("revision", 0, "Revision to restore (default, or 0: the newest state)"),
               Flag.text(
                   "snapshot-file", "", "Path of a new snapshot file, which etcd's tools can read"),
+              Flag.bool(
+                  "take-over",
+                  "Record in the backup that this cluster replaces the old one, whose members then exit; not for a drill"),
               Flag.text(
                   "time",
                   "",
@@ -56,6 +59,7 @@ final class UtlBackupRestore implements UtlCommand {
   private final @Nullable String time;
   private final long timeline;
   private final boolean hasBump;
+  private final boolean takeOver;
 
   UtlBackupRestore(Arguments line) {
     location = new UtlBackup.Location(line, line.positional());
@@ -64,6 +68,7 @@ final class UtlBackupRestore implements UtlCommand {
     snapshotFile = line.path("snapshot-file");
     time = line.has("time") ? line.text("time") : null;
     hasBump = line.has("bump-revision");
+    takeOver = line.is("take-over");
     timeline = line.number("timeline");
   }
 
@@ -78,6 +83,8 @@ final class UtlBackupRestore implements UtlCommand {
     require(timeline == 0 || revision > 0 || time != null, "--timeline needs --revision or --time");
     long bump = member.bump();
     require(!toFile || bump == 0, "--bump-revision needs --data-dir");
+    require(
+        !takeOver || !(toFile || hasBump), "--take-over needs --data-dir, and no --bump-revision");
     boolean isAlone = toFile || member.config().cluster().initialMembers().size() == 1;
     require(
         isAlone || time == null || !UtlBackupTime.isRelative(time),
@@ -107,10 +114,14 @@ final class UtlBackupRestore implements UtlCommand {
         boolean reserves =
             RestoreRevision.mayReserve(
                 ServerConfig.builder().backup(at -> at.url(location.url)).build().backup());
+        require(
+            reserves || !takeOver,
+            "run --take-over as the owner of the backup directory, or the members cannot read its record");
         AtomicLong raised = new AtomicLong();
         Restored restored =
             restore
                 .withUniqueToken()
+                .fencing(takeOver)
                 .intoDataDir(
                     member.config(),
                     point -> {
@@ -150,7 +161,10 @@ final class UtlBackupRestore implements UtlCommand {
       if (newRevision > restoredRevision) {
         root.out.print("The revision is raised to " + newRevision + ", and marked compacted.\n");
         root.out.print(
-            "Started with this --backup-url, the member takes the backup over within seconds, unless the old cluster still runs.\n");
+            takeOver
+                ? "The take-over is recorded. Members of the old cluster exit when they read it in the backup, and stay out.\n"
+                : "Started with this --backup-url, the member takes the backup over within seconds, unless the old cluster still runs.\n"
+                    + "Without --take-over, nothing keeps the old cluster from serving if it returns.\n");
       }
     }
   }

@@ -37,6 +37,7 @@ final class UtlCommandTree {
           UtlCommands.Refetch.SPEC,
           UtlRecoverQuorum.SPEC,
           UtlSetAside.SPEC,
+          UtlUnfence.SPEC,
           UtlCheck.SPEC,
           UtlDu.SPEC,
           UtlSpec.group("backup", "Lists, verifies and restores a continuous backup"),

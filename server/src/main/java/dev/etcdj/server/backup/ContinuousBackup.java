@@ -5,11 +5,13 @@ import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.ClaimFiles;
 import dev.etcdj.server.backup.upload.BackupSource;
 import dev.etcdj.server.backup.upload.BackupUploader;
+import dev.etcdj.server.backup.upload.TakeOverCheck;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.consensus.read.LinearizableReads;
 import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
@@ -55,6 +57,9 @@ public final class ContinuousBackup implements AutoCloseable {
   /// Set by [#close], read by the thread.
   private volatile boolean isClosing;
 
+  /// Completes when the first look at the backup has found no take-over. Set before [#start].
+  private CompletableFuture<Void> checked = CompletableFuture.completedFuture(null);
+
   /// The parts of the member that is backed up.
   ///
   /// @param snapshots opens a snapshot of the applied state
@@ -66,7 +71,8 @@ public final class ContinuousBackup implements AutoCloseable {
       LinearizableReads reads,
       Timers timers,
       MemberLog log,
-      Supplier<CompletableFuture<SnapshotSource>> snapshots) {}
+      Supplier<CompletableFuture<SnapshotSource>> snapshots,
+      Fence fence) {}
 
   /// @param nanoClock the real monotonic clock, by which the thread sleeps
   /// @param random draws the IDs of timelines
@@ -98,6 +104,8 @@ public final class ContinuousBackup implements AutoCloseable {
     }
     BackupSource member = new MemberBackupSource(config, host, files, seams.wallClock());
     ContinuousBackup running = new ContinuousBackup(config, backup, member, memoryBytes, seams);
+    running.checked =
+        running.uploader.obeyTakeOvers(host.fence(), host.state().membership().clusterId());
     follow(running.uploader, host.log(), host.applyLoop(), member::revision);
     var _ = host.timers().every(BackupUploader.TICK_NANOS, running.uploader::tick);
     return running;
@@ -140,8 +148,11 @@ public final class ContinuousBackup implements AutoCloseable {
     return backup.uploadedBytes();
   }
 
-  public void start() {
+  /// @return completes when the member may serve clients: the backup does not say that its cluster
+  ///     was replaced, or has not responded in time
+  public CompletableFuture<Void> start() {
     thread.start();
+    return checked.completeOnTimeout(null, TakeOverCheck.START_WAIT_NANOS, TimeUnit.NANOSECONDS);
   }
 
   private void run() {

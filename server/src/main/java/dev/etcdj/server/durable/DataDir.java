@@ -26,6 +26,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 /// <root>/member/snap/watermarks         how far the other members were, see [Watermarks]
 /// <root>/member/snap/damaged            the store was found damaged, see `DamageMark`
 /// <root>/member/snap/recovering         a recovery is not finished, see [RecoveryMark]
+/// <root>/member/snap/fence              the member was replaced or removed, see [Fence]
 /// <root>/member/snap/tmp*               leftovers, deleted at start
 /// ```
 ///

@@ -48,6 +48,7 @@ public record MemberStorage(
     MemberLog log,
     SnapshotInstall install,
     Watermarks watermarks,
+    Fence fence,
     @Nullable InitialCluster bootstrap) {
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberStorage.class);
@@ -198,9 +199,12 @@ public record MemberStorage(
     if (cluster != null) {
       return create(config, files, dir, walConfig, backend, install, cluster);
     }
+    boolean recovers = config.cluster().forceNew() || new RecoveryMark(files, dir).exists();
+    Fence fence = Fence.open(files, dir, recovers);
     MemberLog log = recover(config, files, walConfig, logBytes, backend, install, revisions);
     if (log.promised() || config.cluster().state() == ClusterConfig.State.EXISTING) {
-      return new MemberStorage(backend, log, install, Watermarks.read(files, dir.snap()), null);
+      Watermarks watermarks = Watermarks.read(files, dir.snap());
+      return new MemberStorage(backend, log, install, watermarks, fence, null);
     }
     InitialCluster again = again(config, log.metadata());
     log.wal().discard();
@@ -257,12 +261,14 @@ public record MemberStorage(
     HardState state = founds ? new HardState(1, 0, entries.size()) : HardState.EMPTY;
     WalMetadata metadata = new WalMetadata(cluster.self(), cluster.clusterId());
     Watermarks watermarks = Watermarks.anew(files, dir.snap());
+    Fence fence = Fence.anew(files, dir);
     Wal wal = Wal.create(files, dir.wal(), metadata, walConfig, entries, state);
     return new MemberStorage(
         backend,
         MemberLog.fresh(wal, metadata, entries, state),
         install,
         watermarks,
+        fence,
         founds ? cluster : null);
   }
 

@@ -16,6 +16,7 @@ import dev.etcdj.server.durable.convert.DirectoryImport;
 import dev.etcdj.server.member.MemberEnd;
 import dev.etcdj.server.member.RunningMember;
 import dev.etcdj.server.membership.MemberRemovedException;
+import dev.etcdj.server.membership.MemberReplacedException;
 import dev.etcdj.server.observability.debug.SecretArguments;
 import dev.etcdj.server.observability.logging.ExitLog;
 import dev.etcdj.server.observability.logging.JavaUtilLogging;
@@ -136,6 +137,7 @@ public final class Main {
         }
       }
       case MemberEnd.Failed(MemberRemovedException _) -> new Next.Exit(close(closing, 0));
+      case MemberEnd.Failed(MemberReplacedException _) -> new Next.Exit(close(closing, 1));
       case MemberEnd.Failed(MemberCorruptException _) ->
           close(closing, 0) == 0 && requestRefetch(config) ? new Next.Start() : new Next.Exit(1);
       case MemberEnd.Failed _ -> new Next.Exit(1);

@@ -6,6 +6,7 @@ import dev.etcdj.server.cluster.corruption.MemberCorruptException;
 import dev.etcdj.server.durable.FileErrors;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.membership.MemberRemovedException;
+import dev.etcdj.server.membership.MemberReplacedException;
 import dev.etcdj.server.observability.logging.ExitLog;
 import dev.etcdj.server.observability.logging.Markers;
 import org.slf4j.Logger;
@@ -31,7 +32,9 @@ final class FailureLog {
       ExitLog.atWarn(LOG).addKeyValue("error", cause.getMessage()).log("server error");
       LOG.warn(
           "this member cannot run on its data directory again; keep the directory until you know"
-              + " that the cluster has all data, and add the member again with a new one");
+              + " that the cluster has all data, and add the member again with a new one. If a"
+              + " recovery of another member has removed it by mistake, stop that member and run"
+              + " `etcdutl-j unfence` here");
       return;
     }
     if (cause instanceof MemberCorruptException) {
@@ -44,6 +47,7 @@ final class FailureLog {
         switch (cause) {
           case StorageException failed ->
               line.addKeyValue("error", FileErrors.describe(failed) + MemberLog.remedy(failed));
+          case MemberReplacedException replaced -> line.addKeyValue("error", replaced.getMessage());
           case LostEntries lost ->
               line.addKeyValue("error", lost.getMessage() + "; " + MemberLog.REPAIR_MEMBER);
           default -> line.setCause(cause);

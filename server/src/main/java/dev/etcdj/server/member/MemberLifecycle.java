@@ -3,6 +3,7 @@ package dev.etcdj.server.member;
 import dev.etcdj.server.cluster.corruption.MemberCorruptException;
 import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.membership.MemberRemovedException;
+import dev.etcdj.server.membership.MemberReplacedException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -74,6 +75,7 @@ final class MemberLifecycle {
   boolean mayDrain() {
     return !(ended.getNow(null) instanceof MemberEnd.Failed(Throwable cause))
         || cause instanceof MemberRemovedException
+        || cause instanceof MemberReplacedException
         || cause instanceof MemberCorruptException;
   }
 

@@ -159,7 +159,7 @@ final class MemberParts {
         new HttpPeerTransport(
             new PeerIdentity(
                 self, clusterId, Version.ETCD, Urls.texts(config.identity().peerUrls())),
-            new PeerLink(laterReplica, snapshots, onRemoved),
+            new PeerLink(laterReplica, snapshots),
             metrics.network(),
             dialer,
             nanoClock,
@@ -337,7 +337,8 @@ final class MemberParts {
                 machine.reads(),
                 machine.timers(),
                 log,
-                context.snapshots()),
+                context.snapshots(),
+                replica.fence()),
             memory.backupBytes(),
             new ContinuousBackup.Seams(
                 System::nanoTime, InstantSource.system(), new SecureRandom()::nextLong));

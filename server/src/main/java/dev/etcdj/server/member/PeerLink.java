@@ -2,6 +2,7 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.consensus.peer.PeerEvents;
+import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import dev.etcdj.server.member.replica.Replica;
 import dev.etcdj.server.member.replica.StateMachine;
@@ -12,8 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /// Passes the events of the peer transport to the replica and to the snapshot transfers.
-record PeerLink(Supplier<Replica> replica, SnapshotTransfers snapshots, Runnable onRemoved)
-    implements PeerEvents {
+record PeerLink(Supplier<Replica> replica, SnapshotTransfers snapshots) implements PeerEvents {
   @Override
   public int received(List<Message> messages) {
     return replica.get().receive(messages);
@@ -62,6 +62,6 @@ record PeerLink(Supplier<Replica> replica, SnapshotTransfers snapshots, Runnable
 
   @Override
   public void removedFromCluster() {
-    onRemoved.run();
+    replica.get().fence().raise(Fence.Mark.REMOVED);
   }
 }

@@ -229,17 +229,14 @@ public final class RunningMember implements AutoCloseable {
     if (config.corruption().autoRefetch()) {
       StoreChecks.autoRefetch(raft, machine, parts.replica.health(), refetched, lifecycle::fail);
     }
-    if (backup != null) {
-      backup.start();
-    }
+    CompletableFuture<Void> checked =
+        backup == null ? CompletableFuture.completedFuture(null) : backup.start();
     Runnable serve = watcher == null ? this::serveClients : () -> watcher.start(this::serveClients);
-    if (autoJoin == null) {
-      parts.replica.start(serve);
-    } else {
-      CompletableFuture<Void> published = new CompletableFuture<>();
-      parts.replica.start(() -> published.complete(null));
-      var _ = autoJoin.start().runAfterBoth(published, serve);
-    }
+    CompletableFuture<Void> published = new CompletableFuture<>();
+    parts.replica.start(() -> published.complete(null));
+    CompletableFuture<Void> mayServe =
+        autoJoin == null ? checked : CompletableFuture.allOf(checked, autoJoin.start());
+    var _ = mayServe.runAfterBoth(published, serve);
   }
 
   /// Starts the client ports' servers on a new thread, because the caller is the apply loop.

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// revisions/<revision>       see BackupRevisions
 /// restores/<number>          see RestoreRevision
 /// probes/<sequence>          asks the writer of that log object for the next one
+/// takeovers/<name>           see TakeOver
 /// ```
 public final class Backup implements AutoCloseable {
   /// The format that this release writes.

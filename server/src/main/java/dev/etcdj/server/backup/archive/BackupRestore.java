@@ -53,6 +53,7 @@ public final class BackupRestore {
   private BackupProgress progress = (_, _, _) -> {};
   private boolean isTokenUnique;
   private boolean takesOver;
+  private boolean fences;
 
   /// Decides how much the revision of a restored cluster grows.
   @FunctionalInterface
@@ -84,6 +85,12 @@ public final class BackupRestore {
     return this;
   }
 
+  /// Records a [TakeOver], at which the old cluster stops. The restore fails if it cannot.
+  public BackupRestore fencing(boolean value) {
+    fences = value;
+    return this;
+  }
+
   /// Appends the new revision to the cluster's token. Members whose restores differ then have
   /// different cluster IDs, and do not meet.
   public BackupRestore withUniqueToken() {
@@ -105,26 +112,57 @@ public final class BackupRestore {
     try (RestoredDataDir made = new RestoredDataDir(config.storage())) {
       DataDir parts = made.begin();
       Restored restored;
+      long revision;
       try (NewStore store = new NewStore(parts.snap(), parts.root(), StateHash.NONE)) {
         restored = store.restore();
         store.replay().close();
         long added = bump.after(restored.point());
+        revision = restored.point().revision() + added;
         if (isTokenUnique) {
-          cluster =
-              cluster.withToken(
-                  config.cluster().token() + "-" + (restored.point().revision() + added));
+          cluster = cluster.withToken(config.cluster().token() + "-" + revision);
         }
         RestoredDataDir.resetCluster(store.backend(), cluster.members(), added);
         store.commit();
       }
       sync(parts.db());
-      LogHeader head = backup.newestHeader();
-      if (head != null) {
-        TimelineClaim claim = TimelineClaim.restored(head.timelineId());
-        ClaimFiles.create(parts, takesOver ? claim : claim.waiting());
+      // As late as possible, but while a failure still leaves nothing behind.
+      TimelineClaim claim = succeed(restored.point(), revision, cluster.clusterId());
+      if (claim.kind() != TimelineClaim.Kind.NONE) {
+        ClaimFiles.create(parts, claim);
       }
       made.finish(cluster);
       return restored;
+    }
+  }
+
+  /// Records the take-over if one was asked for, and returns the restored cluster's first claim.
+  ///
+  /// @param revision at which that cluster begins
+  public TimelineClaim succeed(BackupPoint restored, long revision, long clusterId)
+      throws IOException {
+    if (fences) {
+      recordTakeOver(restored, revision, clusterId);
+    }
+    LogHeader head = backup.newestHeader();
+    if (head == null) {
+      return TimelineClaim.NONE;
+    }
+    TimelineClaim claim = TimelineClaim.restored(head.timelineId());
+    TakeOver latest = TakeOver.read(backup);
+    // After a small `--bump-revision`, that claim would make the cluster look like a replaced one.
+    boolean looksReplaced = latest != null && latest.replaces(List.of(claim), revision);
+    return takesOver && !looksReplaced ? claim : claim.waiting();
+  }
+
+  private void recordTakeOver(BackupPoint restored, long revision, long clusterId)
+      throws IOException {
+    try {
+      TakeOver.record(backup, restored, revision, clusterId);
+    } catch (IOException e) {
+      throw new IOException(
+          "cannot record the take-over in the backup: %s; allow writes to it, or omit --take-over and keep the old cluster down yourself"
+              .formatted(e.getMessage()),
+          e);
     }
   }
 

@@ -6,6 +6,7 @@
 /// - a restore: [RestorePlan], `TimeCut`, `LogWalk`, [BackupReplay], [BackupRestore]
 /// - a restore by auto-join: [FoundingRestore]
 /// - the revision afterwards: [BackupRevisions], [RestoreRevision]
+/// - the cluster that a restore replaces: [TakeOver]
 /// - checks and expiry: [ChainCheck], [BackupVerification], [BackupRetention]
 /// - the data directory: [TimelineClaim], [ClaimFiles]
 ///

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether this member's cluster may write behind the newest log object. The cluster ID
@@ -43,6 +44,8 @@ final class BackupOwnership {
   /// The first object that this member has seen of the timeline that it may succeed.
   private @Nullable LogHeader predecessor;
 
+  private BooleanSupplier expectsStop = () -> false;
+
   /// See [#mayBeBehind].
   private @Nullable LagCheck lagCheck;
 
@@ -51,6 +54,11 @@ final class BackupOwnership {
 
   BackupOwnership(BackupSource member) {
     this.member = member;
+  }
+
+  /// While `isAboutToStop` holds, an upload of the old cluster only restarts the wait for silence.
+  void outwaitWhile(BooleanSupplier isAboutToStop) {
+    expectsStop = isAboutToStop;
   }
 
   Verdict judge(BackupHead known, BackupBuffer.Window log) throws IOException {
@@ -86,7 +94,9 @@ final class BackupOwnership {
       change(successor);
     }
     if (isRestoredFrom(head) || claims().contains(successor)) {
-      if (predecessor == null || predecessor.timelineId() != head.timelineId()) {
+      if (predecessor == null
+          || predecessor.timelineId() != head.timelineId()
+          || expectsStop.getAsBoolean()) {
         predecessor = head;
       }
       if (head.sequence() <= predecessor.sequence()) {
@@ -144,7 +154,7 @@ final class BackupOwnership {
     change(TimelineClaim.successor(head.timelineId()));
   }
 
-  private List<TimelineClaim> claims() throws IOException {
+  List<TimelineClaim> claims() throws IOException {
     if (claims == null) {
       claims = member.claims();
     }

@@ -10,6 +10,7 @@ import dev.etcdj.server.backup.upload.BackupBuffer.Applied;
 import dev.etcdj.server.backup.upload.BackupClock.Reading;
 import dev.etcdj.server.backup.upload.BackupOwnership.Verdict;
 import dev.etcdj.server.backup.upload.NextObject.Upload;
+import dev.etcdj.server.durable.Fence;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -103,6 +104,9 @@ public final class BackupUploader {
 
   private BooleanSupplier mayUpload = () -> true;
 
+  /// Null unless [#obeyTakeOvers] was called.
+  private @Nullable TakeOverCheck takeOvers;
+
   /// @param random draws the IDs of timelines
   /// @param tasks runs snapshots, expiry and checks, each beside the steps and the other tasks
   public record Seams(
@@ -129,6 +133,17 @@ public final class BackupUploader {
   /// Leaves the backup alone while another cluster may prevail. Call it before the first step.
   public void onlyWhile(BooleanSupplier isUnopposed) {
     mayUpload = isUnopposed;
+  }
+
+  /// Raises `fence` when the backup says that another cluster has replaced this one. Call it before
+  /// the first step.
+  ///
+  /// @return completes when the first check has ended without such a proof
+  public CompletableFuture<Void> obeyTakeOvers(Fence fence, long clusterId) {
+    TakeOverCheck check = new TakeOverCheck(backup, member, fence, clusterId, clock::nanos);
+    takeOvers = check;
+    ownership.outwaitWhile(check::awaitsOldCluster);
+    return check.passed();
   }
 
   /// Buffers an entry that the member has just applied.
@@ -161,6 +176,10 @@ public final class BackupUploader {
   public boolean step(boolean flush) throws IOException {
     long began = clock.nanos();
     try {
+      if (takeOvers != null && takeOvers.run(ownership.claims())) {
+        endRequests("this member was replaced or removed, and is about to exit");
+        return false;
+      }
       if (!mayUpload.getAsBoolean()) {
         String reason = "another cluster may prevail over this member's";
         isUploader = false;
@@ -205,7 +224,14 @@ public final class BackupUploader {
     // The entries are taken after the last read, so that the object has all that it can.
     Upload upload = plan(flush);
     isContinuing = false;
-    return upload != null && append(upload);
+    return upload != null && !isReplacedMeanwhile() && append(upload);
+  }
+
+  /// A new timeline is not in the record of a take-over that came after the last check.
+  private boolean isReplacedMeanwhile() throws IOException {
+    return verdict == Verdict.BEGIN_TIMELINE
+        && takeOvers != null
+        && takeOvers.runNow(ownership.claims());
   }
 
   /// Brings `known` up to date, with no request if nothing can have changed.

@@ -42,7 +42,7 @@ public final class Proposer {
   private final LongSupplier nanoClock;
 
   private final LongAdder failed = new LongAdder();
-  // Written by stop(), read by every proposing thread.
+  // Written by refuseNew(), read by every proposing thread.
   private volatile boolean stopped;
 
   public Proposer(
@@ -236,9 +236,14 @@ public final class Proposer {
     return since != 0 && since - startNanos <= 0;
   }
 
+  /// Refuses everything from now on. What has been proposed may still get its result.
+  public void refuseNew() {
+    stopped = true;
+  }
+
   /// Refuses everything from now on and whatever waits (ErrStopped, MAINT-82).
   public void stop() {
-    stopped = true;
+    refuseNew();
     waiters.forEach(proposal -> proposal.refuse(RpcError.STOPPED.exception()));
   }
 

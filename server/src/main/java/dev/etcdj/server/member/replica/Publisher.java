@@ -68,6 +68,10 @@ final class Publisher {
       return;
     }
     if (result instanceof ApplyResult.Refused(var error)) {
+      if (proposer.isStopped()) {
+        // The member is about to exit, and logs the true cause.
+        return;
+      }
       LOG.atWarn()
           .addKeyValue("local-member-id", MemberIds.hex(self))
           .addKeyValue("error", error.text())

@@ -38,9 +38,11 @@ import dev.etcdj.server.consensus.raftnode.RaftLoop;
 import dev.etcdj.server.consensus.raftnode.ReadyPump;
 import dev.etcdj.server.consensus.read.ReadLeases;
 import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.snapshot.EntryFile;
 import dev.etcdj.server.durable.snapshot.StoreInstaller;
+import dev.etcdj.server.membership.MemberReplacedException;
 import dev.etcdj.server.membership.PeerDirectory;
 import dev.etcdj.server.statemachine.apply.ApplyLoop;
 import dev.etcdj.server.statemachine.apply.ApplyTask;
@@ -67,6 +69,9 @@ import org.jspecify.annotations.Nullable;
 /// The replica connects its own parts to the outside, in [#addPeerRoutes] and [#serviceContext].
 /// The classes that serve requests receive those parts and never see the replica.
 public final class Replica implements AutoCloseable {
+  /// In this time a replaced member applies the rest of its WAL, so that its store can be saved.
+  private static final long REPLACED_EXIT_NANOS = 1_000_000_000L;
+
   private final ServerConfig config;
   private final Limits limits;
   private final MemberStorage storage;
@@ -348,11 +353,14 @@ public final class Replica implements AutoCloseable {
             new FunctionAgent("wal-segments", preparer::doWork, Replica::never),
             wakeups.segments()),
         new Driven(
-            new FunctionAgent("watermarks", storage.watermarks()::save, Replica::never),
-            wakeups.watermarks()),
+            new FunctionAgent("watermarks", this::saveMarks, Replica::never), wakeups.watermarks()),
         new Driven(applyLoop(), wakeups.apply()),
         new Driven(machine.timers(), wakeups.timers()),
         new Driven(raft, wakeups.raft()));
+  }
+
+  private boolean saveMarks() {
+    return storage.fence().save() || storage.watermarks().save();
   }
 
   private static long never() {
@@ -364,6 +372,7 @@ public final class Replica implements AutoCloseable {
   /// @param published runs once the cluster knows this member, so that clients may come; on the
   ///     apply loop, must not block
   public void start(Runnable published) {
+    storage.fence().onRaised(this::fenced);
     directory.open();
     machine.start();
     machine.timers().every(Admission.SWEEP_NANOS, admission::sweep);
@@ -393,6 +402,25 @@ public final class Replica implements AutoCloseable {
     publisher.publish();
   }
 
+  /// The rest of the old cluster may still be a quorum, so the member must refuse by itself.
+  private void fenced(Fence.Mark proof) {
+    wakeups.watermarks().run();
+    if (proof.kind() == Fence.Kind.REMOVED) {
+      // The request that has removed it may still wait for its response (CLUS-90).
+      machine.proposer().refuseNew();
+      listener.removed();
+    } else {
+      machine.stop();
+      var cause = new MemberReplacedException(storage.fence().explain(proof));
+      var _ = machine.timers().after(REPLACED_EXIT_NANOS, () -> listener.failed(cause));
+    }
+  }
+
+  /// Takes the proof that this member was replaced or removed.
+  public Fence fence() {
+    return storage.fence();
+  }
+
   private SnapshotInstaller announcing(StoreInstaller installer) {
     return snapshot -> {
       boolean installed = installer.install(snapshot);
@@ -409,6 +437,10 @@ public final class Replica implements AutoCloseable {
   ///
   /// @return how many were taken
   public int receive(List<Message> messages) {
+    if (storage.fence().startedRemoved()) {
+      // Its vote could give the others that were left behind a quorum.
+      return 0;
+    }
     if (forcedIndex == 0) {
       return raft.step(messages);
     }
@@ -522,6 +554,7 @@ public final class Replica implements AutoCloseable {
   @Override
   public void close() {
     watches.close();
+    var _ = storage.fence().save();
     var _ = storage.watermarks().save();
     walWriter.close();
     catchUpLog.close();

@@ -1,0 +1,109 @@
+package dev.etcdj.etcdutl;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.etcdj.server.backup.archive.Backup;
+import dev.etcdj.server.backup.archive.TakeOver;
+import dev.etcdj.server.backup.store.DirectoryStore;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Guarantee: only a `backup restore --take-over` that succeeds writes the record, and `unfence`
+/// lifts a mark. The first commit with that option wrote `takeover-1` into `backup-2-plain`.
+class UtlTakeOverTest {
+  private static final Path FIXTURES = Path.of("src/test/resources/dev/etcdj/etcdutl");
+
+  @TempDir Path folder;
+  private Path url;
+  private Path dataDir;
+  private Backup backup;
+
+  @BeforeEach
+  void copyFixture() throws IOException {
+    url = folder.resolve("backup");
+    dataDir = folder.resolve("data");
+    Path fixture = FIXTURES.resolve("backup-2-plain");
+    try (Stream<Path> all = Files.walk(fixture)) {
+      for (Path path : all.toList()) {
+        Files.copy(path, url.resolve(fixture.relativize(path)));
+      }
+    }
+    backup = new Backup(new DirectoryStore(url), null);
+  }
+
+  @Test
+  void aTakeOverNamesTheTimelineAndTheNewRevision() throws IOException {
+    String text = restore(0, "--take-over", "--data-dir=" + dataDir);
+    TakeOver record = TakeOver.read(backup);
+    assertNotNull(record);
+    assertHas("raised to " + record.revision(), text);
+    assertEquals(List.of(backup.newestHeader().timelineId()), record.timelineIds());
+    run(0, "backup", "verify", "--backup-url=" + url);
+  }
+
+  @Test
+  void aRecordOfFormatOneIsRead() throws IOException {
+    Path latest = Files.createDirectory(url.resolve("takeovers")).resolve("latest");
+    Files.copy(FIXTURES.resolve("takeover-1"), latest);
+    List<Long> timelines = List.of(backup.newestHeader().timelineId());
+    assertEquals(
+        new TakeOver(1582029348800L, 0x1c81dec4347c7d30L, timelines), TakeOver.read(backup));
+  }
+
+  @Test
+  void drillsAndRestoresThatFailRecordNothing() throws IOException {
+    String toDir = "--data-dir=" + dataDir;
+    assertHas("needs --data-dir", restore(128, "--take-over", "--snapshot-file=" + dataDir));
+    assertHas("no --bump-revision", restore(128, "--take-over", toDir, "--bump-revision=0"));
+    restore(1, "--take-over", toDir, "--revision=99");
+    assertHas("Without --take-over", restore(0, toDir));
+    assertHas("holds a member", restore(1, "--take-over", toDir));
+    assertNull(TakeOver.read(backup));
+  }
+
+  @Test
+  void aTakeOverThatCannotBeRecordedLeavesNoMember() throws IOException {
+    Files.createFile(url.resolve("takeovers"));
+    assertHas("cannot record the take-over", restore(1, "--take-over", "--data-dir=" + dataDir));
+    assertFalse(Files.exists(dataDir));
+  }
+
+  @Test
+  void unfenceSaysWhatItHasFound() throws IOException {
+    String toDir = "--data-dir=" + dataDir;
+    assertHas("holds no member", run(1, "unfence", toDir));
+    Path mark = Files.createDirectories(dataDir.resolve("member/snap")).resolve("fence");
+    Files.writeString(mark, "1 replaced 5\n");
+    assertHas("Stop the cluster that has taken over", run(0, "unfence", toDir));
+    assertHas("is not fenced", run(0, "unfence", toDir));
+  }
+
+  private String restore(int status, String... flags) {
+    Stream<String> command = Stream.of("backup", "restore", "--backup-url=" + url);
+    return run(status, Stream.concat(command, Stream.of(flags)).toArray(String[]::new));
+  }
+
+  private static String run(int status, String... line) {
+    ByteArrayOutputStream text = new ByteArrayOutputStream();
+    PrintStream out = new PrintStream(text, true, UTF_8);
+    assertEquals(status, new Etcdutl(out, out).run(List.of(line)), () -> text.toString(UTF_8));
+    return text.toString(UTF_8);
+  }
+
+  private static void assertHas(String expected, String text) {
+    assertTrue(text.contains(expected), text);
+  }
+}

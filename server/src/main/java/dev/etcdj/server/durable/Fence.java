@@ -1,0 +1,234 @@
+package dev.etcdj.server.durable;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import com.google.errorprone.annotations.ThreadSafe;
+import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.wal.io.FileStore;
+import dev.etcdj.wal.io.StoredFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Keeps the proof that this member was replaced or removed, so that it stays out when the source
+/// of that proof is gone (ADR 37). The file `member/snap/fence` has one line:
+///
+/// ```
+/// 1 KIND REVISION     the format, a Kind in lower case, and a decimal number
+/// ```
+@ThreadSafe
+public final class Fence {
+  private static final Logger LOG = LoggerFactory.getLogger(Fence.class);
+  private static final Pattern LINE = Pattern.compile("1 (removed|replaced|lifted) (\\d{1,18})\n");
+  private static final int MAX_BYTES = 64;
+
+  /// What a mark says.
+  public enum Kind {
+    /// A member with this cluster's ID has said that the cluster removed this one.
+    REMOVED,
+    /// The backup records that a restored cluster has taken over from this one.
+    REPLACED,
+    /// The operator has overruled that record.
+    LIFTED
+  }
+
+  /// The contents of the file.
+  ///
+  /// @param revision at which the restored cluster began, which names its take-over; 0 for a
+  ///     removal
+  public record Mark(Kind kind, long revision) {
+    public static final Mark REMOVED = new Mark(Kind.REMOVED, 0);
+  }
+
+  private final FileStore files;
+  private final DataDir dir;
+  private final Path path;
+  private final @Nullable Mark atStart;
+  private final CompletableFuture<Mark> raised = new CompletableFuture<>();
+  private final AtomicBoolean isSaved = new AtomicBoolean();
+
+  private Fence(FileStore files, DataDir dir, @Nullable Mark atStart) {
+    this.files = files;
+    this.dir = dir;
+    this.path = path(dir);
+    this.atStart = atStart;
+    if (startedRemoved()) {
+      isSaved.set(true);
+      raised.complete(Mark.REMOVED);
+    }
+  }
+
+  private static Path path(DataDir dir) {
+    return dir.snap().resolve("fence");
+  }
+
+  /// Reads the mark of a member that starts with data.
+  ///
+  /// @param recovers the member is to continue alone, so a removal no longer concerns it
+  /// @throws StartException if the member was replaced, or its mark cannot be read
+  public static Fence open(FileStore files, DataDir dir, boolean recovers) throws StartException {
+    Mark mark;
+    try {
+      mark = read(files, dir);
+    } catch (IOException e) {
+      throw new StartException(
+          "cannot read %s, which may say that this member was replaced: %s. If it was not, run `%s`"
+              .formatted(path(dir), e.getMessage(), liftCommand(dir)),
+          e);
+    }
+    if (mark != null && mark.kind() == Kind.REPLACED) {
+      throw new StartException(explain(mark, dir));
+    }
+    return recovers && Mark.REMOVED.equals(mark) ? anew(files, dir) : new Fence(files, dir, mark);
+  }
+
+  /// Deletes a mark that is left from other data.
+  static Fence anew(FileStore files, DataDir dir) throws StartException {
+    try {
+      delete(files, dir);
+    } catch (IOException e) {
+      throw new StartException("cannot remove %s: %s".formatted(path(dir), e), e);
+    }
+    return new Fence(files, dir, null);
+  }
+
+  /// Lets a stopped member start again. It is durable on return.
+  ///
+  /// @return why the member was out, or [Kind#LIFTED] if it was not
+  public static Kind lift(FileStore files, DataDir dir) throws IOException {
+    Mark mark;
+    try {
+      mark = read(files, dir);
+    } catch (UnknownMarkException _) {
+      delete(files, dir);
+      return Kind.REPLACED;
+    }
+    if (mark == null || mark.kind() == Kind.LIFTED) {
+      return Kind.LIFTED;
+    }
+    if (mark.kind() == Kind.REPLACED) {
+      // The record is still in the backup, and would raise the fence again.
+      write(files, dir, new Mark(Kind.LIFTED, mark.revision()));
+    } else {
+      delete(files, dir);
+    }
+    return mark.kind();
+  }
+
+  /// Records a proof, unless there is one. The next [#save] makes it durable. It does not block.
+  public void raise(Mark proof) {
+    raised.complete(proof);
+  }
+
+  /// Calls `listener` once: on the thread that raises the fence, or now if it is raised.
+  public void onRaised(Consumer<Mark> listener) {
+    var _ = raised.thenAccept(listener);
+  }
+
+  public boolean isRaised() {
+    return raised.isDone();
+  }
+
+  /// Whether an earlier process has learned of this member's removal from a peer.
+  public boolean startedRemoved() {
+    return Mark.REMOVED.equals(atStart);
+  }
+
+  /// Whether the operator has overruled the take-over with this revision.
+  public boolean isLifted(long revision) {
+    return new Mark(Kind.LIFTED, revision).equals(atStart);
+  }
+
+  /// Writes a new proof. Blocks. A failure is only logged, because the member exits anyway.
+  ///
+  /// @return whether there was one
+  public boolean save() {
+    if (!raised.isDone() || isSaved.getAndSet(true)) {
+      return false;
+    }
+    try {
+      write(files, dir, raised.join());
+    } catch (IOException | StorageException e) {
+      LOG.atError()
+          .addKeyValue("path", path)
+          .addKeyValue("error", e.toString())
+          .log("cannot record that this member must stay out; do not start it again");
+    }
+    return true;
+  }
+
+  /// Tells the operator why a replaced member stays out, and what to do.
+  public String explain(Mark replaced) {
+    return explain(replaced, dir);
+  }
+
+  private static String explain(Mark replaced, DataDir dir) {
+    return ("this member's cluster was replaced: `backup restore --take-over` has made another one,"
+            + " which began at revision %d. The data here may have writes that the other one lacks."
+            + " Run `etcdutl-j set-aside --data-dir %s`, which keeps the data, and let this member"
+            + " join the other cluster. If the take-over was a mistake, stop the other cluster and"
+            + " run `%s` instead")
+        .formatted(replaced.revision(), dir.root(), liftCommand(dir));
+  }
+
+  private static String liftCommand(DataDir dir) {
+    return "etcdutl-j unfence --data-dir " + dir.root();
+  }
+
+  private static @Nullable Mark read(FileStore files, DataDir dir) throws IOException {
+    if (!files.exists(path(dir))) {
+      return null;
+    }
+    ByteBuffer bytes = ByteBuffer.allocate(MAX_BYTES);
+    try (StoredFile file = files.open(path(dir), FileStore.Access.READ)) {
+      var _ = file.read(bytes, 0);
+    }
+    Matcher line = LINE.matcher(US_ASCII.decode(bytes.flip()));
+    if (!line.matches()) {
+      throw new UnknownMarkException();
+    }
+    return new Mark(
+        Kind.valueOf(line.group(1).toUpperCase(Locale.ROOT)), Long.parseLong(line.group(2)));
+  }
+
+  private static void write(FileStore files, DataDir dir, Mark mark) throws IOException {
+    Path temporary = dir.snap().resolve("tmp-fence");
+    // A store in memory has no durable folder.
+    files.createDirectories(dir.snap());
+    files.syncDirectory(Objects.requireNonNull(dir.snap().getParent()));
+    files.delete(temporary);
+    try (StoredFile file = files.open(temporary, FileStore.Access.CREATE)) {
+      String kind = mark.kind().name().toLowerCase(Locale.ROOT);
+      ByteBuffer line = US_ASCII.encode("1 " + kind + " " + mark.revision() + "\n");
+      var _ = file.write(line, 0);
+      var _ = file.sync();
+    }
+    files.rename(temporary, path(dir));
+    files.syncDirectory(dir.snap());
+  }
+
+  private static void delete(FileStore files, DataDir dir) throws IOException {
+    if (files.exists(path(dir))) {
+      files.delete(path(dir));
+      files.syncDirectory(dir.snap());
+    }
+  }
+
+  private static final class UnknownMarkException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    UnknownMarkException() {
+      super("it is damaged, or has a newer format");
+    }
+  }
+}
