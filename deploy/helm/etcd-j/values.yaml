@@ -60,6 +60,8 @@ restore:
   revision: 0
   # 0: the newest timeline that begins before that point.
   timeline: 0
+  # Records in the backup that this cluster replaces the old one, whose members then exit. Leave it off for a drill.
+  takeOver: false
 
 # Ordinals of members. Each gets an idle pod with its volume, for `kubectl exec`.
 tools: []

@@ -6,7 +6,7 @@ Helm runs the Jobs in turn and stops at one that fails. It does not run them in 
 {{- if or $restore.time $restore.revision $restore.timeline }}
 {{- $name := include "etcd-j.name" . }}
 {{- if .Values.replicas }}
-  {{- fail "a restore needs replicas=0. To start the members after a restore, add `--set restore.time=,restore.revision=0,restore.timeline=0`" }}
+  {{- fail "a restore needs replicas=0. To start the members after a restore, add `--set restore.time=,restore.revision=0,restore.timeline=0,restore.takeOver=false`" }}
 {{- else if eq (empty $restore.time) (empty $restore.revision) }}
   {{- fail "a restore needs either restore.time or restore.revision" }}
 {{- else if and $restore.timeline (eq (toString $restore.time) "newest") }}
@@ -33,6 +33,9 @@ Helm runs the Jobs in turn and stops at one that fails. It does not run them in 
   {{- end }}
   {{- with $restore.timeline }}
     {{- $words = append $words (printf "--timeline=%d" (int64 .)) }}
+  {{- end }}
+  {{- if $restore.takeOver }}
+    {{- $words = append $words "--take-over" }}
   {{- end }}
   {{- /* With a new token, the cluster has a new ID, and no member with the old data can pass for one of it. */}}
   {{- $words = concat $words (list (printf "--name=%s" $pod) (printf "--initial-cluster=%s=%s" $pod $peerUrl)
