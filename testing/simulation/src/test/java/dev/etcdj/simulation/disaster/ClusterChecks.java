@@ -48,6 +48,9 @@ final class ClusterChecks {
   /// whatever was there before, so the client stays away.
   boolean isBootstrapping;
 
+  /// The members run as two clusters, which both serve until one hears of the other.
+  boolean hasTwoClusters;
+
   ClusterChecks(PodWorld world) {
     this.world = world;
   }
@@ -166,6 +169,7 @@ final class ClusterChecks {
     }
     PodProcess process = pod.process;
     Write write = world.writes.add(world.time.now());
+    boolean mustFail = world.fences.mustRefuse(process);
     var _ =
         process
             .replica
@@ -176,6 +180,7 @@ final class ClusterChecks {
                 WriteTree.request(write),
                 result -> {
                   if (!(result instanceof ApplyResult.Refused)) {
+                    world.require(!mustFail, Rule.STAYS_OUT, pod::state);
                     process.after(0, () -> acknowledge(process, write));
                   }
                 });
@@ -187,7 +192,7 @@ final class ClusterChecks {
     write.acknowledgedNanos = world.time.now();
     world.require(
         write.revision < 100_000_000_000_000L, Rule.REVISIONS, () -> "Lua rounds " + write);
-    if (newest == null || write.includes(newest)) {
+    if (newest == null || hasTwoClusters || write.includes(newest)) {
       newest = write;
     } else if (!newest.includes(write)) {
       requireRecovery(process.pod, write);

@@ -19,7 +19,8 @@ import java.util.function.BooleanSupplier;
 /// A cluster with a backup meets one to three disasters, each amid smaller faults. The next may
 /// come as soon as the cluster serves again, before its backup has recovered. In the end the
 /// operator has only the logs and the manual to bring back the cluster and a backup that can be
-/// restored. A fifth of the clusters run without auto-join.
+/// restored. A fifth of the clusters run without auto-join. Half of the runs end with a
+/// [SitesScenario].
 final class DisasterScenario {
   private static final long EXIT_NANOS = 240 * SECOND;
   private static final long[] CLOCK_ERRORS_SECONDS = {0, 20, -20, 3_600, -3_600, 900_000, -900_000};
@@ -61,6 +62,9 @@ final class DisasterScenario {
     // One member is the cheapest to run for that long.
     if (size == 1 && world.retentionNanos < EXIT_NANOS) {
       outlastRetention();
+    }
+    if (random.nextBoolean()) {
+      new SitesScenario(world).run();
     }
   }
 

@@ -98,5 +98,6 @@ final class MemoryRestore implements RestorePlan.Sink {
       wal.sync();
     }
     volume.add(data);
+    pod.world.fences.exists(data);
   }
 }

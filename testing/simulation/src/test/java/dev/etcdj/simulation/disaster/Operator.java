@@ -8,6 +8,7 @@ import dev.etcdj.server.autojoin.OperatorRequest;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.upload.BackupHealth;
+import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.StartException;
 import java.io.IOException;
 import java.util.List;
@@ -145,6 +146,39 @@ final class Operator {
         });
   }
 
+  /// A member has exited because a restored cluster has taken over from its own.
+  void readReplaced(Pod pod, Volume.Data data) {
+    world.note(pod + " exits: its cluster was replaced");
+    later(
+        () -> {
+          if (pod.data() != data) {
+            return;
+          }
+          // A recovery with neither the backup nor a right clock stays below the take-over.
+          if (world.fences.isWanted(data)) {
+            unfence(pod);
+            return;
+          }
+          pod.exited();
+          try {
+            world.happened("operator sets a replaced member aside", files(pod).setAside());
+          } catch (IOException e) {
+            throw world.fail(e);
+          }
+        });
+  }
+
+  /// Runs `etcdutl-j unfence`, and restarts the member.
+  void unfence(Pod pod) {
+    pod.exited();
+    try {
+      world.happened("operator runs unfence", pod + " " + Fence.lift(pod.volume.files, Volume.DIR));
+    } catch (IOException e) {
+      throw world.fail(e);
+    }
+    world.fences.lifted(pod.data());
+  }
+
   private void repairBackup(Pod founder, String reason) {
     Share share = founder.settings.share();
     if (reason.contains("backup restore")) {
@@ -197,7 +231,12 @@ final class Operator {
     BackupPoint end = last.end();
     var _ =
         world.page.restore(
-            founder, share, end.revision(), end.timeline(), "operator restores an older state");
+            founder,
+            share,
+            end.revision(),
+            end.timeline(),
+            false,
+            "operator restores an older state");
   }
 
   /// Runs `etcdctl-j backup status` on all members.

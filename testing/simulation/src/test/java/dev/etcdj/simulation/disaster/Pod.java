@@ -237,6 +237,6 @@ final class Pod {
 
   @Override
   public String toString() {
-    return name;
+    return world.prefix + name;
   }
 }

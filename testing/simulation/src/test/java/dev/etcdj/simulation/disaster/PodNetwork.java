@@ -5,6 +5,7 @@ import static dev.etcdj.simulation.disaster.PodWorld.MILLI;
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.peer.PeerTransport;
+import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
 import dev.etcdj.server.member.replica.StateMachine;
 import dev.etcdj.simulation.disk.MemorySnapshotStore;
@@ -158,7 +159,7 @@ final class PodNetwork {
           && to.data().clusterId == from.data().clusterId
           && passes(from, to)
           && to.membership().isRemoved(from.data().memberId)) {
-        from.process.removed();
+        from.replica().fence().raise(Fence.Mark.REMOVED);
       }
     }
   }

@@ -28,6 +28,7 @@ import dev.etcdj.server.durable.snapshot.SnapshotInstall;
 import dev.etcdj.server.member.replica.Replica;
 import dev.etcdj.server.member.replica.StateMachine;
 import dev.etcdj.server.member.replica.Wakeups;
+import dev.etcdj.server.membership.MemberReplacedException;
 import dev.etcdj.simulation.check.Broken;
 import dev.etcdj.simulation.disk.Disk;
 import dev.etcdj.simulation.world.Timeline;
@@ -57,6 +58,7 @@ final class PodProcess implements AutoJoin.Host {
   final Pod pod;
   final PodWorld world;
   final SplittableRandom random;
+  final long startNanos;
   final Map<String, PeerServer.Answering> routes = new HashMap<>();
 
   // Null until the storage is open.
@@ -75,6 +77,7 @@ final class PodProcess implements AutoJoin.Host {
   private AutoJoin autoJoin;
   private boolean mayServe;
   private boolean published;
+  private boolean isBackupChecked;
   private boolean isStopping;
   private boolean hasAgents = true;
 
@@ -82,6 +85,7 @@ final class PodProcess implements AutoJoin.Host {
     this.pod = pod;
     this.world = pod.world;
     this.random = pod.random;
+    this.startNanos = world.time.now();
     Share share = pod.settings.share();
     this.context =
         new JoinContext(
@@ -209,11 +213,16 @@ final class PodProcess implements AutoJoin.Host {
           MemberStorage.open(
               plan.config(), created, volume.files, WAL, 1 << 20, backend, install, this::raise);
     } catch (StartException refused) {
+      if (refused.getMessage().contains("was replaced")) {
+        exitAsReplaced();
+        return;
+      }
       throw new Broken("a member restarts on what its disk holds", refused);
     }
     data.clusterId = storage.log().metadata().clusterId();
     data.memberId = storage.log().metadata().nodeId();
     data.hasEntries = storage.log().memory().lastIndex() > 0;
+    world.fences.exists(data);
     if (isNew) {
       world.checks.created(pod, data, plan.config().cluster().state() == ClusterConfig.State.NEW);
     }
@@ -228,6 +237,7 @@ final class PodProcess implements AutoJoin.Host {
     Share share = pod.settings.share();
     // The store may fail, and the process may end, at any time during the calls.
     world.checks.recoversQuorum(pod);
+    world.fences.recovered(data);
     long revision =
         share == null
             ? RecoveryRevision.above(known, pod.clock.millis())
@@ -274,12 +284,19 @@ final class PodProcess implements AutoJoin.Host {
     isStarted = true;
     replica.agents().forEach(driven -> drive(driven.agent(), driven.wakeup()));
     replica.start(() -> execute(this::published));
+    replica.fence().onRaised(proof -> world.fences.raised(this, proof));
     if (autoJoin != null) {
       autoJoin.start();
     }
+    isBackupChecked = backup == null;
     if (backup != null) {
-      backup.start();
+      backup.start(this::backupChecked);
     }
+  }
+
+  private void backupChecked() {
+    isBackupChecked = true;
+    world.checks.write(pod);
   }
 
   private void drive(Agent agent, Wakeup wakeup) {
@@ -340,12 +357,28 @@ final class PodProcess implements AutoJoin.Host {
   }
 
   /// This member has learned that the cluster removed it.
-  void removed() {
+  private void removed() {
     world.checks.removed(pod, data);
-    after(1_000 * MILLI, autoJoin::removed);
+    after(1_000 * MILLI, autoJoin == null ? this::exitAsRemoved : autoJoin::removed);
+  }
+
+  private void exitAsRemoved() {
+    world.happened("members fenced by a peer", pod);
+    world.fences.exited(data);
+    pod.stop();
+  }
+
+  private void exitAsReplaced() {
+    world.fences.exited(data);
+    world.operator.readReplaced(pod, data);
+    pod.exited();
   }
 
   private void failed(Throwable cause) {
+    if (cause instanceof MemberReplacedException) {
+      exitAsReplaced();
+      return;
+    }
     if (!(cause instanceof LostEntries)) {
       throw world.fail(cause);
     }
@@ -366,7 +399,7 @@ final class PodProcess implements AutoJoin.Host {
   }
 
   boolean serves() {
-    return mayServe && published && !isStopping;
+    return mayServe && published && isBackupChecked && !isStopping;
   }
 
   @Override

@@ -14,6 +14,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// The StatefulSet of one run, with its network, its object stores, a client and the checks.
+/// A run may add [other sites][#newSite].
 final class PodWorld {
   static final long MILLI = 1_000_000L;
   static final long SECOND = 1_000 * MILLI;
@@ -21,10 +22,11 @@ final class PodWorld {
 
   private static final boolean PRINTS = Boolean.getBoolean("printEvents");
 
-  final Timeline time = new Timeline();
+  final Timeline time;
   final SplittableRandom random;
   final List<Pod> pods = new ArrayList<>();
-  final WriteTree writes = new WriteTree();
+  final WriteTree writes;
+  final FenceChecks fences;
   final ClusterChecks checks = new ClusterChecks(this);
   final BackupChecks backupChecks = new BackupChecks(this);
   final Operator operator = new Operator(this);
@@ -53,28 +55,61 @@ final class PodWorld {
   /// Calls between members may be slow, and the size URL may fail.
   boolean faulty;
 
+  /// While false, all requests of this site to an object store fail.
+  boolean reachesStore = true;
+
+  /// Since when the members can read in the backup that they were replaced.
+  long provenSinceNanos = Long.MAX_VALUE;
+
   /// Is told when an empty member has decided to join or to form a cluster.
   Consumer<Pod> onDecision = _ -> {};
 
   private final Map<String, Long> counts;
-  private final List<String> events = new ArrayList<>();
+  private final List<String> events;
+
+  /// The site that has begun the run, and keeps its failure.
+  private final PodWorld first;
+
+  /// Stands before the names of the pods in events; empty for the first site.
+  final String prefix;
+
+  private int sites = 1;
 
   /// The first failure. The product catches what is thrown through it, so each step throws again.
   private Broken failure;
 
   /// @param counts receives how often each kind of event happened
   PodWorld(long seed, Map<String, Long> counts) {
-    this.random = new SplittableRandom(seed * 0x9e3779b97f4a7c15L + 1);
+    this(new SplittableRandom(seed * 0x9e3779b97f4a7c15L + 1), counts, null);
+  }
+
+  private PodWorld(SplittableRandom random, Map<String, Long> counts, PodWorld other) {
+    this.random = random;
     this.counts = counts;
+    this.first = other == null ? this : other;
+    this.prefix = other == null ? "" : "site" + ++other.sites + "/";
+    this.time = other == null ? new Timeline() : other.time;
+    this.writes = other == null ? new WriteTree() : other.writes;
+    this.fences = other == null ? new FenceChecks() : other.fences;
+    this.events = other == null ? new ArrayList<>() : other.events;
     this.network = new PodNetwork(this, random.split());
     this.cutsLogOften = random.nextBoolean();
     this.limits = Scenario.limits(random.split(), cutsLogOften);
     this.maxLearners = 1 + random.nextInt(2);
-    this.retentionNanos = (random.nextInt(3) == 0 ? 60 : 86_400) * SECOND;
+    this.retentionNanos =
+        other != null ? other.retentionNanos : (random.nextInt(3) == 0 ? 60 : 86_400) * SECOND;
     for (int index = 0; index < MAX_SIZE; index++) {
       pods.add(new Pod(this, index, random.split()));
     }
     time.after(0, this::tick);
+  }
+
+  /// Returns another StatefulSet, without pods yet and without an operator who reads its logs. Its
+  /// members do not reach those of this site.
+  PodWorld newSite() {
+    PodWorld site = new PodWorld(random.split(), counts, first);
+    site.operator.isWatching = false;
+    return site;
   }
 
   private void tick() {
@@ -116,13 +151,13 @@ final class PodWorld {
 
   /// Returns the first failure of the run.
   Broken fail(Throwable cause) {
-    if (failure == null) {
-      failure =
+    if (first.failure == null) {
+      first.failure =
           cause instanceof Broken broken
               ? broken
               : new Broken("the product's own invariants", cause);
     }
-    return failure;
+    return first.failure;
   }
 
   /// Runs the next event.
@@ -132,8 +167,8 @@ final class PodWorld {
     } catch (RuntimeException | Error thrown) {
       throw fail(thrown);
     }
-    if (failure != null) {
-      throw failure;
+    if (first.failure != null) {
+      throw first.failure;
     }
   }
 

@@ -4,8 +4,9 @@ import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.server.autojoin.AutoJoinFiles;
 import dev.etcdj.server.backup.archive.Backup;
+import dev.etcdj.server.backup.archive.BackupPoint;
+import dev.etcdj.server.backup.archive.BackupRestore;
 import dev.etcdj.server.backup.archive.BackupVerification;
-import dev.etcdj.server.backup.archive.LogHeader;
 import dev.etcdj.server.backup.archive.RestoreRevision;
 import dev.etcdj.server.backup.archive.RestoreTarget;
 import dev.etcdj.server.backup.archive.TimelineClaim;
@@ -62,7 +63,7 @@ final class Procedures {
     Share share = world.settings.share();
     stopAll();
     (forgetsOthers ? List.of(first) : world.wanted()).forEach(this::setAside);
-    Write state = restore(first, share, revision, timeline, kind("restores the cluster"));
+    Write state = restore(first, share, revision, timeline, true, kind("restores the cluster"));
     start(first);
     if (share.fault() == Share.Fault.NONE && world.random.nextBoolean()) {
       await(
@@ -77,25 +78,28 @@ final class Procedures {
   }
 
   /// Runs `etcdutl-j backup restore` for a state that `backup verify` has listed.
-  Write restore(Pod pod, Share share, long revision, long timeline, String kind) {
+  ///
+  /// @param takesOver whether the command has `--take-over`
+  Write restore(
+      Pod pod, Share share, long revision, long timeline, boolean takesOver, String kind) {
     Backup backup = share.open(null);
     try {
-      MemoryRestore restore =
-          new MemoryRestore(
-              world, backup, new RestoreTarget(RestoreTarget.Unit.REVISION, revision, timeline));
+      RestoreTarget target = new RestoreTarget(RestoreTarget.Unit.REVISION, revision, timeline);
+      MemoryRestore restore = new MemoryRestore(world, backup, target);
+      BackupPoint point = restore.restored.point();
       long raised =
           RestoreRevision.choose(
-              backup,
-              InitialCluster.of(alone(pod, "etcd")),
-              restore.restored.point(),
-              pod.clock.millis(),
-              true);
-      LogHeader head = backup.newestHeader();
-      restore.install(
-          pod,
-          alone(pod, "etcd-" + raised),
-          raised,
-          head == null ? TimelineClaim.NONE : TimelineClaim.restored(head.timelineId()));
+              backup, InitialCluster.of(alone(pod, "etcd")), point, pod.clock.millis(), true);
+      ServerConfig founding = alone(pod, "etcd-" + raised);
+      TimelineClaim claim =
+          new BackupRestore(backup, target)
+              .takingOver(true)
+              .fencing(takesOver)
+              .succeed(point, raised, InitialCluster.of(founding).clusterId());
+      if (takesOver) {
+        world.fences.tookOver(raised);
+      }
+      restore.install(pod, founding, raised, claim);
       world.operator.acted();
       world.checks.restored(pod, kind, restore);
       return restore.state;

@@ -7,6 +7,7 @@ import dev.etcdj.server.backup.archive.StateHash;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.upload.BackupSource;
 import dev.etcdj.server.backup.upload.BackupUploader;
+import dev.etcdj.server.backup.upload.TakeOverCheck;
 import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
@@ -23,6 +24,7 @@ final class ProcessBackup implements BackupSource {
   final BackupUploader uploader;
   private final PodProcess process;
   private final StateMachine machine;
+  private final CompletableFuture<Void> checked;
   private boolean isStepping;
   private boolean isClosed;
 
@@ -40,11 +42,15 @@ final class ProcessBackup implements BackupSource {
                 process.pod.clock,
                 process.random::nextLong,
                 process::execute));
+    this.checked = uploader.obeyTakeOvers(process.replica.fence(), process.data.clusterId);
     ContinuousBackup.follow(uploader, log, machine.applyLoop(), this::revision);
     var _ = machine.timers().every(BackupUploader.TICK_NANOS, uploader::tick);
   }
 
-  void start() {
+  /// @param mayServe runs when the first check for a take-over has passed, or takes too long
+  void start(Runnable mayServe) {
+    var _ = checked.thenRun(() -> process.execute(mayServe));
+    process.after(TakeOverCheck.START_WAIT_NANOS, () -> checked.complete(null));
     process.execute(this::run);
   }
 

@@ -176,6 +176,9 @@ final class Share {
       }
       if (caller != null) {
         caller.requireAlive();
+        if (!caller.world.reachesStore) {
+          throw new IOException(name + " cannot be reached");
+        }
       }
       if (fault == Fault.DOWN || (writes && fault == Fault.READ_ONLY)) {
         throw new IOException(name + " is " + fault);

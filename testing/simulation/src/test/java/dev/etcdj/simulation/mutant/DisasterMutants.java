@@ -68,7 +68,19 @@ final class DisasterMutants {
               "disaster: the advised claim of a backup has no effect",
               UPLOADER,
               "ownership.claim(head);",
-              ""));
+              ""),
+          Mutant.ofRule(
+              Rule.STAYS_OUT,
+              "disaster: a replaced member forgets its mark",
+              SERVER + "durable/Fence.java",
+              "write(files, dir, raised.join());",
+              "delete(files, dir);"),
+          Mutant.ofRule(
+              Rule.NO_FALSE_FENCE,
+              "disaster: a drill fences the cluster",
+              SERVER + "backup/archive/BackupRestore.java",
+              "if (fences) {",
+              "if (takesOver) {"));
 
   private DisasterMutants() {}
 }

@@ -1,0 +1,89 @@
+package dev.etcdj.simulation.disaster;
+
+import static dev.etcdj.simulation.disaster.PodWorld.SECOND;
+
+import dev.etcdj.server.backup.upload.TakeOverCheck;
+import dev.etcdj.server.durable.Fence;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/// Knows which clusters the operator has replaced, at all sites of a run, and checks
+/// [Rule#STAYS_OUT] and [Rule#NO_FALSE_FENCE].
+final class FenceChecks {
+  /// A period of the check, and a step of the uploader.
+  private static final long NOTICE_NANOS = TakeOverCheck.PERIOD_NANOS + 2 * SECOND;
+
+  /// The IDs of all clusters that have existed.
+  private final Set<Long> clusters = new HashSet<>();
+
+  /// For each replaced cluster, the revision of the last take-over. A recovery keeps a cluster's
+  /// ID, and goes above that revision.
+  private final Map<Long, Long> replacedBelow = new HashMap<>();
+
+  /// The data of the members that have exited with a proof.
+  private final Set<Volume.Data> marked = new HashSet<>();
+
+  /// The data on which the operator has recovered a quorum since the last take-over.
+  private final Set<Volume.Data> recovered = new HashSet<>();
+
+  void exists(Volume.Data data) {
+    clusters.add(data.clusterId);
+  }
+
+  /// Call it before the restored cluster [#exists].
+  void tookOver(long revision) {
+    clusters.forEach(id -> replacedBelow.put(id, revision));
+    recovered.clear();
+  }
+
+  void recovered(Volume.Data data) {
+    recovered.add(data);
+    marked.remove(data);
+  }
+
+  /// Whether the operator wants this data, whatever an earlier take-over says.
+  boolean isWanted(Volume.Data data) {
+    return recovered.contains(data);
+  }
+
+  void raised(PodProcess process, Fence.Mark proof) {
+    if (proof.kind() == Fence.Kind.REPLACED) {
+      long revision = process.replica.machine().state().revision();
+      process.world.happened("members fenced by the backup", process.pod);
+      process.world.require(
+          revision < replacedBelow.getOrDefault(process.data.clusterId, 0L),
+          Rule.NO_FALSE_FENCE,
+          () -> "%s is fenced at revision %d by %s".formatted(process.pod, revision, proof));
+    }
+  }
+
+  void exited(Volume.Data data) {
+    marked.add(data);
+  }
+
+  boolean isMarked(Volume.Data data) {
+    return marked.contains(data);
+  }
+
+  void lifted(Volume.Data data) {
+    marked.remove(data);
+  }
+
+  /// The operator has lifted all marks of this cluster, so no proof may return.
+  void revoked(long clusterId) {
+    replacedBelow.remove(clusterId);
+  }
+
+  /// Whether a write that the process gets now must fail.
+  boolean mustRefuse(PodProcess process) {
+    PodWorld site = process.world;
+    boolean hasLooked =
+        process.startNanos > site.provenSinceNanos
+            || site.time.now() - NOTICE_NANOS > site.provenSinceNanos;
+    return marked.contains(process.data)
+        || process.replica.fence().isRaised()
+        || (hasLooked && !process.data.claims.isEmpty());
+  }
+}

@@ -1,0 +1,186 @@
+package dev.etcdj.simulation.disaster;
+
+import static dev.etcdj.simulation.disaster.PodWorld.MILLI;
+import static dev.etcdj.simulation.disaster.PodWorld.SECOND;
+
+import dev.etcdj.server.backup.archive.BackupPoint;
+import dev.etcdj.server.backup.archive.TimelineClaim;
+import dev.etcdj.server.backup.upload.BackupHealth;
+import dev.etcdj.server.durable.RecoveryMark;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+
+/// The end of a run, which begins with a cluster and a backup that work. A drill may run beside the
+/// cluster. Then the cluster is replaced, by a restore at another site or by a recovery of one
+/// member, and it returns at any moment: before, during or after that, or it has never stopped.
+final class SitesScenario {
+  private static final long STEP_NANOS = 60 * SECOND;
+
+  private final PodWorld old;
+  private final SplittableRandom random;
+  private final Share share;
+
+  SitesScenario(PodWorld old) {
+    this.old = old;
+    this.random = old.random;
+    this.share = old.settings.share();
+  }
+
+  void run() {
+    old.operator.forgetLogs();
+    if (random.nextInt(3) == 0 && !drill()) {
+      return;
+    }
+    if (!old.hasAutoJoin && old.size > 1 && random.nextBoolean()) {
+      recoverOneMember();
+    } else {
+      takeOver();
+    }
+  }
+
+  /// A copy runs with the original's backup URL, against the manual's advice.
+  ///
+  /// @return false if it has taken the backup, because the original could not upload
+  private boolean drill() {
+    PodWorld copy = restoreElsewhere(false, "drills");
+    disturb(old, 8);
+    // The original checks its backup at least once, at its start or after a period.
+    old.anyPod().crash();
+    old.runFor(random.nextLong(8 * SECOND));
+    stop(copy);
+    await(old::isSettled, "the cluster does not serve after a drill");
+    return copy.pods.getFirst().data().claims.stream()
+        .noneMatch(claim -> claim.kind() == TimelineClaim.Kind.OWNER);
+  }
+
+  private void takeOver() {
+    long returnNanos = random.nextLong(12 * SECOND);
+    switch (random.nextInt(4)) {
+      case 0 -> old.count("old sites that never stop");
+      case 1 -> {
+        old.count("old sites that are cut off");
+        old.reachesStore = false;
+        old.time.after(returnNanos, () -> old.reachesStore = true);
+      }
+      default -> {
+        old.count("old sites that lose power");
+        stop(old);
+        old.wanted().forEach(pod -> old.time.after(random.nextLong(returnNanos + 1), pod::start));
+      }
+    }
+    long returnedNanos = old.time.now() + returnNanos;
+    old.runFor(random.nextLong(3 * SECOND));
+    PodWorld site = restoreElsewhere(true, "take-overs");
+    List<PodWorld> replaced = random.nextInt(5) == 0 ? List.of(old, site) : List.of(old);
+    if (replaced.size() > 1) {
+      old.runFor(random.nextLong(10 * SECOND));
+      site = restoreElsewhere(true, "second take-overs");
+    }
+    if (random.nextBoolean()) {
+      disturb(random.nextBoolean() ? old : site, 6);
+    }
+    // From here on, nothing keeps a member from reading the record.
+    long provenNanos = Math.max(old.time.now(), old.reachesStore ? 0 : returnedNanos);
+    replaced.forEach(one -> one.provenSinceNanos = provenNanos);
+    await(() -> isOut(old.wanted()), "a replaced member keeps running");
+    // A member that has joined the restored one may not have a claim yet.
+    await(
+        () -> isOut(List.of(replaced.getLast().pods.getFirst())),
+        "a restored member keeps running");
+    restartWithoutProof(old.wanted());
+    PodWorld current = site;
+    if (replaced.size() == 1 && random.nextInt(4) == 0) {
+      stop(current);
+      lift();
+    } else {
+      stop(old);
+      await(() -> isBackedUp(current), "the cluster that has taken over is not backed up");
+    }
+  }
+
+  /// The first member continues alone, and the others return as a majority of the old cluster.
+  private void recoverOneMember() {
+    Pod survivor = old.pods.getFirst();
+    List<Pod> others = old.wanted().subList(1, old.size);
+    old.happened("old majorities", others);
+    old.checks.dataReturns();
+    old.checks.hasTwoClusters = true;
+    stop(old);
+    others.forEach(pod -> old.time.after(random.nextLong(4 * SECOND), pod::start));
+    old.runFor(random.nextLong(2 * SECOND));
+    new RecoveryMark(survivor.volume.files, Volume.DIR).write(0);
+    survivor.start();
+    await(() -> isOut(others), "a removed member keeps running");
+    await(survivor::serves, "the recovered member does not serve");
+    survivor.delete();
+    restartWithoutProof(others);
+  }
+
+  private void restartWithoutProof(List<Pod> pods) {
+    old.count("restarts without the proof");
+    old.reachesStore = false;
+    old.provenSinceNanos = Long.MAX_VALUE;
+    pods.forEach(pod -> pod.create(old.settings));
+    // Long enough for a member that has forgotten its mark to get a write.
+    old.runFor(5 * SECOND);
+    old.reachesStore = true;
+  }
+
+  /// The take-over was a mistake. The record is still in the backup, and must not fence again.
+  private void lift() {
+    old.count("fences lifted");
+    old.wanted().forEach(old.operator::unfence);
+    old.fences.revoked(old.pods.getFirst().data().clusterId);
+    await(old::isSettled, "the cluster does not serve after `unfence`");
+    if (old.hasAutoJoin && old.size > 1) {
+      // The new member has no mark to lift.
+      old.runFor(SECOND);
+      old.wanted().getLast().replaceVolume(new Volume());
+      old.runFor(6 * SECOND);
+    }
+  }
+
+  private PodWorld restoreElsewhere(boolean takesOver, String kind) {
+    PodWorld site = old.newSite();
+    site.settings = old.settings.withListed(random.nextInt(4) == 0 ? 2 : 1);
+    site.grow(site.settings.listed());
+    BackupPoint end = old.page.lastRange(share).end();
+    var _ =
+        site.page.restore(
+            site.pods.getFirst(), share, end.revision(), end.timeline(), takesOver, kind);
+    return site;
+  }
+
+  /// Lets up to `seconds` pass, in which the site has a crash or cannot reach the store.
+  private void disturb(PodWorld site, int seconds) {
+    long nanos = random.nextLong(seconds * SECOND);
+    site.time.after(random.nextLong(nanos + 1), site.anyPod()::crash);
+    boolean isCutOff = site.reachesStore && random.nextBoolean();
+    site.reachesStore &= !isCutOff;
+    site.runFor(nanos);
+    site.reachesStore |= isCutOff;
+  }
+
+  private static void stop(PodWorld site) {
+    site.wanted().forEach(Pod::delete);
+  }
+
+  private boolean isOut(List<Pod> pods) {
+    return pods.stream().allMatch(pod -> old.fences.isMarked(pod.data()));
+  }
+
+  private static boolean isBackedUp(PodWorld site) {
+    Pod first = site.pods.getFirst();
+    return first.serves()
+        && first.process.backup.uploader.status().state() == BackupHealth.State.HEALTHY;
+  }
+
+  private void await(BooleanSupplier done, String otherwise) {
+    long end = old.time.now() + STEP_NANOS;
+    while (!done.getAsBoolean()) {
+      old.require(old.time.now() < end, Rule.EXITS, () -> otherwise);
+      old.runFor(250 * MILLI);
+    }
+  }
+}
