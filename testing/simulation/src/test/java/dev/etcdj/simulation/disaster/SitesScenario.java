@@ -3,6 +3,7 @@ package dev.etcdj.simulation.disaster;
 import static dev.etcdj.simulation.disaster.PodWorld.MILLI;
 import static dev.etcdj.simulation.disaster.PodWorld.SECOND;
 
+import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.upload.BackupHealth;
@@ -29,6 +30,9 @@ final class SitesScenario {
 
   void run() {
     old.operator.forgetLogs();
+    if (!ownsBackup()) {
+      return;
+    }
     if (random.nextInt(3) == 0 && !drill()) {
       return;
     }
@@ -37,6 +41,16 @@ final class SitesScenario {
     } else {
       takeOver();
     }
+  }
+
+  /// The members may not have noticed the last fault of their store yet.
+  private boolean ownsBackup() {
+    Backup.Range range = share.fault() == Share.Fault.NONE ? old.page.lastRange(share) : null;
+    if (range == null) {
+      return false;
+    }
+    TimelineClaim owner = TimelineClaim.owner(range.snapshot().timelineId());
+    return old.wanted().stream().allMatch(pod -> pod.data().claims.contains(owner));
   }
 
   /// A copy runs with the original's backup URL, against the manual's advice.
