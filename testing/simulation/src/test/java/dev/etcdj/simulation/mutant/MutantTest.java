@@ -52,7 +52,7 @@ class MutantTest {
           entry("reads: a learner's request counts", 104),
           entry("disaster: a waiting founder clears its data directory without looking", 37),
           entry("disaster: nobody checks the objects after their upload", 92),
-          entry("disaster: a restore by time ignores that the clock has jumped", 142),
+          entry("disaster: a restore by time ignores that the clock has jumped", 185),
           entry("disaster: members bootstrap beside a recovered one", 22));
 
   private static final String WANTED = System.getProperty("mutants", "all");
