@@ -25,8 +25,12 @@ public sealed interface Command {
   /// Sets the compacted revision.
   record Compact(long revision) implements Command {}
 
-  /// `ttlSeconds` as asked for.
-  record LeaseGrant(long id, long ttlSeconds) implements Command {}
+  /// @param isTtlDecided whether the proposer has raised `ttlSeconds` to its minimum (LEASE-13)
+  record LeaseGrant(long id, long ttlSeconds, boolean isTtlDecided) implements Command {
+    public LeaseGrant(long id, long ttlSeconds) {
+      this(id, ttlSeconds, false);
+    }
+  }
 
   /// Ends a lease and its keys.
   record LeaseRevoke(long id) implements Command {}

@@ -109,7 +109,7 @@ public final class EffectSums {
     public void change(Bucket bucket, byte[] key, byte @Nullable [] value) {
       bytes.reset();
       bytes.update(key);
-      // Two kinds of rows may differ. How short a lease may be is a member's own setting, and a
+      // Two kinds of rows may differ. An older member raises a lease's TTL to its own minimum. A
       // member that finds the others by DNS makes their names up until they tell them (CLUS-41).
       if (value != null && bucket != Bucket.LEASE && bucket != Bucket.MEMBERS) {
         bytes.update(value);

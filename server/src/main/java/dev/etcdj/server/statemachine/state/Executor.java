@@ -200,7 +200,10 @@ public final class Executor {
   }
 
   private ApplyResult grant(Command.LeaseGrant grant, WriteBatch batch) {
-    long ttl = state.leases().grant(grant.id(), grant.ttlSeconds(), batch);
+    long ttl =
+        grant.isTtlDecided()
+            ? state.leases().grantDecided(grant.id(), grant.ttlSeconds(), batch)
+            : state.leases().grant(grant.id(), grant.ttlSeconds(), batch);
     return new ApplyResult.Granted(state.kv().revision(), grant.id(), ttl);
   }
 

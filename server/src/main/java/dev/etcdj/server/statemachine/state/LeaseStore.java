@@ -48,7 +48,8 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
   /// Set while the member is put together, before the apply loop runs.
   private LeaseListener listener = LeaseListener.NONE;
 
-  /// @param minTtlSeconds shortest TTL, to which shorter ones are raised (LEASE-13)
+  /// @param minTtlSeconds this member's shortest TTL, to which it raises the grants that it
+  ///     proposes and those whose proposer has not decided the TTL (LEASE-13)
   public LeaseStore(long minTtlSeconds) {
     this.minTtlSeconds = minTtlSeconds;
   }
@@ -57,6 +58,11 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
   /// rounded up (LIM-60).
   public static long minTtlSeconds(long electionMillis) {
     return (electionMillis * 3 / 2 + 999) / 1_000;
+  }
+
+  /// This member's shortest TTL. Any thread.
+  public long minTtlSeconds() {
+    return minTtlSeconds;
   }
 
   /// Tells `changes` of every change from now on. Before the apply loop runs.
@@ -75,7 +81,7 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
         null,
         (_, value) -> {
           var stored = parse(value);
-          long ttl = Math.max(stored.getTTL(), minTtlSeconds);
+          long ttl = Math.max(stored.getTTL(), 1);
           loaded.put(
               stored.getID(), new LeaseRecord(stored.getID(), ttl, stored.getRemainingTTL()));
           return true;
@@ -117,15 +123,21 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     return attached.leaseOf(key);
   }
 
+  /// As [#grantDecided], for an entry of etcd or of a release before 0.5.0. They propose the TTL
+  /// that the client asked for, and rely on each member to raise it to its own minimum.
+  public long grant(long id, long ttlSeconds, WriteBatch batch) {
+    return grantDecided(id, Math.max(ttlSeconds, minTtlSeconds), batch);
+  }
+
   /// Makes a lease and writes its record. Apply loop only.
   ///
-  /// @return its TTL in seconds, raised to the minimum
+  /// @return its TTL in seconds; at least 1, because 0 tells a client that the lease is gone
   /// @throws dev.etcdj.proto.status.EtcdException LEASE_TTL_TOO_LARGE, LEASE_EXIST
-  public long grant(long id, long ttlSeconds, WriteBatch batch) {
+  long grantDecided(long id, long ttlSeconds, WriteBatch batch) {
     if (ttlSeconds > MAX_TTL_SECONDS) {
       throw RpcError.LEASE_TTL_TOO_LARGE.exception();
     }
-    LeaseRecord lease = new LeaseRecord(id, Math.max(ttlSeconds, minTtlSeconds), 0);
+    LeaseRecord lease = new LeaseRecord(id, Math.max(ttlSeconds, 1), 0);
     synchronized (this) {
       if (id == 0 || leases.putIfAbsent(id, lease) != null) {
         throw id == 0 ? RpcError.LEASE_NOT_FOUND.exception() : RpcError.LEASE_EXIST.exception();

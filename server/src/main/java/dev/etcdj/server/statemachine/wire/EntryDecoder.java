@@ -94,7 +94,7 @@ public final class EntryDecoder {
       return new Command.Compact(request.getCompaction().getRevision());
     } else if (request.hasLeaseGrant()) {
       var grant = request.getLeaseGrant();
-      return new Command.LeaseGrant(grant.getID(), grant.getTTL());
+      return new Command.LeaseGrant(grant.getID(), grant.getTTL(), LeaseGrants.isTtlDecided(data));
     } else if (request.hasLeaseRevoke()) {
       return new Command.LeaseRevoke(request.getLeaseRevoke().getID());
     } else if (request.hasLeaseCheckpoint()) {

@@ -9,7 +9,8 @@
 /// [KeyRanges], which belongs to one caller.
 ///
 /// Invariants: stored key-values are sent without being parsed. A request is proposed with the
-/// bytes that the client sent, so every member decodes the same request.
+/// bytes that the client sent, so every member decodes the same request. [LeaseGrants] is an
+/// exception: it adds the proposer's decision.
 @NullMarked
 package dev.etcdj.server.statemachine.wire;
 

@@ -409,8 +409,8 @@ class LessorTest {
     assertEquals(0, restarted.leaseOf(ByteString.copyFromUtf8("b")));
     itsLessor.leadershipChanged(view(true, 1));
     assertTrue(itsLessor.termBegan(1));
-    // LEASE-13: raised at load; LEASE-75: the checkpoint counts.
-    assertEquals(4, itsLessor.timeToLive(-2, false).remainingSeconds());
+    // LEASE-13: a higher minimum does not change a stored lease; LEASE-75: the checkpoint counts.
+    assertEquals(3, itsLessor.timeToLive(-2, false).remainingSeconds());
     assertEquals(5, itsLessor.timeToLive(1, false).remainingSeconds());
     assertEquals(List.of(-2L, 1L), itsLessor.ids());
   }

@@ -33,6 +33,7 @@ import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.server.statemachine.state.ClusterMembership;
 import dev.etcdj.server.statemachine.wire.Commands;
+import dev.etcdj.server.statemachine.wire.LeaseGrants;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -167,6 +168,21 @@ class ApplierTest {
         ClusterMembership.confState(machine.membership.members()).voters());
     assertFalse(machine.membership.isRemoved(ScriptedRaft.SELF));
     assertInstanceOf(ApplyResult.Members.class, change(ConfChange.Kind.REMOVE_NODE, 42, ""));
+  }
+
+  /// LEASE-13. This member's own minimum is 2 s.
+  @Test
+  void theProposerDecidesTheTtlOfALease() {
+    assertEquals(1, grantedTtl(LeaseGrants.decide(1, -5, 1)));
+    assertEquals(8, grantedTtl(LeaseGrants.decide(2, 3, 8)));
+    assertEquals(9, grantedTtl(LeaseGrants.decide(3, 9, 8)));
+    LeaseGrantRequest ofEtcd = LeaseGrantRequest.newBuilder().setID(4).setTTL(1).build();
+    assertEquals(2, grantedTtl(ofEtcd), "etcd has told its client the raised TTL");
+  }
+
+  private long grantedTtl(LeaseGrantRequest request) {
+    ApplyResult result = propose(InternalRaftRequest.LEASE_GRANT_FIELD_NUMBER, request);
+    return assertInstanceOf(ApplyResult.Granted.class, result).ttlSeconds();
   }
 
   /// CLUS-72. This member's own limit is 1.

@@ -62,6 +62,11 @@ final class ClusterMutants {
               "context.maxLearners().orElse(fallbackMaxLearners)",
               "fallbackMaxLearners"),
           Mutant.of(
+              "a member's own minimum decides a lease's TTL",
+              SERVER + "statemachine/state/Executor.java",
+              "state.leases().grantDecided(",
+              "state.leases().grant("),
+          Mutant.of(
               "a promoted learner forgets",
               SERVER + "statemachine/state/ClusterMembership.java",
               "private void put(Member member, WriteBatch batch) {",

@@ -9,6 +9,8 @@ import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.server.cluster.lease.LeaseOutcome;
 import dev.etcdj.server.cluster.lease.Renewal;
 import dev.etcdj.server.statemachine.state.ApplyResult;
+import dev.etcdj.server.statemachine.wire.LeaseGrants;
+import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.World;
 import java.util.SplittableRandom;
 
@@ -62,11 +64,12 @@ final class LeaseHolder extends Client {
     // Only a lease of more than four election timeouts gets checkpoints.
     renewsLate = world.scenario().checkpoints() && random.nextInt(3) == 0;
     int ttlSeconds = (renewsLate ? 7 : 1) + random.nextInt(4);
-    LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds).build();
+    Member member = world.anyMember(random);
+    LeaseGrantRequest request = LeaseGrants.decide(id, ttlSeconds, member.minLeaseSeconds());
     long lease = id;
     propose(
         world,
-        world.anyMember(random),
+        member,
         4_000 * MILLI,
         FAILED,
         InternalRaftRequest.LEASE_GRANT_FIELD_NUMBER,

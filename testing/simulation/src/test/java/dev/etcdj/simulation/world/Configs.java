@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
 
-/// The settings of a simulated member. Limits differ between the members, so that the checks notice
-/// if one of them decides what an entry does.
+/// The settings of a simulated member. Limits and timers differ between the members, so that the
+/// checks notice if one of them decides what an entry does.
 final class Configs {
   static final int HEARTBEAT_MILLIS = 100;
   static final int ELECTION_MILLIS = 1_000;
@@ -22,6 +22,17 @@ final class Configs {
   private static final int[] MAX_LEARNERS = {2, 1, 0};
 
   private Configs() {}
+
+  /// One member may have slower timers, which raise its shortest lease from 2 s to 3 s. That is
+  /// left out where [UnawareLeader] acts, because it times its faults by the usual timers.
+  private static int heartbeatMillis(Scenario scenario, int number) {
+    boolean unequal =
+        scenario.shared() == null
+            && scenario.leases() > 0
+            && scenario.leaseReads() == Scenario.LeaseReads.NONE
+            && !scenario.replaces();
+    return unequal && number == 3 ? 135 : HEARTBEAT_MILLIS;
+  }
 
   /// Peer URL of the member of that number.
   static String peerUrl(int number) {
@@ -39,6 +50,7 @@ final class Configs {
   static ServerConfig of(Scenario scenario, int number, boolean leaseRead) {
     SharedCondition shared = scenario.shared();
     boolean smallQuota = shared != null && shared.kind() == SharedCondition.Kind.FULL_QUOTA;
+    int heartbeatMillis = heartbeatMillis(scenario, number);
     boolean joins = number > scenario.members();
     SequencedMap<String, List<URI>> cluster = new LinkedHashMap<>();
     for (int i = 1; i <= (joins ? number : scenario.members()); i++) {
@@ -61,8 +73,8 @@ final class Configs {
           .timing(
               timing ->
                   timing
-                      .heartbeatMillis(HEARTBEAT_MILLIS)
-                      .electionMillis(ELECTION_MILLIS)
+                      .heartbeatMillis(heartbeatMillis)
+                      .electionMillis(heartbeatMillis * ELECTION_MILLIS / HEARTBEAT_MILLIS)
                       .preVote(scenario.preVote())
                       .leaseRead(leaseRead)
                       .leaderPriority(shared != null && shared.priorities() ? 10 * number : 50)

@@ -29,6 +29,7 @@ import dev.etcdj.server.member.replica.StateMachine;
 import dev.etcdj.server.member.replica.Wakeups;
 import dev.etcdj.server.statemachine.apply.ApplyListener;
 import dev.etcdj.server.statemachine.state.LeaseListener;
+import dev.etcdj.server.statemachine.state.LeaseStore;
 import dev.etcdj.simulation.check.Broken;
 import dev.etcdj.simulation.disk.Disk;
 import dev.etcdj.wal.Wal;
@@ -178,7 +179,7 @@ public final class Member {
     services =
         replica.serviceContext(
             new ServiceParts(
-                new ServiceContext.Limits("", 0, 1 << 20, 0, Configs.ELECTION_MILLIS * 1_000_000L),
+                new ServiceContext.Limits("", 0, 1 << 20, 0, config.timing().electionNanos()),
                 null,
                 null,
                 new BigReads.Limits(10_000, 1 << 20),
@@ -187,6 +188,11 @@ public final class Member {
                 WatchTimes.NONE));
     return new Services(services, new StatusReporter(services), new Credentials(null, null), null)
         .pipeline();
+  }
+
+  /// The shortest TTL that this member proposes.
+  public long minLeaseSeconds() {
+    return LeaseStore.minTtlSeconds(config.timing().electionMillis());
   }
 
   public ServiceContext services() {

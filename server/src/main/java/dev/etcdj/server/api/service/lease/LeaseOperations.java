@@ -34,6 +34,7 @@ import dev.etcdj.server.statemachine.auth.LeaseKeys;
 import dev.etcdj.server.statemachine.auth.Permission;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.server.statemachine.state.RequestCost;
+import dev.etcdj.server.statemachine.wire.LeaseGrants;
 import java.util.List;
 
 /// `etcdserverpb.Lease`.
@@ -71,12 +72,13 @@ public final class LeaseOperations {
     @Override
     protected byte[] body(UnaryCall<LeaseGrantRequest> call) {
       LeaseGrantRequest request = call.request();
-      if (request.getID() != 0) {
-        return call.requestBytes();
-      }
       // A request id without its top bit is positive and nobody else's (LEASE-11).
-      long id = context.consensus().ids().next() & Long.MAX_VALUE;
-      return request.toBuilder().setID(id).build().toByteArray();
+      long id =
+          request.getID() != 0
+              ? request.getID()
+              : context.consensus().ids().next() & Long.MAX_VALUE;
+      return LeaseGrants.decide(id, request.getTTL(), context.stores().leases().minTtlSeconds())
+          .toByteArray();
     }
 
     @Override
