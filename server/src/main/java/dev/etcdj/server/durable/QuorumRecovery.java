@@ -179,7 +179,7 @@ final class QuorumRecovery {
   }
 
   private void commit() {
-    new DemandingCommit(backend, backend::doWork).run();
+    DemandingCommit.onThisThread(backend).run();
   }
 
   private static final class NoPeers implements PeerDirectory {

@@ -3,6 +3,7 @@ package dev.etcdj.server.durable;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -33,6 +34,7 @@ import dev.etcdj.wal.WalConfig;
 import dev.etcdj.wal.WalRecovery;
 import dev.etcdj.wal.record.WalMetadata;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -146,6 +148,14 @@ class QuorumRecoveryTest {
       files = files.copyDurableTo(new FaultyFileStore());
       assertTrue(assertRecovered(open(_ -> {})) >= FLOOR, "sync " + sync);
     }
+  }
+
+  @Test
+  void entriesThatFillBothMemtablesAreCommitted() throws Exception {
+    createLog(false);
+    backend = new MemoryBackend(OPTIONS.withCadence(1, 1));
+    new RecoveryMark(files, DIR).write(FLOOR);
+    var _ = assertRecovered(assertTimeoutPreemptively(Duration.ofSeconds(30), () -> open(_ -> {})));
   }
 
   @Test

@@ -33,6 +33,18 @@ public final class DemandingCommit {
     this.driveBackend = driveBackend;
   }
 
+  /// For a backend that has no thread that commits.
+  public static DemandingCommit onThisThread(Backend backend) {
+    return new DemandingCommit(backend, () -> drain(backend));
+  }
+
+  /// One step commits one memtable, and two may be waiting.
+  private static void drain(Backend backend) {
+    if (backend.doWork()) {
+      var _ = backend.doWork();
+    }
+  }
+
   /// Returns when everything published is durable.
   ///
   /// @throws StorageException when there is no room for it
