@@ -24,18 +24,21 @@ final class UtlRecoverQuorum implements UtlCommand {
               Flag.bool(
                   "force",
                   "Recover a stopped member, or one that advises otherwise; on two members this gives two clusters"))
+          .with(ExpireLeasesFlag.FLAG)
           .requiring("data-dir");
 
   private final Path dataDir;
   private final boolean force;
+  private final boolean expiresLeases;
 
   UtlRecoverQuorum(Arguments line) {
     dataDir = line.path("data-dir");
     force = line.is("force");
+    expiresLeases = ExpireLeasesFlag.isSet(line);
   }
 
   @Override
   public void run(UtlRoot root) throws IOException, OfflineException, StartException {
-    root.out.print(new MemberRequests(dataDir).recoverQuorum(force) + "\n");
+    root.out.print(new MemberRequests(dataDir).recoverQuorum(force, expiresLeases) + "\n");
   }
 }

@@ -23,6 +23,7 @@ final class UtlRestore implements UtlCommand {
               "Restores an etcd member snapshot to an etcd directory",
               UtlRestore::new)
           .with(UtlNewMember.FLAGS)
+          .with(ExpireLeasesFlag.FLAG)
           .with(
               // A setting of bbolt. It has no effect here.
               Flag.unsigned(
@@ -41,12 +42,14 @@ final class UtlRestore implements UtlCommand {
   private final UtlNewMember member;
   private final boolean skipHashCheck;
   private final boolean raisesRevision;
+  private final boolean expiresLeases;
 
   UtlRestore(Arguments line) {
     files = line.positional().stream().map(Path::of).toList();
     member = new UtlNewMember(line);
     skipHashCheck = line.is("skip-hash-check");
     raisesRevision = line.is("raise-revision");
+    expiresLeases = ExpireLeasesFlag.isSet(line);
   }
 
   @Override
@@ -67,7 +70,10 @@ final class UtlRestore implements UtlCommand {
         member.token += "-" + raised;
         config = member.config();
       }
-      new Restore(config, backup, bump).onProgress(progress()).run(!skipHashCheck);
+      new Restore(config, backup, bump)
+          .expiringLeases(expiresLeases)
+          .onProgress(progress())
+          .run(!skipHashCheck);
     } catch (StartException e) {
       throw UtlNewMember.refused(e);
     }

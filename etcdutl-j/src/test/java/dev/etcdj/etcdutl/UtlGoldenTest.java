@@ -56,11 +56,11 @@ class UtlGoldenTest {
       }
       assertSame(recorded, theirs);
     }
-    // etcdutl's migrate has no --wal-dir, and its restore no --raise-revision.
+    // etcdutl's migrate has no --wal-dir, and its restore lacks two flags.
     String ours =
         session(calls, UtlGoldenTest::run)
             .replaceAll(" \\(running as user \\S+\\)", "")
-            .replaceAll(". +--(wal-dir .*the member's WAL|raise-revision ).*\n", "");
+            .replaceAll(". +--(wal-dir .*the member's WAL|raise-revision |expire-leases ).*\n", "");
     assertSame(recorded, ours.replaceAll(". Additional Commands:\n(. {3}.*\n)+.\n", ""));
   }
 

@@ -26,6 +26,7 @@ public final class Restore {
   private final long bump;
   private final FileStore files = new RealFileStore();
   private Progress progress = (_, _) -> {};
+  private boolean expiresLeases;
 
   /// Is told every few megabytes. The store ends up about as large as the backup.
   public interface Progress {
@@ -44,6 +45,12 @@ public final class Restore {
   /// Has `listener` told how far it is.
   public Restore onProgress(Progress listener) {
     progress = listener;
+    return this;
+  }
+
+  /// Lets the leases of the backup run out; see [dev.etcdj.server.durable.InheritedLeases].
+  public Restore expiringLeases(boolean value) {
+    expiresLeases = value;
     return this;
   }
 
@@ -102,13 +109,13 @@ public final class Restore {
     if (checkDigest) {
       DigestCheck digest = new DigestCheck(backup, spent);
       try {
-        store.fill(cluster.members(), bump);
+        store.fill(cluster.members(), bump, expiresLeases);
       } finally {
         // A damaged backup may fail in any way: this one says best what is wrong.
         digest.finish();
       }
     } else {
-      store.fill(cluster.members(), bump);
+      store.fill(cluster.members(), bump, expiresLeases);
     }
   }
 

@@ -9,6 +9,7 @@ import dev.etcdj.server.agent.AgentThreads;
 import dev.etcdj.server.agent.FunctionAgent;
 import dev.etcdj.server.agent.Wakeup;
 import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.InheritedLeases;
 import dev.etcdj.server.durable.RestoredDataDir;
 import dev.etcdj.server.durable.StoreMap;
 import dev.etcdj.server.durable.snapshot.BackgroundSync;
@@ -44,7 +45,8 @@ final class RestoredStore {
   /// Returns when it is durable.
   ///
   /// @param bump how much the revision grows; see [Restore]
-  void fill(Collection<Member> members, long bump) throws OfflineException, IOException {
+  void fill(Collection<Member> members, long bump, boolean expiresLeases)
+      throws OfflineException, IOException {
     Wakeup wakeup = new Wakeup();
     BackendOptions options =
         BackendOptions.of(System::nanoTime, wakeup).withBatchBytes(BATCH_BYTES);
@@ -62,8 +64,12 @@ final class RestoredStore {
               () -> progress.at(backend.sizeBytes(), file.reader().sizeBytes()))
           .checkingKeys()
           .run();
+      DemandingCommit commit = new DemandingCommit(backend, () -> {});
+      if (expiresLeases) {
+        InheritedLeases.expire(backend, commit::run);
+      }
       RestoredDataDir.resetCluster(backend, members, bump);
-      new DemandingCommit(backend, () -> {}).run();
+      commit.run();
       sync.finish();
     }
   }

@@ -29,6 +29,7 @@ import dev.etcdj.proto.etcdserverpb.Member;
 import dev.etcdj.proto.etcdserverpb.MemberListRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.proto.mvccpb.KeyValue;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.embed.EtcdServer;
@@ -40,6 +41,7 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -251,6 +253,39 @@ class RestoreTest {
 
   private static RangeRequest get(ByteString key, long revision) {
     return RangeRequest.newBuilder().setKey(key).setRevision(revision).build();
+  }
+
+  @Test
+  void expiringLeasesAreUnknownToTheirHoldersAndKeepTheirKeys() throws Exception {
+    ServerConfig plain = config(folder.resolve("plain"));
+    new Restore(plain, backup, 0).run(true);
+    List<KeyValue> before = new ArrayList<>();
+    serving(plain, channel -> before.addAll(leasedKeys(channel)));
+    KeyValue held = before.getFirst();
+
+    ServerConfig config = config(folder.resolve("made"));
+    new Restore(config, backup, 1_000).expiringLeases(true).run(true);
+    serving(
+        config,
+        channel -> {
+          KeyValue moved = leasedKeys(channel).getFirst();
+          assertEquals(held, moved.toBuilder().setLease(held.getLease()).build());
+          var leases = LeaseGrpc.newBlockingStub(channel);
+          var ask = LeaseTimeToLiveRequest.newBuilder().setKeys(true);
+          assertEquals(-1, leases.leaseTimeToLive(ask.setID(held.getLease()).build()).getTTL());
+          var lease = leases.leaseTimeToLive(ask.setID(moved.getLease()).build());
+          assertEquals(List.of(held.getKey()), lease.getKeysList());
+        });
+  }
+
+  private static List<KeyValue> leasedKeys(ManagedChannel channel) {
+    ByteString all = ByteString.copyFrom(new byte[1]);
+    return KVGrpc.newBlockingStub(channel)
+        .range(RangeRequest.newBuilder().setKey(all).setRangeEnd(all).build())
+        .getKvsList()
+        .stream()
+        .filter(kv -> kv.getLease() != 0)
+        .toList();
   }
 
   @Test

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,8 @@ import org.slf4j.LoggerFactory;
 ///
 /// ```
 /// joining                           auto-join is creating `member`, which has served no client
-/// <request>, <request>.force        an [OperatorRequest], which the running member deletes
+/// <request>[.force]                 an [OperatorRequest], which the running member deletes
+/// <request>.expire-leases[.force]   the same with `--expire-leases`; older releases do not take it
 /// <request>.answer                  `done` or `refused`, a line feed, and a text for the operator
 /// removed-<cluster ID>-<revision>/  `member`, as it was when that cluster removed this member
 /// set-aside-<number>/               `member`, for another reason; only the operator deletes it
@@ -39,7 +41,15 @@ public final class AutoJoinFiles {
   private static final int MAX_ANSWER_BYTES = 16 << 10;
 
   /// A request that the member has taken.
-  record Taken(OperatorRequest request, boolean force) {}
+  record Taken(OperatorRequest request, boolean force, boolean expiresLeases) {
+    static List<Taken> formsOf(OperatorRequest request) {
+      return List.of(
+          new Taken(request, true, false),
+          new Taken(request, false, false),
+          new Taken(request, true, true),
+          new Taken(request, false, true));
+    }
+  }
 
   /// What the member has made of a request.
   public record Outcome(boolean done, String text) {}
@@ -186,17 +196,23 @@ public final class AutoJoinFiles {
     }
   }
 
+  /// Makes a request that keeps the leases.
+  public void request(OperatorRequest request, boolean force) throws StartException {
+    request(request, force, false);
+  }
+
   /// Asks the member that runs on this directory.
   ///
   /// @throws StartException if the directory has no data, or cannot be written
-  public void request(OperatorRequest request, boolean force) throws StartException {
+  public void request(OperatorRequest request, boolean force, boolean expiresLeases)
+      throws StartException {
     if (!Wal.exists(files, dir.wal())) {
       throw new StartException(
           "%s holds no WAL: run this on a member that has kept its data".formatted(dir.root()));
     }
     try {
       files.delete(path(request, ".answer"));
-      create(path(request, force ? ".force" : ""));
+      create(path(new Taken(request, force, expiresLeases)));
     } catch (IOException e) {
       throw new StartException("cannot write " + dir.root() + ": " + e, e);
     }
@@ -204,21 +220,23 @@ public final class AutoJoinFiles {
 
   /// Whether the member has not taken the request yet.
   public boolean isPending(OperatorRequest request) {
-    return files.exists(path(request, "")) || files.exists(path(request, ".force"));
+    return Taken.formsOf(request).stream().anyMatch(form -> files.exists(path(form)));
   }
 
   /// Removes the request for good.
   public void withdraw(OperatorRequest request) throws IOException {
-    var _ = take(path(request, ""));
-    var _ = take(path(request, ".force"));
+    for (Taken form : Taken.formsOf(request)) {
+      var _ = take(path(form));
+    }
   }
 
   /// Returns a request, if there is one, and removes it for good.
   @Nullable Taken takeRequest() throws IOException {
     for (OperatorRequest request : OperatorRequest.values()) {
-      boolean force = take(path(request, ".force"));
-      if (force || take(path(request, ""))) {
-        return new Taken(request, force);
+      for (Taken form : Taken.formsOf(request)) {
+        if (take(path(form))) {
+          return form;
+        }
       }
     }
     return null;
@@ -245,6 +263,12 @@ public final class AutoJoinFiles {
     files.delete(path(request, ".answer"));
     String text = UTF_8.decode(bytes.flip()).toString();
     return new Outcome(text.startsWith("done\n"), text.substring(text.indexOf('\n') + 1));
+  }
+
+  private Path path(Taken form) {
+    return path(
+        form.request(),
+        (form.expiresLeases() ? ".expire-leases" : "") + (form.force() ? ".force" : ""));
   }
 
   private Path path(OperatorRequest request, String suffix) {

@@ -147,7 +147,7 @@ final class MemberActions {
   /// Restarts the member as the only voter.
   ///
   /// @param highestKnown the highest revision of any member
-  void recover(long highestKnown, long backupRevision) {
+  void recover(long highestKnown, long backupRevision, boolean expiresLeases) {
     long own = parts.revision().getAsLong();
     String text =
         "The member continues as the only voter with the keys of revision %d, and raises the revision%s."
@@ -156,7 +156,7 @@ final class MemberActions {
     stop(
         "the operator has asked to recover the quorum",
         () -> {
-          files.recoveryMark().write(highestKnown);
+          files.recoveryMark().write(highestKnown, expiresLeases);
           answer(OperatorRequest.RECOVER_QUORUM, true, text);
         });
   }

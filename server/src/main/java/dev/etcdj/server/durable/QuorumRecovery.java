@@ -105,8 +105,14 @@ final class QuorumRecovery {
 
   private WalRecovery raiseRevision(WalRecovery log, long applied) {
     long revision = apply(log, applied);
+    RecoveryMark.Contents asked = mark.read();
     LeaseCheckpoints.removeAll(backend);
-    RestoredDataDir.bumpTo(revision, revisions.above(Math.max(revision, mark.read())), backend);
+    if (asked.expiresLeases()) {
+      InheritedLeases.expire(backend, this::commit);
+      commit();
+    }
+    RestoredDataDir.bumpTo(
+        revision, revisions.above(Math.max(revision, asked.revision())), backend);
     commit();
     WalSnapshot begin = log.snapshot();
     if (!log.entries().isEmpty()) {

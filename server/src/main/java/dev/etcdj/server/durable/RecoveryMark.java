@@ -12,11 +12,13 @@ import java.util.Objects;
 
 /// The file `member/snap/recovering`, which holds a revision in decimal. The member that starts
 /// with it becomes the only one of its cluster, and continues above that revision and its own.
+/// ` expire-leases` after the number asks for [InheritedLeases] to expire.
 ///
 /// The file is durable before the log or the store changes, and is deleted when both are durable.
 /// So no crash leaves a member that has removed the others but kept its revision, or the reverse.
 public final class RecoveryMark {
-  private static final int MAX_BYTES = 32;
+  private static final int MAX_BYTES = 64;
+  private static final String EXPIRE_LEASES = " expire-leases";
 
   private final FileStore files;
   private final Path folder;
@@ -32,10 +34,16 @@ public final class RecoveryMark {
     return files.exists(path);
   }
 
+  /// Writes a mark that keeps the leases.
+  public void write(long revision) {
+    write(revision, false);
+  }
+
   /// It is durable on return.
   ///
   /// @throws StorageException if the disk fails
-  public void write(long revision) {
+  public void write(long revision, boolean expiresLeases) {
+    String text = revision + (expiresLeases ? EXPIRE_LEASES : "") + "\n";
     Path temporary = folder.resolve("tmp-recovering");
     try {
       // A store in memory has no durable folder.
@@ -46,7 +54,7 @@ public final class RecoveryMark {
       files.syncDirectory(Objects.requireNonNull(member.toAbsolutePath().getParent()));
       files.delete(temporary);
       try (StoredFile file = files.open(temporary, FileStore.Access.CREATE)) {
-        var _ = file.write(US_ASCII.encode(revision + "\n"), 0);
+        var _ = file.write(US_ASCII.encode(text), 0);
         var _ = file.sync();
       }
       files.rename(temporary, path);
@@ -56,11 +64,15 @@ public final class RecoveryMark {
     }
   }
 
-  long read() {
+  record Contents(long revision, boolean expiresLeases) {}
+
+  Contents read() {
     try (StoredFile file = files.open(path, FileStore.Access.READ)) {
-      ByteBuffer text = ByteBuffer.allocate(MAX_BYTES);
-      var _ = file.read(text, 0);
-      return Long.parseLong(US_ASCII.decode(text.flip()).toString().strip());
+      ByteBuffer bytes = ByteBuffer.allocate(MAX_BYTES);
+      var _ = file.read(bytes, 0);
+      String text = US_ASCII.decode(bytes.flip()).toString().strip();
+      return new Contents(
+          Long.parseLong(text.replace(EXPIRE_LEASES, "")), text.endsWith(EXPIRE_LEASES));
     } catch (IOException | NumberFormatException e) {
       throw new StorageException(path, -1, "cannot be read: " + e.getMessage(), e);
     }

@@ -15,6 +15,7 @@ import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.Bytes;
@@ -27,6 +28,7 @@ import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.SnapshotInstall;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.statemachine.state.ClusterMembership;
+import dev.etcdj.server.statemachine.state.LeaseStore;
 import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.wal.FaultyFileStore;
 import dev.etcdj.wal.Wal;
@@ -67,8 +69,9 @@ class QuorumRecoveryTest {
     return builder.build();
   }
 
-  /// The log adds three members and puts a key, and then removes this member if `removed`.
-  private void createLog(boolean removed) throws Exception {
+  /// The log adds three members and puts a key. It then removes this member if `removed`, and ends
+  /// with `later`.
+  private void createLog(boolean removed, InternalRaftRequest... later) throws Exception {
     files = new FaultyFileStore();
     backend = new MemoryBackend(OPTIONS);
     InitialCluster cluster = InitialCluster.of(config(_ -> {}));
@@ -83,6 +86,10 @@ class QuorumRecoveryTest {
       ConfChange change = ConfChange.single(ConfChange.Kind.REMOVE_NODE, self, 0, Bytes.EMPTY);
       entries.add(
           new Entry(1, 5, EntryType.CONF_CHANGE, new RaftpbConfChangeCodec().encode(change)));
+    }
+    for (InternalRaftRequest request : later) {
+      entries.add(
+          new Entry(1, entries.size() + 1, EntryType.NORMAL, Bytes.wrap(request.toByteArray())));
     }
     WalMetadata metadata = new WalMetadata(self, cluster.clusterId());
     Wal.create(files, DIR.wal(), metadata, WAL, entries, new HardState(1, 0, entries.size()))
@@ -156,6 +163,23 @@ class QuorumRecoveryTest {
     backend = new MemoryBackend(OPTIONS.withCadence(1, 1));
     new RecoveryMark(files, DIR).write(FLOOR);
     var _ = assertRecovered(assertTimeoutPreemptively(Duration.ofSeconds(30), () -> open(_ -> {})));
+  }
+
+  @Test
+  void theLeasesExpireOnlyIfTheMarkSaysSo() throws Exception {
+    for (boolean expiresLeases : new boolean[] {false, true}) {
+      var grant = LeaseGrantRequest.newBuilder().setID(7).setTTL(30);
+      createLog(false, InternalRaftRequest.newBuilder().setLeaseGrant(grant).build());
+      new RecoveryMark(files, DIR).write(FLOOR, expiresLeases);
+      assertEquals(FLOOR + RecoveryRevision.BUMP, assertRecovered(open(_ -> {})));
+      crash();
+      LeaseStore leases = new LeaseStore(2);
+      try (ReadView view = backend.read()) {
+        leases.load(view);
+      }
+      assertEquals(1, leases.count());
+      assertEquals(!expiresLeases, leases.exists(7));
+    }
   }
 
   @Test

@@ -16,6 +16,9 @@ import dev.etcdj.proto.etcdserverpb.AuthUserAddRequest;
 import dev.etcdj.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.etcdj.proto.etcdserverpb.ClusterGrpc;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
+import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseGrpc;
+import dev.etcdj.proto.etcdserverpb.LeaseLeasesRequest;
 import dev.etcdj.proto.etcdserverpb.MemberListRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
@@ -158,6 +161,8 @@ class AutoJoinTest {
   @EnabledIfSystemProperty(named = "slow", matches = ".*")
   void aLostQuorumWaitsForTheOperator() throws Exception {
     start("m0", "m1", "m2");
+    var grant = LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build();
+    var _ = call("m2", c -> LeaseGrpc.newBlockingStub(c).leaseGrant(grant));
     long revision = put("m2");
     loseVolume("m0");
     loseVolume("m1");
@@ -173,6 +178,9 @@ class AutoJoinTest {
     assertEquals(List.of("m0", "m1", "m2"), voters("m2"));
     assertEquals(revision, get("m0").getKvs(0).getModRevision());
     assertTrue(RecoveryRevision.isLater(put("m1"), revision));
+    var list = LeaseLeasesRequest.getDefaultInstance();
+    var leases = call("m0", c -> LeaseGrpc.newBlockingStub(c).leaseLeases(list)).getLeasesList();
+    assertNotEquals(grant.getID(), leases.getFirst().getID(), "the request had --expire-leases");
   }
 
   @Test
@@ -402,7 +410,7 @@ class AutoJoinTest {
 
   private void requestRecovery(String name) throws StartException {
     new AutoJoinFiles(new RealFileStore(), folder.resolve(name))
-        .request(OperatorRequest.RECOVER_QUORUM, false);
+        .request(OperatorRequest.RECOVER_QUORUM, false, true);
   }
 
   private void loseVolume(String name) throws Exception {
