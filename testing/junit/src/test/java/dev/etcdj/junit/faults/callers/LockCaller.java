@@ -159,10 +159,11 @@ final class LockCaller implements SeedRun.Caller {
     }
   }
 
-  /// A busy machine may run the timer that ends a session late.
+  /// A busy machine may run the timer that ends a session late. Netty runs a due task from
+  /// another thread ahead of the overdue timers, so each loop schedules the marker itself.
   private static void awaitDueTimers() throws Exception {
     for (var loop : SharedEventLoops.shared()) {
-      loop.schedule(() -> {}, 0, TimeUnit.SECONDS).get();
+      loop.submit(() -> loop.schedule(() -> {}, 0, TimeUnit.SECONDS)).get().get();
     }
   }
 
