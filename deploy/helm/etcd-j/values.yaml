@@ -62,6 +62,8 @@ restore:
   timeline: 0
   # Records in the backup that this cluster replaces the old one, whose members then exit. Leave it off for a drill.
   takeOver: false
+  # Lets no client renew its lease, so that holders of locks learn of the restore.
+  expireLeases: false
 
 # Ordinals of members. Each gets an idle pod with its volume, for `kubectl exec`.
 tools: []

@@ -37,6 +37,9 @@ Helm runs the Jobs in turn and stops at one that fails. It does not run them in 
   {{- if $restore.takeOver }}
     {{- $words = append $words "--take-over" }}
   {{- end }}
+  {{- if $restore.expireLeases }}
+    {{- $words = append $words "--expire-leases" }}
+  {{- end }}
   {{- /* With a new token, the cluster has a new ID, and no member with the old data can pass for one of it. */}}
   {{- $words = concat $words (list (printf "--name=%s" $pod) (printf "--initial-cluster=%s=%s" $pod $peerUrl)
         (printf "--initial-advertise-peer-urls=%s" $peerUrl)

@@ -35,6 +35,7 @@ final class UtlBackupRestore implements UtlCommand {
               UtlBackupRestore::new)
           .with(UtlBackup.Location.FLAGS)
           .with(UtlNewMember.FLAGS)
+          .with(ExpireLeasesFlag.FLAG)
           .with(
               Flag.unsigned("revision", 0, "Revision to restore (default, or 0: the newest state)"),
               Flag.text(
@@ -59,6 +60,7 @@ final class UtlBackupRestore implements UtlCommand {
   private final @Nullable String time;
   private final long timeline;
   private final boolean hasBump;
+  private final boolean expiresLeases;
   private final boolean takeOver;
 
   UtlBackupRestore(Arguments line) {
@@ -68,6 +70,7 @@ final class UtlBackupRestore implements UtlCommand {
     snapshotFile = line.path("snapshot-file");
     time = line.has("time") ? line.text("time") : null;
     hasBump = line.has("bump-revision");
+    expiresLeases = ExpireLeasesFlag.isSet(line);
     takeOver = line.is("take-over");
     timeline = line.number("timeline");
   }
@@ -99,6 +102,7 @@ final class UtlBackupRestore implements UtlCommand {
       BackupRestore restore =
           new BackupRestore(backup, target)
               .takingOver(!isCopy)
+              .expiringLeases(expiresLeases)
               .onProgress(UtlBackup.progress(root));
       if (toFile || hasBump) {
         Restored restored =

@@ -47,6 +47,10 @@ class UtlExpireLeasesTest {
 
     run("snapshot", "restore", snapshot, "--data-dir", path("second"), EXPIRE);
     assertEquals(expected, run("hashkv", path("second/member/snap/db")));
+    run("backup", "restore", backup, "--data-dir", path("third"), "--bump-revision=0", EXPIRE);
+    assertEquals(expected, run("hashkv", path("third/member/snap/db")));
+    run("backup", "restore", backup, "--snapshot-file", path("fourth.db"), EXPIRE);
+    assertEquals(expected, run("hashkv", path("fourth.db")));
   }
 
   @Test

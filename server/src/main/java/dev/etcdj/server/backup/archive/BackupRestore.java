@@ -16,6 +16,7 @@ import dev.etcdj.server.backup.archive.RestorePlan.Restored;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.Folders;
+import dev.etcdj.server.durable.InheritedLeases;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.RestoredDataDir;
 import dev.etcdj.server.durable.StartException;
@@ -52,6 +53,7 @@ public final class BackupRestore {
   private final RestoreTarget target;
   private BackupProgress progress = (_, _, _) -> {};
   private boolean isTokenUnique;
+  private boolean expiresLeases;
   private boolean takesOver;
   private boolean fences;
 
@@ -91,6 +93,12 @@ public final class BackupRestore {
     return this;
   }
 
+  /// Lets the restored leases run out; see [InheritedLeases].
+  public BackupRestore expiringLeases(boolean value) {
+    expiresLeases = value;
+    return this;
+  }
+
   /// Appends the new revision to the cluster's token. Members whose restores differ then have
   /// different cluster IDs, and do not meet.
   public BackupRestore withUniqueToken() {
@@ -115,7 +123,7 @@ public final class BackupRestore {
       long revision;
       try (NewStore store = new NewStore(parts.snap(), parts.root(), StateHash.NONE)) {
         restored = store.restore();
-        store.replay().close();
+        store.endReplay();
         long added = bump.after(restored.point());
         revision = restored.point().revision() + added;
         if (isTokenUnique) {
@@ -178,7 +186,7 @@ public final class BackupRestore {
       Restored restored;
       try (NewStore store = new NewStore(work, work, StateHash.NONE)) {
         restored = store.restore();
-        store.replay().close();
+        store.endReplay();
         try (ReadView view = store.backend().read()) {
           StoreSnapshot.copyForRestore(view, BboltWriter.create(made));
         }
@@ -397,6 +405,14 @@ public final class BackupRestore {
         throw new IOException(
             "revision %d had the hash %d in the cluster, and has the hash %d when restored"
                 .formatted(expected.revision(), expected.hash(), found.hash()));
+      }
+    }
+
+    /// Ends the replay, and makes the changes that a restore adds to the replayed state.
+    void endReplay() {
+      replay().close();
+      if (expiresLeases) {
+        InheritedLeases.expire(backend(), this::commit);
       }
     }
 
