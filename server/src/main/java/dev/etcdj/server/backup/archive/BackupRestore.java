@@ -134,7 +134,7 @@ public final class BackupRestore {
       }
       sync(parts.db());
       // As late as possible, but while a failure still leaves nothing behind.
-      TimelineClaim claim = succeed(restored.point(), revision, cluster.clusterId());
+      TimelineClaim claim = succeed(revision, cluster.clusterId());
       if (claim.kind() != TimelineClaim.Kind.NONE) {
         ClaimFiles.create(parts, claim);
       }
@@ -146,10 +146,9 @@ public final class BackupRestore {
   /// Records the take-over if one was asked for, and returns the restored cluster's first claim.
   ///
   /// @param revision at which that cluster begins
-  public TimelineClaim succeed(BackupPoint restored, long revision, long clusterId)
-      throws IOException {
+  public TimelineClaim succeed(long revision, long clusterId) throws IOException {
     if (fences) {
-      recordTakeOver(restored, revision, clusterId);
+      recordTakeOver(revision, clusterId);
     }
     LogHeader head = backup.newestHeader();
     if (head == null) {
@@ -162,10 +161,9 @@ public final class BackupRestore {
     return takesOver && !looksReplaced ? claim : claim.waiting();
   }
 
-  private void recordTakeOver(BackupPoint restored, long revision, long clusterId)
-      throws IOException {
+  private void recordTakeOver(long revision, long clusterId) throws IOException {
     try {
-      TakeOver.record(backup, restored, revision, clusterId);
+      TakeOver.record(backup, revision, clusterId);
     } catch (IOException e) {
       throw new IOException(
           "cannot record the take-over in the backup: %s; allow writes to it, or omit --take-over and keep the old cluster down yourself"

@@ -47,19 +47,17 @@ public record TakeOver(long revision, long clusterId, List<Long> timelineIds) {
         Arrays.stream(words, 3, words.length).map(HexFormat::fromHexDigitsToLong).toList());
   }
 
-  /// Declares that a restored cluster replaces the one that writes the backup, the one whose state
-  /// it has, and all that earlier take-overs have replaced. It is durable on return.
-  public static void record(Backup backup, BackupPoint restored, long revision, long clusterId)
-      throws IOException {
+  /// Declares that a restored cluster replaces all that have a timeline in the backup, and all that
+  /// earlier take-overs have replaced. It is durable on return.
+  public static void record(Backup backup, long revision, long clusterId) throws IOException {
     Set<Long> timelines = new LinkedHashSet<>();
     LogHeader head = backup.newestHeader();
     if (head != null) {
       timelines.add(head.timelineId());
     }
-    for (SnapshotManifest snapshot : backup.readableSnapshots()) {
-      if (snapshot.point().timeline() == restored.timeline()) {
-        timelines.add(snapshot.timelineId());
-      }
+    // A drill or a restore by auto-join may have begun a timeline since the old site was lost.
+    for (SnapshotManifest snapshot : backup.readableSnapshots().reversed()) {
+      timelines.add(snapshot.timelineId());
     }
     TakeOver earlier = read(backup);
     if (earlier != null) {

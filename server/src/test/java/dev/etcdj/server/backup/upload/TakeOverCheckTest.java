@@ -67,6 +67,17 @@ class TakeOverCheckTest extends BackupWorld {
   }
 
   @Test
+  void aTakeOverFencesTheOldClusterAfterAnotherHasGotTheBackup() throws Exception {
+    Node interim = restore(FIRST, false);
+    run(12, interim);
+    assertEquals(State.HEALTHY, interim.state());
+    Node restored = restore(SECOND, true);
+    run(25, old, interim, restored);
+    assertTrue(isFenced(old) && isFenced(interim));
+    assertFalse(isFenced(restored));
+  }
+
+  @Test
   void aSilentStoreProvesNothingAndIsAskedAgainAtTheNextStep() throws Exception {
     var _ = restore(FIRST, true);
     old = obeying(old.restarted(1), 1, oldDisk);
@@ -155,7 +166,7 @@ class TakeOverCheckTest extends BackupWorld {
         new BackupRestore(reader(), RestoreTarget.at(newest()))
             .takingOver(true)
             .fencing(takesOver)
-            .succeed(newest(), revision, revision);
+            .succeed(revision, revision);
     Node restored = new Node(1, "restored" + revision, claim).leads();
     restored.bump = revision;
     return obeying(restored, revision, new MemoryFileStore());

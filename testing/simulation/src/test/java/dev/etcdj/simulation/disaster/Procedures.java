@@ -95,7 +95,7 @@ final class Procedures {
           new BackupRestore(backup, target)
               .takingOver(true)
               .fencing(takesOver)
-              .succeed(point, raised, InitialCluster.of(founding).clusterId());
+              .succeed(raised, InitialCluster.of(founding).clusterId());
       if (takesOver) {
         world.fences.tookOver(raised);
       }
