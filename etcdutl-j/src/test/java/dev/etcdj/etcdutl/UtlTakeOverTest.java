@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.TakeOver;
@@ -89,6 +90,16 @@ class UtlTakeOverTest {
     Files.writeString(mark, "1 replaced 5\n");
     assertHas("Stop the cluster that has taken over", run(0, "unfence", toDir));
     assertHas("is not fenced", run(0, "unfence", toDir));
+  }
+
+  @Test
+  void theMemberCanReadAMarkThatRootHasLifted() throws IOException {
+    assumeTrue("root".equals(System.getProperty("user.name")), "needs root");
+    Path snap = Files.createDirectories(dataDir.resolve("member/snap"));
+    Path mark = Files.writeString(snap.resolve("fence"), "1 replaced 5\n");
+    Files.setAttribute(snap, "unix:uid", 12345);
+    run(0, "unfence", "--data-dir=" + dataDir);
+    assertEquals(Files.getOwner(snap), Files.getOwner(mark));
   }
 
   private String restore(int status, String... flags) {

@@ -68,7 +68,8 @@ public final class Fence {
     }
   }
 
-  private static Path path(DataDir dir) {
+  /// The file that holds the mark.
+  public static Path path(DataDir dir) {
     return dir.snap().resolve("fence");
   }
 
