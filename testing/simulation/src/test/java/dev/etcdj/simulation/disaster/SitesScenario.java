@@ -33,10 +33,8 @@ final class SitesScenario {
     if (!ownsBackup()) {
       return;
     }
-    if (random.nextInt(3) == 0 && !drill()) {
-      return;
-    }
-    if (!old.hasAutoJoin && old.size > 1 && random.nextBoolean()) {
+    boolean keepsBackup = random.nextInt(3) != 0 || drill();
+    if (keepsBackup && !old.hasAutoJoin && old.size > 1 && random.nextBoolean()) {
       recoverOneMember();
     } else {
       takeOver();
