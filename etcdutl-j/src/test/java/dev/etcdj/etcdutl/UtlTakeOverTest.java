@@ -93,6 +93,15 @@ class UtlTakeOverTest {
   }
 
   @Test
+  void aReplacedMemberIsNotMarkedForRecovery() throws IOException {
+    Path snap = Files.createDirectories(dataDir.resolve("member/snap"));
+    Files.createFile(snap.resolve("db"));
+    Files.writeString(snap.resolve("fence"), "1 replaced 5\n");
+    run(1, "recover-quorum", "--force", "--data-dir=" + dataDir);
+    assertFalse(Files.exists(snap.resolve("recovering")));
+  }
+
+  @Test
   void theMemberCanReadAMarkThatRootHasLifted() throws IOException {
     assumeTrue("root".equals(System.getProperty("user.name")), "needs root");
     Path snap = Files.createDirectories(dataDir.resolve("member/snap"));

@@ -5,6 +5,7 @@ import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.autojoin.AutoJoinFiles;
 import dev.etcdj.server.autojoin.OperatorRequest;
 import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.RecoveryMark;
 import dev.etcdj.server.durable.RefetchMark;
 import dev.etcdj.server.durable.StartException;
@@ -55,6 +56,8 @@ public final class MemberRequests {
         throw new OfflineException(
             "this member is marked to refetch its data: recover another one");
       }
+      // A replaced member would not start, and would keep the request until its fence is lifted.
+      var _ = Fence.open(new RealFileStore(), dir, false);
       new RecoveryMark(new RealFileStore(), dir).write(0, expiresLeases);
       return "At its next start the member continues as the only voter, and raises the revision. Set the data of all other members aside first.";
     }
