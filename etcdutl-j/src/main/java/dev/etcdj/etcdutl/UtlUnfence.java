@@ -7,11 +7,7 @@ import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.Fence;
 import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileOwnerAttributeView;
-import java.nio.file.attribute.UserPrincipal;
 
 /// Lifts the mark of a member that was replaced or removed. It takes no lock: a marked member
 /// writes nothing more, and a service manager may start it again and again.
@@ -39,7 +35,7 @@ final class UtlUnfence implements UtlCommand {
       throw new Failure(Failure.ERROR, "data-dir \"%s\" holds no member".formatted(dataDir));
     }
     Fence.Kind lifted = Fence.lift(files, dir);
-    giveMarkToMember(dir);
+    Fence.giveToMember(dir);
     root.out.print(
         switch (lifted) {
           case REPLACED ->
@@ -48,15 +44,5 @@ final class UtlUnfence implements UtlCommand {
               "The fence is lifted. The member exits again if a peer or its own log says that it was removed.\n";
           case LIFTED -> "The member is not fenced.\n";
         });
-  }
-
-  /// Only its owner can read the mark, and a member that cannot read it does not start.
-  private static void giveMarkToMember(DataDir dir) throws IOException {
-    Path mark = Fence.path(dir);
-    UserPrincipal member = Files.getOwner(dir.snap());
-    if (Files.exists(mark) && !Files.getOwner(mark).equals(member)) {
-      Files.getFileAttributeView(mark, FileOwnerAttributeView.class, LinkOption.NOFOLLOW_LINKS)
-          .setOwner(member);
-    }
   }
 }
