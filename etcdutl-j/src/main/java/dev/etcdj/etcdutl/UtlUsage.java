@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 final class UtlUsage {
   /// The commands that etcdutl lacks.
   private static final List<String> ADDITIONAL =
-      List.of("refetch", "recover-quorum", "set-aside", "check", "du", "backup", "undo");
+      List.of("refetch", "recover-quorum", "set-aside", "unfence", "check", "du", "backup", "undo");
 
   private UtlUsage() {}
 
