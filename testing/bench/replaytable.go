@@ -62,11 +62,13 @@ func (t *replayTable) part(name string, length time.Duration, runs, warmup bySid
 	t.row("rounds carried", func(side string) string { return fmt.Sprintf("%d of %d", carriedRounds(runs[side]), len(runs[side])) }, noRatio)
 	t.summed("failed writes, reads and renewals", warmup, played.failedRequests)
 	t.summed(watchFailuresLabel, warmup, played.watchFailures)
-	if len(warmup) > 0 {
-		last := bySide[played]{}
-		for side, turns := range warmup {
-			last[side] = turns[len(turns)-1:]
+	last := bySide[played]{}
+	for _, side := range t.sides {
+		if turns := warmup[side.Name]; len(turns) > 0 {
+			last[side.Name] = turns[len(turns)-1:]
 		}
+	}
+	if len(last) == len(t.sides) {
 		last.addMedian(t.summary, "anonymous memory per member as the warm-up ends, MiB", func(p played) float64 {
 			return float64(p.servers.Anonymous) / mib / float64(t.options.members[0])
 		})
