@@ -86,6 +86,13 @@ class MemoryMemberTest {
       openAndClose(3);
       Holdings before = Holdings.now();
       int port = openAndClose(MEMBERS);
+      // An event loop reports its end just before its thread exits.
+      for (Thread thread : Thread.getAllStackTraces().keySet()) {
+        if (thread.getName().matches("(rpc|peer)-.*")
+            && !before.threads.contains(thread.getName())) {
+          thread.join(5_000);
+        }
+      }
       // What earlier tests have left in this JVM may go meanwhile.
       Holdings after = Holdings.now();
       assertTrue(

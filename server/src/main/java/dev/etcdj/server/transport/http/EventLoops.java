@@ -152,12 +152,13 @@ public final class EventLoops implements AutoCloseable {
         : address;
   }
 
-  /// Ends all loops, closing what is still open on them. Waits at most five seconds.
+  /// Ends all loops, closing what is still open on them. Waits at most six seconds.
   @Override
   public void close() {
     closed = true;
     watchdog.close();
-    var _ = acceptor.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    var acceptorEnded = acceptor.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(5, TimeUnit.SECONDS);
+    acceptorEnded.awaitUninterruptibly(1, TimeUnit.SECONDS);
   }
 }
