@@ -9,7 +9,8 @@ func TestReportOfFigures(t *testing.T) {
 	for _, c := range []struct{ other, want string }{
 		{theirs, "case figure etcd etcd-j wanted verdict idle ready, s 1.00 3.00 ≤ 2x missed case figure etcd-j / etcd idle ready 3.00"},
 		// A ratio to etcd has no verdict in a run without etcd.
-		{baseline, "case figure baseline etcd-j wanted verdict idle ready, s 1.00 3.00 ≤ 2x case figure etcd-j / baseline idle ready 3.00"},
+		{baseline, "case figure baseline etcd-j wanted verdict idle ready, s 1.00 3.00 ≤ 2x case figure etcd-j / baseline idle ready 3.00 " +
+			"More than 15 % worse than the baseline: - idle, ready: 3.00"},
 	} {
 		row := &Row{
 			Case:  Case{About: "idle", Wanted: map[string]Bound{"ready": {Max: 2, ByTheir: true}}},
@@ -21,7 +22,7 @@ func TestReportOfFigures(t *testing.T) {
 		sides := []Side{{Name: c.other}, {Name: us}}
 		Report(&out, []*Row{row}, sides, false)
 		ratioTable(&out, []*Row{row}, sides, false)
-		if got := strings.Join(strings.Fields(strings.TrimSuffix(out.String(), ratioLegend)), " "); got != c.want {
+		if got := strings.Join(strings.Fields(strings.Replace(out.String(), ratioLegend, "", 1)), " "); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
