@@ -116,7 +116,9 @@ take_memory_limit() {
     memory_options=(-XX:-UseG1GC -XX:+UseSerialGC "-Xms${heap}m" "-XX:MaxNewSize=$((rest / 8))m" "-Xmx${heap}m"
       "-XX:NewSize=$((rest / 16))m")
   elif [ "${collector:-G1}" = G1 ]; then
-    [ "$rest" -ge 384 ] || memory_options+=("-XX:NewSize=$((rest / 16))m")
+    # A small heap has no room for a young generation that grows with it.
+    [ "$rest" -gt 1600 ] || memory_options=("-XX:MaxNewSize=$((heap < 100 ? rest / 8 : 64))m" "-Xmx${heap}m"
+      "-XX:NewSize=$((rest < 384 ? rest / 16 : 24))m")
     # A small heap needs more regions than the launcher's size would give it.
     [ "$rest" -gt 3200 ] || memory_options=(-XX:G1HeapRegionSize=1m "${memory_options[@]}")
   fi
