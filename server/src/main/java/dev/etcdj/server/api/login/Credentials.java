@@ -9,8 +9,6 @@ import java.util.function.LongSupplier;
 
 /// What a member takes as proof of who somebody is.
 public record Credentials(Passwords passwords, TokenProvider tokens) {
-  private static final long SWEEP_NANOS = 1_000_000_000L;
-
   /// What both kinds of proof need from outside.
   ///
   /// @param nanoClock monotonic
@@ -35,7 +33,7 @@ public record Credentials(Passwords passwords, TokenProvider tokens) {
         SimpleTokens tokens =
             new SimpleTokens(simple.ttlNanos(), seams.nanoClock(), seams.random());
         users.listen(tokens);
-        timers.every(SWEEP_NANOS, tokens::sweep);
+        timers.every(SimpleTokens.SWEEP_NANOS, tokens::sweep);
         yield new Credentials(passwords, tokens);
       }
       case TokenOptions.Jwt jwt ->

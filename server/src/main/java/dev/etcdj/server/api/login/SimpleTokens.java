@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// At most `MAX_TOKENS`: beyond that, those go which have been idle for longer than the average.
 public final class SimpleTokens implements TokenProvider, AuthListener {
   static final int MAX_TOKENS = 1 << 17;
+  static final long SWEEP_NANOS = 1_000_000_000L;
   private static final int PREFIX_LETTERS = 16;
   private static final String LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
@@ -71,7 +72,12 @@ public final class SimpleTokens implements TokenProvider, AuthListener {
     if (session == null) {
       return null;
     }
-    session.usedNanos = nanoClock.getAsLong();
+    long now = nanoClock.getAsLong();
+    // The sweep is overdue, as it is when a test has moved the clock. This use must not revive it.
+    if (now - session.usedNanos - SWEEP_NANOS > ttlNanos) {
+      return null;
+    }
+    session.usedNanos = now;
     AuthInfo who = session.who;
     if (who.revision() != authRevision) {
       who = new AuthInfo(who.user(), authRevision);

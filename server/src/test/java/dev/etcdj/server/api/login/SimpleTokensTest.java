@@ -42,6 +42,15 @@ class SimpleTokensTest {
   }
 
   @Test
+  void aTokenExpiresAlsoIfTheSweepIsLate() {
+    tokens.loggedIn("alice", "a.1");
+    now += 300 + SimpleTokens.SWEEP_NANOS;
+    assertNotNull(tokens.find("a.1", 1));
+    now += 301 + SimpleTokens.SWEEP_NANOS;
+    assertNull(tokens.find("a.1", 1));
+  }
+
+  @Test
   void beyondTheLimitTheIdlestGo() {
     for (int i = 0; i < SimpleTokens.MAX_TOKENS; i++) {
       tokens.loggedIn("u", "t." + i);
