@@ -13,10 +13,14 @@ import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.watch.WatchEvent;
 import io.etcd.jetcd.watch.WatchResponse;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 
 /// What a watch can be asked for.
 final class Watches {
+  private static final String EVENTS = "events";
+
   private final Client client;
   private final KV kv;
   private final Watch watch;
@@ -135,9 +139,20 @@ final class Watches {
     long first = put("watch/d", "1");
     long second = put("watch/d", "2");
     get(kv.compact(second));
-    List<String> errors = new CopyOnWriteArrayList<>();
-    List<String> ends = new CopyOnWriteArrayList<>();
-    var option = WatchOption.builder().withRevision(first).build();
+    // The member that gets the watch has the history until it applies the compaction.
+    AtomicReference<String> end = new AtomicReference<>();
+    check(
+        "a compacted start ends the watch",
+        true,
+        reaches(() -> !end.updateAndGet(_ -> watchFrom(first)).equals(EVENTS)));
+    check("where it could start", "CompactedException " + second, end.get());
+  }
+
+  /// Returns [#EVENTS], or the error with which the watch has ended.
+  private String watchFrom(long revision) {
+    AtomicReference<String> error = new AtomicReference<>("no error");
+    CompletableFuture<String> outcome = new CompletableFuture<>();
+    var option = WatchOption.builder().withRevision(revision).build();
     try (var _ =
         client
             .getWatchClient()
@@ -145,15 +160,14 @@ final class Watches {
                 bytes("watch/d"),
                 option,
                 Watch.listener(
-                    answer -> errors.add("an answer"),
+                    answer -> outcome.complete(EVENTS),
                     why ->
-                        errors.add(
+                        error.set(
                             why.getClass().getSimpleName()
                                 + " "
                                 + ((CompactedException) why).getCompactedRevision()),
-                    () -> ends.add("ended")))) {
-      check("a compacted start ends the watch", true, reaches(() -> !ends.isEmpty()));
-      check("where it could start", "[CompactedException " + second + "]", errors);
+                    () -> outcome.complete(error.get())))) {
+      return get(outcome);
     }
   }
 }
