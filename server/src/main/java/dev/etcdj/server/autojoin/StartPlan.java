@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /// How a member with `--auto-join` opens its storage.
 ///
-/// @param config the settings for the storage and the replica
+/// @param config the settings for the storage and the core
 /// @param cluster the IDs for a new WAL; null if the member has data
 public record StartPlan(ServerConfig config, @Nullable InitialCluster cluster) {
   /// Answers the storage's questions from this plan, so that only a refetch asks `peers`.

@@ -5,7 +5,7 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.flags.AuthFile;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.member.core.StateMachine;
 import dev.etcdj.server.statemachine.auth.AuthState;
 import dev.etcdj.server.statemachine.state.ApplyResult;
 import java.nio.file.Path;

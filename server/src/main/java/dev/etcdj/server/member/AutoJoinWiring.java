@@ -10,7 +10,7 @@ import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.member.RunningMember.StorageOpener;
-import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.member.core.StateMachine;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
@@ -63,14 +63,14 @@ final class AutoJoinWiring implements AutoJoin.Host {
 
   /// Call it before any agent of `parts` runs.
   void attach(MemberParts parts, LongSupplier nanoClock, @Nullable ContinuousBackup backup) {
-    StateMachine machine = parts.replica.machine();
+    StateMachine machine = parts.core.machine();
     AutoJoin.Parts used =
         new AutoJoin.Parts(
-            parts.replica.raft(),
+            parts.core.raft(),
             machine.membership(),
             machine.proposer(),
             machine.applier()::appliedTerm,
-            parts.replica.health(),
+            parts.core.health(),
             PeerCalls.by(parts.transport.client()),
             machine.timers(),
             nanoClock,

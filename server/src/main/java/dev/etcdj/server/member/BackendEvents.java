@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 
 /// Forwards the events of the store's backend. The backend opens before their receivers exist, and
 /// events are dropped until then: a failure also reaches the starting thread as an exception, and
-/// the replica checks the free space when it starts.
+/// the core checks the free space when it starts.
 final class BackendEvents implements BackendListener {
   // Written by the starting thread, read by each thread that uses the backend.
   private volatile Consumer<CommitTimes> onCommit = _ -> {};

@@ -4,7 +4,7 @@ import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
-import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.member.core.StateMachine;
 import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.statemachine.space.AutoDefragmentation;

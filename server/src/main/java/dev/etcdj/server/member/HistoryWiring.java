@@ -7,7 +7,7 @@ import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.consensus.peer.HttpPeerTransport;
 import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.DataDir;
-import dev.etcdj.server.member.replica.Replica;
+import dev.etcdj.server.member.core.MemberCore;
 import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.observability.history.DeleteCounter;
 import dev.etcdj.server.observability.history.HistoryFile;
@@ -67,7 +67,7 @@ final class HistoryWiring {
 
   HistoryWiring(
       DataDir dir,
-      Replica replica,
+      MemberCore core,
       HttpPeerTransport transport,
       Metrics metrics,
       InspectOperations inspect,
@@ -75,14 +75,14 @@ final class HistoryWiring {
       DeleteCounter deletes,
       SlowWork slowWork,
       LongSupplier nanoClock) {
-    ReplicatedState state = replica.machine().state();
-    Membership membership = replica.machine().membership();
+    ReplicatedState state = core.machine().state();
+    Membership membership = core.machine().membership();
     HistoryFile file =
         new HistoryFile(
             files(dir, state), dir.history(), membership.clusterId(), membership.self());
     StateChanges changes =
         new StateChanges(
-            replica.raft()::view,
+            core.raft()::view,
             membership,
             id -> transport.activeSince(id) != 0,
             state.alarms(),
@@ -97,7 +97,7 @@ final class HistoryWiring {
             readings);
     // A test that moves the member's clock does not pause it.
     this.pausedNanos =
-        () -> replica.raft().pausedNanos() - (nanoClock.getAsLong() - System.nanoTime());
+        () -> core.raft().pausedNanos() - (nanoClock.getAsLong() - System.nanoTime());
     this.reports = slowWork.reports();
     this.ring = new HistoryRing(file, slowWork.historyFile());
     this.recorder = new HistoryRecorder(ring, sampler, nanoClock, InstantSource.system());

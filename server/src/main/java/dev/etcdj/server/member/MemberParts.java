@@ -43,11 +43,11 @@ import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
 import dev.etcdj.server.member.RunningMember.StorageOpener;
-import dev.etcdj.server.member.replica.Limits;
-import dev.etcdj.server.member.replica.Replica;
-import dev.etcdj.server.member.replica.ServiceParts;
-import dev.etcdj.server.member.replica.StateMachine;
-import dev.etcdj.server.member.replica.Wakeups;
+import dev.etcdj.server.member.core.Limits;
+import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.core.ServiceParts;
+import dev.etcdj.server.member.core.StateMachine;
+import dev.etcdj.server.member.core.Wakeups;
 import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.observability.history.DeleteCounter;
 import dev.etcdj.server.observability.history.MemberReadings;
@@ -86,7 +86,7 @@ final class MemberParts {
   final RequestObservers observers;
   final HistoryWiring history;
   final HttpPeerTransport transport;
-  final Replica replica;
+  final MemberCore core;
   final VersionMonitor versionMonitor;
   final ServiceContext context;
   final GrpcServices services;
@@ -106,11 +106,11 @@ final class MemberParts {
       ClientSockets sockets,
       MemberLifecycle lifecycle)
       throws StartException {
-    Deferred<Replica> laterReplica = new Deferred<>();
+    Deferred<MemberCore> laterCore = new Deferred<>();
     Deferred<SnapshotTaker> laterTaker = new Deferred<>();
     Deferred<VersionMonitor> laterVersions = new Deferred<>();
     Deferred<GrpcServices> laterServices = new Deferred<>();
-    Runnable onRemoved = () -> lifecycle.failAsRemoved(laterReplica.get().machine().timers());
+    Runnable onRemoved = () -> lifecycle.failAsRemoved(laterCore.get().machine().timers());
 
     // Storage. A member without data asks its peers first.
     this.certificates = Certificates.load(config, InstantSource.system());
@@ -145,28 +145,28 @@ final class MemberParts {
     // Metrics and tracing.
     this.metrics =
         metrics(
-            config, self, () -> clusterMinor(laterReplica.get().machine().membership()), nanoClock);
+            config, self, () -> clusterMinor(laterCore.get().machine().membership()), nanoClock);
     this.tracing =
         config.tracing().enabled() ? new RequestTracing(config.tracing(), nanoClock) : null;
     MemberMetrics memberMetrics = new MemberMetrics(metrics, InstantSource.system());
     this.observers = new RequestObservers(config, memory, slowWork, nanoClock);
     backendEvents.onCommit(memberMetrics::committed);
 
-    // The peer transport and the replica.
+    // The peer transport and the core.
     SnapshotTransfers snapshots =
         new SnapshotTransfers(snapshotFolder, snapshotFiles, laterTaker, memberMetrics, nanoClock);
     this.transport =
         new HttpPeerTransport(
             new PeerIdentity(
                 self, clusterId, Version.ETCD, Urls.texts(config.identity().peerUrls())),
-            new PeerLink(laterReplica, snapshots),
+            new PeerLink(laterCore, snapshots),
             metrics.network(),
             dialer,
             nanoClock,
             InstantSource.system());
     DeleteCounter deletes = new DeleteCounter();
-    ReplicaEvents events =
-        new ReplicaEvents(
+    CoreEvents events =
+        new CoreEvents(
             lifecycle,
             () -> laterVersions.get().termBegan(),
             onRemoved,
@@ -181,13 +181,13 @@ final class MemberParts {
             nanoClock);
     try {
       // This reads all stored data, so it can find damage that opening the files did not.
-      this.replica =
-          new Replica(
+      this.core =
+          new MemberCore(
               config,
               Limits.within(memory),
               storage,
               wakeups,
-              replicaSeams(transport, snapshots, nanoClock),
+              coreSeams(transport, snapshots, nanoClock),
               events);
     } catch (StorageException damaged) {
       storage.log().wal().close();
@@ -196,11 +196,11 @@ final class MemberParts {
       peerLoops.close();
       throw new StartException(damaged.getMessage() + MemberLog.remedy(damaged), damaged);
     }
-    laterReplica.set(replica);
+    laterCore.set(core);
     backendEvents.onFailure(lifecycle::fail);
-    backendEvents.onSpaceChange(replica::spaceChanged);
-    RaftLoop raft = replica.raft();
-    StateMachine machine = replica.machine();
+    backendEvents.onSpaceChange(core::spaceChanged);
+    RaftLoop raft = core.raft();
+    StateMachine machine = core.machine();
     storage
         .backend()
         .pacer()
@@ -222,12 +222,12 @@ final class MemberParts {
     Consumer<Boolean> setServing =
         serving -> laterServices.get().setServing(serving && !lifecycle.isClosed());
     this.context =
-        replica.serviceContext(
+        core.serviceContext(
             new ServiceParts(
                 serviceLimits(config),
                 Defragmentations.of(config, machine, metrics, setServing, nanoClock),
                 Reconfiguration.of(
-                    config, raft, machine, transport, replica.health(), memberMetrics, nanoClock),
+                    config, raft, machine, transport, core.health(), memberMetrics, nanoClock),
                 new BigReads.Limits(
                     memory.openCalls() / 2,
                     memory.maxResponseBytes(),
@@ -276,11 +276,11 @@ final class MemberParts {
             transport,
             machine.membership(),
             versions);
-    replica.addPeerRoutes(peerServer::answer);
+    core.addPeerRoutes(peerServer::answer);
     StoreAccess access =
         new StoreAccess(machine.membership(), transport::activeSince, observers::peerRequest);
     PeerRoutes.serve(peerServer, raft, machine, taker, operations, snapshotFolder, access);
-    memberMetrics.bind(raft, machine, context, replica.counters(), memory);
+    memberMetrics.bind(raft, machine, context, core.counters(), memory);
     certificates.bind(metrics);
     this.clients =
         new ClientListener(
@@ -298,15 +298,15 @@ final class MemberParts {
                 Math.min(shares.clients(), memory.clientConnections()),
                 new PooledConnections(memory.pool(), metrics.connections("client"))),
             peerLoops);
-    replica.health().onShedding(services::setShedding);
-    replica.health().onShedding(clients::setShedding);
+    core.health().onShedding(services::setShedding);
+    core.health().onShedding(clients::setShedding);
     clients.whenLost(lifecycle::fail);
     peerLoops.whenLost(lifecycle::fail);
     observers.start(operations, machine, context.watches(), metrics.server());
     this.history =
         new HistoryWiring(
             DataDir.of(config.storage()),
-            replica,
+            core,
             transport,
             metrics,
             inspect,
@@ -324,13 +324,13 @@ final class MemberParts {
 
   /// Call it before any agent runs.
   ContinuousBackup attachBackup(ServerConfig config, Backup objects, MemoryBudget memory) {
-    StateMachine machine = replica.machine();
+    StateMachine machine = core.machine();
     ContinuousBackup backup =
         ContinuousBackup.attach(
             config,
             objects,
             new ContinuousBackup.Host(
-                replica.raft(),
+                core.raft(),
                 machine.state(),
                 machine.applier(),
                 machine.applyLoop(),
@@ -338,7 +338,7 @@ final class MemberParts {
                 machine.timers(),
                 log,
                 context.snapshots(),
-                replica.fence()),
+                core.fence()),
             memory.backupBytes(),
             new ContinuousBackup.Seams(
                 System::nanoTime, InstantSource.system(), new SecureRandom()::nextLong));
@@ -378,10 +378,10 @@ final class MemberParts {
     return version == null ? "" : version.substring(0, version.lastIndexOf('.'));
   }
 
-  private static Replica.Seams replicaSeams(
+  private static MemberCore.Seams coreSeams(
       HttpPeerTransport transport, SnapshotTransfers snapshots, LongSupplier nanoClock) {
     Random random = new Random(new SecureRandom().nextLong());
-    return new Replica.Seams(
+    return new MemberCore.Seams(
         nanoClock,
         random::nextInt,
         new RaftTraceLog(),

@@ -4,40 +4,40 @@ import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.consensus.peer.PeerEvents;
 import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
-import dev.etcdj.server.member.replica.Replica;
-import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.core.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// Passes the events of the peer transport to the replica and to the snapshot transfers.
-record PeerLink(Supplier<Replica> replica, SnapshotTransfers snapshots) implements PeerEvents {
+/// Passes the events of the peer transport to the core and to the snapshot transfers.
+record PeerLink(Supplier<MemberCore> core, SnapshotTransfers snapshots) implements PeerEvents {
   @Override
   public int received(List<Message> messages) {
-    return replica.get().receive(messages);
+    return core.get().receive(messages);
   }
 
   @Override
   public void unreachable(long id) {
-    replica.get().raft().reportUnreachable(id);
+    core.get().raft().reportUnreachable(id);
   }
 
   @Override
   public void gone(long id) {
-    replica.get().raft().reportGone(id);
+    core.get().raft().reportGone(id);
   }
 
   @Override
   public void snapshotSent(long id, boolean failed) {
-    replica.get().raft().reportSnapshot(id, failed);
+    core.get().raft().reportSnapshot(id, failed);
   }
 
   @Override
   public void receiveSnapshot(long index, InputStream contents) throws IOException {
-    StateMachine machine = replica.get().machine();
-    replica.get().health().faults().snapshotBegan(index);
+    StateMachine machine = core.get().machine();
+    core.get().health().faults().snapshotBegan(index);
     try {
       // It could not be installed, and its file would take the space that the member waits for.
       var space = machine.space();
@@ -46,7 +46,7 @@ record PeerLink(Supplier<Replica> replica, SnapshotTransfers snapshots) implemen
       }
       snapshots.receive(index, contents);
     } finally {
-      replica.get().health().faults().snapshotEnded();
+      core.get().health().faults().snapshotEnded();
     }
   }
 
@@ -62,6 +62,6 @@ record PeerLink(Supplier<Replica> replica, SnapshotTransfers snapshots) implemen
 
   @Override
   public void removedFromCluster() {
-    replica.get().fence().raise(Fence.Mark.REMOVED);
+    core.get().fence().raise(Fence.Mark.REMOVED);
   }
 }

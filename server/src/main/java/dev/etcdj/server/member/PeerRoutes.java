@@ -9,11 +9,11 @@ import dev.etcdj.server.cluster.version.DowngradeRoute;
 import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
-import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.member.core.StateMachine;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 
-/// Adds the routes of the peer port that carry no Raft messages and that the replica does not
+/// Adds the routes of the peer port that carry no Raft messages and that the core does not
 /// serve.
 final class PeerRoutes {
   private PeerRoutes() {}

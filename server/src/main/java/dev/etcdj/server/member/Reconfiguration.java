@@ -8,7 +8,7 @@ import dev.etcdj.server.cluster.reconfig.Succession;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.consensus.peer.HttpPeerTransport;
 import dev.etcdj.server.consensus.raftnode.RaftHandle;
-import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.member.core.StateMachine;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
 

@@ -11,7 +11,7 @@ import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.config.LogConfig;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.member.core.StateMachine;
 import dev.etcdj.server.observability.audit.AuditLog;
 import dev.etcdj.server.observability.metrics.ServerMetrics;
 import dev.etcdj.server.observability.slowlog.SlowLog;

@@ -17,8 +17,8 @@ import dev.etcdj.server.durable.RefetchMark;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.convert.DirectoryExport;
 import dev.etcdj.server.durable.convert.DirectoryImport;
-import dev.etcdj.server.member.replica.Replica;
-import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.core.StateMachine;
 import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.transport.http.ListenPoint;
 import dev.etcdj.wal.io.RealFileStore;
@@ -171,8 +171,8 @@ public final class RunningMember implements AutoCloseable {
     this.nanoClock = nanoClock;
     this.lifecycle = lifecycle;
     this.parts = parts;
-    this.raft = parts.replica.raft();
-    this.machine = parts.replica.machine();
+    this.raft = parts.core.raft();
+    this.machine = parts.core.machine();
   }
 
   private void begin(ClientSockets sockets, JoinedCluster joined, boolean refetched)
@@ -201,7 +201,7 @@ public final class RunningMember implements AutoCloseable {
       throw new StartException(String.valueOf(e.getMessage()), e);
     }
     // This needs the peer port, and must finish before any agent runs.
-    StoreChecks.requireNoRollback(parts.replica.findLostEntries().join());
+    StoreChecks.requireNoRollback(parts.core.findLostEntries().join());
     LOG.atInfo()
         .addKeyValue("etcd-version", Version.ETCD)
         .addKeyValue("etcd-j-version", Version.OWN)
@@ -215,7 +215,7 @@ public final class RunningMember implements AutoCloseable {
         .addKeyValue("listen-client-urls", Urls.texts(config.clients().urls()))
         .log("starting an etcd server");
     joined.connect(parts.transport);
-    for (Replica.Driven driven : parts.replica.agents()) {
+    for (MemberCore.Driven driven : parts.core.agents()) {
       parts.threads.drive(driven.agent(), driven.wakeup());
     }
     parts.history.start(machine.timers());
@@ -227,13 +227,13 @@ public final class RunningMember implements AutoCloseable {
             AutoCompactor.Compaction.by(machine.proposer()))
         .start(config.compaction().auto(), machine.timers());
     if (config.corruption().autoRefetch()) {
-      StoreChecks.autoRefetch(raft, machine, parts.replica.health(), refetched, lifecycle::fail);
+      StoreChecks.autoRefetch(raft, machine, parts.core.health(), refetched, lifecycle::fail);
     }
     CompletableFuture<Void> checked =
         backup == null ? CompletableFuture.completedFuture(null) : backup.start();
     Runnable serve = watcher == null ? this::serveClients : () -> watcher.start(this::serveClients);
     CompletableFuture<Void> published = new CompletableFuture<>();
-    parts.replica.start(() -> published.complete(null));
+    parts.core.start(() -> published.complete(null));
     CompletableFuture<Void> mayServe =
         autoJoin == null ? checked : CompletableFuture.allOf(checked, autoJoin.start());
     var _ = mayServe.runAfterBoth(published, serve);
@@ -347,14 +347,14 @@ public final class RunningMember implements AutoCloseable {
       backup.close();
     }
     parts.history.close(lifecycle.ended().getNow(null));
-    parts.replica.stop();
+    parts.core.stop();
     parts.clients.close();
     LOG.info("stopping serving peer traffic");
     parts.peerServer.close();
     LOG.info("stopped serving peer traffic");
     parts.transport.close();
     parts.threads.close();
-    parts.replica.close();
+    parts.core.close();
     parts.observers.close();
     parts.slowWork.close();
     parts.peerLoops.close();

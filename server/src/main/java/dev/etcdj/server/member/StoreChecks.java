@@ -11,7 +11,7 @@ import dev.etcdj.server.consensus.propose.Connections;
 import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.member.core.StateMachine;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -20,7 +20,7 @@ final class StoreChecks {
   private StoreChecks() {}
 
   /// Compares what a member that starts has stored, if it has anything, and has the leader compare
-  /// from then on, as the settings want it. Before anything drives the replica.
+  /// from then on, as the settings want it. Before anything drives the core.
   ///
   /// @throws StartException when the store differs from another member's (MAINT-61)
   static void begin(ServerConfig config, RaftHandle raft, StateMachine machine, PeerClient client)

@@ -22,7 +22,7 @@ import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.convert.DirectoryImport;
 import dev.etcdj.server.integration.TestMember;
-import dev.etcdj.server.member.replica.Replica;
+import dev.etcdj.server.member.core.MemberCore;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.tls.Tls;
 import dev.etcdj.testkit.FreePorts;
@@ -57,19 +57,18 @@ class DowngradeEndTest {
     HttpServer learner = startLearner();
     EventLoops loops = new EventLoops("older-leader", 1);
     try (RunningMember member = start(settings(folder).build())) {
-      Replica replica = member.parts().replica;
+      MemberCore core = member.parts().core;
       member.ready().get(20, TimeUnit.SECONDS);
-      TestMember.await(() -> "3.7.0".equals(replica.machine().membership().clusterVersion()));
+      TestMember.await(() -> "3.7.0".equals(core.machine().membership().clusterVersion()));
       beginDowngrade(member, learner);
 
-      olderMonitor(replica, loops)
-          .start(replica.machine().timers(), TimeUnit.MILLISECONDS.toNanos(20));
+      olderMonitor(core, loops).start(core.machine().timers(), TimeUnit.MILLISECONDS.toNanos(20));
       TestMember.await(
-          () -> asked.get() > 10 || replica.machine().state().downgrade().target() == null);
-      assertEquals("3.6.0", replica.machine().state().downgrade().target());
+          () -> asked.get() > 10 || core.machine().state().downgrade().target() == null);
+      assertEquals("3.6.0", core.machine().state().downgrade().target());
 
       learnersVersion = "3.6.4";
-      TestMember.await(() -> replica.machine().state().downgrade().target() == null);
+      TestMember.await(() -> core.machine().state().downgrade().target() == null);
     } finally {
       loops.close();
       learner.stop(0);
@@ -82,8 +81,8 @@ class DowngradeEndTest {
     HttpServer learner = startLearner();
     try (RunningMember member = start(settings.build())) {
       member.ready().get(20, TimeUnit.SECONDS);
-      Replica replica = member.parts().replica;
-      TestMember.await(() -> "3.7.0".equals(replica.machine().membership().clusterVersion()));
+      MemberCore core = member.parts().core;
+      TestMember.await(() -> "3.7.0".equals(core.machine().membership().clusterVersion()));
       beginDowngrade(member, learner);
     } finally {
       learner.stop(0);
@@ -164,15 +163,15 @@ class DowngradeEndTest {
     }
   }
 
-  private static VersionMonitor olderMonitor(Replica replica, EventLoops loops) throws Exception {
+  private static VersionMonitor olderMonitor(MemberCore core, EventLoops loops) throws Exception {
     Tls none = new Tls(Tls.Kind.PEER, TlsConfig.NONE, InstantSource.system());
     PeerTimeouts timeouts = PeerTimeouts.of(ServerConfig.builder().build().timing());
     return new VersionMonitor(
-        replica.machine().membership(),
-        replica.raft(),
-        replica.machine().proposer(),
+        core.machine().membership(),
+        core.raft(),
+        core.machine().proposer(),
         new PeerClient(new Dialer(loops, none, timeouts, null)),
-        replica.machine().state().downgrade(),
+        core.machine().state().downgrade(),
         "3.6.4");
   }
 }

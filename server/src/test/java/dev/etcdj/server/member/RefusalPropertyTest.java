@@ -185,7 +185,7 @@ class RefusalPropertyTest {
 
   private boolean isApplied(String prefix) {
     RangeQuery below = RangeQuery.of(key(prefix), key(prefix + "z")).withCountOnly(true);
-    return member.parts().replica.machine().state().kv().range(below).count() > 0;
+    return member.parts().core.machine().state().kv().range(below).count() > 0;
   }
 
   /// @return completes with the error, or with an empty text for success

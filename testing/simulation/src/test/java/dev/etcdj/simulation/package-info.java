@@ -6,7 +6,7 @@
 /// [dev.etcdj.simulation.SimulationTest] and [dev.etcdj.simulation.world.World].
 ///
 /// The classes of raft, WAL, applier, mvcc, lease and watch are the product's own, wired by its own
-/// `Replica`. Only what lies behind its seams is made for the simulation: clocks, randomness,
+/// `MemberCore`. Only what lies behind its seams is made for the simulation: clocks, randomness,
 /// peers, files, the store's engine, and when an agent's step runs.
 ///
 /// Every random choice comes from the seed; each part draws from a generator of its own, so that a

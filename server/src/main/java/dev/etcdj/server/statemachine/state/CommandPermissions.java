@@ -5,7 +5,7 @@ import dev.etcdj.server.statemachine.auth.Permissions;
 
 /// What apply asks for before it executes a command (KV-23, AUTH-44): users and roles may have
 /// changed since it was proposed. Members of etcd ask for the same and no more; a difference would
-/// make replicas differ.
+/// make members differ.
 final class CommandPermissions {
   private CommandPermissions() {}
 

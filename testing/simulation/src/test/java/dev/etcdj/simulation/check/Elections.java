@@ -52,7 +52,7 @@ final class Elections {
   }
 
   void started(Member member) {
-    before[member.number()] = member.replica().raft().view();
+    before[member.number()] = member.core().raft().view();
   }
 
   void forgot(Member member) {
@@ -66,7 +66,7 @@ final class Elections {
   /// Counts the ticks in which a leader hears from nobody (thesis §6.2).
   private void countSilence(Member member) {
     int number = member.number();
-    long tick = member.replica().raft().nextTickNanos();
+    long tick = member.core().raft().nextTickNanos();
     if (tick != lastTickNanos[number] && member.isLeader() && world.scenario().members() > 1) {
       lastTickNanos[number] = tick;
       Broken.unless(
@@ -79,7 +79,7 @@ final class Elections {
   void stepped(Member member) {
     countSilence(member);
     RaftView was = before[member.number()];
-    RaftView now = member.replica().raft().view();
+    RaftView now = member.core().raft().view();
     if (now == was) {
       return;
     }

@@ -2,7 +2,7 @@ package dev.etcdj.simulation.check;
 
 import dev.etcdj.raft.message.ReadConfirmation;
 import dev.etcdj.server.consensus.raftnode.RaftView;
-import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.member.core.StateMachine;
 import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.World;
 
@@ -21,7 +21,7 @@ final class StaleReads {
   }
 
   void stepped(Member member) {
-    RaftView view = member.replica().raft().view();
+    RaftView view = member.core().raft().view();
     if (view.committed() <= committed) {
       return;
     }
@@ -29,7 +29,7 @@ final class StaleReads {
     if (view.isLeader() && view.term() > probedTerm) {
       probedTerm = view.term();
       for (Member other : world.members()) {
-        if (other.isServing() && other.replica().raft().view().term() < probedTerm) {
+        if (other.isServing() && other.core().raft().view().term() < probedTerm) {
           read(other, committed);
         }
       }

@@ -129,7 +129,7 @@ public final class Truth {
     }
     Broken.unless(index > known, "applied never goes back", () -> index + " after " + known);
     Broken.unless(
-        index <= member.replica().raft().view().committed(),
+        index <= member.core().raft().view().committed(),
         "applied ≤ committed",
         () -> "member " + member.number() + " applied " + index);
     Broken.unless(
@@ -153,7 +153,7 @@ public final class Truth {
     applied[member.number()] = index;
     revision[member.number()] = member.machine().state().kv().revision();
     // While more is committed, a change may be in the records and still wait for raft.
-    if (index == member.replica().raft().view().committed()) {
+    if (index == member.core().raft().view().committed()) {
       compareMembers(member, index);
     }
     if (index % DIGEST_EVERY == 0) {

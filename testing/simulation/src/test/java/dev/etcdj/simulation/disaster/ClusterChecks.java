@@ -124,8 +124,8 @@ final class ClusterChecks {
 
   void stepped(PodProcess process) {
     Volume.Data data = process.data;
-    RaftView view = process.replica.raft().view();
-    KvStore keys = process.replica.machine().state().kv();
+    RaftView view = process.core.raft().view();
+    KvStore keys = process.core.machine().state().kv();
     data.hasEntries |= view.committed() > 0;
     if (keys.revision() != process.checkedRevision) {
       process.checkedRevision = keys.revision();
@@ -172,7 +172,7 @@ final class ClusterChecks {
     boolean mustFail = world.fences.mustRefuse(process);
     var _ =
         process
-            .replica
+            .core
             .machine()
             .proposer()
             .propose(
@@ -215,7 +215,7 @@ final class ClusterChecks {
 
   /// A watcher that resumes behind a lost write must be told that its revision is compacted.
   private void requireNewRevisions(PodProcess process, Write write) {
-    long compacted = process.replica.machine().state().kv().compactedRevision();
+    long compacted = process.core.machine().state().kv().compactedRevision();
     for (Write seen : acknowledged.subList(firstKnowable, acknowledged.size())) {
       world.require(
           seen.revision < compacted || write.includes(seen),

@@ -311,7 +311,7 @@ final class DisasterScenario {
     world.checks.dataReturns();
     for (Pod pod : late) {
       world.runFor(random.nextLong(6 * SECOND));
-      boolean hasJoined = pod.replica() != null;
+      boolean hasJoined = pod.core() != null;
       world.happened(hasJoined ? "mounts over a new member" : "mounts under a waiting member", pod);
       pod.mount();
       if (hasJoined) {
@@ -438,7 +438,7 @@ final class DisasterScenario {
   }
 
   private static boolean hasLeader(Pod pod) {
-    return pod.serves() && pod.replica().raft().view().hasLeader();
+    return pod.serves() && pod.core().raft().view().hasLeader();
   }
 
   private boolean isBackedUp() {

@@ -50,7 +50,7 @@ final class FenceChecks {
 
   void raised(PodProcess process, Fence.Mark proof) {
     if (proof.kind() == Fence.Kind.REPLACED) {
-      long revision = process.replica.machine().state().revision();
+      long revision = process.core.machine().state().revision();
       process.world.happened("members fenced by the backup", process.pod);
       process.world.require(
           revision < replacedBelow.getOrDefault(process.data.clusterId, 0L),
@@ -83,7 +83,7 @@ final class FenceChecks {
         process.startNanos > site.provenSinceNanos
             || site.time.now() - NOTICE_NANOS > site.provenSinceNanos;
     return marked.contains(process.data)
-        || process.replica.fence().isRaised()
+        || process.core.fence().isRaised()
         || (hasLooked && !process.data.claims.isEmpty());
   }
 }

@@ -5,7 +5,7 @@ import static dev.etcdj.simulation.disaster.PodWorld.MILLI;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
-import dev.etcdj.server.member.replica.Replica;
+import dev.etcdj.server.member.core.MemberCore;
 import dev.etcdj.server.membership.Membership;
 import java.net.URI;
 import java.util.List;
@@ -197,12 +197,12 @@ final class Pod {
 
   /// Null while the data directory has no store.
   Volume.Data data() {
-    return replica() != null ? process.data : volume.data();
+    return core() != null ? process.data : volume.data();
   }
 
   /// Null unless the process runs with data.
-  Replica replica() {
-    return process == null ? null : process.replica;
+  MemberCore core() {
+    return process == null ? null : process.core;
   }
 
   /// Whether it talks Raft.
@@ -215,7 +215,7 @@ final class Pod {
   }
 
   Membership membership() {
-    return replica().machine().membership();
+    return core().machine().membership();
   }
 
   boolean runsAs(long clusterId, long memberId) {
@@ -223,7 +223,7 @@ final class Pod {
   }
 
   String state() {
-    if (replica() == null) {
+    if (core() == null) {
       return name + (data() == null ? " is empty" : " has data and does not run");
     }
     return "%s %s, %s %s %s"
@@ -231,7 +231,7 @@ final class Pod {
             name,
             serves() ? "serves" : "does not serve",
             data().state,
-            replica().raft().view(),
+            core().raft().view(),
             process.backup == null ? "" : process.backup.uploader.status());
   }
 

@@ -7,7 +7,7 @@ import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.peer.PeerTransport;
 import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
-import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.member.core.StateMachine;
 import dev.etcdj.simulation.disk.MemorySnapshotStore;
 import dev.etcdj.simulation.network.Link;
 import java.util.HashMap;
@@ -118,7 +118,7 @@ final class PodNetwork {
                     },
                     () ->
                         process.after(
-                            0, () -> process.replica.raft().reportUnreachable(message.to())));
+                            0, () -> process.core.raft().reportUnreachable(message.to())));
           }
         }
       }
@@ -146,7 +146,7 @@ final class PodNetwork {
 
   private static void deliver(Pod to, long clusterId, Message message) {
     if (to.runsAs(clusterId, message.to()) && !to.membership().isRemoved(message.from())) {
-      int _ = to.replica().receive(List.of(message));
+      int _ = to.core().receive(List.of(message));
     }
   }
 
@@ -159,14 +159,14 @@ final class PodNetwork {
           && to.data().clusterId == from.data().clusterId
           && passes(from, to)
           && to.membership().isRemoved(from.data().memberId)) {
-        from.replica().fence().raise(Fence.Mark.REMOVED);
+        from.core().fence().raise(Fence.Mark.REMOVED);
       }
     }
   }
 
   private void sendSnapshot(Pod from, Pod to, Message.InstallSnapshot message) {
     PodProcess sender = from.process;
-    StateMachine machine = sender.replica.machine();
+    StateMachine machine = sender.core.machine();
     long clusterId = from.data().clusterId;
     var _ =
         new SnapshotTaker(machine.applyLoop(), machine.state())
@@ -191,8 +191,7 @@ final class PodNetwork {
                           failed ->
                               sender.after(
                                   0,
-                                  () ->
-                                      sender.replica.raft().reportSnapshot(message.to(), failed)));
+                                  () -> sender.core.raft().reportSnapshot(message.to(), failed)));
                 });
   }
 }

@@ -25,9 +25,9 @@ import dev.etcdj.server.durable.RecoveryRevision;
 import dev.etcdj.server.durable.SecondClusterCheck;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.snapshot.SnapshotInstall;
-import dev.etcdj.server.member.replica.Replica;
-import dev.etcdj.server.member.replica.StateMachine;
-import dev.etcdj.server.member.replica.Wakeups;
+import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.core.StateMachine;
+import dev.etcdj.server.member.core.Wakeups;
 import dev.etcdj.server.membership.MemberReplacedException;
 import dev.etcdj.simulation.check.Broken;
 import dev.etcdj.simulation.disk.Disk;
@@ -41,7 +41,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 
-/// One process of a pod. It runs the product's `AutoJoinStart`, and then its `Replica`, `AutoJoin`
+/// One process of a pod. It runs the product's `AutoJoinStart`, and then its `MemberCore`,
+// `AutoJoin`
 /// and `BackupUploader`, in the order in which `RunningMember` does.
 final class PodProcess implements AutoJoin.Host {
   static final WalConfig WAL = new WalConfig(16_384, false, 2);
@@ -63,7 +64,7 @@ final class PodProcess implements AutoJoin.Host {
 
   // Null until the storage is open.
   Volume.Data data;
-  Replica replica;
+  MemberCore core;
   ProcessBackup backup;
 
   /// Whether it talks Raft.
@@ -228,8 +229,7 @@ final class PodProcess implements AutoJoin.Host {
     }
     assemble(plan, storage, wakeups);
     var _ =
-        replica
-            .findLostEntries()
+        core.findLostEntries()
             .thenAccept(lost -> after(0, () -> lost.ifPresentOrElse(this::failed, this::run)));
   }
 
@@ -247,19 +247,19 @@ final class PodProcess implements AutoJoin.Host {
   }
 
   private void assemble(StartPlan plan, MemberStorage storage, Wakeups wakeups) {
-    Replica.Seams seams =
-        new Replica.Seams(
+    MemberCore.Seams seams =
+        new MemberCore.Seams(
             world.time::now,
             random.split()::nextInt,
             TraceSink.NONE,
             world.network.transport(this),
             world.network.calls(this));
     RemovalListener listener = new RemovalListener(this::removed, this::failed);
-    replica = new Replica(plan.config(), world.limits, storage, wakeups, seams, listener);
-    StateMachine machine = replica.machine();
+    core = new MemberCore(plan.config(), world.limits, storage, wakeups, seams, listener);
+    StateMachine machine = core.machine();
     AutoJoin.Parts parts =
         new AutoJoin.Parts(
-            replica.raft(),
+            core.raft(),
             machine.membership(),
             machine.proposer(),
             machine.applier()::appliedTerm,
@@ -268,7 +268,7 @@ final class PodProcess implements AutoJoin.Host {
             machine.timers(),
             seams.nanoClock(),
             machine.state()::revision);
-    replica.addPeerRoutes(routes::put);
+    core.addPeerRoutes(routes::put);
     if (world.hasAutoJoin) {
       autoJoin = new AutoJoin(pod.config, parts, context, !data.hasEntries, this);
       autoJoin.addPeerRoutes(routes::put);
@@ -282,9 +282,9 @@ final class PodProcess implements AutoJoin.Host {
 
   private void run() {
     isStarted = true;
-    replica.agents().forEach(driven -> drive(driven.agent(), driven.wakeup()));
-    replica.start(() -> execute(this::published));
-    replica.fence().onRaised(proof -> world.fences.raised(this, proof));
+    core.agents().forEach(driven -> drive(driven.agent(), driven.wakeup()));
+    core.start(() -> execute(this::published));
+    core.fence().onRaised(proof -> world.fences.raised(this, proof));
     if (autoJoin != null) {
       autoJoin.start();
     }
@@ -335,7 +335,7 @@ final class PodProcess implements AutoJoin.Host {
       // The loop finds the work for which the agent wakes itself.
       nextAt = 0;
       while (isDriven() && doWork()) {
-        if (replica != null && isAlive()) {
+        if (core != null && isAlive()) {
           world.checks.stepped(PodProcess.this);
         }
       }

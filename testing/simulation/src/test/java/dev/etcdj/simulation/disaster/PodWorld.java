@@ -1,7 +1,7 @@
 package dev.etcdj.simulation.disaster;
 
 import dev.etcdj.server.autojoin.WantedSize;
-import dev.etcdj.server.member.replica.Limits;
+import dev.etcdj.server.member.core.Limits;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.simulation.check.Broken;
 import dev.etcdj.simulation.world.Scenario;
@@ -209,11 +209,11 @@ final class PodWorld {
       List<Member> members = pod.membership().members();
       if (members.stream().anyMatch(Member::learner)
           || !members.stream().map(Member::id).sorted().toList().equals(ids)
-          || !pod.replica().raft().view().hasLeader()) {
+          || !pod.core().raft().view().hasLeader()) {
         return false;
       }
     }
-    return wanted().stream().anyMatch(pod -> pod.replica().raft().view().isLeader());
+    return wanted().stream().anyMatch(pod -> pod.core().raft().view().isLeader());
   }
 
   @Override

@@ -219,7 +219,7 @@ final class Procedures {
   private static void change(Pod through, ConfChange.Kind kind, long id, byte[] context) {
     var _ =
         through
-            .replica()
+            .core()
             .machine()
             .proposer()
             .proposeConfChange(

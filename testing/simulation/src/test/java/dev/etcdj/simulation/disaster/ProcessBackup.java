@@ -11,7 +11,7 @@ import dev.etcdj.server.backup.upload.TakeOverCheck;
 import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
-import dev.etcdj.server.member.replica.StateMachine;
+import dev.etcdj.server.member.core.StateMachine;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +30,7 @@ final class ProcessBackup implements BackupSource {
 
   ProcessBackup(PodProcess process, MemberLog log) {
     this.process = process;
-    this.machine = process.replica.machine();
+    this.machine = process.core.machine();
     this.uploader =
         new BackupUploader(
             process.pod.settings.share().open(process),
@@ -42,7 +42,7 @@ final class ProcessBackup implements BackupSource {
                 process.pod.clock,
                 process.random::nextLong,
                 process::execute));
-    this.checked = uploader.obeyTakeOvers(process.replica.fence(), process.data.clusterId);
+    this.checked = uploader.obeyTakeOvers(process.core.fence(), process.data.clusterId);
     ContinuousBackup.follow(uploader, log, machine.applyLoop(), this::revision);
     var _ = machine.timers().every(BackupUploader.TICK_NANOS, uploader::tick);
   }
@@ -84,7 +84,7 @@ final class ProcessBackup implements BackupSource {
 
   @Override
   public RaftView view() {
-    return process.replica.raft().view();
+    return process.core.raft().view();
   }
 
   @Override

@@ -2,16 +2,16 @@ package dev.etcdj.simulation.disaster;
 
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
-import dev.etcdj.server.member.replica.ReplicaListener;
+import dev.etcdj.server.member.core.CoreListener;
 import dev.etcdj.server.statemachine.apply.ApplyListener;
 import dev.etcdj.server.statemachine.state.LeaseListener;
 import dev.etcdj.wal.WalWriter;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/// Passes on that a replica was removed or has failed, and ignores the rest.
+/// Passes on that a member was removed or has failed, and ignores the rest.
 record RemovalListener(Runnable onRemoved, Consumer<Throwable> onFailed)
-    implements ReplicaListener, WalWriter.WalMetrics {
+    implements CoreListener, WalWriter.WalMetrics {
   @Override
   public void removed() {
     onRemoved.run();

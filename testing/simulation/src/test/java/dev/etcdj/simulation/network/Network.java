@@ -180,7 +180,7 @@ public final class Network {
               } else if (to.isUp() && !cut[from.number()][to.number()]) {
                 world.trace().note("gets", to.number(), from.number(), kind(message), message);
                 world.checks().quorumCheckPutOff(to);
-                boolean _ = to.replica().raft().step(message);
+                boolean _ = to.core().raft().step(message);
               } else if (random.nextInt(2) == 0) {
                 unreachable(from, to);
               }
@@ -196,14 +196,14 @@ public final class Network {
           && other.isUp()
           && !cut[other.number()][dead.number()]
           && random.nextBoolean()) {
-        tell(other, other.life(), () -> other.replica().raft().reportGone(dead.id()));
+        tell(other, other.life(), () -> other.core().raft().reportGone(dead.id()));
       }
     }
   }
 
   private void unreachable(Member from, Member to) {
     world.trace().note("unreachable", from.number(), to.number(), 0);
-    tell(from, from.life(), () -> from.replica().raft().reportUnreachable(to.id()));
+    tell(from, from.life(), () -> from.core().raft().reportUnreachable(to.id()));
   }
 
   /// Runs `what` after a delay, unless the member's process has ended by then.
@@ -248,7 +248,7 @@ public final class Network {
                             if (arrived) {
                               world.stats().snapshots++;
                               to.disk().snapshots().put(snapshot.metadata().index(), contents);
-                              boolean _ = to.replica().raft().step(install);
+                              boolean _ = to.core().raft().step(install);
                             }
                             return arrived;
                           },
@@ -256,7 +256,7 @@ public final class Network {
                               tell(
                                   from,
                                   life,
-                                  () -> from.replica().raft().reportSnapshot(to.id(), failed)));
+                                  () -> from.core().raft().reportSnapshot(to.id(), failed)));
                 });
   }
 

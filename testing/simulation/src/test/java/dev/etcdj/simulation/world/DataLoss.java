@@ -195,7 +195,7 @@ final class DataLoss {
   }
 
   private static long term(Member member) {
-    return member.replica().raft().view().term();
+    return member.core().raft().view().term();
   }
 
   private void askForCopy(Member source) {

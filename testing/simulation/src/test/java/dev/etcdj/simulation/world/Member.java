@@ -22,11 +22,11 @@ import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.snapshot.SnapshotInstall;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
-import dev.etcdj.server.member.replica.Replica;
-import dev.etcdj.server.member.replica.ReplicaListener;
-import dev.etcdj.server.member.replica.ServiceParts;
-import dev.etcdj.server.member.replica.StateMachine;
-import dev.etcdj.server.member.replica.Wakeups;
+import dev.etcdj.server.member.core.CoreListener;
+import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.core.ServiceParts;
+import dev.etcdj.server.member.core.StateMachine;
+import dev.etcdj.server.member.core.Wakeups;
 import dev.etcdj.server.statemachine.apply.ApplyListener;
 import dev.etcdj.server.statemachine.state.LeaseListener;
 import dev.etcdj.server.statemachine.state.LeaseStore;
@@ -42,7 +42,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 
-/// One member: a disk that lasts, and a replica for as long as it runs.
+/// One member: a disk that lasts, and a core for as long as it runs.
 public final class Member {
   /// How long a leader that is told to end waits for another.
   private static final long TERMINATE_NANOS = 2_000_000_000L;
@@ -63,7 +63,7 @@ public final class Member {
 
   private Disk disk;
   private final Map<String, PeerServer.Answering> peerRoutes = new HashMap<>();
-  private Replica replica;
+  private MemberCore core;
   private ServiceContext services;
   private Pipeline pipeline;
   private IdleStreams streams;
@@ -137,23 +137,23 @@ public final class Member {
       }
       throw new Broken("a member restarts on what its disk holds", refused);
     }
-    replica =
-        new Replica(
+    core =
+        new MemberCore(
             config,
             world.scenario().newMemberLimits(),
             storage,
             wakeups,
-            new Replica.Seams(
+            new MemberCore.Seams(
                 clock,
                 random.split()::nextInt,
                 TraceSink.NONE,
                 world.network().transport(this),
                 world.network().calls(this)),
             new ListenerOfLife(life));
-    replica.addPeerRoutes(peerRoutes::put);
+    core.addPeerRoutes(peerRoutes::put);
     world.checks().started(this);
     drivers.clear();
-    for (Replica.Driven driven : replica.agents()) {
+    for (MemberCore.Driven driven : core.agents()) {
       Driver driver = new Driver(this, driven.agent(), pace(driven.agent().name()));
       driven.wakeup().connect(driver::wake, driver::invoke);
       drivers.add(driver);
@@ -163,11 +163,11 @@ public final class Member {
     calls = new OpenCallCount(pipeline.admission().pool());
     boolean hasStreams = random.nextInt(4) == 0;
     int thisLife = life;
-    replica.start(
+    core.start(
         () -> {
           serving = thisLife == life;
           world.trace().note("serves", number, life, 0);
-          if (serving && hasStreams && !replica.machine().membership().isLearner()) {
+          if (serving && hasStreams && !core.machine().membership().isLearner()) {
             streams = new IdleStreams(this);
           }
         });
@@ -177,7 +177,7 @@ public final class Member {
   /// Serves puts and streams, and leaves out what only other requests need.
   private Pipeline newPipeline() {
     services =
-        replica.serviceContext(
+        core.serviceContext(
             new ServiceParts(
                 new ServiceContext.Limits("", 0, 1 << 20, 0, config.timing().electionNanos()),
                 null,
@@ -292,7 +292,7 @@ public final class Member {
             shutDown();
           }
         };
-    var _ = replica.raft().transferLeadership().thenAccept(_ -> world.time().after(1_000, end));
+    var _ = core.raft().transferLeadership().thenAccept(_ -> world.time().after(1_000, end));
     world.time().after(TERMINATE_NANOS, end);
   }
 
@@ -303,7 +303,7 @@ public final class Member {
     if (streams != null) {
       streams.drain();
     }
-    Replica ending = replica;
+    MemberCore ending = core;
     end();
     ending.stop();
     try {
@@ -339,7 +339,7 @@ public final class Member {
   private void end() {
     drivers.forEach(Driver::end);
     world.checks().ended(this);
-    replica = null;
+    core = null;
     serving = false;
     world.memberEnded(this);
     world.network().ended(this);
@@ -493,7 +493,7 @@ public final class Member {
   }
 
   public boolean isUp() {
-    return replica != null;
+    return core != null;
   }
 
   /// Whether clients may come.
@@ -528,11 +528,11 @@ public final class Member {
   }
 
   public StateMachine machine() {
-    return replica.machine();
+    return core.machine();
   }
 
-  public Replica replica() {
-    return replica;
+  public MemberCore core() {
+    return core;
   }
 
   public MemberStorage storage() {
@@ -553,7 +553,7 @@ public final class Member {
   }
 
   public boolean isLeader() {
-    return isUp() && replica.raft().view().isLeader();
+    return isUp() && core.raft().view().isLeader();
   }
 
   /// Passes on what the store's backend tells.
@@ -571,14 +571,14 @@ public final class Member {
 
     @Override
     public void spaceChanged(BackendSpace space) {
-      if (replica != null && ofLife == life) {
-        replica.spaceChanged();
+      if (core != null && ofLife == life) {
+        core.spaceChanged();
       }
     }
   }
 
-  /// Tells the checks what happens in the replica.
-  private final class ListenerOfLife implements ReplicaListener {
+  /// Tells the checks what happens in the core.
+  private final class ListenerOfLife implements CoreListener {
     private final int ofLife;
 
     ListenerOfLife(int ofLife) {

@@ -126,7 +126,7 @@ final class Nemesis {
     cut(1 << victim.number(), true);
     for (Member other : world.members()) {
       if (other != victim && other.isUp() && random.nextInt(4) > 0) {
-        other.replica().raft().reportGone(victim.id());
+        other.core().raft().reportGone(victim.id());
       }
     }
   }
@@ -139,7 +139,7 @@ final class Nemesis {
         world.checks().quorumCheckPutOff(member);
         var _ =
             member
-                .replica()
+                .core()
                 .raft()
                 .transferLeadership(target.id())
                 .thenAccept(moved -> world.stats().transfers += moved ? 1 : 0);

@@ -124,24 +124,24 @@ final class Replacement {
   }
 
   private MemberChanges changes(Member at) {
-    var replica = at.replica();
+    var core = at.core();
     PromotionForwarder.Post nobody = (_, _, _, _, _) -> {};
     return new MemberChanges(
-        new QuorumGuard(strict, replica.machine().membership(), replica.health(), at.clock()),
+        new QuorumGuard(strict, core.machine().membership(), core.health(), at.clock()),
         new Succession(
-            replica.raft(),
-            replica.machine().membership(),
-            replica.machine().timers(),
-            replica.machine().applier()::appliedTerm,
+            core.raft(),
+            core.machine().membership(),
+            core.machine().timers(),
+            core.machine().applier()::appliedTerm,
             2_000 * MILLI,
             at.clock()),
-        replica.machine().proposer(),
-        replica.machine().committedWait(),
+        core.machine().proposer(),
+        core.machine().committedWait(),
         new PromotionForwarder(
             nobody,
-            replica.raft(),
-            replica.machine().membership(),
-            replica.machine().timers(),
+            core.raft(),
+            core.machine().membership(),
+            core.machine().timers(),
             0,
             at.clock()),
         _ -> {},

@@ -3,7 +3,7 @@ package dev.etcdj.simulation.world;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.memory.SizeLimits;
-import dev.etcdj.server.member.replica.Limits;
+import dev.etcdj.server.member.core.Limits;
 import java.util.random.RandomGenerator;
 
 /// What kind of world a seed makes: how many members, their settings, which faults may happen.

@@ -195,7 +195,7 @@ final class SharedConditionRun {
         .ifPresent(
             leader -> {
               world.checks().quorumCheckPutOff(leader);
-              leader.replica().raft().transferLeader(world.anyMember(random).id());
+              leader.core().raft().transferLeader(world.anyMember(random).id());
             });
   }
 
@@ -211,7 +211,7 @@ final class SharedConditionRun {
               world.network().separate(1 << leader.number(), true);
               world.members().stream()
                   .filter(other -> other != leader)
-                  .forEach(other -> other.replica().raft().reportGone(leader.id()));
+                  .forEach(other -> other.core().raft().reportGone(leader.id()));
               world.time().after(random.nextLong(300 * MILLI, 500 * MILLI), world.network()::heal);
             });
   }
@@ -224,7 +224,7 @@ final class SharedConditionRun {
     long counted =
         world.members().stream()
             .filter(Member::isUp)
-            .map(member -> member.replica().counters().transfers())
+            .map(member -> member.core().counters().transfers())
             .mapToLong(of -> Arrays.stream(TransferReason.Kind.values()).mapToLong(of).sum())
             .sum();
     world.stats().transfers += counted;

@@ -55,10 +55,10 @@ final class UnawareLeader {
       side |= 1 << learner.number();
     }
     nemesis.cut(side, true);
-    forFollowers(leader, follower -> follower.replica().raft().reportGone(leader.id()));
+    forFollowers(leader, follower -> follower.core().raft().reportGone(leader.id()));
     Member candidate = anyOther(leader);
     for (long delay = 20 * MILLI; delay < ELECTION_NANOS / 2; delay += 20 * MILLI) {
-      after(delay, () -> ifUp(candidate, member -> member.replica().raft().campaign()));
+      after(delay, () -> ifUp(candidate, member -> member.core().raft().campaign()));
     }
   }
 
@@ -77,7 +77,7 @@ final class UnawareLeader {
     long lateNanos = random.nextInt(3) == 0 ? ELECTION_NANOS + HEARTBEAT_NANOS : 10 * MILLI;
     ifUp(target, member -> member.pause(lateNanos));
     world.checks().quorumCheckPutOff(leader);
-    var _ = leader.replica().raft().transferLeadership(target.id());
+    var _ = leader.core().raft().transferLeadership(target.id());
     after(lateNanos, () -> nemesis.cut(1 << leader.number(), true));
   }
 

@@ -254,8 +254,7 @@ public final class World {
         && members.stream()
             .allMatch(
                 member ->
-                    applied(member) == first
-                        && member.replica().raft().view().committed() == first);
+                    applied(member) == first && member.core().raft().view().committed() == first);
   }
 
   private void finish() {

@@ -1,13 +1,13 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.member.core;
 
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
 import dev.etcdj.wal.WalWriter;
 import java.util.function.BooleanSupplier;
 
-/// Is told what happens in a replica, and may put something of its own between its parts to count
+/// Is told what happens in a core, and may put something of its own between its parts to count
 /// or check what passes.
-public interface ReplicaListener extends StateMachine.Listener {
+public interface CoreListener extends StateMachine.Listener {
   /// Counts the log's work.
   WalWriter.WalMetrics walMetrics();
 
@@ -29,6 +29,6 @@ public interface ReplicaListener extends StateMachine.Listener {
   /// This member was removed from the cluster for good. Apply loop, or whoever starts it.
   void removed();
 
-  /// The replica can no longer keep its promises. Any thread, maybe more than once.
+  /// The core can no longer keep its promises. Any thread, maybe more than once.
   void failed(Throwable cause);
 }

@@ -1,10 +1,10 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.member.core;
 
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.memory.MemoryBudget;
 import java.util.function.LongSupplier;
 
-/// How much of everything a replica holds at most.
+/// How much of everything a core holds at most.
 public record Limits(
     Queues queues,
     Requests requests,

@@ -1,4 +1,4 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.member.core;
 
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.server.consensus.raftnode.Checkpoint;
@@ -17,7 +17,7 @@ record StoreCheckpoint(
     Backend backend,
     SnapshotInstall received,
     Supplier<ClusterMembership> membership,
-    ReplicaListener listener,
+    CoreListener listener,
     LongSupplier nanoClock)
     implements Checkpointer {
   @Override

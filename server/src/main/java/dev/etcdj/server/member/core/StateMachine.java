@@ -1,4 +1,4 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.member.core;
 
 import dev.etcdj.mvcc.IndexTooLargeException;
 import dev.etcdj.mvcc.KvStore;

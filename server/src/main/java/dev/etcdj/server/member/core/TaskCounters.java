@@ -1,10 +1,10 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.member.core;
 
 import dev.etcdj.server.consensus.raftnode.TransferReason;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 
-/// The running totals of a replica's periodic tasks. Any thread may read them.
+/// The running totals of a core's periodic tasks. Any thread may read them.
 ///
 /// @param transfers leadership transfers that this member has made, by reason
 public record TaskCounters(

@@ -1,4 +1,4 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.member.core;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

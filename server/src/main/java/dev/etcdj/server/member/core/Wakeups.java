@@ -1,9 +1,9 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.member.core;
 
 import dev.etcdj.server.agent.Wakeup;
 import java.util.List;
 
-/// How each agent of a replica is told that it has work. They exist before the agents do.
+/// How each agent of a core is told that it has work. They exist before the agents do.
 public record Wakeups(
     Wakeup backend,
     Wakeup compaction,

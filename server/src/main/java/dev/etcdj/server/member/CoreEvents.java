@@ -2,7 +2,7 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
-import dev.etcdj.server.member.replica.ReplicaListener;
+import dev.etcdj.server.member.core.CoreListener;
 import dev.etcdj.server.observability.history.DeleteCounter;
 import dev.etcdj.server.observability.tracing.RequestTracing;
 import dev.etcdj.server.statemachine.apply.ApplyListener;
@@ -12,8 +12,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Passes the events of a replica to the member's metrics and lifecycle.
-record ReplicaEvents(
+/// Passes the events of a core to the member's metrics and lifecycle.
+record CoreEvents(
     MemberLifecycle lifecycle,
     Runnable onTermBegan,
     Runnable onRemoved,
@@ -22,7 +22,7 @@ record ReplicaEvents(
     DeleteCounter deletes,
     @Nullable RequestTracing tracing,
     LongSupplier nanoClock)
-    implements ReplicaListener {
+    implements CoreListener {
   @Override
   public WalWriter.WalMetrics walMetrics() {
     return memberMetrics;

@@ -1,4 +1,4 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.member.core;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.mvcc.KvStore;
@@ -66,9 +66,9 @@ import org.jspecify.annotations.Nullable;
 /// The owner drives the [#agents] and then calls [#start]. To shut down, it calls [#stop], stops
 /// driving the agents, and calls [#close].
 ///
-/// The replica connects its own parts to the outside, in [#addPeerRoutes] and [#serviceContext].
-/// The classes that serve requests receive those parts and never see the replica.
-public final class Replica implements AutoCloseable {
+/// The core connects its own parts to the outside, in [#addPeerRoutes] and [#serviceContext].
+/// The classes that serve requests receive those parts and never see the core.
+public final class MemberCore implements AutoCloseable {
   /// In this time a replaced member applies the rest of its WAL, so that its store can be saved.
   private static final long REPLACED_EXIT_NANOS = 1_000_000_000L;
 
@@ -77,7 +77,7 @@ public final class Replica implements AutoCloseable {
   private final MemberStorage storage;
   private final Wakeups wakeups;
   private final Seams seams;
-  private final ReplicaListener listener;
+  private final CoreListener listener;
   private final long tickNanos;
   private final long electionNanos;
 
@@ -88,7 +88,7 @@ public final class Replica implements AutoCloseable {
   private final Directory directory;
   private final WalWriter walWriter;
   private final CatchUpLog catchUpLog;
-  private final ReplicaRaftEvents events;
+  private final CoreRaftEvents events;
   private final RaftLoop raft;
   private final StateMachine machine;
   private volatile Runnable afterInstall = () -> {};
@@ -100,7 +100,7 @@ public final class Replica implements AutoCloseable {
   private final RollbackCheck rollbacks;
   private final IndexShares indexShares;
 
-  /// What a replica takes from outside instead of from the JVM.
+  /// What a core takes from outside instead of from the JVM.
   ///
   /// @param nanoClock monotonic
   /// @param randomInt a number from 0 to below its argument
@@ -114,7 +114,7 @@ public final class Replica implements AutoCloseable {
       PeerTransport peers,
       PeerCalls calls,
       @Nullable Supplier<EntryFile> entryFiles) {
-    /// For a replica that has no real files.
+    /// For a core that has no real files.
     public Seams(
         LongSupplier nanoClock,
         IntUnaryOperator randomInt,
@@ -129,13 +129,13 @@ public final class Replica implements AutoCloseable {
   public record Driven(Agent agent, Wakeup wakeup) {}
 
   /// @param storage its backend wakes `wakeups.backend()`
-  public Replica(
+  public MemberCore(
       ServerConfig config,
       Limits limits,
       MemberStorage storage,
       Wakeups wakeups,
       Seams seams,
-      ReplicaListener listener) {
+      CoreListener listener) {
     this.config = config;
     this.limits = limits;
     this.storage = storage;
@@ -156,8 +156,7 @@ public final class Replica implements AutoCloseable {
     this.walWriter =
         new WalWriter(
             storage.log().wal(), limits.queues().wal(), wakeups.wal(), syncs, listener::failed);
-    this.events =
-        new ReplicaRaftEvents(seams.trace(), this::machine, this::leaseTasks, this::health);
+    this.events = new CoreRaftEvents(seams.trace(), this::machine, this::leaseTasks, this::health);
     this.catchUpLog =
         new CatchUpLog(
             storage.log().memory(),
@@ -345,15 +344,16 @@ public final class Replica implements AutoCloseable {
             wakeups.watch()),
         new Driven(
             new ChainedAgent(
-                new FunctionAgent("wal-sync", walWriter::doWork, Replica::never),
+                new FunctionAgent("wal-sync", walWriter::doWork, MemberCore::never),
                 walWriter::isLightlyLoaded,
                 List.of(wakeups.raft(), wakeups.apply())),
             wakeups.wal()),
         new Driven(
-            new FunctionAgent("wal-segments", preparer::doWork, Replica::never),
+            new FunctionAgent("wal-segments", preparer::doWork, MemberCore::never),
             wakeups.segments()),
         new Driven(
-            new FunctionAgent("watermarks", this::saveMarks, Replica::never), wakeups.watermarks()),
+            new FunctionAgent("watermarks", this::saveMarks, MemberCore::never),
+            wakeups.watermarks()),
         new Driven(applyLoop(), wakeups.apply()),
         new Driven(machine.timers(), wakeups.timers()),
         new Driven(raft, wakeups.raft()));
@@ -450,7 +450,7 @@ public final class Replica implements AutoCloseable {
             messages.stream().filter(one -> membership().member(one.from()) != null).toList());
   }
 
-  /// Passes the path and the handler of each request that replicas post to each other.
+  /// Passes the path and the handler of each request that members post to each other.
   public void addPeerRoutes(BiConsumer<String, PeerServer.Answering> routes) {
     leaseTasks.addPeerRoutes(routes);
     routes.accept(EffectCheck.PATH, effects::serve);
@@ -459,7 +459,7 @@ public final class Replica implements AutoCloseable {
     watchBacklog.serve(routes, admission.window()::report);
   }
 
-  /// Combines this replica's parts with `outside` into the context of the client services.
+  /// Combines this core's parts with `outside` into the context of the client services.
   public ServiceContext serviceContext(ServiceParts outside) {
     ClusterMembership membership = machine.membership();
     return new ServiceContext(
@@ -509,7 +509,7 @@ public final class Replica implements AutoCloseable {
         leaseTasks.expirer::expiredTotal);
   }
 
-  /// The consensus half of the replica.
+  /// The consensus half of the core.
   public RaftLoop raft() {
     return raft;
   }

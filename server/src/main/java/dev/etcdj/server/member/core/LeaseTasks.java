@@ -1,4 +1,4 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.member.core;
 
 import dev.etcdj.server.cluster.health.PeerStates;
 import dev.etcdj.server.cluster.lease.LeadershipCheck;
@@ -19,7 +19,7 @@ import dev.etcdj.server.consensus.read.CommittedWait;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
-/// Assembles the parts of a replica that renew, expire, checkpoint and hand over leases.
+/// Assembles the parts of a core that renew, expire, checkpoint and hand over leases.
 final class LeaseTasks {
   final LeaseRenewals renewals;
   final LeaseHandOver handOver;

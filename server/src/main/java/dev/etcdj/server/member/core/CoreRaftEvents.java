@@ -1,4 +1,4 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.member.core;
 
 import dev.etcdj.raft.ReadState;
 import dev.etcdj.raft.trace.TraceSink;
@@ -13,16 +13,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/// Passes the raft loop's events to the parts of a replica, and logs and counts leadership
+/// Passes the raft loop's events to the parts of a core, and logs and counts leadership
 /// transfers. The parts are built after the raft loop, so they come from suppliers.
-final class ReplicaRaftEvents implements RaftEvents {
+final class CoreRaftEvents implements RaftEvents {
   private final TraceSink trace;
   private final Supplier<StateMachine> machine;
   private final Supplier<LeaseTasks> leases;
   private final Supplier<MemberHealth> health;
   private final Map<TransferReason.Kind, Long> transfers = new ConcurrentHashMap<>();
 
-  ReplicaRaftEvents(
+  CoreRaftEvents(
       TraceSink trace,
       Supplier<StateMachine> machine,
       Supplier<LeaseTasks> leases,

@@ -1,4 +1,4 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.member.core;
 
 import dev.etcdj.server.api.pipeline.BigReads;
 import dev.etcdj.server.api.pipeline.ServiceContext;
@@ -11,7 +11,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /// The parts of the client services that need threads, ports or metrics, and that the owner of a
-/// [Replica] therefore supplies.
+/// [MemberCore] therefore supplies.
 ///
 /// @param snapshots opens a snapshot of the applied state for a backup
 public record ServiceParts(

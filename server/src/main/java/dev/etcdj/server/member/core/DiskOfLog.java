@@ -1,4 +1,4 @@
-package dev.etcdj.server.member.replica;
+package dev.etcdj.server.member.core;
 
 import dev.etcdj.server.statemachine.space.StoreSpace;
 import dev.etcdj.wal.io.FullDisk;
