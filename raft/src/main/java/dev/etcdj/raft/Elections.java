@@ -66,6 +66,11 @@ final class Elections {
       raft.trace("cannot campaign at term %d", raft.term());
       return;
     }
+    if (campaign != Campaign.TRANSFER && raft.delay.holdsBack()) {
+      // It would otherwise refuse its vote for the sake of that leader.
+      raft.forgetLeader();
+      return;
+    }
     campaign(campaign);
   }
 
@@ -139,6 +144,9 @@ final class Elections {
   /// Two that campaign at once may split the votes. The one with the more complete log, or else the
   /// higher id, tries again soon. The other waits for its timeout, so they do not meet again.
   private void meetRival(Role as, long rival, long lastTerm, long lastIndex) {
+    if (!log.isUpToDate(lastTerm, lastIndex)) {
+      raft.delay.refused(rival);
+    }
     if (!config.options().runoff() || raft.role() != as) {
       return;
     }

@@ -38,6 +38,7 @@ final class Raft {
   final Outbox outbox = new Outbox();
   final ElectionTimer timer;
   final VotePromise promise;
+  final CampaignDelay delay = new CampaignDelay(this);
   private final Elections elections;
   private final FollowerLog followerLog;
 
@@ -123,8 +124,13 @@ final class Raft {
     timer.tick();
     promise.takeDue().forEach(this::step);
     if (leadership == null) {
-      if (elections.isPromotable() && !isBoundByPromise() && timer.electionDue()) {
-        step(new Message.Hup(id, id, 0));
+      delay.tick();
+      if (elections.isPromotable()) {
+        if (!isBoundByPromise() && timer.electionDue()) {
+          step(new Message.Hup(id, id, 0));
+        }
+      } else if (config.candidacy().forgetsSilentLeader() && timer.electionDue()) {
+        forgetLeader();
       }
       return;
     }
@@ -189,6 +195,7 @@ final class Raft {
     startTerm(term);
     role = Role.LEADER;
     leader = id;
+    delay.leaderKnown(id);
     leadership = new Leadership(this);
     leadership.begin();
     trace("became leader at term %d", term);
@@ -392,9 +399,10 @@ final class Raft {
     }
     timer.restart();
     leader = from;
+    delay.leaderKnown(from);
   }
 
-  private void forgetLeader() {
+  void forgetLeader() {
     if (role == Role.FOLLOWER && leader != 0) {
       trace("forgetting leader %x at term %d", leader, term);
       leader = 0;

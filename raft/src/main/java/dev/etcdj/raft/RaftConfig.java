@@ -5,6 +5,7 @@ import dev.etcdj.raft.log.LogReader;
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.raft.trace.TraceSink;
 import java.util.function.IntUnaryOperator;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
 /// Settings of one node (RAFT-1, RAFT-2). Made by [#builder]; what is not set has the value that a
@@ -13,6 +14,7 @@ import java.util.function.LongSupplier;
 /// @param id of this node
 /// @param applied index that the application has applied before this start, 0 for none
 /// @param environment what the node is connected to
+/// @param candidacy who may lead before it
 public record RaftConfig(
     long id,
     long applied,
@@ -20,7 +22,8 @@ public record RaftConfig(
     Timing timing,
     Limits limits,
     Options options,
-    Lease lease) {
+    Lease lease,
+    Candidacy candidacy) {
 
   /// What a node is connected to.
   ///
@@ -80,6 +83,16 @@ public record RaftConfig(
       boolean stepDownOnRemoval,
       boolean unansweredCommits,
       boolean runoff) {}
+
+  /// What a node does in place of a campaign when its leader is silent. Neither is etcd's.
+  ///
+  /// @param forgetsSilentLeader a node that may not campaign forgets the leader
+  /// @param yieldsTo whether the voter with that ID should lead rather than this node; see
+  ///     `CampaignDelay`
+  public record Candidacy(boolean forgetsSilentLeader, LongPredicate yieldsTo) {
+    /// As in etcd.
+    public static final Candidacy USUAL = new Candidacy(false, _ -> false);
+  }
 
   /// Lease reads (ADR 36).
   ///
@@ -142,6 +155,7 @@ public record RaftConfig(
     private boolean preVote = true;
     private boolean readRequestAcks = true;
     private Lease lease = Lease.NONE;
+    private Candidacy candidacy = Candidacy.USUAL;
     private boolean disableProposalForwarding;
     private boolean stepDownOnRemoval;
     private boolean unansweredCommits = true;
@@ -220,6 +234,12 @@ public record RaftConfig(
       return this;
     }
 
+    /// See [Candidacy].
+    public Builder candidacy(Candidacy settings) {
+      candidacy = settings;
+      return this;
+    }
+
     /// See [Options#disableProposalForwarding].
     public Builder disableProposalForwarding(boolean on) {
       disableProposalForwarding = on;
@@ -265,7 +285,8 @@ public record RaftConfig(
               stepDownOnRemoval,
               unansweredCommits,
               runoff),
-          lease);
+          lease,
+          candidacy);
     }
   }
 }

@@ -127,7 +127,8 @@ final class SimNode {
             template.timing(),
             template.limits(),
             template.options(),
-            drawLease());
+            drawLease(),
+            template.candidacy());
     raft = new RawNode(config);
     storage = synchronous ? new SynchronousNode(raft) : null;
     lastSeen = disk.hardState();

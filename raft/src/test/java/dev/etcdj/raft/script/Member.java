@@ -57,7 +57,8 @@ final class Member {
             template.timing(),
             template.limits(),
             template.options(),
-            template.lease());
+            template.lease(),
+            template.candidacy());
     node = new RawNode(config);
     synchronous = async ? null : new SynchronousNode(node);
   }
