@@ -81,12 +81,13 @@ final class MembershipReconciler {
     Member former = members.stream().filter(m -> peers.indexOf(m) == index).findAny().orElse(null);
     if (former == null) {
       List<Member> learners = members.stream().filter(Member::learner).toList();
-      if (learners.size() >= maxLearners) {
+      int limit = parts.connections().learnerLimit(maxLearners);
+      if (learners.size() >= limit) {
         refuse(answer, tooMany(learners));
         return;
       }
       Member learner = new Member(request.id(), "", request.peerUrls(), List.of(), true);
-      byte[] context = MemberJson.encodeAddition(learner, maxLearners);
+      byte[] context = MemberJson.encodeAddition(learner, limit);
       propose("adding a learner", Kind.ADD_LEARNER_NODE, learner, context, answer);
     } else if (former.id() != request.replaces()) {
       refuse(answer, "the members have changed since the request was made");
@@ -101,6 +102,7 @@ final class MembershipReconciler {
   private String tooMany(List<Member> learners) {
     String reason = "the cluster has as many learners as --max-learners allows";
     return learners.stream()
+        .filter(learner -> !isReplica(learner))
         .filter(learner -> !parts.isConnected(learner) || peers.indexOf(learner) < 0)
         .findFirst()
         .map(
@@ -126,7 +128,9 @@ final class MembershipReconciler {
     }
     List<Member> members = parts.membership().members();
     List<Member> unwanted =
-        members.stream().filter(m -> JoinPeers.isBeyond(peers.indexOf(m), size)).toList();
+        members.stream()
+            .filter(m -> JoinPeers.isBeyond(peers.indexOf(m), size) && !isReplica(m))
+            .toList();
     if (unwanted.stream().anyMatch(member -> member.id() == parts.membership().self())) {
       // A leader that removed itself could exit before the last voter learns of the commit.
       members.stream()
@@ -159,6 +163,10 @@ final class MembershipReconciler {
     }
   }
 
+  private boolean isReplica(Member member) {
+    return member.learner() && parts.connections().isReplica(member.id());
+  }
+
   private void transferLeadership(Member successor) {
     changing = true;
     var _ =
@@ -186,6 +194,7 @@ final class MembershipReconciler {
     }
     for (Member learner : learners) {
       if (learner.started()
+          && parts.connections().isPlainLearner(learner.id())
           && parts.canServe(learner)
           && matchIndexes.getOrDefault(learner.id(), 0L) >= catchUpIndex) {
         Member named = new Member(learner.id(), "", List.of(), List.of(), false);

@@ -33,6 +33,9 @@ public record AutoJoinConfig(
         !cluster.forceNew(),
         () -> "--auto-join excludes --force-new-cluster: use `etcdutl-j recover-quorum`");
     ConfigException.require(
+        !cluster.replica(),
+        () -> "--auto-join excludes --replica: add a replica with `member add --learner`");
+    ConfigException.require(
         all.storage().walDir() == null,
         () -> "--auto-join excludes --wal-dir: a member must lose or keep all its data at once");
     ConfigException.require(

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// @param strictChanges whether changes are refused that might cost the majority
 /// @param maxLearners the limit for the learners that are added through this member (CLUS-72)
 /// @param autoJoin if enabled, `state` is ignored and the order of `initialMembers` matters
+/// @param replica whether this member serves clients while it is a learner
 public record ClusterConfig(
     SequencedMap<String, List<URI>> initialMembers,
     @Nullable String fault,
@@ -34,7 +35,34 @@ public record ClusterConfig(
     boolean forceNew,
     boolean strictChanges,
     int maxLearners,
-    AutoJoinConfig autoJoin) {
+    AutoJoinConfig autoJoin,
+    boolean replica) {
+
+  /// Settings of a member that is no replica.
+  public ClusterConfig(
+      SequencedMap<String, List<URI>> initialMembers,
+      @Nullable String fault,
+      @Nullable Srv srv,
+      @Nullable RegistryConfig registry,
+      String token,
+      State state,
+      boolean forceNew,
+      boolean strictChanges,
+      int maxLearners,
+      AutoJoinConfig autoJoin) {
+    this(
+        initialMembers,
+        fault,
+        srv,
+        registry,
+        token,
+        state,
+        forceNew,
+        strictChanges,
+        maxLearners,
+        autoJoin,
+        false);
+  }
 
   /// Settings without auto-join.
   public ClusterConfig(
@@ -88,7 +116,8 @@ public record ClusterConfig(
         force,
         strictChanges,
         maxLearners,
-        autoJoin);
+        autoJoin,
+        replica);
   }
 
   /// A domain whose SRV records name the members (CLUS-40).
@@ -132,6 +161,7 @@ public record ClusterConfig(
     private boolean forceNew;
     private boolean strictChanges = true;
     private int maxLearners = 1;
+    private boolean replica;
 
     Builder() {}
 
@@ -193,6 +223,12 @@ public record ClusterConfig(
       return this;
     }
 
+    /// Makes a member that was added as a learner serve clients. It has no effect on a voter.
+    public Builder replica(boolean value) {
+      replica = value;
+      return this;
+    }
+
     /// Unsafe: the other members must never run again with their data (CLUS-30).
     public Builder forceNew(boolean value) {
       forceNew = value;
@@ -242,7 +278,8 @@ public record ClusterConfig(
           forceNew,
           strictChanges,
           maxLearners,
-          autoJoin.build());
+          autoJoin.build(),
+          replica);
     }
   }
 }

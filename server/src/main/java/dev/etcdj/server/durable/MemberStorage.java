@@ -336,7 +336,13 @@ public record MemberStorage(
   /// and with too low a flag it would refuse what the others have applied (CLUS-23).
   public static void requireFewLearners(List<Member> members, ServerConfig config)
       throws StartException {
-    long learners = members.stream().filter(Member::learner).count();
+    requireFewLearners(members, 0, config);
+  }
+
+  /// @param replicas how many of the learners do not count
+  public static void requireFewLearners(List<Member> members, int replicas, ServerConfig config)
+      throws StartException {
+    long learners = members.stream().filter(Member::learner).count() - replicas;
     if (learners > config.cluster().maxLearners()) {
       throw new StartException(
           "membership: too many learner members in cluster: %d, --max-learners is %d"

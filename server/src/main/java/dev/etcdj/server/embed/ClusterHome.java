@@ -1,5 +1,6 @@
 package dev.etcdj.server.embed;
 
+import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
@@ -26,6 +27,7 @@ final class ClusterHome implements AutoCloseable {
 
   private final MovableClock clock;
   private final boolean sockets;
+  private final int voters;
   private final List<ReservedPort> ports = new ArrayList<>();
   private final List<URI> clientUrls = new ArrayList<>();
   private final List<URI> peerUrls = new ArrayList<>();
@@ -33,7 +35,8 @@ final class ClusterHome implements AutoCloseable {
   private final List<StorageOpener> storages = new ArrayList<>();
   private final List<MemoryDisk> disks = new ArrayList<>();
 
-  private ClusterHome(MovableClock clock, boolean sockets) {
+  private ClusterHome(MovableClock clock, boolean sockets, int voters) {
+    this.voters = voters;
     this.sockets = sockets;
     this.clock = clock;
   }
@@ -43,14 +46,16 @@ final class ClusterHome implements AutoCloseable {
   /// @param dataDir null: data is kept in memory
   /// @throws StartException when a port is taken, or a setting refused
   static ClusterHome of(
-      int size,
+      int voters,
+      int replicas,
       boolean sockets,
       int clientPort,
       @Nullable Path dataDir,
       MovableClock clock,
       Consumer<ServerConfig.Builder> settings)
       throws StartException {
-    ClusterHome home = new ClusterHome(clock, sockets);
+    ClusterHome home = new ClusterHome(clock, sockets, voters);
+    int size = voters + replicas;
     try {
       for (int i = 0; i < size; i++) {
         home.clientUrls.add(home.reserve(clientPort == 0 ? 0 : clientPort + i));
@@ -90,7 +95,7 @@ final class ClusterHome implements AutoCloseable {
   private ServerConfig config(int member, Path folder, Consumer<ServerConfig.Builder> settings)
       throws ConfigException {
     SequencedMap<String, List<URI>> peers = new LinkedHashMap<>();
-    for (int i = 0; i < peerUrls.size(); i++) {
+    for (int i = 0; i < Math.max(voters, member + 1); i++) {
       peers.put(name(i), List.of(peerUrls.get(i)));
     }
     List<URI> client = List.of(clientUrls.get(member));
@@ -104,12 +109,26 @@ final class ClusterHome implements AutoCloseable {
             .storage(storage -> storage.dataDir(folder))
             .clients(clients -> clients.urls(client).sharedPorts(sockets))
             .peers(listen -> listen.urls(peer).sharedPorts(sockets));
+    if (member >= voters) {
+      config.cluster(
+          cluster ->
+              cluster.replica(true).state(ClusterConfig.State.EXISTING).maxLearners(peers.size()));
+    }
     settings.accept(config);
     return config.build();
   }
 
   private static String name(int member) {
     return "m" + member;
+  }
+
+  /// The members from this number on are replicas.
+  int voters() {
+    return voters;
+  }
+
+  List<String> peerUrls(int member) {
+    return Urls.texts(List.of(peerUrls.get(member)));
   }
 
   int size() {

@@ -25,6 +25,7 @@ public final class EtcdCluster implements AutoCloseable {
   private static final long READY_SECONDS = 30;
   private static final long LOOK_NANOS = 1_000_000;
   private static final int MAX_LOOKS = 30_000;
+  private static final int LOOKS_PER_PROPOSAL = 1_000;
 
   private final ClusterHome home;
   private final List<EtcdServer> members = new ArrayList<>();
@@ -38,18 +39,39 @@ public final class EtcdCluster implements AutoCloseable {
   static EtcdCluster start(ClusterHome home) throws StartException {
     EtcdCluster cluster = new EtcdCluster(home);
     try {
-      for (int i = 0; i < home.size(); i++) {
+      for (int i = 0; i < home.voters(); i++) {
         cluster.members.add(home.start(i, () -> {}));
         cluster.running.set(i);
       }
       for (EtcdServer member : cluster.members) {
         awaitReady(member);
       }
+      for (int i = home.voters(); i < home.size(); i++) {
+        cluster.addReplica(home.peerUrls(i));
+        cluster.members.add(home.start(i, () -> {}));
+        cluster.running.set(i);
+        awaitReady(cluster.members.get(i));
+      }
       return cluster;
     } catch (StartException | RuntimeException e) {
       cluster.close();
       throw e;
     }
+  }
+
+  /// Waits until all members know the replica, because it may ask any of them when it joins. A
+  /// repeated addition is refused.
+  private void addReplica(List<String> peerUrls) throws StartException {
+    for (int look = 0; look < MAX_LOOKS; look++) {
+      if (members.stream().allMatch(member -> member.running().knows(peerUrls))) {
+        return;
+      }
+      if (look % LOOKS_PER_PROPOSAL == 0) {
+        members.getFirst().running().addReplica(peerUrls);
+      }
+      LockSupport.parkNanos(LOOK_NANOS);
+    }
+    throw new StartException("the cluster does not add the replica at " + peerUrls);
   }
 
   /// Waits until `server` serves clients.

@@ -35,6 +35,10 @@ public final class EtcdServer implements AutoCloseable {
     MissingLogBackend.report(member.failure());
   }
 
+  RunningMember running() {
+    return member;
+  }
+
   /// What a program needs that does not care about a member's settings.
   public static EtcdServerBuilder builder() {
     return new EtcdServerBuilder();

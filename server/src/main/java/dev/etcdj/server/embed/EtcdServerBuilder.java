@@ -53,7 +53,7 @@ public final class EtcdServerBuilder {
   ///
   /// @throws StartException with one line that says what is wrong; nothing is left running then
   public EtcdServer start() throws StartException {
-    ClusterHome home = home(1);
+    ClusterHome home = home(1, 0);
     EtcdServer server;
     try {
       server = home.start(0, home::close);
@@ -75,10 +75,22 @@ public final class EtcdServerBuilder {
   /// @param size number of members, at least 1
   /// @throws StartException with one line that says what is wrong; nothing is left running then
   public EtcdCluster startCluster(int size) throws StartException {
-    return EtcdCluster.start(home(size));
+    return startCluster(size, 0);
   }
 
-  private ClusterHome home(int size) throws StartException {
-    return ClusterHome.of(size, sockets, clientPort, dataDir, clock, settings);
+  /// Starts a cluster with replicas, which serve clients but do not vote. They are numbered after
+  /// the voters.
+  ///
+  /// @param voters at least 1
+  /// @throws StartException with one line that says what is wrong; nothing is left running then
+  public EtcdCluster startCluster(int voters, int replicas) throws StartException {
+    if (replicas < 0 || (replicas > 0 && voters < 1)) {
+      throw new StartException("%d voters cannot have %d replicas".formatted(voters, replicas));
+    }
+    return EtcdCluster.start(home(voters, replicas));
+  }
+
+  private ClusterHome home(int voters, int replicas) throws StartException {
+    return ClusterHome.of(voters, replicas, sockets, clientPort, dataDir, clock, settings);
   }
 }

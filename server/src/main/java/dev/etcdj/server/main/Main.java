@@ -139,7 +139,9 @@ public final class Main {
       case MemberEnd.Failed(MemberRemovedException _) -> new Next.Exit(close(closing, 0));
       case MemberEnd.Failed(MemberReplacedException _) -> new Next.Exit(close(closing, 1));
       case MemberEnd.Failed(MemberCorruptException _) ->
-          close(closing, 0) == 0 && requestRefetch(config) ? new Next.Start() : new Next.Exit(1);
+          close(closing, 0) == 0 && requestRefetch(config) && config.corruption().autoRefetch()
+              ? new Next.Start()
+              : new Next.Exit(1);
       case MemberEnd.Failed _ -> new Next.Exit(1);
     };
   }

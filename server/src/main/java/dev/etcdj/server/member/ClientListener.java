@@ -293,7 +293,7 @@ final class ClientListener implements AutoCloseable {
 
     @Override
     public boolean isLearner() {
-      return status.isLearner();
+      return status.isPlainLearner();
     }
 
     @Override

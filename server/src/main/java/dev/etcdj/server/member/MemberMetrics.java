@@ -97,6 +97,8 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
     }
     server.quotaBackendBytes.bind(machine.space()::quotaBytes);
     server.isLearner.bind(() -> machine.membership().isLearner() ? 1 : 0);
+    server.isReplica.bind(() -> machine.membership().isReplica() ? 1 : 0);
+    server.replicaLag.bind(() -> tasks.replicaLagNanos().getAsLong() / 1e9);
     server.heartbeatSendFailures.bind(raft::lateHeartbeats);
     server.effectsCompared.bind(tasks.effectsCompared()::getAsLong);
     server.effectsDifferent.bind(tasks.effectsDifferent()::getAsLong);

@@ -277,6 +277,7 @@ final class MemberParts {
             machine.membership(),
             versions);
     core.addPeerRoutes(peerServer::answer);
+    peerServer.countReplicasBy(core.health()::possibleReplicas);
     StoreAccess access =
         new StoreAccess(machine.membership(), transport::activeSince, observers::peerRequest);
     PeerRoutes.serve(peerServer, raft, machine, taker, operations, snapshotFolder, access);

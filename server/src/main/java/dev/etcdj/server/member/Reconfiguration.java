@@ -29,6 +29,7 @@ final class Reconfiguration {
         new Succession(
             raft,
             machine.membership(),
+            health::isPreferred,
             machine.timers(),
             machine.applier()::appliedTerm,
             2 * config.timing().electionNanos(),

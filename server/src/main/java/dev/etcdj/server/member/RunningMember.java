@@ -241,6 +241,9 @@ public final class RunningMember implements AutoCloseable {
 
   /// Starts the client ports' servers on a new thread, because the caller is the apply loop.
   private void serveClients() {
+    if (config.cluster().replica() && !machine.membership().isReplica()) {
+      LOG.warn("--replica has no effect, because this member is a voter");
+    }
     Thread.ofPlatform()
         .name("serve-clients")
         .daemon()
@@ -301,6 +304,16 @@ public final class RunningMember implements AutoCloseable {
     return machine.state().kv().indexBytes();
   }
 
+  /// Whether this member has applied the addition of a member with these peer URLs. Any thread.
+  public boolean knows(List<String> peerUrls) {
+    return machine.membership().members().stream().anyMatch(one -> one.peerUrls().equals(peerUrls));
+  }
+
+  /// Proposes a learner that the caller starts as a replica once the members know it. Any thread.
+  public void addReplica(List<String> peerUrls) {
+    var _ = parts.context.changes().addReplica(peerUrls, _ -> {});
+  }
+
   public long memberId() {
     return machine.membership().self();
   }
@@ -337,6 +350,7 @@ public final class RunningMember implements AutoCloseable {
       parts.quotaFile.close();
     }
     parts.services.setServing(false);
+    parts.core.health().stopping();
     if (!lifecycle.hasFailed()) {
       ShutdownTransfer.run(raft, machine.membership(), config.timing());
     }

@@ -2,10 +2,14 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.server.cluster.corruption.AutoRefetch;
+import dev.etcdj.server.cluster.corruption.CorruptAlarm;
 import dev.etcdj.server.cluster.corruption.CorruptionMonitor;
 import dev.etcdj.server.cluster.corruption.InitialCheck;
 import dev.etcdj.server.cluster.corruption.PeerHashes;
+import dev.etcdj.server.cluster.corruption.ReplicaAlarm;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.consensus.peer.MemberCalls;
+import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.peer.PeerClient;
 import dev.etcdj.server.consensus.propose.Connections;
 import dev.etcdj.server.consensus.raftnode.RaftHandle;
@@ -35,7 +39,9 @@ final class StoreChecks {
     }
     new CorruptionMonitor(
             raft,
-            machine.proposer(),
+            new ReplicaAlarm(
+                new MemberCalls(machine.membership(), PeerCalls.by(client)),
+                new CorruptAlarm(machine.proposer())),
             machine.reads(),
             machine.state()::kv,
             peers,

@@ -23,6 +23,16 @@ public interface Membership {
     return self != null && self.learner();
   }
 
+  /// Whether this member has `--replica` and is no voter. Only the member itself knows.
+  default boolean isReplica() {
+    return false;
+  }
+
+  /// Whether this member is a learner that refuses most calls, as etcd's do (CLUS-80).
+  default boolean isPlainLearner() {
+    return isLearner() && !isReplica();
+  }
+
   /// Whether `id` was a member once and never may be again.
   boolean isRemoved(long id);
 

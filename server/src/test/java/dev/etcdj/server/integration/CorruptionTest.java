@@ -75,7 +75,7 @@ class CorruptionTest {
   }
 
   /// Changes the first value and leaves everything else as it was.
-  private static void spoil(Path store) throws IOException {
+  static void spoil(Path store) throws IOException {
     try (LmdbBackend backend =
         LmdbBackend.open(
             store, LmdbOptions.DEFAULT, BackendOptions.of(System::nanoTime, () -> {}))) {

@@ -1,6 +1,6 @@
 package dev.etcdj.server.api.pipeline;
 
-/// What a learner serves (CLUS-80).
+/// What a learner serves (CLUS-80). A replica serves everything.
 public enum LearnerPolicy {
   /// It serves the call like everybody else.
   SERVED,

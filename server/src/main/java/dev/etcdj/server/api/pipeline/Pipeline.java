@@ -111,7 +111,7 @@ public final class Pipeline {
     } else if (route != UnaryOperation.Route.READ_LINEARIZABLE) {
       resume(call);
     } else if (operation.learners() == LearnerPolicy.SERIALIZABLE_ONLY
-        && preconditions.isLearner()) {
+        && preconditions.isPlainLearner()) {
       call.fail(RpcError.NOT_SUPPORTED_FOR_LEARNER.exception());
     } else {
       context.progress().follow(call);

@@ -24,7 +24,7 @@ final class Preconditions {
 
   /// Why the call is refused, or null.
   @Nullable EtcdException refusal(Operation<?> operation, Call call) {
-    if (operation.learners() == LearnerPolicy.REFUSED && isLearner()) {
+    if (operation.learners() == LearnerPolicy.REFUSED && isPlainLearner()) {
       return RpcError.NOT_SUPPORTED_FOR_LEARNER.exception();
     }
     byte[] version = call.clientApiVersion();
@@ -42,9 +42,9 @@ final class Preconditions {
         || (operation instanceof StreamOperation<?> && proposer.knewLeaderRecently());
   }
 
-  /// Whether this member is a learner.
-  boolean isLearner() {
-    return membership.isLearner();
+  /// See [Membership#isPlainLearner].
+  boolean isPlainLearner() {
+    return membership.isPlainLearner();
   }
 
   private static boolean isUtf8(byte[] bytes) {

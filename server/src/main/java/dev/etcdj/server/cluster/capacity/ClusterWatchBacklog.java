@@ -67,13 +67,17 @@ public final class ClusterWatchBacklog {
     this.nanoClock = nanoClock;
   }
 
-  /// Sends this member's backlogs to the other voters.
+  /// Sends this member's backlogs to the other members. A replica sends none, so that its
+  /// watchers never slow the clients of another member.
   public void report(List<Backlog> backlogs) {
+    if (membership.isReplica()) {
+      return;
+    }
     synchronized (this) {
       latest = backlogs;
       notFoundNanos.values().removeIf(at -> nanoClock.getAsLong() - at > CALL_TIMEOUT_NANOS);
     }
-    calls.otherVoters().forEach(this::send);
+    membership.members().stream().filter(one -> one.id() != membership.self()).forEach(this::send);
   }
 
   private void send(Member to) {

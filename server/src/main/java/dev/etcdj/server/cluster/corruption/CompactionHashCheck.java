@@ -4,6 +4,7 @@ import dev.etcdj.mvcc.HashResult;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.server.membership.MemberIds;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -74,7 +75,7 @@ final class CompactionHashCheck {
       }
     }
     if (membersByHash.size() > 1) {
-      accuse(own, membersByHash, (answers.size() + 1) / 2 + 1);
+      accuse(own, membersByHash);
       return true;
     }
     if (compared == answers.size()) {
@@ -104,14 +105,17 @@ final class CompactionHashCheck {
   }
 
   /// Those outside the majority are wrong. Without a majority anybody may be.
-  private void accuse(HashResult own, Map<Integer, List<Long>> membersByHash, int quorum) {
-    boolean majority = membersByHash.values().stream().anyMatch(ids -> ids.size() >= quorum);
+  private void accuse(HashResult own, Map<Integer, List<Long>> membersByHash) {
+    Map<Long, Long> hashes = new HashMap<>();
+    membersByHash.forEach((hash, ids) -> ids.forEach(id -> hashes.put(id, (long) hash)));
+    EffectVote vote = new EffectVote(peers.members(), hashes);
+    boolean majority = vote.isDecided();
     if (!majority) {
       alarm.accept(NOBODY);
     }
     membersByHash.forEach(
         (hash, ids) -> {
-          if (ids.size() >= quorum) {
+          if (!vote.suspects().containsAll(ids)) {
             return;
           }
           LOG.atError()

@@ -4,12 +4,12 @@ import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.config.CorruptionConfig;
-import dev.etcdj.server.consensus.propose.Proposer;
 import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.consensus.read.LinearizableReads;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,11 +24,12 @@ public final class CorruptionMonitor {
   private final PeriodicCheck periodic;
   private final CompactionHashCheck compactions;
 
+  /// @param alarm reports a member that differs, or 0 for the whole cluster
   /// @param store asked for at each use: a leader's snapshot replaces it
   /// @param executor runs a check, which blocks
   public CorruptionMonitor(
       RaftHandle raft,
-      Proposer proposer,
+      LongConsumer alarm,
       LinearizableReads reads,
       Supplier<KvStore> store,
       PeerHashes peers,
@@ -36,7 +37,6 @@ public final class CorruptionMonitor {
     this.raft = raft;
     this.executor = executor;
     long self = raft.view().self();
-    CorruptAlarm alarm = new CorruptAlarm(proposer);
     this.periodic = new PeriodicCheck(self, store, peers, reads, alarm);
     this.compactions = new CompactionHashCheck(self, store, peers, alarm);
   }

@@ -303,7 +303,7 @@ public final class EffectCheck {
         .addKeyValue("member-ids", wrong.stream().map(MemberIds::hex).toList())
         .addKeyValue("quorum-exist", decided)
         .log("Detected log entries that have changed something else on another member");
-    if (decided) {
+    if (vote.isDecided()) {
       wrong.forEach(alarm::accept);
     } else {
       alarm.accept(NOBODY);

@@ -1,14 +1,14 @@
 package dev.etcdj.server.cluster.corruption;
 
-import static java.util.stream.Collectors.groupingBy;
-
 import dev.etcdj.server.membership.Member;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
-/// Decides who is wrong when entries have not done the same on all members: those outside the
-/// majority. A voter counts whether it has told or not. A learner counts only when it has told,
-/// because it may never have been started.
+/// Decides who is wrong when entries have not done the same on all members. The voters decide, and
+/// count whether they have told or not. Learners only break a tie between them, so they never cause
+/// an alarm for a voter or for the whole cluster.
 ///
 /// @param effects what the entries did, by the id of each member that has told
 record EffectVote(List<Member> members, Map<Long, Long> effects) {
@@ -22,19 +22,47 @@ record EffectVote(List<Member> members, Map<Long, Long> effects) {
     return members.stream().allMatch(member -> effects.containsKey(member.id()));
   }
 
-  /// The ids of those who agree and are a majority; empty when there is none.
+  /// The ids of those who agree with the majority; empty when there is none.
   List<Long> majority() {
-    long counted =
-        members.stream().filter(one -> !one.learner() || effects.containsKey(one.id())).count();
-    return effects.keySet().stream().collect(groupingBy(effects::get)).values().stream()
-        .filter(ids -> ids.size() > counted / 2)
-        .findFirst()
-        .orElse(List.of());
+    List<Long> voters = voters();
+    List<Long> ofVoters = majorityOf(voters);
+    return ofVoters.isEmpty() && !votersAgree()
+        ? majorityOf(Stream.concat(voters.stream(), effects.keySet().stream()).distinct().toList())
+        : ofVoters;
   }
 
-  /// The ids of the others who have told. Without a majority anybody may be wrong.
+  /// Whether [#suspects] are known to be wrong.
+  boolean isDecided() {
+    return votersAgree() || !majority().isEmpty();
+  }
+
+  /// The ids of the others who have told. Unless the vote [#isDecided], anybody may be wrong.
   List<Long> suspects() {
-    List<Long> right = majority();
+    List<Long> right = votersAgree() ? agreeingWith(effectsOf(voters())) : majority();
     return effects.keySet().stream().filter(id -> !right.contains(id)).sorted().toList();
+  }
+
+  private boolean votersAgree() {
+    return effectsOf(voters()).stream().distinct().count() == 1;
+  }
+
+  private List<Long> voters() {
+    return members.stream().filter(one -> !one.learner()).map(Member::id).toList();
+  }
+
+  private List<Long> effectsOf(List<Long> ids) {
+    return ids.stream().filter(effects::containsKey).map(effects::get).toList();
+  }
+
+  private List<Long> majorityOf(List<Long> counted) {
+    List<Long> told = effectsOf(counted);
+    return agreeingWith(
+        told.stream()
+            .filter(one -> Collections.frequency(told, one) > counted.size() / 2)
+            .toList());
+  }
+
+  private List<Long> agreeingWith(List<Long> right) {
+    return effects.keySet().stream().filter(id -> right.contains(effects.get(id))).toList();
   }
 }

@@ -22,7 +22,8 @@ public final class InitialCheck {
     HashResult own = store.hash(0);
     int different = 0;
     for (PeerHashes.Answer answer : peers.at(own.hashRevision())) {
-      different += isDifferent(id, own, answer) ? 1 : 0;
+      // A learner that differs must not keep a voter from starting. The leader finds it.
+      different += isDifferent(id, own, answer) && !answer.member().learner() ? 1 : 0;
     }
     if (different > 0) {
       return id + " found data inconsistency with peers";

@@ -46,6 +46,10 @@ public final class PeerHashes {
     this.timeoutNanos = timeoutNanos;
   }
 
+  List<Member> members() {
+    return membership.members();
+  }
+
   /// Asks all other members for their hash at `revision`, and waits for them.
   List<Answer> at(long revision) {
     List<CompletableFuture<Answer>> asked = new ArrayList<>();

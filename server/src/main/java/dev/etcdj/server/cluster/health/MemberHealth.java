@@ -2,6 +2,7 @@ package dev.etcdj.server.cluster.health;
 
 import com.google.errorprone.annotations.ThreadSafe;
 import dev.etcdj.server.cluster.health.LocalFaults.Fault;
+import dev.etcdj.server.cluster.health.MemberState.Kind;
 import dev.etcdj.server.consensus.peer.MemberCalls;
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.peer.PeerServer;
@@ -18,6 +19,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +36,9 @@ public final class MemberHealth implements Connections {
 
   /// The time between two periodic checks.
   public static final long PERIOD_NANOS = 500_000_000L;
+
+  /// The priority of a member that leads only if no other can.
+  public static final int TIE_BREAKER = 0;
 
   /// A member without trouble asks the others at every fourth check, and else at each.
   private static final int CHECKS_PER_QUERY = 4;
@@ -72,6 +77,9 @@ public final class MemberHealth implements Connections {
 
   /// The commit index at the check before the last. The raft loop and the event loops read it.
   private volatile long settledIndex;
+
+  /// Set by the thread that closes the member, and read by the peers' event loop.
+  private volatile boolean stopping;
 
   // Owned by the timers.
   private long committedIndex;
@@ -176,6 +184,85 @@ public final class MemberHealth implements Connections {
     return connections.activeSince(id);
   }
 
+  @Override
+  public boolean isReplica(long id) {
+    return kindOf(id) == Kind.REPLICA;
+  }
+
+  @Override
+  public boolean isPlainLearner(long id) {
+    return kindOf(id) != null && !isReplica(id);
+  }
+
+  /// A learner that has run and is down may be a replica, and costs the leader nothing. Other
+  /// programs would refuse an addition beyond their own limit, so no voter may be unknown.
+  @Override
+  public int uncountedLearners() {
+    boolean knowsVoters =
+        calls.otherVoters().stream().allMatch(one -> !one.started() || kindOf(one.id()) != null);
+    return knowsVoters ? replicas(unknown -> !isConnected(unknown)) : 0;
+  }
+
+  /// How many learners may be replicas; 0 if a member is known to run another program.
+  public int possibleReplicas() {
+    return replicas(_ -> true);
+  }
+
+  /// @param isReplica asked of a learner that has started, but has not responded to this member
+  private int replicas(Predicate<Member> isReplica) {
+    int count = 0;
+    for (Member member : calls.membership().members()) {
+      Kind kind = kindOf(member.id());
+      if (kind == Kind.OTHER_PROGRAM) {
+        return 0;
+      }
+      boolean assumed = kind == null && member.started() && isReplica.test(member);
+      count += member.learner() && (kind == Kind.REPLICA || assumed) ? 1 : 0;
+    }
+    return count;
+  }
+
+  /// By the member's last response, however old; null if there was none.
+  private @Nullable Kind kindOf(long id) {
+    if (id == calls.membership().self()) {
+      return ownKind();
+    }
+    PeerStates.Report report = peers.last(id);
+    return report == null ? null : report.state().kind();
+  }
+
+  private Kind ownKind() {
+    return calls.membership().isReplica() ? Kind.REPLICA : Kind.MEMBER;
+  }
+
+  /// Asks a learner that has just started whether it is a replica.
+  public void memberChanged(long id) {
+    Member member = calls.membership().member(id);
+    if (member != null && member.learner() && member.started() && isConnected(member)) {
+      peers.ask(member, verdict.fault().fitness(), settledIndex);
+    }
+  }
+
+  /// Whether `id`, which may be this member, is connected, and not known to be a tie-breaker or
+  /// unable to lead.
+  public boolean isPreferred(long id) {
+    if (id == calls.membership().self()) {
+      return self.priority() > TIE_BREAKER;
+    }
+    PeerStates.Report report = peers.last(id);
+    return activeSince(id) != 0 && (report == null || report.state().priority() > TIE_BREAKER);
+  }
+
+  /// As [#isPreferred(long)], for a voter whose log is nearly complete.
+  public boolean isPreferred(long id, long match) {
+    return match >= settledIndex && isPreferred(id);
+  }
+
+  /// Tells the others from now on that leadership must not be transferred here.
+  public void stopping() {
+    stopping = true;
+  }
+
   /// Returns the voters that are connected, caught up and able to lead: the highest priority first,
   /// so that no second transfer follows, and then the longest log.
   ///
@@ -206,14 +293,15 @@ public final class MemberHealth implements Connections {
 
   private MemberState ownState() {
     Fitness fitness = current().fault().fitness();
-    boolean canLead = fitness == Fitness.HEALTHY && !self.corrupt().getAsBoolean();
+    boolean canLead = fitness == Fitness.HEALTHY && !stopping && !self.corrupt().getAsBoolean();
     return new MemberState(
         fitness,
         faults.appliedIndex.getAsLong(),
         canLead ? self.priority() : MemberState.CANNOT_LEAD,
         faults.disk(),
         faults.space.index().shareBytes(),
-        self.acceptsCheckpoints());
+        self.acceptsCheckpoints(),
+        ownKind());
   }
 
   private void serve(byte[] request, PeerCalls.Answer answer) {
@@ -273,7 +361,8 @@ public final class MemberHealth implements Connections {
             || faults.space.isStuck()
             || faults.diskFault() != null
             || faults.diskWaitNanos() > Math.max(0, faults.electionNanos - PERIOD_NANOS);
-    askOthers(trouble || checks++ % CHECKS_PER_QUERY == 0);
+    boolean seeksSuccessor = self.priority() == TIE_BREAKER && raft.view().isLeader();
+    askOthers(trouble || seeksSuccessor || checks++ % CHECKS_PER_QUERY == 0);
     // Open calls get one period, in which the others can tell that they have the fault too.
     announce(found.shedding().shedsClients() && lastShedding.shedsClients(), found.fault());
     shedForAPeriod = found.shedding() != Shedding.NONE && lastShedding != Shedding.NONE;

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// ```
 /// response = fitness, applied index                               0.4.0 sends only these
-///            priority, longest wait, fault-free time, time with room, index share, checkpoints
+///            priority, longest wait, fault-free time, time with room, index share, checkpoints,
+///            1 for a replica
 /// ```
 ///
 /// Each field has 8 bytes, big-endian. A reader ignores what follows.
@@ -24,7 +25,17 @@ public record MemberState(
     int priority,
     @Nullable Disk disk,
     long indexShareBytes,
-    boolean acceptsCheckpoints) {
+    boolean acceptsCheckpoints,
+    Kind kind) {
+
+  /// What runs there.
+  public enum Kind {
+    /// etcd, or a release before 0.5.0. It applies an added learner by its own `--max-learners`.
+    OTHER_PROGRAM,
+    MEMBER,
+    REPLICA
+  }
+
   /// In place of the priority of a member that is corrupt or cannot serve.
   public static final int CANNOT_LEAD = -1;
 
@@ -32,7 +43,7 @@ public record MemberState(
   static final MemberState ETCD =
       ofOtherProgram(Fitness.HEALTHY, Long.MAX_VALUE, TimingConfig.DEFAULT_LEADER_PRIORITY, null);
 
-  private static final int BYTES = 8 * Long.BYTES;
+  private static final int BYTES = 9 * Long.BYTES;
 
   /// How a member's disks have done lately.
   ///
@@ -43,7 +54,8 @@ public record MemberState(
 
   static MemberState ofOtherProgram(
       Fitness fitness, long appliedIndex, int priority, @Nullable Disk disk) {
-    return new MemberState(fitness, appliedIndex, priority, disk, Long.MAX_VALUE, false);
+    return new MemberState(
+        fitness, appliedIndex, priority, disk, Long.MAX_VALUE, false, Kind.OTHER_PROGRAM);
   }
 
   /// Returns null if the response lacks a field.
@@ -57,7 +69,8 @@ public record MemberState(
         (int) in.getLong(),
         new Disk(in.getLong(), in.getLong(), in.getLong()),
         in.getLong(),
-        in.getLong() == 1);
+        in.getLong() == 1,
+        in.getLong() == 1 ? Kind.REPLICA : Kind.MEMBER);
   }
 
   byte[] encode() {
@@ -71,6 +84,7 @@ public record MemberState(
         .putLong(own.roomNanos())
         .putLong(indexShareBytes)
         .putLong(acceptsCheckpoints ? 1 : 0)
+        .putLong(kind == Kind.REPLICA ? 1 : 0)
         .array();
   }
 
@@ -81,6 +95,6 @@ public record MemberState(
 
   MemberState with(Fitness other) {
     return new MemberState(
-        other, appliedIndex, priority, disk, indexShareBytes, acceptsCheckpoints);
+        other, appliedIndex, priority, disk, indexShareBytes, acceptsCheckpoints, kind);
   }
 }

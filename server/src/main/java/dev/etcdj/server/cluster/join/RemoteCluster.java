@@ -7,6 +7,7 @@ import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.consensus.peer.PeerClient;
 import dev.etcdj.server.consensus.peer.PeerIdentity;
+import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.MemberStorage;
@@ -48,7 +49,7 @@ public record RemoteCluster(PeerClient client) implements MemberStorage.Joining 
   /// The version of a new cluster of any release until its leader has reached all members.
   private static final ReleaseNumber PROVISIONAL = new ReleaseNumber(3, 0);
 
-  private record Answer(long clusterId, List<Member> members) {}
+  private record Answer(long clusterId, List<Member> members, int replicas) {}
 
   /// A member's own version and its cluster version. A version that it omits is null.
   private record PeerVersions(
@@ -99,7 +100,7 @@ public record RemoteCluster(PeerClient client) implements MemberStorage.Joining 
       self = member.id() == listed.self() ? remote.id() : self;
     }
     requireCompatible(known, self);
-    MemberStorage.requireFewLearners(known, config);
+    MemberStorage.requireFewLearners(known, answer.replicas(), config);
     known.sort(Comparator.comparing(Member::id, Long::compareUnsigned));
     return new InitialCluster(self, answer.clusterId(), List.copyOf(known));
   }
@@ -260,7 +261,9 @@ public record RemoteCluster(PeerClient client) implements MemberStorage.Joining 
         String clusterId = response.headers().get(PeerIdentity.CLUSTER_ID);
         if (response.status() == 200 && clusterId != null) {
           return new Answer(
-              Long.parseUnsignedLong(clusterId, 16), MemberJson.decodeList(response.body()));
+              Long.parseUnsignedLong(clusterId, 16),
+              MemberJson.decodeList(response.body()),
+              response.headers().getInt(PeerServer.REPLICAS, 0));
         }
         error = "status " + response.status() + " is not the response of a peer port";
       } catch (CompletionException | IllegalArgumentException e) {

@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
 /// and its successor has been connected for as long. Each pause of a member is twice as long as the
 /// one before, so that a preferred member which comes and goes does ever less harm.
 ///
-/// Elections know nothing of priorities, so no promise of raft depends on them.
+/// A member with the lowest priority has [TieBreaker] in place of this.
 public final class LeaderPriority {
   static final long FIRST_PAUSE_NANOS = 10_000_000_000L;
   static final long LONGEST_PAUSE_NANOS = 64 * FIRST_PAUSE_NANOS;

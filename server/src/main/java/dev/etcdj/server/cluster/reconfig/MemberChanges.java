@@ -68,11 +68,20 @@ public final class MemberChanges {
   /// @throws EtcdException when that might cost the majority
   public Proposal add(List<String> urls, boolean learner, ProposalCallback callback) {
     require(guard.refusalToAdd(learner));
+    return add(urls, learner, guard.connections().learnerLimit(maxLearners), callback);
+  }
+
+  /// Adds a learner that its caller starts as a replica, without the checks of [#add].
+  public Proposal addReplica(List<String> urls, ProposalCallback callback) {
+    return add(urls, true, Integer.MAX_VALUE, callback);
+  }
+
+  private Proposal add(List<String> urls, boolean learner, int limit, ProposalCallback callback) {
     long id = MemberIds.member(urls, Long.toString(wallClock.instant().getEpochSecond()));
     return propose(
         learner ? Kind.ADD_LEARNER_NODE : Kind.ADD_NODE,
         id,
-        MemberJson.encodeAddition(new Member(id, "", urls, List.of(), learner), maxLearners),
+        MemberJson.encodeAddition(new Member(id, "", urls, List.of(), learner), limit),
         callback);
   }
 

@@ -3,7 +3,10 @@ package dev.etcdj.server.cluster.reconfig;
 import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.consensus.raftnode.RaftView;
+import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.Membership;
+import java.util.Comparator;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
 /// Has another member lead before the leader is removed. A leader that removes itself ends soon
@@ -15,22 +18,26 @@ public final class Succession {
 
   private final RaftHandle raft;
   private final Membership membership;
+  private final LongPredicate preferred;
   private final Timers timers;
   private final LongSupplier appliedTerm;
   private final long patienceNanos;
   private final LongSupplier nanoClock;
 
+  /// @param preferred whether a member is connected and no tie-breaker
   /// @param appliedTerm of the entry that this member has applied last
   /// @param patienceNanos after which the leader is removed all the same
   public Succession(
       RaftHandle raft,
       Membership membership,
+      LongPredicate preferred,
       Timers timers,
       LongSupplier appliedTerm,
       long patienceNanos,
       LongSupplier nanoClock) {
     this.raft = raft;
     this.membership = membership;
+    this.preferred = preferred;
     this.timers = timers;
     this.appliedTerm = appliedTerm;
     this.patienceNanos = patienceNanos;
@@ -47,9 +54,20 @@ public final class Succession {
     if (view.isLeader()) {
       var _ = raft.transferLeadership();
     } else {
-      raft.transferLeader(membership.self());
+      raft.transferLeader(successorOf(id));
     }
     look(id, nanoClock.getAsLong() + patienceNanos, then);
+  }
+
+  /// This member, unless it is a replica or a tie-breaker and another voter is better.
+  private long successorOf(long leader) {
+    return membership.members().stream()
+        .filter(member -> !member.learner() && member.id() != leader)
+        .map(Member::id)
+        .max(
+            Comparator.<Long, Boolean>comparing(preferred::test)
+                .thenComparing(id -> id == membership.self()))
+        .orElse(membership.self());
   }
 
   /// A change that reaches etcd's member before it has applied the first entry of its term is lost

@@ -92,11 +92,17 @@ final class ClusteringFlags {
                   + " machines that can be suspended. Also named --experimental-enable-lease-read.",
               (all, v) -> all.timing(c -> c.leaseRead(v))),
           Setting.of(
+              "replica",
+              BOOL,
+              "false",
+              "Serve clients as a follower does while this member is a learner.",
+              (all, v) -> all.cluster(c -> c.replica(v))),
+          Setting.of(
               "leader-priority",
               INT,
               "50",
               "From 0 to 100: leadership moves to the healthy member with the highest"
-                  + " priority.",
+                  + " priority. With 0, a member leads only if no other can.",
               (all, v) -> all.timing(c -> c.leaderPriority(v))),
           Setting.of(
               "leader-fsync-limit",

@@ -203,7 +203,7 @@ final class OperationFlags {
               "max-learners",
               INT,
               "1",
-              "Maximum number of learners in the cluster. The member that is asked to add one decides.",
+              "Maximum number of learners in the cluster, replicas aside. The member that is asked to add one decides.",
               (all, v) -> all.cluster(c -> c.maxLearners(v))),
           Setting.of(
               "downgrade-check-time",

@@ -21,10 +21,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
 
 /// The peer port: raft traffic, the member list and the version, and what other packages add
 /// (CLUS-114). One per member, on all its peer URLs.
 public final class PeerServer implements AutoCloseable {
+  /// The header of `/members` that tells how many learners do not count against `--max-learners`.
+  public static final String REPLICAS = "X-Etcdj-Replicas";
+
   static final String PROTOBUF = "application/protobuf";
   static final int MAX_ANSWER_BYTES = 100 << 20;
 
@@ -35,6 +39,9 @@ public final class PeerServer implements AutoCloseable {
   private final long readTimeoutNanos;
   private final Router router = new Router();
   private final List<Listener> listeners = new ArrayList<>();
+
+  // Set before the server listens.
+  private IntSupplier replicas = () -> 0;
 
   /// @param limit of the connections on all URLs together
   /// @param transport takes over the streams that peers open
@@ -53,9 +60,17 @@ public final class PeerServer implements AutoCloseable {
     addHandler(
         "GET",
         "/members",
-        call ->
-            CompletableFuture.completedFuture(
-                members(membership.members()).with(PeerIdentity.CLUSTER_ID, cluster)));
+        call -> {
+          HttpReply reply = members(membership.members()).with(PeerIdentity.CLUSTER_ID, cluster);
+          int count = replicas.getAsInt();
+          return CompletableFuture.completedFuture(
+              count == 0 ? reply : reply.with(REPLICAS, Integer.toString(count)));
+        });
+  }
+
+  /// Sets the source of [#REPLICAS].
+  public void countReplicasBy(IntSupplier count) {
+    replicas = count;
   }
 
   /// Serves one more path, with bodies of up to 64 KiB (LIM-65). The handler runs on an event loop

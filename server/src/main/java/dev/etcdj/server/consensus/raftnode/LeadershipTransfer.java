@@ -86,7 +86,7 @@ final class LeadershipTransfer {
 
   /// The voter that can take over soonest: one that answers, then the one with the longest log,
   /// then the one whose connection is the oldest, as etcd does (MAINT-80). 0 when none is
-  /// connected. A voter that cannot serve is the last choice.
+  /// connected. A voter that cannot serve is the last choice, and a tie-breaker the one before.
   private long bestPlaced(Status status) {
     return status.progress().entrySet().stream()
         .filter(follower -> follower.getKey() != status.id())
@@ -96,6 +96,8 @@ final class LeadershipTransfer {
             Comparator.<Map.Entry<Long, Status.ProgressView>, Boolean>comparing(
                     follower -> !events.canServe(follower.getKey()))
                 .thenComparing(follower -> !follower.getValue().recentActive())
+                .thenComparing(
+                    follower -> !events.isPreferred(follower.getKey(), follower.getValue().match()))
                 .thenComparing(follower -> -follower.getValue().match())
                 .thenComparing(follower -> peers.activeSince(follower.getKey())))
         .map(Map.Entry::getKey)

@@ -23,6 +23,11 @@ public interface RaftEvents {
     return true;
   }
 
+  /// Whether member `id` is nearly caught up and no tie-breaker, for the choice of a successor.
+  default boolean isPreferred(long id, long match) {
+    return true;
+  }
+
   /// The leader of `term` has told this member to campaign.
   default void askedToLead(long term) {}
 

@@ -51,6 +51,11 @@ final class CoreRaftEvents implements RaftEvents {
   }
 
   @Override
+  public boolean isPreferred(long id, long match) {
+    return health.get().isPreferred(id, match);
+  }
+
+  @Override
   public void askedToLead(long term) {
     machine.get().lessor().expectTimesOf(term);
   }

@@ -1,6 +1,5 @@
 package dev.etcdj.server.member.core;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
@@ -20,12 +19,15 @@ import dev.etcdj.server.cluster.capacity.ClusterWatchBacklog;
 import dev.etcdj.server.cluster.capacity.IndexShares;
 import dev.etcdj.server.cluster.corruption.CorruptAlarm;
 import dev.etcdj.server.cluster.corruption.EffectCheck;
+import dev.etcdj.server.cluster.corruption.ReplicaAlarm;
 import dev.etcdj.server.cluster.corruption.RollbackCheck;
 import dev.etcdj.server.cluster.health.LocalFaults;
 import dev.etcdj.server.cluster.health.MemberHealth;
+import dev.etcdj.server.cluster.health.ReplicaLag;
 import dev.etcdj.server.cluster.health.SlowSyncs;
 import dev.etcdj.server.cluster.leadership.DiskHandOver;
 import dev.etcdj.server.cluster.leadership.LeaderPriority;
+import dev.etcdj.server.cluster.leadership.TieBreaker;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.consensus.peer.MemberCalls;
@@ -43,7 +45,6 @@ import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.snapshot.EntryFile;
 import dev.etcdj.server.durable.snapshot.StoreInstaller;
 import dev.etcdj.server.membership.MemberReplacedException;
-import dev.etcdj.server.membership.PeerDirectory;
 import dev.etcdj.server.statemachine.apply.ApplyLoop;
 import dev.etcdj.server.statemachine.apply.ApplyTask;
 import dev.etcdj.server.statemachine.apply.SnapshotInstaller;
@@ -85,7 +86,7 @@ public final class MemberCore implements AutoCloseable {
   private final long forcedIndex;
 
   private final WatchHub watches;
-  private final Directory directory;
+  private final CoreDirectory directory;
   private final WalWriter walWriter;
   private final CatchUpLog catchUpLog;
   private final CoreRaftEvents events;
@@ -99,6 +100,8 @@ public final class MemberCore implements AutoCloseable {
   private final EffectCheck effects;
   private final RollbackCheck rollbacks;
   private final IndexShares indexShares;
+  private final ReplicaAlarm alarm;
+  private final ReplicaLag lag;
 
   /// What a core takes from outside instead of from the JVM.
   ///
@@ -149,7 +152,7 @@ public final class MemberCore implements AutoCloseable {
     LongSupplier clock = seams.nanoClock();
 
     this.watches = new WatchHub(watchOptions(), clock, seams.randomInt(), wakeups.watch());
-    this.directory = new Directory();
+    this.directory = new CoreDirectory(seams.peers(), this::membership, this::health, listener);
     SlowSyncs syncs =
         new SlowSyncs(
             config.timing().leaderFsyncLimitNanos(), listener.walMetrics(), clock.getAsLong());
@@ -194,6 +197,7 @@ public final class MemberCore implements AutoCloseable {
                 machine.proposer()::applyNanosPerEntry, watches::revision, watchBacklog::report),
             new Admission.Clock(clock, machine.timers()::after));
     int priority = config.timing().leaderPriority();
+    MemberCalls calls = new MemberCalls(membership(), seams.calls());
     this.health =
         new MemberHealth(
             new LocalFaults(
@@ -209,11 +213,16 @@ public final class MemberCore implements AutoCloseable {
                 config.features().has(Feature.LEASE_CHECKPOINT),
                 () -> stores.alarms().isActive(self, AlarmType.CORRUPT)),
             raft,
-            new MemberCalls(membership(), seams.calls()),
+            calls,
             seams.peers()::activeSince,
             clock);
     health.afterEachCheck(new DiskHandOver(health, raft, clock)::look);
-    health.afterEachCheck(new LeaderPriority(priority, health, raft, clock)::look);
+    health.afterEachCheck(
+        priority == MemberHealth.TIE_BREAKER
+            ? new TieBreaker(health, raft, clock)::look
+            : new LeaderPriority(priority, health, raft, clock)::look);
+    this.lag = new ReplicaLag(membership(), machine.reads(), clock);
+    this.alarm = new ReplicaAlarm(calls, new CorruptAlarm(machine.proposer()));
 
     // What only a leader does, or a member that lives.
     this.leaseTasks = new LeaseTasks(config, raft, machine, seams.calls(), health.peers(), clock);
@@ -226,7 +235,7 @@ public final class MemberCore implements AutoCloseable {
             machine.state().alarms(),
             seams.calls(),
             clock,
-            new CorruptAlarm(machine.proposer()));
+            alarm);
     this.rollbacks =
         new RollbackCheck(
             membership(),
@@ -307,6 +316,7 @@ public final class MemberCore implements AutoCloseable {
   }
 
   private RaftConfig raftConfig(long self) {
+    boolean breaksTies = config.timing().leaderPriority() == MemberHealth.TIE_BREAKER;
     return RaftConfig.builder(self, catchUpLog, new RaftpbConfChangeCodec(), seams.randomInt())
         .applied(storage.log().applied())
         .trace(seams.trace())
@@ -314,6 +324,9 @@ public final class MemberCore implements AutoCloseable {
         .maxSizePerMessage(limits.raft().messageBytes())
         .maxInflight(limits.raft().inflightMessages(), limits.raft().inflightBytes())
         .preVote(config.timing().preVote())
+        .candidacy(
+            new RaftConfig.Candidacy(
+                config.cluster().replica(), id -> breaksTies && health().isPreferred(id)))
         .lease(ReadLeases.of(config.timing(), seams.nanoClock(), storage.bootstrap() != null))
         .build();
   }
@@ -381,6 +394,7 @@ public final class MemberCore implements AutoCloseable {
     rollbacks.start(machine.timers(), listener::failed);
     indexShares.start(machine.timers());
     health.start(machine.timers());
+    lag.start(machine.timers());
     if (config.timing().initialElectionTickAdvance()) {
       new FirstElection(
               raft,
@@ -455,6 +469,7 @@ public final class MemberCore implements AutoCloseable {
     leaseTasks.addPeerRoutes(routes);
     routes.accept(EffectCheck.PATH, effects::serve);
     routes.accept(RollbackCheck.PATH, rollbacks::serve);
+    routes.accept(ReplicaAlarm.PATH, alarm.route(listener::failed));
     health.addPeerRoutes(routes);
     watchBacklog.serve(routes, admission.window()::report);
   }
@@ -506,7 +521,8 @@ public final class MemberCore implements AutoCloseable {
         effects::comparedTotal,
         effects::differencesTotal,
         events::transfers,
-        leaseTasks.expirer::expiredTotal);
+        leaseTasks.expirer::expiredTotal,
+        lag::nanos);
   }
 
   /// The consensus half of the core.
@@ -560,37 +576,5 @@ public final class MemberCore implements AutoCloseable {
     catchUpLog.close();
     machine.state().kv().close();
     storage.backend().close();
-  }
-
-  /// Nobody is talked to before everything stands. Its lock is held by nobody who waits: a member
-  /// that joins applies its first entries while [#start] runs, and what they change must neither be
-  /// missed nor undone.
-  private final class Directory implements PeerDirectory {
-    @GuardedBy("this")
-    private boolean isOpen;
-
-    synchronized void open() {
-      isOpen = true;
-      membership().members().forEach(member -> memberAt(member.id(), member.peerUrls()));
-      if (membership().isRemoved(membership().self())) {
-        listener.removed();
-      }
-    }
-
-    @Override
-    public synchronized void memberAt(long id, List<String> peerUrls) {
-      if (isOpen) {
-        seams.peers().addPeer(id, peerUrls);
-      }
-    }
-
-    @Override
-    public synchronized void memberRemoved(long id) {
-      if (isOpen && id == membership().self()) {
-        listener.removed();
-      } else if (isOpen) {
-        seams.peers().removePeer(id);
-      }
-    }
   }
 }

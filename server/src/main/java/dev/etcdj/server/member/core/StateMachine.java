@@ -129,6 +129,9 @@ public final class StateMachine implements RaftEvents {
             identity.cluster(),
             config.cluster().maxLearners(),
             others.directory());
+    if (config.cluster().replica()) {
+      membership.serveAsReplica();
+    }
     this.state =
         new ReplicatedState(
             storage.backend(),

@@ -4,11 +4,12 @@ import dev.etcdj.server.consensus.raftnode.TransferReason;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 
-/// The running totals of a core's periodic tasks. Any thread may read them.
+/// The figures of a core's periodic tasks. Any thread may read them.
 ///
 /// @param transfers leadership transfers that this member has made, by reason
 public record TaskCounters(
     LongSupplier effectsCompared,
     LongSupplier effectsDifferent,
     ToLongFunction<TransferReason.Kind> transfers,
-    LongSupplier leasesExpired) {}
+    LongSupplier leasesExpired,
+    LongSupplier replicaLagNanos) {}

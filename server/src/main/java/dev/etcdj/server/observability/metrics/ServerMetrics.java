@@ -9,6 +9,11 @@ public final class ServerMetrics {
   public final Gauge isLeader;
   /// 1 while this member is a learner.
   public final Gauge isLearner;
+
+  public final Gauge isReplica;
+
+  /// Seconds.
+  public final Gauge replicaLag;
   /// Leader changes this member saw since start.
   public final Counter leaderChangesSeen;
   /// Heartbeats the leader sent late.
@@ -104,6 +109,15 @@ public final class ServerMetrics {
         registry.gauge(
             "etcd_server_is_learner",
             "Whether or not this member is a learner. 1 if is, 0 otherwise.");
+    isReplica =
+        registry.gauge(
+            "etcdj_server_is_replica",
+            "1 if this member is a learner with --replica, 0 otherwise.");
+    replicaLag =
+        registry.gauge(
+            "etcdj_server_replica_lag_seconds",
+            "The time that a replica needs to learn and apply what is committed. It keeps growing"
+                + " while the replica is cut off, and is 0 on other members.");
     learnerPromotions =
         registry.counter(
             "etcd_server_learner_promote_successes",

@@ -88,7 +88,12 @@ public final class StoreSpace {
 
   /// Whether something of `cost` bytes fits into the quota, and into the index. What is committed
   /// is asked this alone (KV-122): it will be written when there is room.
+  ///
+  /// A replica leaves this to the voters, because its alarm would stop them.
   public boolean fitsQuota(long cost) {
+    if (state.membership().isReplica()) {
+      return true;
+    }
     boolean fits = quotaBytes < 0 || state.backend().sizeInUseBytes() + cost < quotaBytes;
     return cost == 0 || (fits && index.shortage() != Shortage.SHARED);
   }

@@ -59,6 +59,9 @@ public final class ClusterMembership implements Membership, StatePart {
   /// As the records say. Every request asks.
   private volatile boolean learner;
 
+  // Set before any other thread runs.
+  private boolean wantsReplica;
+
   /// Knows of nobody until it is loaded.
   ///
   /// @param fallbackMaxLearners the limit for an entry that carries none. Its proposer was etcd or
@@ -71,6 +74,11 @@ public final class ClusterMembership implements Membership, StatePart {
     this.fallbackMaxLearners = fallbackMaxLearners;
     this.directory = directory;
     this.records = new Records(new TreeMap<>(Long::compareUnsigned), Set.of(), null);
+  }
+
+  /// Makes this member a replica for as long as it is no voter. No entry is applied differently.
+  public void serveAsReplica() {
+    wantsReplica = true;
   }
 
   /// As in [StatePart] (RAFT-155).
@@ -153,6 +161,12 @@ public final class ClusterMembership implements Membership, StatePart {
   @Override
   public boolean isLearner() {
     return learner;
+  }
+
+  /// A member that joins replays the log before it finds itself in the records.
+  @Override
+  public boolean isReplica() {
+    return wantsReplica && (learner || member(self) == null);
   }
 
   @Override

@@ -25,7 +25,7 @@ public interface HealthProbe {
   /// Whether a leader is known.
   boolean hasLeader();
 
-  /// Whether this member is a learner.
+  /// Whether this member is a learner, and no replica.
   boolean isLearner();
 
   /// Reads at most one key; fails with what the read fails with.

@@ -24,6 +24,8 @@ class ClusterWatchBacklogTest {
       List.of(
           new Backlog(ByteString.copyFromUtf8("/a/"), 9, 3), new Backlog(ByteString.EMPTY, 4, 1));
 
+  private static final long REPLICA = 4;
+
   private record Call(String path, byte[] body, PeerCalls.Answer answer) {}
 
   private final Queue<Call> calls = new ArrayDeque<>();
@@ -49,6 +51,11 @@ class ClusterWatchBacklogTest {
 
     private static Member voter(long id) {
       return new Member(id, "m" + id, List.of("http://m" + id + ":2380"), List.of(), false);
+    }
+
+    @Override
+    public boolean isReplica() {
+      return self == REPLICA;
     }
 
     @Override
@@ -95,6 +102,12 @@ class ClusterWatchBacklogTest {
     assertEquals(Map.of(1L, BACKLOGS), received);
     assertEquals(200, deliver());
     assertEquals(Map.of(1L, List.of()), received);
+    assertEquals(0, calls.size());
+  }
+
+  @Test
+  void aReplicaSlowsNoOtherMember() {
+    member(7, REPLICA).report(BACKLOGS);
     assertEquals(0, calls.size());
   }
 

@@ -57,7 +57,7 @@ class IndexSharesTest {
       new IndexShares(machine.space.index(), machine.membership, health.peers());
 
   private static Consumer<PeerCalls.Answer> share(long bytes) {
-    return answer -> answer.done(200, ByteBuffer.allocate(64).putLong(48, bytes).array());
+    return answer -> answer.done(200, ByteBuffer.allocate(72).putLong(48, bytes).array());
   }
 
   @BeforeEach

@@ -33,9 +33,23 @@ class EffectVoteTest {
   }
 
   @Test
-  void aLearnerThatTellsCounts() {
+  void aLearnerBreaksATieBetweenVoters() {
     assertEquals(List.of(1L), vote(2, 1, Map.of(1L, B, 2L, A, 3L, A)).suspects());
-    assertEquals(List.of(), vote(1, 1, Map.of(1L, A, 2L, B)).majority());
+  }
+
+  @Test
+  void learnersNeverOutvoteVotersThatAgree() {
+    for (int voters : new int[] {1, 3}) {
+      EffectVote vote = vote(voters, 5, Map.of(1L, A, 4L, B, 5L, B, 6L, B));
+      assertTrue(vote.isDecided());
+      assertEquals(List.of(4L, 5L, 6L), vote.suspects());
+    }
+  }
+
+  @Test
+  void norAMajorityOfTheVoters() {
+    EffectVote vote = vote(3, 2, Map.of(1L, A, 2L, A, 3L, B, 4L, B, 5L, B));
+    assertEquals(List.of(3L, 4L, 5L), vote.suspects());
   }
 
   @Test

@@ -36,6 +36,29 @@ class MemberHealthTest {
     return voters.stream().filter(node -> node.health.shedsClients()).map(node -> node.id).toList();
   }
 
+  /// Such a member would refuse, by its own limit, an addition that the others apply.
+  @Test
+  void noLearnerIsLeftUncountedBesideAnotherProgram() {
+    for (Program program :
+        List.of(Program.CURRENT, Program.RELEASE_4, Program.ETCD, Program.DOWN)) {
+      HealthCluster mixed = new HealthCluster();
+      mixed.node(2).program = program;
+      mixed.node(4).program = Program.DOWN;
+      mixed.pass(1);
+      int expected = program == Program.CURRENT ? 2 : 1;
+      assertEquals(expected, mixed.node(1).health.learnerLimit(1), program.name());
+    }
+  }
+
+  @Test
+  void aPlainLearnerCountsAgainstTheLimit() {
+    HealthCluster plain = new HealthCluster();
+    assertFalse(plain.node(1).health.isPlainLearner(4), "it may still turn out to be a replica");
+    plain.pass(1);
+    assertTrue(plain.node(1).health.isPlainLearner(4));
+    assertEquals(1, plain.node(1).health.learnerLimit(1));
+  }
+
   @Test
   void healthyMembersAskEachOtherEveryTwoSeconds() {
     cluster.calls = 0;

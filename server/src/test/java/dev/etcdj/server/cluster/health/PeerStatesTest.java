@@ -57,7 +57,9 @@ class PeerStatesTest {
 
   @Test
   void fieldsOfALaterReleaseAreIgnored() {
-    var state = new MemberState(Fitness.FULL, 1, 2, new MemberState.Disk(3, 4, 5), 6, true);
+    var state =
+        new MemberState(
+            Fitness.FULL, 1, 2, new MemberState.Disk(3, 4, 5), 6, true, MemberState.Kind.REPLICA);
     assertEquals(state, MemberState.decode(ByteBuffer.wrap(Arrays.copyOf(state.encode(), 99))));
   }
 

@@ -1,6 +1,7 @@
 package dev.etcdj.server.cluster.reconfig;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import dev.etcdj.server.statemachine.apply.Machine;
 import dev.etcdj.server.statemachine.apply.ScriptedRaft;
@@ -16,10 +17,12 @@ class SuccessionTest {
   private final Machine machine = new Machine().bootstrap();
   private final List<String> told = new ArrayList<>();
   private long appliedTerm = 1;
+  private long tieBreaker;
   private final Succession succession =
       new Succession(
           machine.raft,
           machine.membership,
+          id -> id != tieBreaker,
           machine.timers,
           () -> appliedTerm,
           PATIENCE_NANOS,
@@ -75,6 +78,17 @@ class SuccessionTest {
     appliedTerm = 3;
     machine.advance(Machine.SECOND / 10);
     assertEquals(List.of("removed under " + ScriptedRaft.SELF), told);
+  }
+
+  @Test
+  void aTieBreakerAsksThatAnotherVoterLeads() {
+    addAnother();
+    tieBreaker = ScriptedRaft.SELF;
+    machine.raft.follow(OTHER, 2);
+    remove(OTHER);
+    assertNotEquals(ScriptedRaft.SELF, machine.raft.transferee);
+    assertEquals(
+        List.of("http://a:1"), machine.membership.member(machine.raft.transferee).peerUrls());
   }
 
   @Test

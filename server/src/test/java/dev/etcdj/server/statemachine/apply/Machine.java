@@ -202,7 +202,8 @@ public final class Machine {
   public MemberChanges memberChanges(boolean strict, Connections others) {
     return new MemberChanges(
         new QuorumGuard(strict, membership, others, nanos::get),
-        new Succession(raft, membership, timers, applier::appliedTerm, 2 * SECOND, nanos::get),
+        new Succession(
+            raft, membership, _ -> true, timers, applier::appliedTerm, 2 * SECOND, nanos::get),
         proposer,
         committedWait,
         new PromotionForwarder(

@@ -124,6 +124,11 @@ final class Replacement {
   }
 
   private MemberChanges changes(Member at) {
+    return changes(at, strict);
+  }
+
+  static MemberChanges changes(Member at, boolean strict) {
+    World world = at.world();
     var core = at.core();
     PromotionForwarder.Post nobody = (_, _, _, _, _) -> {};
     return new MemberChanges(
@@ -131,6 +136,7 @@ final class Replacement {
         new Succession(
             core.raft(),
             core.machine().membership(),
+            core.health()::isPreferred,
             core.machine().timers(),
             core.machine().applier()::appliedTerm,
             2_000 * MILLI,

@@ -40,7 +40,7 @@ public final class StatusReporter {
             .setRaftIndex(view.committed())
             .setRaftTerm(context.state().applier().headerTerm())
             .setRaftAppliedIndex(context.state().applier().appliedIndex())
-            .setIsLearner(isLearner())
+            .setIsLearner(context.membership().isLearner())
             .setStorageVersion(storageVersion())
             .setDbSizeQuota(quotaBytes())
             .setDowngradeInfo(downgrade());
@@ -104,8 +104,8 @@ public final class StatusReporter {
     return context.raft().view().hasLeader();
   }
 
-  public boolean isLearner() {
-    return context.membership().isLearner();
+  public boolean isPlainLearner() {
+    return context.membership().isPlainLearner();
   }
 
   /// Completes when a linearizable read would be answered, exceptionally with the error it would
