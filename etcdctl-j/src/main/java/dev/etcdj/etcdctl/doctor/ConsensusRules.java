@@ -13,6 +13,11 @@ import java.util.stream.Collectors;
 
 /// Finds members that have no leader, commit nothing or lag.
 final class ConsensusRules {
+  static final String REPLICA_LAG = "etcdj_server_replica_lag_seconds";
+
+  /// As the alert `etcdjReplicaLags`.
+  private static final double MAX_REPLICA_LAG_SECONDS = 10;
+
   static final String TRANSFERS = "etcdj_server_leadership_hand_overs_total";
 
   /// A member lags if it lacks entries that the leader had applied at least this long before.
@@ -42,7 +47,10 @@ final class ConsensusRules {
       transfer(member).ifPresent(findings::add);
       // A member that has just started is expected to catch up.
       if (member.hasStatus() && member.first().hasLeader() && member.last().hasLeader()) {
-        leader.flatMap(known -> lagging(member, known)).ifPresent(findings::add);
+        leader
+            .flatMap(known -> lagging(member, known))
+            .or(() -> laggingReplica(member))
+            .ifPresent(findings::add);
       }
     }
     return findings;
@@ -225,5 +233,20 @@ final class ConsensusRules {
                 .formatted(member.name(), Units.seconds(lagMillis / 1e3)),
             evidence,
             next.top("if LAG does not shrink, give the member a faster network, disk or CPU")));
+  }
+
+  /// A replica measures its own lag, so this needs no response from the leader.
+  private Optional<Finding> laggingReplica(MemberCheckup member) {
+    double seconds = member.metric(REPLICA_LAG);
+    return Finding.ifAny(
+        Severity.WARNING,
+        Kind.LAGGING,
+        member.name(),
+        "The replica %s lags by %s.".formatted(member.name(), Units.seconds(seconds)),
+        seconds > MAX_REPLICA_LAG_SECONDS
+            ? List.of(
+                "Its linearizable reads wait for that long, and a takeover would lose as much.")
+            : List.of(),
+        next.top("if LAG does not shrink, give the member a faster network, disk or CPU"));
   }
 }

@@ -13,7 +13,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Says what the rules could not judge, so that their silence is not mistaken for health.
+/// Says what the rules could not judge, so that their silence is not mistaken for health. It
+/// also names the replicas.
 final class Notes {
   /// What cannot be checked without each detail.
   private static final List<Map.Entry<Detail<?>, String>> SUBJECTS =
@@ -58,6 +59,10 @@ final class Notes {
   private static List<String> about(MemberCheckup member) {
     List<String> notes = new ArrayList<>();
     String name = member.name();
+    if (member.metric("etcdj_server_is_replica") > 0) {
+      String lag = Units.seconds(member.metric(ConsensusRules.REPLICA_LAG));
+      notes.add("%s is a replica, and lags by %s.".formatted(name, lag));
+    }
     if (member.last().hasMetrics() && !member.hasChanges()) {
       notes.add(
           "Rates and latencies are not known for "

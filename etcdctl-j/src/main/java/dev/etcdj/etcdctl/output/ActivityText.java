@@ -110,7 +110,7 @@ public final class ActivityText {
 
   private static String role(MemberActivity member, long leader) {
     if (member.reading().member().isLearner()) {
-      return "learner";
+      return member.reading().isReplica() ? "replica" : "learner";
     }
     if (member.reading().member().id() == leader) {
       return "leader";

@@ -29,7 +29,12 @@ public record ClusterReading(
       String endpoint,
       @Nullable StatusResponse status,
       MetricsPage metrics,
-      String problem) {}
+      String problem) {
+    /// Whether its metrics say that it runs with `--replica`.
+    public boolean isReplica() {
+      return metrics.sum("etcdj_server_is_replica") > 0;
+    }
+  }
 
   /// The metrics that the member had then; null: it was not there.
   @Nullable MetricsPage metrics(long id) {

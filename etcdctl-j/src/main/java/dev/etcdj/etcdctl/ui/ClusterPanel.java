@@ -179,7 +179,7 @@ final class ClusterPanel {
 
   private static String role(MemberActivity member, ClusterActivity activity) {
     if (member.reading().member().isLearner()) {
-      return "learner";
+      return member.reading().isReplica() ? "replica" : "learner";
     }
     if (member.reading().status() == null) {
       return "unknown";

@@ -62,6 +62,8 @@ class AlertFindingsTest {
           new Case(Kind.STALLED_WAL, m -> m.metric("etcdj_disk_wal_stall_seconds", 76));
       // The leader raises this alarm for a difference that it counts.
       case "etcdjMembersDiffer" -> new Case(Kind.CORRUPT, m -> m.last.errors.add("alarm:CORRUPT"));
+      case "etcdjReplicaLags" ->
+          new Case(Kind.LAGGING, m -> m.metric("etcdj_server_replica_lag_seconds", 11));
       case "etcdjBackupOld" ->
           new Case(Kind.BACKUP_STALE, m -> DoctorTest.backup(m, "waiting", 800, 61));
       case "etcdjBackupDamaged" -> rise(Kind.BACKUP_DAMAGED, "etcdj_backup_breaks_total", 1);
