@@ -33,7 +33,7 @@ final class Durability {
   /// @param members at the beginning; while one is replaced there may be one less
   Durability(World world, int members, int places) {
     this.world = world;
-    this.members = places > members ? members - 1 : members;
+    this.members = world.scenario().replaces() ? members - 1 : members;
     this.exempt = new boolean[places + 1];
     this.attested = new Attested[places + 1];
     this.stable = new long[places + 1];
@@ -102,13 +102,17 @@ final class Durability {
     }
     int copies = 0;
     for (int i = 1; i < stable.length; i++) {
-      copies += stable[i] >= committed ? 1 : 0;
+      copies += counts(i) && stable[i] >= committed ? 1 : 0;
     }
     require(copies, committed, "have it in their stable log");
     if (committed % AUDIT_EVERY == 0) {
       audit(committed);
     }
     audited = committed;
+  }
+
+  private boolean counts(int number) {
+    return !world.scenario().isReplica(number);
   }
 
   private void require(int copies, long committed, String how) {
@@ -123,7 +127,7 @@ final class Durability {
     world.stats().audits++;
     int copies = 0;
     for (int i = 1; i <= world.memberCount(); i++) {
-      copies += exempt[i] || durable(world.memberNumber(i)) >= committed ? 1 : 0;
+      copies += counts(i) && (exempt[i] || durable(world.memberNumber(i)) >= committed) ? 1 : 0;
     }
     require(copies, committed, "would find it again");
   }

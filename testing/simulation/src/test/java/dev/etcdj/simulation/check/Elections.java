@@ -63,10 +63,18 @@ final class Elections {
     silentTicks[member.number()] = 0;
   }
 
-  /// Counts the ticks in which a leader hears from nobody (thesis §6.2).
+  /// Counts the ticks in which a leader or a replica hears from no voter (thesis §6.2).
   private void countSilence(Member member) {
     int number = member.number();
     long tick = member.core().raft().nextTickNanos();
+    boolean follows = world.scenario().isReplica(number) && member.core().raft().view().hasLeader();
+    if (tick != lastTickNanos[number] && follows) {
+      lastTickNanos[number] = tick;
+      Broken.unless(
+          ++silentTicks[number] <= MOST_SILENT_TICKS,
+          "a replica that hears nobody has no leader",
+          () -> "member " + number + " still has one");
+    }
     if (tick != lastTickNanos[number] && member.isLeader() && world.scenario().members() > 1) {
       lastTickNanos[number] = tick;
       Broken.unless(

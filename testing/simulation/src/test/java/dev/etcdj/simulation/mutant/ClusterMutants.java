@@ -36,6 +36,18 @@ final class ClusterMutants {
               RAFT + "Elections.java",
               COUNTED,
               countedWith("raft.members().learners()")),
+          Mutant.of(
+              "a replica counts for a commit",
+              RAFT + "Leadership.java",
+              "long quorum = tracker.committed();",
+              "long quorum = tracker.committed(); int needed = raft.members().voters().size() / 2 + 1;"
+                  + "quorum = tracker.all().stream().map(Progress::match)"
+                  + ".sorted(java.util.Comparator.reverseOrder()).toList().get(needed - 1);"),
+          Mutant.of(
+              "a replica remembers a silent leader",
+              RAFT + "Raft.java",
+              "config.candidacy().forgetsSilentLeader() &&",
+              "false &&"),
           // In a whole member the transport refuses a removed one before raft could count it.
           Mutant.ofRaft(
               "a removed member elects",

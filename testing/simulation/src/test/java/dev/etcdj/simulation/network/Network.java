@@ -179,7 +179,9 @@ public final class Network {
                 tell(from, from.life(), from::removed);
               } else if (to.isUp() && !cut[from.number()][to.number()]) {
                 world.trace().note("gets", to.number(), from.number(), kind(message), message);
-                world.checks().quorumCheckPutOff(to);
+                if (!world.scenario().isReplica(from.number())) {
+                  world.checks().quorumCheckPutOff(to);
+                }
                 boolean _ = to.core().raft().step(message);
               } else if (random.nextInt(2) == 0) {
                 unreachable(from, to);

@@ -34,6 +34,13 @@ final class Configs {
     return unequal && number == 3 ? 135 : HEARTBEAT_MILLIS;
   }
 
+  private static int priority(Scenario scenario, int number) {
+    if (scenario.shared() != null && scenario.shared().priorities()) {
+      return 10 * number;
+    }
+    return scenario.tieBreaker() && number == 2 ? 0 : 50;
+  }
+
   /// Peer URL of the member of that number.
   static String peerUrl(int number) {
     return "http://m" + number + ":2380";
@@ -68,6 +75,7 @@ final class Configs {
                   settings
                       .initialMembers(cluster)
                       .token("sim")
+                      .replica(scenario.isReplica(number))
                       .maxLearners(MAX_LEARNERS[number % MAX_LEARNERS.length])
                       .state(joins ? ClusterConfig.State.EXISTING : ClusterConfig.State.NEW))
           .timing(
@@ -77,7 +85,7 @@ final class Configs {
                       .electionMillis(heartbeatMillis * ELECTION_MILLIS / HEARTBEAT_MILLIS)
                       .preVote(scenario.preVote())
                       .leaseRead(leaseRead)
-                      .leaderPriority(shared != null && shared.priorities() ? 10 * number : 50)
+                      .leaderPriority(priority(scenario, number))
                       .leaseCheckpointNanos(1_000 * MILLI)
                       .watchProgressNotifyNanos(2_000 * MILLI))
           .features(

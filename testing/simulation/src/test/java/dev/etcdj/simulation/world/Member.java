@@ -167,7 +167,7 @@ public final class Member {
         () -> {
           serving = thisLife == life;
           world.trace().note("serves", number, life, 0);
-          if (serving && hasStreams && !core.machine().membership().isLearner()) {
+          if (serving && hasStreams && !core.machine().membership().isPlainLearner()) {
             streams = new IdleStreams(this);
           }
         });
@@ -280,6 +280,7 @@ public final class Member {
   /// The process is told to end: a leader hands over first, and ends when another leads or after a
   /// while.
   void terminate() {
+    core.health().stopping();
     if (!isLeader()) {
       shutDown();
       return;

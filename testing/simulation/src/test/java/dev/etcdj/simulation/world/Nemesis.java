@@ -36,7 +36,10 @@ final class Nemesis {
       case 7 -> cut(1 << victim.number(), true);
       case 8 -> reject(victim);
       case 9 -> cut(1 << victim.number(), false);
-      case 10 -> cut(random.nextInt(1 << (world.scenario().members() + 1)), true);
+      case 10 ->
+          cut(
+              random.nextInt(2 << (world.scenario().members() + world.scenario().replicas())),
+              true);
       case 11 -> lose();
       case 12 -> breakDisk(victim);
       case 13 -> cut(~(1 << victim.number()), false);

@@ -23,6 +23,8 @@ import java.util.random.RandomGenerator;
 /// @param replaces whether a member is replaced by a new one
 /// @param losesData whether a member loses data that were durable
 /// @param leaseReads which members have lease reads enabled
+/// @param replicas how many join beside the members
+/// @param tieBreaker whether member 2 has the priority 0
 /// @param shared what happens in place of the faults; null in the main simulation
 public record Scenario(
     int members,
@@ -53,6 +55,8 @@ public record Scenario(
     boolean losesData,
     boolean checkpoints,
     LeaseReads leaseReads,
+    int replicas,
+    boolean tieBreaker,
     SharedCondition shared) {
   private static final long SECOND = 1_000_000_000L;
 
@@ -96,6 +100,8 @@ public record Scenario(
         members >= 3 && incident == 2,
         random.nextBoolean(),
         LeaseReads.values()[random.nextInt(3)],
+        members >= 3 && incident < 2 ? 0 : Math.max(0, random.nextInt(5) - 2),
+        random.nextInt(6) == 0,
         null);
   }
 
@@ -144,12 +150,19 @@ public record Scenario(
         false,
         false,
         LeaseReads.NONE,
+        0,
+        false,
         shared);
   }
 
   /// Members that there ever are.
   int places() {
-    return members + (replaces ? 1 : 0);
+    return members + (replaces ? 1 : replicas);
+  }
+
+  /// Whether the member of that number is a replica.
+  public boolean isReplica(int number) {
+    return replicas > 0 && number > members;
   }
 
   /// Small limits, so that short runs reach them.

@@ -39,6 +39,7 @@ public final class Stats {
   public long compressedStarts;
   public long leaseReads;
   public long followerReads;
+  public long replicas;
 
   /// Adds the counts of another run.
   public synchronized void add(Stats other) {
@@ -79,6 +80,7 @@ public final class Stats {
     compressedStarts += other.compressedStarts;
     leaseReads += other.leaseReads;
     followerReads += other.followerReads;
+    replicas += other.replicas;
   }
 
   @Override
@@ -92,7 +94,8 @@ public final class Stats {
             + " one-way cuts %d, transfers %d, clock jumps %d, installs cut %d, bits flipped %d,"
             + " disks that lied %d, starts from older data %d, refetches %d, streams ended %d,"
             + " members removed before another was added %d, stores converted %d,"
-            + " starts with compressed values %d, reads by lease %d and by a follower's request %d")
+            + " starts with compressed values %d, reads by lease %d and by a follower's request %d,"
+            + " replicas %d")
         .formatted(
             steps,
             crashes,
@@ -130,6 +133,7 @@ public final class Stats {
             conversions,
             compressedStarts,
             leaseReads,
-            followerReads);
+            followerReads,
+            replicas);
   }
 }

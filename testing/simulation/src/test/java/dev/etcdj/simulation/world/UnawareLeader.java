@@ -24,6 +24,8 @@ final class UnawareLeader {
   void begin() {
     if (world.scenario().replaces()) {
       after(500 * MILLI, () -> strike(true));
+    } else if (world.scenario().replicas() > 0) {
+      after(1_500 * MILLI + random.nextLong(1_500 * MILLI), () -> strike(true));
     }
     // A strike early in the run would often keep the learner from joining before the faults end.
     long fromNanos = world.scenario().replaces() ? 3_000 * MILLI : 500 * MILLI;

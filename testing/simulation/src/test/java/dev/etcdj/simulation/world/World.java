@@ -102,6 +102,7 @@ public final class World {
     if (!shared && scenario.members() >= 3) {
       new UnawareLeader(this, nemesis, random.split()).begin();
     }
+    new Replicas(this, random.split()).begin();
   }
 
   /// Runs to the end.
@@ -141,7 +142,7 @@ public final class World {
             enter(Phase.REPLACEMENT);
           } else if (scenario.losesData()) {
             enter(Phase.REPAIR);
-          } else if (members.size() == 1) {
+          } else if (scenario.members() == 1) {
             workload.probe(members);
             enter(Phase.RECOVERY);
           } else {
