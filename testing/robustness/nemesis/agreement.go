@@ -23,7 +23,7 @@ func (h storeHash) String() string {
 	return fmt.Sprintf("hash %08x of revisions %d to %d", h.hash, h.compacted, h.revision)
 }
 
-// awaitService waits until each voter among the members has served a write, and a learner has applied one.
+// awaitService waits until each voter and replica among the members has served a write, and a learner has applied one.
 func (c *cluster) awaitService(members []*member) error {
 	var revision atomic.Int64
 	err := each(without(members, c.learner), func(m *member) error {
@@ -59,16 +59,17 @@ func (m *member) hashAt(ctx context.Context, revision int64) (storeHash, error) 
 	return storeHash{revision, response.CompactRevision, response.Hash}, nil
 }
 
-// agreedHash writes once, and returns the hash that all voters have at that revision.
+// agreedHash writes once, and returns the hash that all voters and replicas have at that revision.
 func (c *cluster) agreedHash() (storeHash, error) {
-	hashes := make([]storeHash, len(c.voters()))
+	members := without(c.members, c.learner)
+	hashes := make([]storeHash, len(members))
 	// A compaction between two requests makes the hashes incomparable.
 	err := eventually("get hashes of the same revisions", func(ctx context.Context) error {
 		put, err := c.members[0].client.Put(ctx, probeKey, time.Now().String())
 		if err != nil {
 			return err
 		}
-		for i, m := range c.voters() {
+		for i, m := range members {
 			if hashes[i], err = m.hashAt(ctx, put.Header.Revision); err != nil {
 				return fmt.Errorf("%s: %w", m.name, err)
 			}

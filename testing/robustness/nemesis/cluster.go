@@ -46,6 +46,8 @@ type cluster struct {
 	members           []*member
 	// learner is the last of the members, or nil if all vote. It changes only after the last fault.
 	learner *member
+	// replicas are the last of the members.
+	replicas []*member
 
 	mu sync.Mutex
 	// exits counts the allowed exits by cause. It and unexpectedExits are guarded by mu.
@@ -85,6 +87,7 @@ func newCluster(o *options, p *programs, logf func(string, ...any)) (*cluster, e
 	if o.learner {
 		c.learner = c.members[o.members-1]
 	}
+	c.replicas = c.members[o.members-o.replicas:]
 	return c, nil
 }
 
@@ -94,6 +97,13 @@ func (c *cluster) start() error {
 	if err == nil && c.learner != nil {
 		err = c.learner.join()
 	}
+	// A member that joins must list exactly those that were added.
+	all := c.members
+	for i, m := range c.replicas {
+		if c.members = all[:len(all)-len(c.replicas)+i+1]; err == nil {
+			err = m.join()
+		}
+	}
 	if err != nil {
 		return err
 	}
@@ -101,7 +111,9 @@ func (c *cluster) start() error {
 }
 
 // voters returns the members that vote unless they are being replaced.
-func (c *cluster) voters() []*member { return without(c.members, c.learner) }
+func (c *cluster) voters() []*member {
+	return slices.DeleteFunc(slices.Clone(c.members), (*member).isLearner)
+}
 
 func without(members []*member, excluded ...*member) []*member {
 	return slices.DeleteFunc(slices.Clone(members), func(m *member) bool { return slices.Contains(excluded, m) })
@@ -149,9 +161,16 @@ func (c *cluster) isOurs() bool { return c.options.server != realEtcd && c.optio
 
 func (c *cluster) backupURL() string { return "file://" + filepath.Join(c.options.folder, "backup") }
 
+// endpoints returns those of the replicas if there are any, and else those of the voters.
 func (c *cluster) endpoints() []string {
-	var urls []string
-	for _, m := range c.voters() {
+	if len(c.replicas) > 0 {
+		return clientURLs(c.replicas)
+	}
+	return clientURLs(c.voters())
+}
+
+func clientURLs(members []*member) (urls []string) {
+	for _, m := range members {
 		urls = append(urls, m.clientURL())
 	}
 	return urls
@@ -189,6 +208,9 @@ func (c *cluster) flags(m *member) []string {
 	if c.options.learner {
 		// A voter that is replaced is a second learner for a while.
 		flags = append(flags, "--max-learners=2")
+	}
+	if slices.Contains(c.replicas, m) {
+		flags = append(flags, "--replica")
 	}
 	if m.realEtcd {
 		return append(flags, "--enable-pprof")

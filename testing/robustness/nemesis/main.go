@@ -27,6 +27,7 @@ type options struct {
 	release        string
 	members        int
 	learner        bool
+	replicas       int
 	etcdMembers    int
 	proxies        int
 	leaseReads     bool
@@ -87,8 +88,9 @@ func parseOptions(arguments []string) (*options, error) {
 	flags.StringVar(&o.server, "server", o.root, "a built checkout of etcd-j, or `etcd` for real etcd")
 	flags.StringVar(&o.release, "release", "", "the built checkout that the members are upgraded from; by default that of .ci/release. Real etcd begins on 3.6.\n"+
 		"With --hiccups, the baseline beside etcd, or "+noRelease)
-	flags.IntVar(&o.members, "members", 3, "the number of members, with the learner")
+	flags.IntVar(&o.members, "members", 3, "the number of members, with the learner or the replicas")
 	flags.BoolVar(&o.learner, "learner", false, "the last member is a learner")
+	flags.IntVar(&o.replicas, "replicas", 0, "this many of the last members are replicas, and serve the history's clients and the API server")
 	flags.IntVar(&o.etcdMembers, "etcd-members", 0, "this many of the last members run real etcd")
 	flags.IntVar(&o.proxies, "proxies", 1, "this many of the first members have a TCP proxy at their peer URL")
 	flags.BoolVar(&o.leaseReads, "lease-reads", false, "starts etcd-j's members with --enable-lease-read")
@@ -120,6 +122,9 @@ func parseOptions(arguments []string) (*options, error) {
 	if o.server == realEtcd && (o.planted != "" || o.etcdMembers > 0 || o.leaseReads) {
 		return nil, errors.New("--planted, --etcd-members and --lease-reads need a checkout of etcd-j as --server")
 	}
+	if o.replicas != 0 && (o.replicas < 2 || o.learner || o.etcdMembers > 0 || o.server == realEtcd) {
+		return nil, errors.New("--replicas must be at least 2, and excludes --learner and real etcd")
+	}
 	if *hiccups != "" {
 		if err := o.takeHiccups(flags, *hiccups); err != nil {
 			return nil, err
@@ -138,7 +143,8 @@ func parseOptions(arguments []string) (*options, error) {
 	}
 	switch *faults {
 	case "all":
-		o.faults = kindNames()
+		// The release has no replicas.
+		o.faults = slices.DeleteFunc(kindNames(), func(name string) bool { return name == upgrade && o.replicas > 0 })
 	case "none":
 	default:
 		o.faults = strings.Split(*faults, ",")
@@ -206,7 +212,7 @@ func (o *options) voters() int {
 	if o.learner {
 		return o.members - 1
 	}
-	return o.members
+	return o.members - o.replicas
 }
 
 func (o *options) includes(kind string) bool { return slices.Contains(o.faults, kind) }
@@ -225,6 +231,7 @@ func (o *options) arguments(seed int64) []string {
 	arguments := []string{fmt.Sprint("--seed=", seed), fmt.Sprint("--duration=", o.duration), "--server=" + o.server,
 		"--faults=" + faults, fmt.Sprint("--rate=", o.rate), "--memory-limit=" + o.memoryLimit,
 		fmt.Sprint("--members=", o.members), fmt.Sprint("--learner=", o.learner), fmt.Sprint("--etcd-members=", o.etcdMembers),
+		fmt.Sprint("--replicas=", o.replicas),
 		fmt.Sprint("--proxies=", o.proxies), fmt.Sprint("--lease-reads=", o.leaseReads), fmt.Sprint("--alone=", o.alone)}
 	if o.release != "" {
 		arguments = append(arguments, "--release="+o.release)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -71,7 +72,9 @@ func (m *member) peerURL() string   { return m.cluster.scheme() + m.address + ":
 func (m *member) dataDir() string   { return filepath.Join(m.disk, "data") }
 func (m *member) clockFile() string { return filepath.Join(m.folder, "clock") }
 
-func (m *member) isLearner() bool { return m == m.cluster.learner }
+func (m *member) isLearner() bool {
+	return m == m.cluster.learner || slices.Contains(m.cluster.replicas, m)
+}
 
 func (m *member) identity() launch.Member {
 	return launch.Member{Name: m.name, DataDir: m.dataDir(), ClientURL: m.clientURL(), PeerURL: m.peerURL()}

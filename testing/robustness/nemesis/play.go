@@ -18,6 +18,7 @@ import (
 	"dev.etcdj/nemesis/controlplane"
 	"dev.etcdj/nemesis/history"
 	"dev.etcdj/nemesis/service"
+	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 const (
@@ -124,7 +125,11 @@ func (r *run) startAfterUpgrades() (err error) {
 		}
 		return pids
 	}
-	n.prober, err = service.Start(pids, r.recorder.NewClient, r.logf)
+	// The service check asks the voters, so it also shows that the faults of a replica do not harm them.
+	connect := func(ctx context.Context) (*clientv3.Client, error) {
+		return r.recorder.NewClient(ctx, clientURLs(r.cluster.voters()))
+	}
+	n.prober, err = service.Start(pids, connect, r.logf)
 	return err
 }
 

@@ -33,7 +33,7 @@ const (
 
 // Config describes the cluster and the load.
 type Config struct {
-	// Endpoints has one client URL for each voter.
+	// Endpoints has one client URL for each voter, or for each replica.
 	Endpoints []string
 	TLS       *tls.Config
 	Seed      int64
@@ -143,9 +143,9 @@ func (r *Recorder) connect(ctx context.Context, name string, endpoints []string)
 	return namedClient{client, name}, nil
 }
 
-// NewClient returns a client of all voters that is closed when ctx ends. Its calls are not recorded.
-func (r *Recorder) NewClient(ctx context.Context) (*clientv3.Client, error) {
-	client, err := r.connect(ctx, "", r.config.Endpoints)
+// NewClient returns a client that is closed when ctx ends. Its calls are not recorded.
+func (r *Recorder) NewClient(ctx context.Context, endpoints []string) (*clientv3.Client, error) {
+	client, err := r.connect(ctx, "", endpoints)
 	return client.Client, err
 }
 

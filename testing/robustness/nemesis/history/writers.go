@@ -118,7 +118,7 @@ func (r *Recorder) ReadAfterWriteElsewhere(ctx context.Context, position int) bo
 			continue
 		}
 		for _, read := range slices.Repeat([]operation{{Kind: kindGet, Key: key}, {Kind: kindRange, Key: groupOf(key)}}, 4) {
-			r.writers.Go(func() { r.send(r.clients[position], read, requestTimeout) })
+			r.writers.Go(func() { r.send(r.clients[position%members], read, requestTimeout) })
 		}
 		// The reads reach the member's socket meanwhile.
 		time.Sleep(retryInterval)
