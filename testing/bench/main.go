@@ -86,6 +86,12 @@ func run(args []string) error {
 			return readsCommand(args[1:])
 		case "distance":
 			return distanceCommand(args[1:])
+		case "replicas":
+			return replicasCommand(args[1:])
+		case "link":
+			return linkCommand(args[1:])
+		case "audit":
+			return auditCommand(args[1:])
 		case "loads":
 			return loadsCommand(args[1:])
 		case "collector":
@@ -118,6 +124,9 @@ const usage = `usage: testing/bench/run replay [flags]       the load of a Kuber
        testing/bench/run ordinary [flags]     generated work that etcd serves, under a memory limit
        testing/bench/run reads [flags]        round trips of linearizable reads, and failover with lease reads
        testing/bench/run distance [flags]     large puts, a snapshot, a new member and defragmentation, with distant members
+       testing/bench/run replicas [flags]     what a distant or stopped replica costs the voters, and what it saves the leader
+       testing/bench/run link [flags]         the link between two sites, for the test of the manual's page on sites
+       testing/bench/run audit [flags]        writes, watches and renews until SIGTERM, and reports what was lost
        testing/bench/run loads [flags]        the seven loads of etcd's performance page, on fresh and on warm members
        testing/bench/run collector [flags]    the garbage collector's share of the CPU time, with millions of keys
        testing/bench/run large [flags]        the replay and maintenance on a store of many gigabytes

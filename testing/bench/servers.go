@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -54,9 +55,11 @@ type Cluster struct {
 // Member is one server process.
 type Member struct {
 	launch.Member
-	SecureURL  string // the client URL with TLS, when the side is secure
-	proxiedURL string // where the member listens for peers, if a proxy has its peer URL
-	joins      bool   // the member is added to a running cluster
+	SecureURL  string   // the client URL with TLS, when the side is secure
+	proxiedURL string   // where the member listens for peers, if a proxy has its peer URL
+	joins      bool     // the member is added to a running cluster
+	flags      []string // of this member alone
+	hostsFile  string   // resolves names in place of DNS, if it is set
 	cluster    *Cluster
 	process    *launch.Process // nil until the first start
 }
@@ -162,7 +165,10 @@ func (m *Member) Start() error {
 	if m.proxiedURL != "" {
 		o.Flags = append(o.Flags, "--listen-peer-urls="+m.proxiedURL)
 	}
-	o.Flags = append(o.Flags, side.Flags...)
+	if m.hostsFile != "" {
+		o.Env = withJavaOption(o.Env, "-Djdk.net.hosts.file="+m.hostsFile)
+	}
+	o.Flags = slices.Concat(o.Flags, side.Flags, m.flags)
 	process, err := startWithSyncDelay(side.SyncDelay, func() (*launch.Process, error) { return m.Member.Start(o) })
 	if err == nil {
 		m.process = process

@@ -1,0 +1,52 @@
+package main
+
+import (
+	"flag"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+)
+
+// A site's hosts file resolves the names of its own members to nearAddress, where they listen, and those of the
+// other site to farAddress, where proxies listen on the same ports. So only the traffic between sites is delayed.
+const (
+	nearAddress = "127.0.0.1"
+	farAddress  = "127.0.2.1"
+)
+
+func startLink(port int, delay *linkDelay) (io.Closer, error) {
+	return startDelayProxy(fmt.Sprint(farAddress, ":", port), fmt.Sprint(nearAddress, ":", port), delay)
+}
+
+// withJavaOption adds an option to those that the environment gives the launcher.
+func withJavaOption(env []string, option string) []string {
+	variable := "ETCDJ_JAVA_OPTIONS="
+	for _, entry := range env {
+		if strings.HasPrefix(entry, "ETCDJ_JAVA_OPTIONS=") {
+			variable = entry
+		}
+	}
+	return append(slices.Clone(env), variable+" "+option)
+}
+
+// linkCommand runs until it is killed, which loses what is under way.
+func linkCommand(args []string) error {
+	flags := flag.NewFlagSet("testing/bench/run link", flag.ExitOnError)
+	roundTrip := flags.Duration("round-trip", 60*time.Millisecond, "between the sites")
+	list := flags.String("ports", "", "forwards these `ports` of "+farAddress+" to "+nearAddress)
+	flags.Parse(args)
+	ports, err := numbers("ports", *list, 1, 65535)
+	if err != nil {
+		return err
+	}
+	var delay linkDelay
+	delay.set(*roundTrip)
+	for _, port := range ports {
+		if _, err := startLink(port, &delay); err != nil {
+			return err
+		}
+	}
+	select {}
+}
