@@ -1,0 +1,142 @@
+# shellcheck shell=bash disable=SC2034  # the page reads the variables
+# The two sites of docs/operating/sites.md, 60 ms apart, and the steps that the page gives in words. Members 0 to 2
+# are in site a, and 3 to 5 in site b. Clients write throughout; `figures` collects what they saw.
+pids=() link='' audit='' began=''
+
+site() { if (($1 < 3)); then echo a; else echo b; fi; }
+peer() { echo "http://site-$(site "$1"):$((2380 + 10 * $1))"; }
+client() { echo "http://127.0.0.1:$((2379 + 10 * $1))"; }
+clients() { for n; do client "$n"; done | paste -sd,; }
+about() { DATA_DIR=m$1.etcd NAME=m$1 PEER_URL=$(peer "$1"); }
+healthy() { for n; do until curl -fs "$(client "$n")/health"; do sleep 0.1; done; done; }
+ids() { for n; do etcdctl member list | grep "$(peer "$n")" | cut -d, -f1; done | paste -sd' '; }
+listed() { etcdctl member list | awk -F', ' -v new="$NAME" '{ print ($3 == "" ? new : $3) "=" $4 }' | paste -sd,; }
+revision() { ETCDCTL_ENDPOINTS=$(client "$1") etcdctl endpoint status -w fields | awk '$1 == "\"Revision\"" { print $3 }'; }
+
+# member N [FLAG…]
+member() {
+  ETCDJ_JAVA_OPTIONS="${ETCDJ_JAVA_OPTIONS:-} -Djdk.net.hosts.file=$PWD/hosts-$(site "$1")" \
+    bin/etcd-j --name "m$1" --initial-cluster "m0=$(peer 0),m1=$(peer 1),m2=$(peer 2)" \
+    --listen-client-urls "$(client "$1")" --advertise-client-urls "$(client "$1")" \
+    --listen-peer-urls "http://127.0.0.1:$((2380 + 10 * $1))" --initial-advertise-peer-urls "$(peer "$1")" "${@:2}" 2>"m$1.log" &
+  pids[$1]=$!
+}
+
+# start_added N [FLAG…]: the member may ask any other for the list, so each must have applied its addition.
+start_added() {
+  local list
+  list=$(listed)
+  for n in 0 1 2 3 4 5; do if [[ $n != "$1" && $list = *"m$n="* ]]; then healthy "$n"; fi; done
+  member "$1" --initial-cluster-state existing --initial-cluster "$list" "${@:2}"
+}
+
+# add N [FLAG…]: repeats the page's steps for one more member.
+add() {
+  about "$1"
+  until etcdctl member add "$NAME" --learner --peer-urls "$PEER_URL" || etcdctl member list | grep "$PEER_URL"; do sleep 1; done
+  start_added "$@"
+}
+
+connect_the_sites() {
+  ./bench link --round-trip 60ms --ports 2380,2390,2400,2410,2420,2430 &
+  link=$!
+}
+
+begin_audit() {
+  ./bench audit "$@" >audit.log 2>&1 &
+  audit=$!
+  until grep -s 'has begun' audit.log; do sleep 0.1; done
+  sleep 2
+}
+
+# end_audit TITLE
+end_audit() {
+  kill "$audit"
+  wait "$audit" || { cat audit.log; return 1; }
+  sed "1d; s/^/$1: /" audit.log >>figures
+  rm audit.log
+}
+
+took() { printf '%s: %.1f s\n' "$1" "$(((${EPOCHREALTIME/./} - ${began/./}) / 1000))e-3" >>figures; }
+
+start_the_voters() {
+  go build -C "$(readlink -f bin)/../testing/bench" -buildvcs=false -o "$PWD/bench" .
+  printf '127.0.0.1 localhost site-a\n127.0.2.1 site-b\n' >hosts-a
+  printf '127.0.0.1 localhost site-b\n127.0.2.1 site-a\n' >hosts-b
+  connect_the_sites
+  member 0; member 1; member 2; healthy 0 1 2
+  about 3
+  REPLICA=$(client 3)
+}
+
+start_the_replica() {
+  start_added 3 --replica
+  healthy 3
+}
+
+prepare_the_switch() {
+  add 4 --replica; healthy 4
+  add 5 --replica; healthy 5
+  OLD_SITE=$(clients 0 1 2) NEW_SITE=$(clients 3 4 5) OLD_IDS=$(ids 0 1 2) NEW_IDS=$(ids 3 4 5)
+  begin_audit --endpoints "$OLD_SITE,$NEW_SITE"
+  began=$EPOCHREALTIME
+}
+
+# Site a becomes the site of the replicas. Then site b is lost, with what is on the link.
+lose_the_voters() {
+  took 'the planned switch'
+  for n in 0 1 2; do wait "${pids[n]}"; bin/etcdutl-j set-aside --data-dir "m$n.etcd"; done
+  add 0 --replica; healthy 0
+  add 1 --replica; healthy 1
+  # By now a lease that nobody renewed would have expired.
+  while ((${EPOCHREALTIME%.*} - ${began%.*} < 20)); do sleep 0.2; done
+  end_audit 'the planned switch'
+  begin_audit --endpoints "$NEW_SITE" --successor successor
+  kill -KILL "$link" "${pids[@]:3}"
+  wait "$link" "${pids[@]:3}" || :
+  REPLICAS=$(clients 0 1)
+  sleep 1
+  began=$EPOCHREALTIME
+}
+
+stop_the_replicas() {
+  survivor=0
+  if (($(revision 1) > $(revision 0))); then survivor=1; fi
+  echo "$(client "$survivor") $(revision "$survivor")" >successor
+  kill "${pids[@]:0:2}"
+  wait "${pids[@]:0:2}" || :
+  about "$survivor"
+}
+
+start_the_survivor() {
+  member "$survivor" --replica
+  export ETCDCTL_ENDPOINTS
+  ETCDCTL_ENDPOINTS=$(client "$survivor")
+  healthy "$survivor"
+  etcdctl put after takeover
+  took 'from the first command of the takeover to a write'
+  end_audit 'the takeover'
+  bin/etcdutl-j set-aside --data-dir "m$((1 - survivor)).etcd"
+  add $((1 - survivor))
+  until etcdctl member promote "$(ids $((1 - survivor)))"; do sleep 0.5; done
+}
+
+bring_the_old_site_back() {
+  connect_the_sites
+  began=$EPOCHREALTIME
+  member 3; member 4; member 5
+  for n in 3 4 5; do wait "${pids[n]}"; grep 'permanently removed' "m$n.log"; done
+  took 'from the start of the old site to its exit'
+  about 3
+}
+
+check_the_returned_member() {
+  start_added 3 --replica
+  healthy 3
+  [ "$(ETCDCTL_ENDPOINTS=$(client 3) etcdctl get after --print-value-only)" = takeover ]
+  kill "$link" "${pids[@]:0:2}" "${pids[3]}"
+  wait
+  unset ETCDCTL_ENDPOINTS
+  mkdir -p "$(readlink -f bin)/../target"
+  cp figures "$(readlink -f bin)/../target/sites.txt"
+}
