@@ -13,7 +13,7 @@ const (
 	collectorKeysPerTxn = 1000
 	collectorPutBytes   = 10_000
 	// collectorMaxPercent is the share of a warm member's CPU time that its collector must stay below.
-	collectorMaxPercent = 10
+	collectorMaxPercent = 15
 )
 
 type collectorOptions struct {

@@ -59,7 +59,7 @@ class CollectorOptionsTest {
   void aChosenG1IsTunedAlsoUnderASmallLimit() throws Exception {
     List<String> arguments = javaArguments("-XX:+UseG1GC", "256MiB");
     assertTrue(
-        arguments.containsAll(List.of("-XX:MaxGCPauseMillis=10", "-XX:G1HeapRegionSize=1m")),
+        arguments.containsAll(List.of("-XX:MaxGCPauseMillis=30", "-XX:G1HeapRegionSize=1m")),
         arguments.toString());
   }
 }
