@@ -4,7 +4,7 @@
 /// compare whole stores through [PeerHashes]: [InitialCheck] before a member serves, and
 /// `PeriodicCheck` and `CompactionHashCheck` on the leader, started by [CorruptionMonitor].
 /// [AutoRefetch] makes a member with an alarm replace its data. [RollbackCheck] stops a member that
-/// runs on an older copy of its data.
+/// runs on an older copy of its data. [ReplicaAlarm] stops a replica in place of the alarm.
 ///
 /// | thread | does | waits for |
 /// |---|---|---|

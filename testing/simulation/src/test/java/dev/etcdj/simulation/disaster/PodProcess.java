@@ -42,8 +42,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 
 /// One process of a pod. It runs the product's `AutoJoinStart`, and then its `MemberCore`,
-// `AutoJoin`
-/// and `BackupUploader`, in the order in which `RunningMember` does.
+/// `AutoJoin` and `BackupUploader`, in the order in which `RunningMember` does.
 final class PodProcess implements AutoJoin.Host {
   static final WalConfig WAL = new WalConfig(16_384, false, 2);
 
