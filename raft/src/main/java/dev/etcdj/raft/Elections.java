@@ -126,6 +126,11 @@ final class Elections {
     if (grant) {
       raft.voteFor(request.from());
     }
+    if (mayVote && !grant && config.options().runoff() && !config.options().preVote()) {
+      // Each new term restarts this node's timer. A candidate with a shorter timeout and a shorter
+      // log would otherwise keep it from ever campaigning.
+      raft.timer.hasten();
+    }
     long answerTerm = grant ? request.term() : raft.term();
     raft.outbox.sendWhenDurable(new Message.VoteResponse(id, request.from(), answerTerm, !grant));
   }

@@ -45,6 +45,16 @@ class RunoffTest {
   }
 
   @Test
+  void withoutPreVoteACandidateThatCannotWinDoesNotKeepTheOtherFromCampaigning() {
+    TestNet net = survivors(false, SHORT, LONG);
+    net.node(1).campaign();
+    net.settle();
+    tick(net);
+    tick(net);
+    assertEquals(Role.LEADER, net.role(2));
+  }
+
+  @Test
   void twoThatAreNoMajorityTryAgainOnlyOnce() {
     TestNet net = TestNet.of(5);
     net.cut(3, 4, 5);

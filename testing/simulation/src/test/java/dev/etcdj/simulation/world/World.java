@@ -165,7 +165,11 @@ public final class World {
         Broken.unless(
             inPhase < RECOVERY_NANOS,
             "lost data are found or made up for",
-            () -> "not since " + phaseSince);
+            () ->
+                "not since "
+                    + phaseSince
+                    + ", members "
+                    + members.stream().map(this::describe).toList());
       }
       case FULL_LEADER -> {
         if (fullLeader.look()) {
@@ -247,6 +251,10 @@ public final class World {
 
   private long applied(Member member) {
     return member.isUp() ? member.machine().applier().appliedIndex() : -1;
+  }
+
+  private String describe(Member member) {
+    return member.isUp() ? member.core().raft().view() + " applied " + applied(member) : "down";
   }
 
   private boolean agree() {
