@@ -32,6 +32,7 @@ import org.slf4j.LoggerFactory;
 /// <request>[.force]                 an [OperatorRequest], which the running member deletes
 /// <request>.expire-leases[.force]   the same with `--expire-leases`; older releases do not take it
 /// <request>.answer                  `done` or `refused`, a line feed, and a text for the operator
+/// removed                           a cluster has removed this member, which has not served since
 /// removed-<cluster ID>-<revision>/  `member`, as it was when that cluster removed this member
 /// set-aside-<number>/               `member`, for another reason; only the operator deletes it
 /// ```
@@ -58,12 +59,14 @@ public final class AutoJoinFiles {
   private final DataDir dir;
   private final Path member;
   private final Path joining;
+  private final Path removal;
 
   public AutoJoinFiles(FileStore files, Path dataDir) {
     this.files = files;
     this.dir = new DataDir(dataDir);
     this.member = dataDir.resolve("member");
     this.joining = dataDir.resolve("joining");
+    this.removal = dataDir.resolve("removed");
   }
 
   /// Whether the member may have data. A store without a WAL counts, unless auto-join was
@@ -74,7 +77,7 @@ public final class AutoJoinFiles {
 
   /// Whether an entry of a data directory can remain after [#setAside], and is no member's data.
   public static boolean isLeftover(String name) {
-    return name.matches("set-aside-\\d+|joining|(set-aside|recover-quorum)\\.answer")
+    return name.matches("set-aside-\\d+|joining|removed|(set-aside|recover-quorum)\\.answer")
         || REMOVED.matcher(name).matches();
   }
 
@@ -84,6 +87,16 @@ public final class AutoJoinFiles {
 
   public boolean isJoining() {
     return files.exists(joining);
+  }
+
+  /// Whether the cluster that has removed this member may still run, with other members.
+  boolean wasRemoved() {
+    return files.exists(removal);
+  }
+
+  /// The member serves again, or the operator has said that its former cluster does not matter.
+  public void forgetRemoval() throws IOException {
+    var _ = take(removal);
   }
 
   /// Whether a restore is running here, or was cut off.
@@ -160,6 +173,10 @@ public final class AutoJoinFiles {
   ///
   /// @param revision 0 if the member's log has never held an entry
   void setAsideRemoved(long clusterId, long revision) throws IOException {
+    if (revision > 0) {
+      create(removal);
+      files.syncDirectory(dir.root());
+    }
     Path aside = dir.root().resolve("removed-%s-%d".formatted(MemberIds.hex(clusterId), revision));
     var _ = files.exists(aside) ? setAside() : moveMember(aside);
   }

@@ -149,6 +149,7 @@ public final class AutoJoinStart {
                 config.withCluster(config.cluster().existing()),
                 new InitialCluster(memberId, clusterId, List.of())));
       }
+      case Decision.Form _ when files.wasRemoved() -> pause(adviseRemoved());
       case Decision.Form(String token) -> {
         files.beginJoining();
         ServerConfig founding =
@@ -156,6 +157,17 @@ public final class AutoJoinStart {
         context.blocking().execute(() -> attempt(() -> restore(founding)));
       }
     }
+  }
+
+  /// All listed members are empty also when the cluster has moved to others, as to another site.
+  private Advice adviseRemoved() {
+    String dataDir = config.storage().dataDir().toAbsolutePath().toString();
+    return new Advice(
+        Advice.Step.SET_ASIDE,
+        List.of(config.identity().name()),
+        "a cluster has removed this member, and may run on members that are not listed",
+        "add this member to that cluster, without --auto-join; if that cluster is gone, run `%s`"
+            .formatted(OperatorRequest.SET_ASIDE.command(dataDir)));
   }
 
   /// Runs on the blocking executor.

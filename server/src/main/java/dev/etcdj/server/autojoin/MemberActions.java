@@ -56,6 +56,7 @@ final class MemberActions {
     boolean joined = files.isJoining();
     try {
       files.endJoining();
+      files.forgetRemoval();
     } catch (IOException e) {
       host.fail(new UncheckedIOException(e));
       return;

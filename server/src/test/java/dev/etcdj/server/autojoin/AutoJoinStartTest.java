@@ -126,6 +126,19 @@ class AutoJoinStartTest {
   }
 
   @Test
+  void aRemovedFounderFormsNoClusterUntilTheOperatorSaysSo() throws Exception {
+    createStore(DIR);
+    files.setAsideRemoved(0xa, 12);
+    var plan = start(JoinBackup.NONE);
+    assertFalse(plan.isDone());
+    assertEquals(Advice.Step.SET_ASIDE, advice.getLast().step());
+
+    files.forgetRemoval();
+    runForAMinute();
+    assertNotNull(plan.resultNow().cluster());
+  }
+
+  @Test
   void aRequestToAStoppedMemberIsRefused() throws Exception {
     createWal();
     files.request(OperatorRequest.RECOVER_QUORUM, true);
@@ -143,8 +156,9 @@ class AutoJoinStartTest {
     files.deleteReplaced(0xb, 20);
     files.deleteReplaced(0xa, 11);
     files.deleteReplaced(0xa, 1_000_000_002L);
-    assertEquals(List.of("removed-a-12"), disk.list(ROOT));
+    assertEquals(List.of("removed", "removed-a-12"), disk.list(ROOT));
     files.deleteReplaced(0xa, 20);
+    files.forgetRemoval();
     assertEquals(List.of(), disk.list(ROOT));
   }
 }

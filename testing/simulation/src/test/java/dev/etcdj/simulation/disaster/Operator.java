@@ -90,8 +90,17 @@ final class Operator {
       case FIX_BACKUP -> repairBackup(author, advice.reason());
       case RECOVER_QUORUM ->
           ask(named.getFirst(), OperatorRequest.RECOVER_QUORUM, "operator runs recover-quorum");
-      case SET_ASIDE -> ask(named.getFirst(), OperatorRequest.SET_ASIDE, "operator runs set-aside");
+      case SET_ASIDE -> setAside(named.getFirst());
     }
+  }
+
+  private void setAside(Pod pod) {
+    try {
+      files(pod).forgetRemoval();
+    } catch (IOException failed) {
+      world.note(failed.getMessage());
+    }
+    ask(pod, OperatorRequest.SET_ASIDE, "operator runs set-aside");
   }
 
   private void start(Pod pod) {
