@@ -214,6 +214,10 @@ public record MemberStorage(
   static InitialCluster initialCluster(ServerConfig config, Joining joining) throws StartException {
     return switch (config.cluster().state()) {
       case NEW -> {
+        if (config.cluster().replica()) {
+          throw new StartException(
+              "a replica cannot form a cluster: run `etcdctl-j member add --learner`, and start it with the --initial-cluster and --initial-cluster-state that this prints");
+        }
         InitialCluster cluster = InitialCluster.of(config);
         joining.requireNew(cluster);
         yield cluster;
