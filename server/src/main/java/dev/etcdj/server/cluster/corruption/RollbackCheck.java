@@ -9,6 +9,7 @@ import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.membership.Membership;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -114,17 +115,20 @@ public final class RollbackCheck {
   /// As [#ask()]. The only voter also asks whoever runs at `listedUrls`: it needs nobody's vote,
   /// and on a copy from before the others joined it does not know them.
   public CompletableFuture<Optional<LostEntries>> ask(List<String> listedUrls) {
-    boolean alone =
-        membership.members().stream()
-            .filter(member -> !member.learner())
-            .map(Member::id)
-            .toList()
-            .equals(List.of(membership.self()));
+    boolean alone = isOnlyVoter();
     return CompletableFuture.allOf(
             Stream.concat(
                     Stream.of(ask()), listedUrls.stream().filter(_ -> alone).map(this::askAnybody))
                 .toArray(CompletableFuture[]::new))
         .thenApply(_ -> Optional.ofNullable(found.getNow(null)));
+  }
+
+  private boolean isOnlyVoter() {
+    return membership.members().stream()
+        .filter(member -> !member.learner())
+        .map(Member::id)
+        .toList()
+        .equals(List.of(membership.self()));
   }
 
   private CompletableFuture<Void> askAnybody(String url) {
@@ -158,13 +162,19 @@ public final class RollbackCheck {
     var _ = exchange(PERIOD_NANOS);
   }
 
+  /// Only the only voter waits for learners, so that a replica does not delay the start of others.
   private CompletableFuture<Void> exchange(long timeoutNanos) {
     forgetRemoved();
-    return CompletableFuture.allOf(
-        membership.members().stream()
-            .filter(member -> member.id() != membership.self() && !member.peerUrls().isEmpty())
-            .map(member -> exchangeWith(member, timeoutNanos))
-            .toArray(CompletableFuture[]::new));
+    List<CompletableFuture<Void>> awaited = new ArrayList<>();
+    for (Member member : membership.members()) {
+      if (member.id() != membership.self() && !member.peerUrls().isEmpty()) {
+        CompletableFuture<Void> over = exchangeWith(member, timeoutNanos);
+        if (!member.learner() || isOnlyVoter()) {
+          awaited.add(over);
+        }
+      }
+    }
+    return CompletableFuture.allOf(awaited.toArray(CompletableFuture[]::new));
   }
 
   private synchronized void forgetRemoved() {
