@@ -3,6 +3,7 @@ package dev.etcdj.server.main;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.host.ProgramName;
 import dev.etcdj.server.cluster.corruption.MemberCorruptException;
+import dev.etcdj.server.cluster.corruption.ReplicaDiffersException;
 import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ProcessText;
@@ -139,9 +140,11 @@ public final class Main {
       case MemberEnd.Failed(MemberRemovedException _) -> new Next.Exit(close(closing, 0));
       case MemberEnd.Failed(MemberReplacedException _) -> new Next.Exit(close(closing, 1));
       case MemberEnd.Failed(MemberCorruptException _) ->
-          close(closing, 0) == 0 && requestRefetch(config) && config.corruption().autoRefetch()
-              ? new Next.Start()
-              : new Next.Exit(1);
+          close(closing, 0) == 0 && requestRefetch(config) ? new Next.Start() : new Next.Exit(1);
+      case MemberEnd.Failed(ReplicaDiffersException differs) -> {
+        var _ = close(closing, 0) == 0 && differs.isConfirmed() && requestRefetch(config);
+        yield new Next.Exit(1);
+      }
       case MemberEnd.Failed _ -> new Next.Exit(1);
     };
   }

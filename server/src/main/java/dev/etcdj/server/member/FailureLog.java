@@ -3,6 +3,7 @@ package dev.etcdj.server.member;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.server.cluster.corruption.MemberCorruptException;
+import dev.etcdj.server.cluster.corruption.ReplicaDiffersException;
 import dev.etcdj.server.durable.FileErrors;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.membership.MemberRemovedException;
@@ -48,6 +49,7 @@ final class FailureLog {
           case StorageException failed ->
               line.addKeyValue("error", FileErrors.describe(failed) + MemberLog.remedy(failed));
           case MemberReplacedException replaced -> line.addKeyValue("error", replaced.getMessage());
+          case ReplicaDiffersException differs -> line.addKeyValue("error", differs.getMessage());
           case LostEntries lost ->
               line.addKeyValue("error", lost.getMessage() + "; " + MemberLog.REPAIR_MEMBER);
           default -> line.setCause(cause);

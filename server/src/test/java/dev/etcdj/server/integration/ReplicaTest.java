@@ -3,6 +3,7 @@ package dev.etcdj.server.integration;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static dev.etcdj.server.integration.DiskCluster.put;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -26,9 +27,10 @@ import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchGrpc;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
-import dev.etcdj.server.cluster.corruption.MemberCorruptException;
+import dev.etcdj.server.cluster.corruption.ReplicaDiffersException;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.embed.EtcdCluster;
 import dev.etcdj.server.embed.EtcdServer;
 import io.grpc.Grpc;
@@ -74,7 +76,9 @@ class ReplicaTest {
   @AfterEach
   void stop() {
     channels.forEach(ManagedChannel::shutdownNow);
-    cluster.close();
+    if (cluster != null) {
+      cluster.close();
+    }
   }
 
   private ManagedChannel channel(int member) {
@@ -194,6 +198,13 @@ class ReplicaTest {
   }
 
   @Test
+  void itFormsNoClusterOfItsOwn() {
+    var builder = EtcdServer.builder().settings(all -> all.cluster(own -> own.replica(true)));
+    String refusal = assertThrows(StartException.class, builder::start).getMessage();
+    assertTrue(refusal.startsWith("a replica cannot form a cluster"), refusal);
+  }
+
+  @Test
   void itsOwnQuotaRaisesNoAlarm() throws Exception {
     AtomicInteger member = new AtomicInteger();
     start(1, all -> all.limits(to -> to.quotaBackendBytes(member.getAndIncrement() == 1 ? 1 : 0)));
@@ -216,7 +227,8 @@ class ReplicaTest {
     CorruptionTest.spoil(folder.resolve("m1/member/snap"));
     cluster.restart(1);
     KVGrpc.newBlockingStub(voter).compact(CompactionRequest.newBuilder().setRevision(3).build());
-    assertInstanceOf(MemberCorruptException.class, cluster.member(1).failure().get());
+    var why = assertInstanceOf(ReplicaDiffersException.class, cluster.member(1).failure().get());
+    assertFalse(why.isConfirmed(), "the only voter may be the damaged one");
     put(voter, "c");
     assertEquals(List.of(), CorruptionTest.alarms(voter));
   }

@@ -8,7 +8,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,13 +24,12 @@ final class CompactionHashCheck {
   private final long self;
   private final Supplier<KvStore> store;
   private final PeerHashes peers;
-  private final LongConsumer alarm;
+  private final ReplicaAlarm alarm;
 
   /// All members had the same up to here.
   private long checkedRevision;
 
-  /// @param alarm raises CORRUPT for a member, or for 0
-  CompactionHashCheck(long self, Supplier<KvStore> store, PeerHashes peers, LongConsumer alarm) {
+  CompactionHashCheck(long self, Supplier<KvStore> store, PeerHashes peers, ReplicaAlarm alarm) {
     this.self = self;
     this.store = store;
     this.peers = peers;
@@ -111,7 +109,7 @@ final class CompactionHashCheck {
     EffectVote vote = new EffectVote(peers.members(), hashes);
     boolean majority = vote.isDecided();
     if (!majority) {
-      alarm.accept(NOBODY);
+      alarm.accuse(NOBODY, false);
     }
     membersByHash.forEach(
         (hash, ids) -> {
@@ -128,7 +126,7 @@ final class CompactionHashCheck {
               .addKeyValue("quorum-exist", majority)
               .log("Detected compaction hash mismatch");
           if (majority) {
-            ids.forEach(alarm::accept);
+            ids.forEach(id -> alarm.accuse(id, vote.isConfirmed()));
           }
         });
   }

@@ -9,7 +9,6 @@ import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.consensus.read.LinearizableReads;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,12 +23,11 @@ public final class CorruptionMonitor {
   private final PeriodicCheck periodic;
   private final CompactionHashCheck compactions;
 
-  /// @param alarm reports a member that differs, or 0 for the whole cluster
   /// @param store asked for at each use: a leader's snapshot replaces it
   /// @param executor runs a check, which blocks
   public CorruptionMonitor(
       RaftHandle raft,
-      LongConsumer alarm,
+      ReplicaAlarm alarm,
       LinearizableReads reads,
       Supplier<KvStore> store,
       PeerHashes peers,

@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,7 +56,7 @@ public final class EffectCheck {
   private final AlarmStore alarms;
   private final PeerCalls peers;
   private final LongSupplier nanoClock;
-  private final LongConsumer alarm;
+  private final ReplicaAlarm alarm;
   private final LongAdder compared = new LongAdder();
   private final LongAdder differences = new LongAdder();
 
@@ -89,7 +88,6 @@ public final class EffectCheck {
   }
 
   /// @param own sums of this member
-  /// @param alarm raises CORRUPT for a member, or for 0
   public EffectCheck(
       ApplyLoop applyLoop,
       EffectSums own,
@@ -98,7 +96,7 @@ public final class EffectCheck {
       AlarmStore alarms,
       PeerCalls peers,
       LongSupplier nanoClock,
-      LongConsumer alarm) {
+      ReplicaAlarm alarm) {
     this.applyLoop = applyLoop;
     this.own = own;
     this.raft = raft;
@@ -304,9 +302,9 @@ public final class EffectCheck {
         .addKeyValue("quorum-exist", decided)
         .log("Detected log entries that have changed something else on another member");
     if (vote.isDecided()) {
-      wrong.forEach(alarm::accept);
+      wrong.forEach(id -> alarm.accuse(id, vote.isConfirmed()));
     } else {
-      alarm.accept(NOBODY);
+      alarm.accuse(NOBODY, false);
     }
   }
 }

@@ -42,6 +42,13 @@ record EffectVote(List<Member> members, Map<Long, Long> effects) {
     return effects.keySet().stream().filter(id -> !right.contains(id)).sorted().toList();
   }
 
+  /// Whether at least two voters are on the side that is taken to be right.
+  boolean isConfirmed() {
+    List<Long> wrong = suspects();
+    return voters().stream().filter(id -> effects.containsKey(id) && !wrong.contains(id)).count()
+        > 1;
+  }
+
   private boolean votersAgree() {
     return effectsOf(voters()).stream().distinct().count() == 1;
   }

@@ -21,9 +21,9 @@ public final class InitialCheck {
     LOG.atInfo().addKeyValue("local-member-id", id).log("starting initial corruption check");
     HashResult own = store.hash(0);
     int different = 0;
-    for (PeerHashes.Answer answer : peers.at(own.hashRevision())) {
-      // A learner that differs must not keep a voter from starting. The leader finds it.
-      different += isDifferent(id, own, answer) && !answer.member().learner() ? 1 : 0;
+    // A learner that is slow or differs must not keep a voter from starting. The leader finds it.
+    for (PeerHashes.Answer answer : peers.at(own.hashRevision(), member -> !member.learner())) {
+      different += isDifferent(id, own, answer) ? 1 : 0;
     }
     if (different > 0) {
       return id + " found data inconsistency with peers";

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -52,9 +53,13 @@ public final class PeerHashes {
 
   /// Asks all other members for their hash at `revision`, and waits for them.
   List<Answer> at(long revision) {
+    return at(revision, _ -> true);
+  }
+
+  List<Answer> at(long revision, Predicate<Member> wanted) {
     List<CompletableFuture<Answer>> asked = new ArrayList<>();
     for (Member member : membership.members()) {
-      if (member.id() != membership.self()) {
+      if (member.id() != membership.self() && wanted.test(member)) {
         asked.add(ask(member, revision));
       }
     }

@@ -5,8 +5,8 @@ import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.consensus.read.LinearizableReads;
 import dev.etcdj.server.membership.MemberIds;
+import java.util.Comparator;
 import java.util.concurrent.CompletionException;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,15 +20,14 @@ final class PeriodicCheck {
   private final Supplier<KvStore> store;
   private final PeerHashes peers;
   private final LinearizableReads reads;
-  private final LongConsumer alarm;
+  private final ReplicaAlarm alarm;
 
-  /// @param alarm raises CORRUPT for a member
   PeriodicCheck(
       long self,
       Supplier<KvStore> store,
       PeerHashes peers,
       LinearizableReads reads,
-      LongConsumer alarm) {
+      ReplicaAlarm alarm) {
     this.self = self;
     this.store = store;
     this.peers = peers;
@@ -46,7 +45,10 @@ final class PeriodicCheck {
     HashResult second = store.get().hash(0);
     long found = differsFromItself(first, second) ? self : 0;
     int checked = 0;
-    for (PeerHashes.Answer answer : answers) {
+    boolean confirmed = false;
+    // The voters come first: if they differ too, this member may be the damaged one.
+    Comparator<PeerHashes.Answer> votersFirst = Comparator.comparing(one -> one.member().learner());
+    for (PeerHashes.Answer answer : answers.stream().sorted(votersFirst).toList()) {
       HashResult peer = answer.hash();
       if (peer != null) {
         checked++;
@@ -54,10 +56,11 @@ final class PeriodicCheck {
         if (differs(member, peer, first, second) && found == 0) {
           found = member;
         }
+        confirmed |= !answer.member().learner() && peer.hash() == first.hash();
       }
     }
     if (found != 0) {
-      alarm.accept(found);
+      alarm.accuse(found, confirmed);
     }
     LOG.atInfo()
         .addKeyValue("number-of-peers-checked", checked)

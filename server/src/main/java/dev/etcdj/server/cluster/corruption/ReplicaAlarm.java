@@ -1,10 +1,11 @@
 package dev.etcdj.server.cluster.corruption;
 
 import dev.etcdj.server.consensus.peer.MemberCalls;
-import dev.etcdj.server.consensus.peer.MemberCalls.Failed;
+import dev.etcdj.server.consensus.peer.MemberCalls.Served;
 import dev.etcdj.server.consensus.peer.MemberCalls.Unsupported;
 import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.membership.Member;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -13,15 +14,22 @@ import java.util.function.LongConsumer;
 /// The leader tells a learner that it differs. A replica then stops, and for any other learner the
 /// alarm is raised. A learner that does not respond is found again by the next check.
 ///
+/// ```
+/// argument = 1 if a second voter confirms the leader's data, else 0
+/// response = a byte: 1 from a replica, else 0
+/// ```
+///
 /// @param alarm raises CORRUPT for a member, or for 0
-public record ReplicaAlarm(MemberCalls calls, LongConsumer alarm) implements LongConsumer {
-  /// Where a learner is told. It responds with 503 if it is no replica.
+public record ReplicaAlarm(MemberCalls calls, LongConsumer alarm) {
+  /// Where a learner is told.
   public static final String PATH = "/members/differs";
 
   private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
-  @Override
-  public void accept(long id) {
+  /// @param id of the member that differs, or 0 for the whole cluster
+  /// @param confirmed whether two voters agree that it differs. If not, the leader may be the
+  ///     damaged one, so a replica keeps its data.
+  void accuse(long id, boolean confirmed) {
     Member member = calls.membership().member(id);
     if (member == null || !member.learner()) {
       alarm.accept(id);
@@ -30,10 +38,10 @@ public record ReplicaAlarm(MemberCalls calls, LongConsumer alarm) implements Lon
     calls.query(
         member,
         PATH,
-        List.of(),
+        List.of(confirmed ? 1L : 0L),
         TIMEOUT_NANOS,
         reply -> {
-          if (reply instanceof Unsupported || reply.equals(new Failed(503))) {
+          if (reply instanceof Unsupported || reply.equals(new Served(ByteBuffer.allocate(1)))) {
             alarm.accept(id);
           }
         });
@@ -46,14 +54,14 @@ public record ReplicaAlarm(MemberCalls calls, LongConsumer alarm) implements Lon
     return (request, answer) ->
         calls.serve(
             request,
-            0,
+            1,
             answer,
-            _ -> {
-              if (!calls.membership().isReplica()) {
-                return null;
+            query -> {
+              boolean isReplica = calls.membership().isReplica();
+              if (isReplica) {
+                end.accept(new ReplicaDiffersException(query.getLong() == 1));
               }
-              end.accept(MemberCorruptException.ofReplica());
-              return new byte[0];
+              return new byte[] {(byte) (isReplica ? 1 : 0)};
             });
   }
 }

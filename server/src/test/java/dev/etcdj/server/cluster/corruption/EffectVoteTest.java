@@ -42,6 +42,7 @@ class EffectVoteTest {
     for (int voters : new int[] {1, 3}) {
       EffectVote vote = vote(voters, 5, Map.of(1L, A, 4L, B, 5L, B, 6L, B));
       assertTrue(vote.isDecided());
+      assertFalse(vote.isConfirmed());
       assertEquals(List.of(4L, 5L, 6L), vote.suspects());
     }
   }
@@ -50,6 +51,7 @@ class EffectVoteTest {
   void norAMajorityOfTheVoters() {
     EffectVote vote = vote(3, 2, Map.of(1L, A, 2L, A, 3L, B, 4L, B, 5L, B));
     assertEquals(List.of(3L, 4L, 5L), vote.suspects());
+    assertTrue(vote.isConfirmed());
   }
 
   @Test
