@@ -84,8 +84,10 @@ class MutantTest {
     long count = mutant.catcher() == Mutant.Catcher.DISASTER ? DISASTER_SEEDS : SEEDS;
     Integer known = KNOWN_SEEDS.get(mutant.kind());
     String[] failure = known == null ? null : (String[]) search.invoke(null, known.longValue(), 1L);
-    if (failure == null) {
-      failure = (String[]) search.invoke(null, 1L, count);
+    // A seed may show the fault to another check first, and the search then goes on.
+    for (long from = 1; from <= count && !isWanted(mutant, failure); ) {
+      failure = (String[]) search.invoke(null, from, count - from + 1);
+      from = failure == null ? count + 1 : Long.parseLong(failure[0]) + 1;
     }
     assertNotNull(failure, () -> "no seed up to " + count + " notices: " + mutant);
     if (mutant.check() != null) {
@@ -98,6 +100,10 @@ class MutantTest {
             .formatted(mutant.kind(), file.substring(file.lastIndexOf('/') + 1), seed, failure[1]);
     System.out.print(row);
     ROWS.append(row);
+  }
+
+  private static boolean isWanted(Mutant mutant, String[] failure) {
+    return failure != null && (mutant.check() == null || mutant.check().equals(failure[1]));
   }
 
   @AfterAll
