@@ -35,14 +35,14 @@ class MutantTest {
   private static final Map<String, Integer> KNOWN_SEEDS =
       Map.ofEntries(
           entry("vote before fsync", 45),
-          entry("consistent_index in another transaction than its data", 99),
+          entry("consistent_index in another transaction than its data", 28),
           entry("commit an entry of an earlier term by counting", 179),
           entry("serve a linearizable read without quorum", 135),
           entry("let a deposed leader expire a lease", 39),
-          entry("release a WAL segment too early", 408),
-          entry("propose again what an earlier leader decided", 222),
+          entry("release a WAL segment too early", 931),
+          entry("propose again what an earlier leader decided", 150),
           entry("let a learner stand for election", 168),
-          entry("let a removed member stay", 20),
+          entry("let a removed member stay", 2),
           entry("auto-join gives an empty member its former ID", 28),
           entry("joint quorum counted as simple", 73),
           entry("a removed member elects", 150),
@@ -51,7 +51,7 @@ class MutantTest {
           entry("reads: a restarted voter votes at once", 42),
           entry("reads: a learner's request counts", 104),
           entry("disaster: a waiting founder clears its data directory without looking", 37),
-          entry("disaster: nobody checks the objects after their upload", 92),
+          entry("disaster: nobody checks the objects after their upload", 112),
           entry("disaster: a restore by time ignores that the clock has jumped", 185),
           entry("disaster: members bootstrap beside a recovered one", 22));
 
