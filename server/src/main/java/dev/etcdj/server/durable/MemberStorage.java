@@ -363,17 +363,21 @@ public record MemberStorage(
   }
 
   /// A member that joins applies the cluster's log from its beginning, and is in its own store only
-  /// from the entry on that added it (`FirstStartTest`). Until then its log names the others alone.
+  /// from the entry on that added it (`FirstStartTest`). Until then its log names the others alone,
+  /// except in an addition that apply refused. The founders' entries, of term 1, are never refused.
   private static boolean isJoining(WalRecovery log, List<Member> members, long applied) {
+    long self = log.metadata().nodeId();
     Set<Long> named = new HashSet<>(log.snapshot().confState().voters());
     named.addAll(log.snapshot().confState().learners());
     RaftpbConfChangeCodec codec = new RaftpbConfChangeCodec();
     for (Entry entry : log.entries()) {
       if (entry.type() != EntryType.NORMAL && entry.index() <= applied && !entry.data().isEmpty()) {
-        codec.decode(entry).changes().forEach(change -> named.add(change.nodeId()));
+        codec.decode(entry).changes().stream()
+            .filter(change -> change.nodeId() != self || entry.term() == 1)
+            .forEach(change -> named.add(change.nodeId()));
       }
     }
-    return !named.contains(log.metadata().nodeId())
+    return !named.contains(self)
         && members.stream().anyMatch(member -> named.contains(member.id()));
   }
 

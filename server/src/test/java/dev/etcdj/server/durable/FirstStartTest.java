@@ -174,6 +174,36 @@ class FirstStartTest {
     assertEquals(1, open(files).log().applied());
   }
 
+  /// The addition was repeated with the same ID, and the member stopped before it applied that.
+  @Test
+  void aMemberWhoseFirstAdditionWasRefusedStartsAgain() throws Exception {
+    applyAnAdditionThatTheStoreLacks(2);
+    assertEquals(2, open(files).log().applied());
+  }
+
+  @Test
+  void aFounderRefusesAStoreThatHasOnlyTheOtherFounders() throws Exception {
+    applyAnAdditionThatTheStoreLacks(1);
+    StartException refused = assertThrows(StartException.class, () -> open(files));
+    assertTrue(String.valueOf(refused.getMessage()).contains("another cluster"));
+  }
+
+  private void applyAnAdditionThatTheStoreLacks(long term) throws Exception {
+    InitialCluster cluster = InitialCluster.of(config());
+    joinUpToTheFirstEntry(cluster.members());
+    Member self = new Member(7, "m7", List.of(), List.of(), false);
+    Entry addition =
+        new InitialCluster(7, cluster.clusterId(), List.of(self)).firstEntries().get(0);
+    try (Wal wal = open(files).log().wal()) {
+      Entry second = new Entry(term, 2, addition.type(), addition.data());
+      wal.append(null, List.of(second), new HardState(term, 0, 2));
+      wal.sync();
+    }
+    WriteBatch batch = backend.begin();
+    Meta.putApplied(batch, 2, term);
+    batch.publish();
+  }
+
   @Test
   void aMemberThatJoinsRefusesTheStoreOfAnotherCluster() throws Exception {
     joinUpToTheFirstEntry(List.of(new Member(8, "other", List.of(), List.of(), false)));
