@@ -12,10 +12,11 @@ groups:
         for: 20m
         labels: {severity: warning}
         annotations: {summary: "Members of {{ $labels.job }} are down or cannot be reached."}
-      - alert: etcdInsufficientMembers
+      - alert: etcdInsufficientMembers # of the voters
         expr: |
-          sum without (instance) (up{job=~".*etcd.*"} == bool 1)
-            < (count without (instance) (up{job=~".*etcd.*"}) + 1) / 2
+          avg without (instance) (
+            up{job=~".*etcd.*"} unless on (job, instance) last_over_time(etcdj_server_is_replica{job=~".*etcd.*"}[7d]) == 1
+          ) <= 0.5
         for: 3m
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.job }} has lost its quorum: nothing can be written."}
@@ -112,6 +113,11 @@ groups:
         expr: increase(etcdj_server_effects_different_total{job=~".*etcd.*"}[15m]) > 0
         labels: {severity: critical}
         annotations: {summary: "A log entry did something else on another member than on {{ $labels.instance }}, whose log names both."}
+      - alert: etcdjReplicaLags
+        expr: etcdj_server_replica_lag_seconds{job=~".*etcd.*"} > 10
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "The replica {{ $labels.instance }} is {{ $value }} s behind the voters."}
       - alert: etcdjBackupOld
         expr: min by (job) (etcdj_backup_age_seconds{job=~".*etcd.*"}) > 60
         for: 5m
