@@ -49,28 +49,28 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <opentelemetry.version>1.68.0</opentelemetry.version>
-    <grpc.version>1.85.1</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <protoc-gen-grpc-java.version>1.83.1</protoc-gen-grpc-java.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <netty.version>4.2.22.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <gson.version>2.14.0</gson.version>
-    <jackson.version>2.23.0</jackson.version>
-    <nimbus.version>10.10</nimbus.version>
+    <gson.version>2.15.0</gson.version>
+    <jackson.version>2.23.1</jackson.version>
+    <nimbus.version>10.11.1</nimbus.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <jctools.version>4.0.7</jctools.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
-    <zstd.version>1.5.7-28</zstd.version>
-    <micrometer.version>1.17.2</micrometer.version>
+    <zstd.version>1.6.0-3</zstd.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <awssdk.version>2.59.7</awssdk.version>
     <picocli.version>4.7.7</picocli.version>
     <echarts.version>5.3.1</echarts.version>
     <jsdiff.version>5.1.0</jsdiff.version>
-    <jline.version>4.6.0</jline.version>
+    <jline.version>4.7.0</jline.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.6</logback.version>
+    <logback.version>1.6.10</logback.version>
     <snakeyaml.version>2.7</snakeyaml.version>
-    <jspecify.version>1.0.0</jspecify.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <archunit.version>1.5.1</archunit.version>
