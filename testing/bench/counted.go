@@ -72,7 +72,7 @@ func (f failures) check() replay.Check {
 	return must("no request fails", f.failed == 0, "%d failed, the first with: %v", f.failed, f.firstError)
 }
 
-// counted is the outcome of a fixed number of requests.
+// counted is the outcome of a closed loop of requests.
 type counted struct {
 	failures
 	requests  int
@@ -84,6 +84,15 @@ type numberedCall func(ctx context.Context, client *clientv3.Client, n int) erro
 
 // send is a closed loop of clients that share the connections.
 func (c connections) send(requests, clients int, call numberedCall) counted {
+	return c.sendWhile(func(n int, _ time.Duration) bool { return n <= requests }, clients, call)
+}
+
+// sendFor is send for a length of time. It waits for the requests that are in flight at its end.
+func (c connections) sendFor(length time.Duration, clients int, call numberedCall) counted {
+	return c.sendWhile(func(_ int, elapsed time.Duration) bool { return elapsed < length }, clients, call)
+}
+
+func (c connections) sendWhile(goesOn func(n int, elapsed time.Duration) bool, clients int, call numberedCall) counted {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	// A deadline would be sent with each request, and cost the server a timer.
@@ -92,16 +101,17 @@ func (c connections) send(requests, clients int, call numberedCall) counted {
 	var running sync.WaitGroup
 	var lock sync.Mutex
 	var latency Histogram
-	result, began := counted{requests: requests}, time.Now()
+	result, began := counted{}, time.Now()
 	for i := range clients {
 		running.Go(func() {
 			own, cancel := context.WithCancel(ctx)
 			defer cancel()
-			for n := int(next.Add(1)); n <= requests; n = int(next.Add(1)) {
+			for n := int(next.Add(1)); goesOn(n, time.Since(began)); n = int(next.Add(1)) {
 				sent := time.Now()
 				err := call(own, c[i%len(c)], n-1)
 				lock.Lock()
 				latency.Record(time.Since(sent))
+				result.requests++
 				result.note(err)
 				lock.Unlock()
 			}
@@ -126,6 +136,11 @@ func putsBelow(prefix string, keys, size int) numberedCall {
 	return func(ctx context.Context, client *clientv3.Client, n int) error {
 		return failure(client.Put(ctx, fmt.Sprintf("%s%07d", prefix, n%keys), randomValue(n, size)))
 	}
+}
+
+// scattered multiplies the numbers by a prime, so that consecutive requests are far apart in the key index.
+func scattered(call numberedCall) numberedCall {
+	return func(ctx context.Context, client *clientv3.Client, n int) error { return call(ctx, client, n*61_813) }
 }
 
 // dropHistory deletes the prefix, and waits for a compaction of all history.

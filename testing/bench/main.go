@@ -94,6 +94,8 @@ func run(args []string) error {
 			return auditCommand(args[1:])
 		case "loads":
 			return loadsCommand(args[1:])
+		case "puts":
+			return putsCommand(args[1:])
 		case "collector":
 			return collectorCommand(args[1:])
 		case "large":
@@ -128,6 +130,7 @@ const usage = `usage: testing/bench/run replay [flags]       the load of a Kuber
        testing/bench/run link [flags]         the link between two sites, for the test of the manual's page on sites
        testing/bench/run audit [flags]        writes, watches and renews until SIGTERM, and reports what was lost
        testing/bench/run loads [flags]        the seven loads of etcd's performance page, on fresh and on warm members
+       testing/bench/run puts [flags]         the rate of small puts that warm members sustain on 100,000 keys
        testing/bench/run collector [flags]    the garbage collector's share of the CPU time, with millions of keys
        testing/bench/run large [flags]        the replay and maintenance on a store of many gigabytes
        testing/bench/run swap [flags]         swaps the members of an etcd cluster for etcd-j, and back
