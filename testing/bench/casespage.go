@@ -57,6 +57,9 @@ func defragPage(row *Row, s *summary) {
 	row.addExtra(s, "time to defragment, s", "defragmented in")
 	row.addExtra(s, "put p99 before, ms", "put p99 idle")
 	row.addExtra(s, "put p99 meanwhile, ms", "put p99 during")
+	s.row("the same in the worst round, ms", func(side string) string {
+		return figure(slices.Max(row.Sides[side].extraValues("put p99 during")))
+	}, noRatio)
 	row.addFailures(s, "failed requests")
 	row.addExtra(s, "growth of the resident memory, MiB", "RSS growth at peak")
 }

@@ -177,6 +177,9 @@ func parse() (o options, err error) {
 	var counts []int
 	for _, c := range o.cases {
 		counts = append(counts, o.roundsOf(c))
+		if o.page != "" && o.roundsOf(c)*o.failovers < c.Rounds {
+			return o, fmt.Errorf("--page needs %d repetitions of the case %s", c.Rounds, c.Name)
+		}
 	}
 	o.rounds, o.moreRounds = slices.Min(counts), slices.Min(counts) < slices.Max(counts)
 	err = finish()
@@ -211,7 +214,8 @@ func compare(o options) error {
 		}
 		tables.WriteString(casesPage(rows, o.sides))
 		notes, controlFailed := o.notes(rows)
-		if tables.WriteString(notes); controlFailed {
+		if controlFailed {
+			tables.WriteString(notes)
 			outcome = errReported
 		}
 		for _, row := range rows {

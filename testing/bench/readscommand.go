@@ -170,7 +170,13 @@ func (o *readsOptions) summary(all bySide[readsTurn]) *summary {
 	for i, place := range readPlaces {
 		all.addMedian(s, "a read on "+place+", ms", func(turn readsTurn) float64 { return turn.reads[i] })
 	}
-	all.addMedian(s, "time without a put after the leader is killed, ms", func(turn readsTurn) float64 { return median(turn.outages) })
+	outage := func(turn readsTurn) float64 { return median(turn.outages) }
+	s.row("added to a failover after SIGKILL, ms", func(side string) string {
+		if side != withLeaseReads {
+			return ""
+		}
+		return figure(medianOf(all[side], outage) - medianOf(all[us], outage))
+	}, noRatio)
 	return s
 }
 

@@ -53,8 +53,11 @@ func (o *replayOptions) loadPage(r replayResults) string {
 	if r.capacity != nil {
 		s.addCapacity(r.capacity)
 	}
-	verdict, _ := r.control()
-	return o.pageTitle(o.seconds) + s.markdown() + verdict
+	page := o.pageTitle(o.seconds) + s.markdown()
+	if verdict, failed := r.control(); failed {
+		page += verdict
+	}
+	return page
 }
 
 func (o *replayOptions) restartsPage(r replayResults) string {
