@@ -30,6 +30,7 @@ import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The port clients use: gRPC and HTTP on the same sockets.
@@ -65,16 +66,24 @@ public final class ClientPort implements AutoCloseable {
   /// @param grpc pings and streams (LIM-4, LIM-5, LIM-6)
   /// @param firstBytesNanos how long a connection may take to say what it speaks
   /// @param headerNanos how long the head of an HTTP/1 request may take (LIM-12)
+  /// @param floodClock refills the [FrameAllowance] of each connection; in nanoseconds
   public record Limits(
       ConnectionLimit connections,
       int maxRequestBytes,
       GrpcConfig grpc,
       long firstBytesNanos,
-      long headerNanos) {
+      long headerNanos,
+      LongSupplier floodClock) {
 
     /// With the times that hold for every member.
     public Limits(ConnectionLimit connections, int maxRequestBytes, GrpcConfig grpc) {
-      this(connections, maxRequestBytes, grpc, TimeUnit.SECONDS.toNanos(10), HEADER_NANOS);
+      this(
+          connections,
+          maxRequestBytes,
+          grpc,
+          TimeUnit.SECONDS.toNanos(10),
+          HEADER_NANOS,
+          System::nanoTime);
     }
   }
 
@@ -125,7 +134,8 @@ public final class ClientPort implements AutoCloseable {
             served.tracers,
             bytes -> GoStyleServices.tooLong(bytes, maxBytes));
     ClientPort port =
-        new ClientPort(new GrpcConnections(services, served.memory, maxBytes, direct));
+        new ClientPort(
+            new GrpcConnections(services, served.memory, maxBytes, direct, limits.floodClock));
     for (BoundSocket socket : sockets) {
       ListenPoint point = socket.point();
       HttpServerOptions options =

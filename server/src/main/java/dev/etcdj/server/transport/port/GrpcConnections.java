@@ -1,7 +1,6 @@
 package dev.etcdj.server.transport.port;
 
 import dev.etcdj.server.transport.call.ConnectionAttributes;
-import dev.etcdj.server.transport.call.LoopClock;
 import dev.etcdj.server.transport.call.LoopScheduler;
 import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.direct.DirectCalls;
@@ -23,6 +22,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -33,15 +33,18 @@ final class GrpcConnections {
   private final int maxMessageBytes;
   private final DirectMethods direct;
   private final Set<CharSequence> unaryPaths;
+  private final LongSupplier floodClock;
 
   GrpcConnections(
       List<ServerServiceDefinition> services,
       RequestBudget requests,
       int maxMessageBytes,
-      DirectMethods direct) {
+      DirectMethods direct,
+      LongSupplier floodClock) {
     this.maxMessageBytes = maxMessageBytes;
     this.requests = requests;
     this.direct = direct;
+    this.floodClock = floodClock;
     this.unaryPaths =
         services.stream()
             .flatMap(service -> service.getServiceDescriptor().getMethods().stream())
@@ -60,7 +63,7 @@ final class GrpcConnections {
       @Nullable HttpServerOptions routes) {
     Http2ConnectionHandler http2 = codec.handler();
     LoopScheduler.ConnectionSlices slices = LoopScheduler.of(first.executor()).newConnection();
-    FrameBatches reads = new FrameBatches(http2, slices, LoopClock.of(first.executor()));
+    FrameBatches reads = new FrameBatches(http2, slices, floodClock);
     Attributes attributes =
         ofPort.toBuilder()
             .set(ConnectionAttributes.READ_PAUSES, reads::pauses)

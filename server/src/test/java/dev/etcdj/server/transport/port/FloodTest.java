@@ -22,6 +22,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketException;
 import java.net.URI;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -33,10 +34,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Guarantee: a connection that sends masses of frames which cost us more than their sender is
 /// ended, and one whose client merely changes its mind often is not.
 ///
-/// Method: frames written by hand, until the connection ends.
+/// Method: frames written by hand, until the connection ends. The allowance's clock is stopped,
+/// because a busy machine may decode fewer frames a second than a connection is allowed.
 @Timeout(60)
 class FloodTest {
   private static final int MAX_FRAMES = 10_000_000;
+  private static final long HOUR_NANOS = TimeUnit.HOURS.toNanos(1);
   private static final byte[] CALL = RawHttp2.headersOf("etcdserverpb.Watch/Watch");
   private static final byte[] MALFORMED = Bytes.concat(CALL, new byte[] {0, 2, 't', 'e', 1, 'x'});
   // From HPACK's static table: GET, http and the path "/".
@@ -109,7 +112,12 @@ class FloodTest {
                 new RequestMemory(64 << 20),
                 true),
             new ClientPort.Limits(
-                new ConnectionLimit("client", 100, counts), 1 << 20, GrpcConfig.DEFAULT));
+                new ConnectionLimit("client", 100, counts),
+                1 << 20,
+                GrpcConfig.DEFAULT,
+                HOUR_NANOS,
+                HOUR_NANOS,
+                () -> 0));
     number = ((InetSocketAddress) port.addresses().getFirst()).getPort();
   }
 

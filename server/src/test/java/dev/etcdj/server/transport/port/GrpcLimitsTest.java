@@ -63,7 +63,12 @@ class GrpcLimitsTest {
             new ClientPort.Served(
                 List.of(), new Router(), List.of(), new RequestMemory(64 << 20), true),
             new ClientPort.Limits(
-                new ConnectionLimit("client", 100, counts), 1 << 20, grpc, firstBytesNanos, HOUR));
+                new ConnectionLimit("client", 100, counts),
+                1 << 20,
+                grpc,
+                firstBytesNanos,
+                HOUR,
+                System::nanoTime));
     return ((InetSocketAddress) port.addresses().getFirst()).getPort();
   }
 
