@@ -1,6 +1,6 @@
 """A Debian guest in QEMU, with its own kernel, systemd and container engine.
 
-The CPU is emulated, so no KVM is needed and programs run about 25 times slower. The guest cannot open a connection
+The CPU is emulated, so no KVM is needed and programs run many times slower. The guest cannot open a connection
 to anything outside itself.
 """
 import contextlib
@@ -18,6 +18,9 @@ BOOT_SECONDS = 900
 # Most of these turn off work that is slow under emulation, or checks that a starved CPU would fail.
 KERNEL_OPTIONS = ("console=ttyS0 quiet net.ifnames=0 lsm=apparmor mitigations=off nokaslr audit=0 init_on_alloc=0 "
                   "cryptomgr.notests nowatchdog tsc=reliable no_timer_check")
+# With these QEMU options, the guest's clock advances by a nanosecond for each instruction, and in real time only while
+# the guest is idle. Timeouts in the guest then hold as on a slow machine, however busy this one is.
+INSTRUCTION_CLOCK = ("-icount", "shift=0,sleep=on")
 
 
 class GuestError(Exception):
