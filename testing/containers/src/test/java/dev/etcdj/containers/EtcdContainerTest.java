@@ -5,16 +5,22 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.client.Client;
+import dev.etcdj.client.ClientConfig;
+import dev.etcdj.client.transport.Pings;
+import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.testcontainers.DockerClientFactory;
 import org.testcontainers.utility.DockerImageName;
 
 /// Guarantee: a started container serves clients. `-Detcd.image=` and `-Detcdj.image=` name images
-/// that are there, as `testing/packaging/image-check` does. Without them etcd's own is fetched and
-/// etcd-j's test skipped, and where no container engine answers, both are.
+/// that are there, as `testing/host/engine` does. Without them etcd's own is fetched and etcd-j's
+/// test skipped, and where no container engine answers, both are.
 class EtcdContainerTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
+
+  /// The engine may run on an emulated CPU, where a member takes minutes to start.
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   @BeforeEach
   void needsAnEngine() {
@@ -43,8 +49,13 @@ class EtcdContainerTest {
 
   private static void serves(EtcdContainer container) {
     try (container) {
-      container.start();
-      try (Client client = Client.open(container.endpoint())) {
+      container.withStartupTimeout(TIMEOUT).start();
+      ClientConfig config =
+          ClientConfig.to(container.endpoint())
+              .withConnectTimeout(TIMEOUT)
+              .withCallTimeout(TIMEOUT)
+              .withPings(new Pings(TIMEOUT, TIMEOUT));
+      try (Client client = Client.open(config)) {
         client.kv().put(KEY, KEY).join();
         assertEquals(1, client.kv().get(KEY).join().count());
       }
