@@ -47,7 +47,7 @@ class Process:
         return self
 
     def has_logged(self, message: str) -> bool:
-        return message in shell(self.guest, f"cat {self.log}")
+        return message in shell(self.guest, f"cat {self.log} || true")
 
     def wait_for_log(self, message: str) -> None:
         self.wait_until(f"log '{message}'", lambda: self.has_logged(message))
@@ -198,8 +198,11 @@ class Workload:
             return Process(self.guest, "etcd", member, f"{UNRECORDED}/{member.name}", True, election_millis)
 
         data = self.use("follower")
+        member = Process(self.guest, self.server, SUBJECT, data, True, NEVER_MILLIS)
+        # etcd dials a missing peer so often that it would take most of the emulated CPU.
+        member.wait_for_log("serving peer traffic")
         leader, voter = etcd(LEADER, 10_000), etcd(VOTER, NEVER_MILLIS)
-        member = Process(self.guest, self.server, SUBJECT, data, True, NEVER_MILLIS).ready()
+        member.ready()
         voter.kill()
         # With more the voter would need a snapshot too, and etcd keeps all entries for 30 s after sending one.
         self.put(leader, 6)
