@@ -26,13 +26,15 @@ def cut_positions(log: list[Record], begin: int, end: int) -> list[int]:
     """The moments just before each flush, from `begin` to the first one that is not before `end`.
 
     An earlier moment adds nothing: the disk may hold the same blocks, and no more puts are acknowledged.
+    The same holds for a flush that follows another, of which a restore sends hundreds.
     """
-    positions = []
+    positions: list[int] = []
     for position in range(begin, len(log) + 1):
         if position == len(log) or log[position] == FLUSH:
-            positions.append(position)
             if position >= end:
-                break
+                return [*positions, position]
+            if log[position - 1] != FLUSH:
+                positions.append(position)
     return positions
 
 

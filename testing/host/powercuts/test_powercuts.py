@@ -29,6 +29,9 @@ class StatesTest(unittest.TestCase):
         self.assertEqual(cut_positions(LOG, 2, 3), [3])
         self.assertEqual(cut_positions(LOG, 2, 4), [3, 5])
 
+    def test_flushes_without_writes_add_no_cuts(self) -> None:
+        self.assertEqual(cut_positions([A, FLUSH, FLUSH, FLUSH, B, FLUSH], 0, 5), [1, 5])
+
     def test_a_seed_repeats_its_cuts(self) -> None:
         self.assertEqual(list(cuts([1, 3], random.Random(7))), list(cuts([1, 3], random.Random(7))))
 
