@@ -113,8 +113,9 @@ class Workload:
         return member
 
     def put_steadily(self, member: Process) -> None:
+        """Each put gives a distinct state, whereas the other phases give fewer on a faster machine."""
         with self.phase(PUTS):
-            self.put(member, 60)
+            self.put(member, 200)
 
     def put_after_writeback(self, member: Process) -> None:
         """For a WAL that is not synced. `sync` does what the kernel would do within half a minute.
