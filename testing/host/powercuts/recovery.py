@@ -1,6 +1,5 @@
 """Starts a member on a crash state, outside the guest, and reads what it serves."""
 import base64
-import os
 import re
 import shutil
 import socket
@@ -16,8 +15,6 @@ from .history import Contents, Row, digest
 from .members import CLUSTER, NEVER_MILLIS, SUBJECT, VOTER, Client, Member, encode
 
 PATIENCE_SECONDS = 90
-# The member lives for a few seconds, in which C2 would only take CPU time.
-ENVIRONMENT = {**os.environ, "ETCDJ_JAVA_OPTIONS": "-XX:TieredStopAtLevel=1"}
 # The member's log is JSON, which escapes the quotes.
 RESTORE_ADVICE = re.compile(r'holds a restore that was cut off: remove \\?"([^"\\]+)\\?" and restore again')
 
@@ -43,7 +40,7 @@ class Recovery:
     @contextmanager
     def running(self, program: str, member: Member, flags: list[str], ready: Callable[[], bool]) -> Iterator[None]:
         with self.log(member).open("wb") as log:
-            process = subprocess.Popen([str(self.share / program), *flags], stdout=log, stderr=log, env=ENVIRONMENT)
+            process = subprocess.Popen([str(self.share / program), *flags], stdout=log, stderr=log)
         try:
             deadline = time.monotonic() + PATIENCE_SECONDS
             while not ready():
