@@ -43,7 +43,7 @@ class LargeCertificateTest {
       member.awaitHealthy(Duration.ofSeconds(120));
       Process client =
           new ProcessBuilder(
-                  MemberProcess.javaCommand().getFirst(),
+                  MemberJvm.COMMAND.getFirst(),
                   "-XX:TieredStopAtLevel=1",
                   "-cp",
                   System.getProperty("java.class.path"),

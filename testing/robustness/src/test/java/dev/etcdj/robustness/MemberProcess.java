@@ -19,6 +19,8 @@ public final class MemberProcess implements AutoCloseable {
   private static final HttpClient HTTP =
       HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(1)).build();
 
+  private static final @Nullable String LAUNCHER = System.getenv("CI_LAUNCHER");
+
   private final Path log;
   private final List<String> command;
   private final String clientUrl;
@@ -38,13 +40,20 @@ public final class MemberProcess implements AutoCloseable {
     this.command = new ArrayList<>(command);
   }
 
-  /// The JVM with the member's class path and main class.
+  /// What starts a member of ours: the launcher in `CI_LAUNCHER`, or else a JVM with the tests'
+  /// class path.
   public static List<String> javaCommand() {
-    return new ArrayList<>(MemberJvm.COMMAND);
+    return new ArrayList<>(LAUNCHER == null ? MemberJvm.COMMAND : List.of(LAUNCHER));
   }
 
-  /// Adds options of the JVM, which overrule the usual ones; before the start.
+  /// Adds options of the JVM, which overrule the usual ones; before the start. They are meant for
+  /// the tests' own JVM, so such a member does not use a launcher.
   void jvmOptions(String... options) {
+    int launcher = command.indexOf(LAUNCHER);
+    if (launcher >= 0) {
+      command.remove(launcher);
+      command.addAll(launcher, MemberJvm.COMMAND);
+    }
     command.addAll(command.indexOf("-cp"), List.of(options));
   }
 
