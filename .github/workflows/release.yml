@@ -1,4 +1,4 @@
-# Publishes a release when a tag "vVERSION" is pushed and CI passes on it.
+# Publishes a release when a tag "vVERSION" is pushed, CI passes on it, and its product code is qualified.
 # docs/releasing.md lists the variables and secrets.
 name: release
 
@@ -12,6 +12,12 @@ permissions:
 jobs:
   ci:
     uses: ./.github/workflows/ci.yml
+
+  qualified:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v4
+      - run: .ci/qualify --check
 
   # Each architecture is built on its own machine, because only there the packages get their startup caches.
   build:
@@ -46,7 +52,7 @@ jobs:
           path: target/release
 
   publish:
-    needs: [ci, build]
+    needs: [ci, qualified, build]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
