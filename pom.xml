@@ -49,7 +49,8 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <opentelemetry.version>1.68.0</opentelemetry.version>
-    <grpc.version>1.86.0</grpc.version>
+    <!-- 1.86 needs a class that the Netty of supported frameworks lacks; testing/sample/run shows it. -->
+    <grpc.version>1.85.1</grpc.version>
     <protoc-gen-grpc-java.version>1.83.1</protoc-gen-grpc-java.version>
     <protobuf.version>4.37.1</protobuf.version>
     <netty.version>4.2.22.Final</netty.version>
