@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"dev.etcdj/nemesis/service"
 )
 
 // The actions of a filter's rules.
@@ -42,13 +44,19 @@ func (n *nemesis) unplug(f fault, members []*member) (bool, error) {
 func (n *nemesis) partitionOneWay(f fault, members []*member) (bool, error) {
 	random := f.random()
 	peers := n.peersOf(members[0])
-	if random.IntN(3) == 0 {
+	oneLink := random.IntN(3) == 0
+	if oneLink {
 		peers = []string{oneOf(random, peers...)}
 	}
 	// TCP soon stalls in both directions if packets are lost in one. If only the connections that one side
 	// makes are cut, the messages on the other side's connections keep arriving.
 	only := oneOf(random, "", " tcp dport 2380")
 	inbound := random.IntN(2) == 0
+	// A follower that the leader cannot dial still gets heartbeats, but its responses are lost, so it soon gets no
+	// entries. It has a leader, so its watches stay open, on etcd too. A leader that can dial nobody steps down.
+	if only != "" && (inbound || oneLink) {
+		defer n.impair(members[0], &kind{name: oneWay, harm: service.BlocksWatches}, "lost responses to the leader")()
+	}
 	var rules []string
 	for _, peer := range peers {
 		from, to := members[0].address, peer
