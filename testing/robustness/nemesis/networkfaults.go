@@ -53,7 +53,8 @@ func (n *nemesis) partitionOneWay(f fault, members []*member) (bool, error) {
 	only := oneOf(random, "", " tcp dport 2380")
 	inbound := random.IntN(2) == 0
 	// A follower that the leader cannot dial still gets heartbeats, but its responses are lost, so it soon gets no
-	// entries. It has a leader, so its watches stay open, on etcd too. A leader that can dial nobody steps down.
+	// entries. It has a leader, so its watches stay open, on etcd too. Leadership may move during the fault, so any
+	// such link is exempt, except those of a member that can dial nobody: that member cannot lead.
 	if only != "" && (inbound || oneLink) {
 		defer n.impair(members[0], &kind{name: oneWay, harm: service.BlocksWatches}, "lost responses to the leader")()
 	}
