@@ -141,6 +141,8 @@ class AutoJoinTest {
 
     // This volume does not record that its member is removed.
     member("m2").close();
+    // Until m0 has noticed, it may remove m1 first, and then has no quorum.
+    awaitDisconnected("m0", id);
     setSize(1);
     member("m1").close();
     long revision = put("m0");
@@ -334,6 +336,24 @@ class AutoJoinTest {
 
   /// The status of a request to join with an empty body.
   private int askToJoin(String name, boolean withCertificate) throws Exception {
+    URI url = Objects.requireNonNull(peers.get(name)).getFirst().resolve(JoinMessages.JOIN_PATH);
+    HttpRequest request = HttpRequest.newBuilder(url).POST(BodyPublishers.noBody()).build();
+    return sendWithTls(request, withCertificate).statusCode();
+  }
+
+  private void awaitDisconnected(String name, long peer) throws Exception {
+    int port = member(name).clientAddresses().getFirst().getPort();
+    URI url = URI.create("https://127.0.0.1:" + port + "/metrics");
+    HttpRequest request = HttpRequest.newBuilder(url).build();
+    String series = "etcd_network_active_peers{Local=\"%x\",Remote=\"%x\"} 0";
+    String disconnected = series.formatted(member(name).memberId(), peer);
+    while (!sendWithTls(request, true).body().contains(disconnected)) {
+      Thread.sleep(100);
+    }
+  }
+
+  private HttpResponse<String> sendWithTls(HttpRequest request, boolean withCertificate)
+      throws Exception {
     SslContextBuilder tls =
         SslContextBuilder.forClient()
             .sslProvider(SslProvider.JDK)
@@ -341,14 +361,12 @@ class AutoJoinTest {
     if (withCertificate) {
       tls.keyManager(folder.resolve("c.pem").toFile(), folder.resolve("c.key").toFile());
     }
-    URI url = Objects.requireNonNull(peers.get(name)).getFirst().resolve(JoinMessages.JOIN_PATH);
-    HttpRequest request = HttpRequest.newBuilder(url).POST(BodyPublishers.noBody()).build();
     try (HttpClient client =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .sslContext(((JdkSslContext) tls.build()).context())
             .build()) {
-      return client.send(request, BodyHandlers.discarding()).statusCode();
+      return client.send(request, BodyHandlers.ofString());
     }
   }
 
