@@ -65,8 +65,14 @@ func watches(parent context.Context, c *clientv3.Client) {
 	pieces := take(c.Watch(ctx, "watch/big/", clientv3.WithPrefix(), clientv3.WithRev(whole.Header.Revision), clientv3.WithFragment()), 40)
 	check("fragments", 40, len(pieces))
 
-	must(c.RequestProgress(clientv3.WithRequireLeader(ctx)))
-	notice := <-created
+	// This watch has a stream of its own, whose member may not have applied the transaction yet.
+	var notice clientv3.WatchResponse
+	reaches(func() bool {
+		must(c.RequestProgress(clientv3.WithRequireLeader(ctx)))
+		notice = <-created
+		fmt.Println("-- progress is", notice.Header.Revision, "of", whole.Header.Revision, "with the error", notice.Err())
+		return !notice.IsProgressNotify() || notice.Header.Revision >= whole.Header.Revision
+	})
 	check("progress on request", true, notice.IsProgressNotify() && notice.Header.Revision >= whole.Header.Revision)
 
 	got(c.Compact(ctx, gone.Header.Revision))
