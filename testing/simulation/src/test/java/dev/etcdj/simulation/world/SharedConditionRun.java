@@ -6,13 +6,12 @@ import dev.etcdj.simulation.workload.AbandonedLease;
 import dev.etcdj.simulation.workload.SteadyWriter;
 import dev.etcdj.simulation.world.SharedCondition.Kind;
 import dev.etcdj.simulation.world.SharedCondition.Rhythm;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 /// Applies a [SharedCondition] to a cluster under a steady load, and checks liveness: elections
 /// stop, and a lease that nobody renews ends within twice its TTL.
@@ -22,22 +21,25 @@ final class SharedConditionRun {
   private static final long TTL_SECONDS = 20;
 
   /// The condition may cause elections for this long, and after it only those that raise the
-  /// leader's priority, or choose a member whose WAL has always had room or whose store is faster.
+  /// leader's priority, or choose a member whose disk has lately been better.
   private static final long SETTLE_NANOS = 25 * SECOND;
 
   private static final long RUN_NANOS = 45 * SECOND;
+
+  /// A successor's disk must have been better for this long.
+  private static final long BETTER_NANOS = 5 * SECOND;
+
+  /// What the leader knows of the disks can be this old at the election.
+  private static final long REPORT_AGE_NANOS = 2 * SECOND;
+
+  private record DiskSample(int member, long nanos, boolean full, long stallNanos) {}
 
   private final World world;
   private final SharedCondition condition;
   private final SplittableRandom random;
   private final AbandonedLease lease;
   private final SteadyWriter writer;
-
-  /// The numbers of the members that have had to wait for disk space.
-  private final BitSet ranOutOfSpace = new BitSet();
-
-  /// By a member's number, how long its commits took when it last had the condition.
-  private final Map<Integer, Long> commitNanos = new HashMap<>();
+  private final List<DiskSample> samples = new ArrayList<>();
 
   private long beganNanos = -1;
   private long electionsBefore;
@@ -74,27 +76,12 @@ final class SharedConditionRun {
         world.members().stream().filter(Member::isLeader).mapToInt(Member::number).max().orElse(0);
     // A member's number is its rank by priority, and it may catch up late.
     boolean rose = condition.priorities() && leader > settledLeader;
-    // Segments are preallocated, so a full disk may first stop a WAL late, and the leader's alone.
-    boolean foundRoom =
-        condition.kind() == Kind.FULL_WAL
-            && leader != 0
-            && ranOutOfSpace.get(settledLeader)
-            && !ranOutOfSpace.get(leader);
-    // Only the slowest stores hold writes up, so a faster one may show its advantage late.
-    boolean faster =
-        commitNanos.getOrDefault(leader, Long.MAX_VALUE)
-            < commitNanos.getOrDefault(settledLeader, 0L);
-    if (passed < SETTLE_NANOS
-        || condition.kind() == Kind.TRANSFERS
-        || rose
-        || foundRoom
-        || faster) {
+    boolean better = leader != 0 && leader != settledLeader && hasBetterDisk(leader);
+    if (passed < SETTLE_NANOS || condition.kind() == Kind.TRANSFERS || rose || better) {
       settledElections = world.stats().elections;
       settledLeader = leader;
     }
-    world.members().stream()
-        .filter(member -> member.isUp() && member.machine().space().isStuck())
-        .forEach(member -> ranOutOfSpace.set(member.number()));
+    world.members().stream().filter(Member::isUp).forEach(this::sampleDisk);
     Broken.unless(
         world.stats().elections == settledElections,
         "elections stop",
@@ -103,6 +90,33 @@ final class SharedConditionRun {
       end();
     }
     return over;
+  }
+
+  private void sampleDisk(Member member) {
+    var space = member.machine().space();
+    samples.add(
+        new DiskSample(member.number(), world.time().now(), space.isStuck(), space.stallNanos()));
+  }
+
+  private boolean hasBetterDisk(int successor) {
+    long now = world.time().now();
+    Stream<DiskSample> former = samplesOf(settledLeader, now - REPORT_AGE_NANOS, now);
+    Stream<DiskSample> next = samplesOf(successor, now - BETTER_NANOS, now - REPORT_AGE_NANOS);
+    return switch (condition.kind()) {
+      // Segments are preallocated, so a full disk may first stop a WAL late, and only the leader's.
+      case FULL_WAL -> former.anyMatch(DiskSample::full) && next.noneMatch(DiskSample::full);
+      // Only the slowest stores hold writes up, so a faster one may show its advantage late.
+      case STALLED_STORE -> longestStall(former) > Math.max(SECOND, longestStall(next) * 3 / 2);
+      default -> false;
+    };
+  }
+
+  private Stream<DiskSample> samplesOf(int member, long from, long to) {
+    return samples.stream().filter(s -> s.member() == member && s.nanos() > from && s.nanos() < to);
+  }
+
+  private static long longestStall(Stream<DiskSample> samples) {
+    return samples.mapToLong(DiskSample::stallNanos).max().orElse(0);
   }
 
   private Optional<Member> leader() {
@@ -154,13 +168,7 @@ final class SharedConditionRun {
       case SLOW_SYNCS, SLOW_SYNCS_AND_KILL, ONE_SLOW_LEADER ->
           member.slowSyncs(on ? random.nextLong(260 * MILLI, 800 * MILLI) : 0);
       case STALLED_SYNCS -> member.slowSyncs(on ? random.nextLong(1_200 * MILLI, 2 * SECOND) : 0);
-      case STALLED_STORE -> {
-        long nanos = on ? random.nextLong(2 * SECOND, 4 * SECOND) : 0;
-        member.stallStore(nanos);
-        if (on) {
-          commitNanos.put(member.number(), nanos);
-        }
-      }
+      case STALLED_STORE -> member.stallStore(on ? random.nextLong(2 * SECOND, 4 * SECOND) : 0);
       case FULL_STORE -> {
         if (on) {
           member.fillStoreDisk(0);
