@@ -142,8 +142,15 @@ class MutatedInputTest {
       }
     }
     String log = member.logText().substring(logged);
-    assertTrue(log.length() < SECONDS * 20_000, () -> log.length() + " bytes of log");
     logged += log.length();
+    // On a busy machine the valid requests are slow, and a member logs a burst of 100 of those.
+    int burst =
+        log.lines()
+            .filter(line -> line.contains("slowlog/SlowLines"))
+            .limit(100)
+            .mapToInt(String::length)
+            .sum();
+    assertTrue(log.length() - burst < SECONDS * 20_000, () -> "too much log:\n" + log);
     System.out.printf(
         "%s: %d sent, %d bytes of log, %s%n",
         input, Arrays.stream(sent).sum(), log.length(), member.footprint());
