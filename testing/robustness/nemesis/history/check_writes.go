@@ -28,6 +28,7 @@ func (e *evidence) checkNoLostWrite() check.Result {
 			f.violation("%v is not what %s received at that revision: %v", o, found[0].watcher, found[0].events)
 		}
 	}
+	f.findWritesInReads(e.Operations)
 	ledger := 0
 	if e.Final.Revision == 0 {
 		f.fail("the final state could not be read")
@@ -59,6 +60,36 @@ func (o operation) made(events []event) bool {
 	return slices.EqualFunc(expected, events, func(kv keyValue, e event) bool {
 		return kv == keyValue{Key: e.KV.Key, Value: e.KV.Value, Lease: e.KV.Lease}
 	})
+}
+
+// findWritesInReads checks that no read has a value that an acknowledged write had replaced by the
+// read's revision. A deposed leader's watchers may have put a lost write into the changelog.
+func (f *findings) findWritesInReads(operations []operation) {
+	revisions := map[string][]int64{}
+	for _, o := range operations {
+		if o.Wrote {
+			for _, key := range o.Puts {
+				revisions[key] = append(revisions[key], o.Revision)
+			}
+			if o.Deleted {
+				revisions[o.Delete] = append(revisions[o.Delete], o.Revision)
+			}
+		}
+	}
+	for _, writes := range revisions {
+		slices.Sort(writes)
+	}
+	for _, o := range operations {
+		if !o.isRead() {
+			continue
+		}
+		for _, kv := range o.Read {
+			writes := revisions[kv.Key]
+			if next, _ := slices.BinarySearch(writes, kv.Mod+1); next < len(writes) && writes[next] <= o.Revision {
+				f.violation("%v lacks the write of revision %d: it has %v", o, writes[next], kv)
+			}
+		}
+	}
 }
 
 // findWrites checks without the changelog that each acknowledged put is in keys, or may have been

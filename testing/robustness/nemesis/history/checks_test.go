@@ -265,6 +265,20 @@ func TestViolationsAreFound(t *testing.T) {
 			lost.Value = "y"
 			s.Operations = append(s.Operations, lost)
 		}},
+		{"a watched put is lost and then overwritten", NoLostWrite, "lacks the write", func(s *store) {
+			old := s.keys[a]
+			s.do(put(a, "x"))
+			s.keys[a] = old
+			s.do(get(a))
+			s.do(put(a, "y"))
+		}},
+		{"a watched delete is lost and then repeated", NoLostWrite, "lacks the write", func(s *store) {
+			old := s.keys[a]
+			s.do(remove(a))
+			s.keys[a] = old
+			s.do(get(a))
+			s.do(remove(a))
+		}},
 		{"a key is missing at the end", NoLostWrite, "the final state lacks", func(s *store) { delete(s.keys, ledgerKey) }},
 		{"a deleted key returns", NoLostWrite, "watched changes make it", func(s *store) {
 			old := s.keys[a]
