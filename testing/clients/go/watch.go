@@ -71,7 +71,8 @@ func watches(parent context.Context, c *clientv3.Client) {
 		must(c.RequestProgress(clientv3.WithRequireLeader(ctx)))
 		notice = <-created
 		fmt.Println("-- progress is", notice.Header.Revision, "of", whole.Header.Revision, "with the error", notice.Err())
-		return !notice.IsProgressNotify() || notice.Header.Revision >= whole.Header.Revision
+		lags := notice.Header.MemberId != whole.Header.MemberId && notice.Header.Revision < whole.Header.Revision
+		return !notice.IsProgressNotify() || !lags
 	})
 	check("progress on request", true, notice.IsProgressNotify() && notice.Header.Revision >= whole.Header.Revision)
 
