@@ -20,9 +20,8 @@ import (
 )
 
 const (
-	auditWriters      = 4
-	auditPause        = 40 * time.Millisecond
-	auditLeaseSeconds = 10
+	auditWriters = 4
+	auditPause   = 40 * time.Millisecond
 )
 
 // audit is a program on etcd's Go client that knows what it was promised.
@@ -47,6 +46,7 @@ func auditCommand(args []string) error {
 	endpoints := flags.String("endpoints", "", "of the clients, separated by commas")
 	successor := flags.String("successor", "", "a `file` that by the end has the endpoint of a member that has taken over, and the revision\n"+
 		"that it had received. Only the writes up to that revision are checked then")
+	leaseTTL := flags.Int64("lease-ttl", 10, "of the lease that it keeps alive, in `seconds`")
 	flags.Parse(args)
 	running, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
@@ -57,7 +57,7 @@ func auditCommand(args []string) error {
 	defer clients.close()
 	a := &audit{client: clients[0], prefix: fmt.Sprintf("/audit/%d/", os.Getpid()),
 		acknowledged: map[string]int64{}, events: map[string]int{}}
-	if err := a.begin(); err != nil {
+	if err := a.begin(*leaseTTL); err != nil {
 		return err
 	}
 	fmt.Println("the audit has begun")
@@ -86,9 +86,9 @@ func auditCommand(args []string) error {
 	return a.checkWrites(next[0], revision)
 }
 
-func (a *audit) begin() error {
+func (a *audit) begin(leaseTTL int64) error {
 	ctx := context.Background()
-	grant, err := a.client.Grant(ctx, auditLeaseSeconds)
+	grant, err := a.client.Grant(ctx, leaseTTL)
 	if err != nil {
 		return err
 	}

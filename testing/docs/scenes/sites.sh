@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034  # the page reads the variables
 # The two sites of docs/operating/sites.md, 60 ms apart, and the steps that the page gives in words. Members 0 to 2
 # are in site a, and 3 to 5 in site b. Clients write throughout; `figures` collects what they saw.
-pids=() link='' audit='' began=''
+pids=() link='' audit='' began='' lease_ttl=${SITES_LEASE_TTL:-10}
 
 site() { if (($1 < 3)); then echo a; else echo b; fi; }
 peer() { echo "http://site-$(site "$1"):$((2380 + 10 * $1))"; }
@@ -43,7 +43,7 @@ connect_the_sites() {
 }
 
 begin_audit() {
-  ./bench audit "$@" >audit.log 2>&1 &
+  ./bench audit --lease-ttl "$lease_ttl" "$@" >audit.log 2>&1 &
   audit=$!
   until grep -s 'has begun' audit.log; do sleep 0.1; done
   sleep 2
@@ -89,7 +89,7 @@ lose_the_voters() {
   add 0 --replica; healthy 0
   add 1 --replica; healthy 1
   # By now a lease that nobody renewed would have expired.
-  while ((${EPOCHREALTIME%.*} - ${began%.*} < 20)); do sleep 0.2; done
+  while ((${EPOCHREALTIME%.*} - ${began%.*} < 2 * lease_ttl)); do sleep 0.2; done
   end_audit 'the planned switch'
   begin_audit --endpoints "$NEW_SITE" --successor successor
   kill -KILL "$link" "${pids[@]:3}"
