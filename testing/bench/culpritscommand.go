@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"dev.etcdj/bench/culprit"
@@ -180,6 +181,9 @@ func (q inquiry) ask(command string) (answer culprit.Answer, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), commandLimit)
 	defer cancel()
 	ctl := exec.CommandContext(ctx, q.ctl, append(strings.Fields(command), "-w", "json", "--endpoints", q.bench.Cluster.Members[0].ClientURL)...)
+	// An operator's shell is a session of its own. Where Linux shares the CPU by session, the command then does not
+	// compete with each thread of the members and the replay.
+	ctl.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	var messages strings.Builder
 	ctl.Stderr = &messages
 	output, failure := ctl.Output()
