@@ -14,7 +14,25 @@ permissions:
   contents: read
 
 jobs:
+  # The long form exceeds the six hours that a job may take, so each of its steps is a job.
+  plan:
+    runs-on: ubuntu-24.04
+    outputs:
+      arguments: ${{ steps.long.outputs.arguments || '[""]' }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: long
+        if: github.event_name == 'schedule'
+        shell: bash
+        run: >-
+          .ci/run --long --list | cut -d' ' -f1 | grep -vxE 'install|prefetch|build|unreached|package|soak' |
+          jq -Rnr '"arguments=\([inputs | "--long " + .])"' >>"$GITHUB_OUTPUT"
   run:
+    needs: plan
+    strategy:
+      fail-fast: false
+      matrix:
+        arguments: ${{ fromJSON(needs.plan.outputs.arguments) }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 90 }}
     steps:
@@ -40,9 +58,9 @@ jobs:
       # The steps install packages, mount file systems and start a container engine.
       - run: >-
           sudo --set-home --preserve-env=JAVA_HOME env "PATH=$PATH" CONDA_PKGS_DIRS=/root/.cache/conda
-          .ci/run ${{ github.event_name == 'schedule' && '--long' || '' }}
+          .ci/run ${{ matrix.arguments }}
       - name: Pack the downloads
-        if: steps.downloads.outputs.cache-hit != 'true'
+        if: steps.downloads.outputs.cache-hit != 'true' && matrix.arguments == ''
         working-directory: ${{ runner.temp }}
         run: >-
           sudo tar -C /root -cf downloads.tar --ignore-failed-read --exclude=.m2/repository/dev/etcdj
@@ -50,5 +68,5 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: logs
+          name: logs-${{ strategy.job-index }}
           path: target/ci
