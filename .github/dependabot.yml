@@ -6,6 +6,9 @@ updates:
     directory: /
     schedule: {interval: weekly}
     groups:
+      # An update of gRPC can need a newer Netty than supported frameworks have. It must not hold up the others.
+      grpc:
+        patterns: ["io.grpc:*"]
       libraries:
         update-types: [minor, patch]
   - package-ecosystem: docker
