@@ -87,7 +87,6 @@ class GeneratedSizesTest {
             "-XX:-UseSerialGC",
             "-XX:+UseG1GC",
             "-XX:G1HeapRegionSize=1m",
-            "-XX:+UseCompactObjectHeaders",
             "-XX:+ExitOnOutOfMemoryError",
             "-da",
             "-Xmx80m",
