@@ -38,6 +38,7 @@ func ordinaryCommand(args []string) error {
 	}
 	kind := flags.String("kind", "", help)
 	seeds := flags.String("seeds", fmt.Sprint("1-", ordinary.FullSeeds), "seeds and ranges of seeds, e.g. 3,11-20")
+	shapes := flags.Bool("shapes", false, "run no seed, and compare how streams are cut into frames, chunks and responses")
 	list := flags.Bool("list", false, "print the work of each seed, and run nothing")
 	flags.BoolVar(&o.tight, "tight", false, fmt.Sprintf("limit etcd-j to etcd's peak plus %d MiB (default: twice the peak, and at least %d MiB)", tightMarginMiB, ordinaryLimitMiB))
 	flags.BoolVar(&o.steps, "steps", false, "print the time of each step")
@@ -45,6 +46,9 @@ func ordinaryCommand(args []string) error {
 	works, err := drawWorks(*seeds, *kind)
 	if err != nil {
 		return err
+	}
+	if *shapes {
+		works = ordinary.Shapes
 	}
 	if *list {
 		for _, work := range works {
@@ -108,7 +112,7 @@ func (o *ordinaryOptions) check(work ordinary.Work) error {
 func (o *ordinaryOptions) runOn(side Side, work ordinary.Work, reference ordinary.Result) (result ordinary.Result, peakMiB uint64, err error) {
 	title := strings.Join(append([]string{side.Name}, side.Flags...), " ")
 	side.Flags = slices.Concat(side.Flags, ordinary.MemberFlags)
-	side.PeerRoundTrip, side.SyncDelay = work.PeerRoundTrip, work.SyncDelay
+	side.PeerRoundTrip, side.SyncDelay, side.Secure = work.PeerRoundTrip, work.SyncDelay, work.TLS
 	b, err := o.newBench(side, work.Members)
 	if err != nil {
 		return nil, 0, err
@@ -116,7 +120,11 @@ func (o *ordinaryOptions) runOn(side Side, work ordinary.Work, reference ordinar
 	defer b.Cluster.Stop()
 	c := &ordinaryCluster{Cluster: b.Cluster}
 	peak := watchPeakOf(c.anonymousBytes)
-	result, err = work.Run(ordinary.Cluster{Endpoints: b.Endpoints, TakeAway: c.takeAway, SnapshotsReceived: snapshotsReceived}, reference)
+	withTLS := map[string]string{}
+	for i, endpoint := range c.secureEndpoints() {
+		withTLS[hostPort(c.Members[i].ClientURL)] = endpoint
+	}
+	result, err = work.Run(ordinary.Cluster{Endpoints: b.Endpoints, TLSEndpoints: withTLS, TakeAway: c.takeAway, SnapshotsReceived: snapshotsReceived}, reference)
 	peakMiB = peak.stop() / mib
 	fmt.Fprintf(os.Stderr, "  %s: %d steps in %.1f s, peak %d MiB\n", title, len(result), result.Took().Seconds(), peakMiB)
 	if o.steps {

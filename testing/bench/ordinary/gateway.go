@@ -50,6 +50,7 @@ func (g *gateway) post(ctx context.Context, method string, message any) (io.Read
 	}
 	headers, _ := metadata.FromOutgoingContext(ctx)
 	request.Header["Authorization"] = headers["token"]
+	request.Header["Grpc-Metadata-Hasleader"] = headers["hasleader"]
 	response, err := g.http.RoundTrip(request)
 	if err != nil {
 		return nil, err

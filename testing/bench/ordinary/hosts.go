@@ -12,7 +12,9 @@ import (
 type Hosts struct {
 	Members                  int
 	PeerRoundTrip, SyncDelay time.Duration
-	clientRoundTrip          time.Duration
+	// TLS gives each member a second client port.
+	TLS             bool
+	clientRoundTrip time.Duration
 	// The clients stop reading for this long in every pauseEvery-th step, from firstPause on.
 	pause       time.Duration
 	firstPause  int

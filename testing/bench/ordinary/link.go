@@ -16,6 +16,8 @@ type link struct {
 	downMbits, upMbits int
 	slowUntil          time.Time
 	gate               *gate
+	// A tapped link notes the traits of its frames and chunks.
+	tapped bool
 }
 
 const (

@@ -2,6 +2,8 @@ package ordinary
 
 import (
 	"fmt"
+	"io"
+	"net"
 	"regexp"
 	"strings"
 	"testing"
@@ -67,6 +69,66 @@ func TestCompare(t *testing.T) {
 	for name, wrong := range map[string]Result{"time": result(9, 1, 10, 11), "value": result(1, 2, 10, 11), "revision": result(1, 1, 9, 11)} {
 		if wrong.Compare(reference) == nil {
 			t.Errorf("a wrong %s passes", name)
+		}
+	}
+}
+
+func TestOnlyATraitThatEtcdLacksFails(t *testing.T) {
+	reference := Result{{}, {traits: map[string]string{"cut": "here"}}}
+	for trait, passes := range map[string]bool{"cut": true, "joined": false} {
+		if err := (Result{{traits: map[string]string{trait: "there"}}, {}}).Compare(reference); (err == nil) != passes {
+			t.Errorf("%s: %v", trait, err)
+		}
+	}
+}
+
+func TestAHeaderMayRunAheadOnlyOfAFullBatch(t *testing.T) {
+	for revisions, noted := range map[int64]bool{etcdBatchRevisions - 1: true, etcdBatchRevisions: false} {
+		r, w := &run{}, items.watcher(2*etcdBatchRevisions, &pb.WatchCreateRequest{})
+		for _, part := range [][2]int64{{1, revisions}, {revisions + 1, revisions + 1}} {
+			response := &pb.WatchResponse{Header: &pb.ResponseHeader{Revision: revisions + 1}}
+			for revision := part[0]; revision <= part[1]; revision++ {
+				response.Events = append(response.Events, &mvccpb.Event{Kv: &mvccpb.KeyValue{ModRevision: revision}})
+			}
+			if err := w.take(r, response); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if traits := r.traits.take(); (len(traits) > 0) != noted {
+			t.Errorf("a first part of %d revisions: %v", revisions, traits)
+		}
+	}
+}
+
+func TestTheTapFindsCutAndJoinedResponses(t *testing.T) {
+	const chunked = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
+	const upgraded = "HTTP/1.1 101 Switching Protocols\r\n\r\n"
+	const message = "\x00\x00\x00\x00\x02ab"
+	data := func(payload string) string {
+		return "\x00\x00" + string(rune(len(payload))) + "\x00\x00\x00\x00\x00\x01" + payload
+	}
+	for _, c := range []struct {
+		over        transport
+		wire, trait string
+	}{
+		{overJSON, chunked + "3\r\n{}\n\r\n2\r\n{}\r\n0\r\n\r\n", ""},
+		{overJSON, chunked + "1\r\n{\r\n2\r\n}\n\r\n", "a response of up to 4 KiB spans several chunks"},
+		{overJSON, chunked + "6\r\n{}\n{}\n\r\n", "several responses share a chunk"},
+		{overWebSocket, upgraded + "\x81\x02{}\x89\x00\x81\x7e\x00\x02{}", ""},
+		{overWebSocket, upgraded + "\x01\x01{\x80\x01}", "a response of up to 4 KiB spans several frames"},
+		{overGRPC, data(message) + data(message), ""},
+		{overGRPC, data(message[:3]) + data(message[3:]), "a response of up to 4 KiB spans several DATA frames"},
+		{overGRPC, data(message + message), "several responses share a DATA frame"},
+	} {
+		client, server := net.Pipe()
+		go func() {
+			io.WriteString(server, c.wire)
+			server.Close()
+		}()
+		found := ""
+		read, err := io.ReadAll(tapped(client, c.over, func(trait, _ string) { found += trait }))
+		if err != nil || string(read) != c.wire || found != c.trait {
+			t.Errorf("%q: read %q, found %q, %v", c.wire, read, found, err)
 		}
 	}
 }

@@ -43,6 +43,30 @@ func (r *responses) compare(reference *responses) error {
 	return fmt.Errorf("%d of %d responses differ; %s is {%s}, and {%s} on etcd", len(differing), len(r.texts), name, r.texts[name], reference.texts[name])
 }
 
+// traits are the ways in which streams were cut, each with its first example. Where a cut falls depends on
+// timing, so only the kinds of cuts are compared.
+type traits struct {
+	lock     sync.Mutex
+	examples map[string]string
+}
+
+func (t *traits) add(trait, example string) {
+	t.lock.Lock()
+	defer t.lock.Unlock()
+	if t.examples == nil {
+		t.examples = map[string]string{}
+	}
+	t.examples[trait] = cmp.Or(t.examples[trait], example)
+}
+
+// take returns the traits since the last call.
+func (t *traits) take() (examples map[string]string) {
+	t.lock.Lock()
+	defer t.lock.Unlock()
+	examples, t.examples = t.examples, nil
+	return examples
+}
+
 func (r *run) noteText(name, text string) { r.current.responses.add(name, text) }
 
 // readableBytes is the size up to which a response is kept as text, and not as a hash.

@@ -6,8 +6,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -23,6 +25,8 @@ import (
 type Cluster struct {
 	// Endpoints has host:port of each member, the leader's first.
 	Endpoints []string
+	// TLSEndpoints maps each of them to the member's port with TLS, if the work wants one.
+	TLSEndpoints map[string]string
 	// TakeAway kills or pauses a member. The function that it returns waits until the member is healthy again.
 	TakeAway func(endpoint string, kill bool) (bringBack func() error)
 	// SnapshotsReceived is the number of Raft snapshots that a member has received.
@@ -34,6 +38,7 @@ type Step struct {
 	Name      string
 	Took      time.Duration
 	responses responses
+	traits    map[string]string
 	timedOut  bool
 	fastest   time.Duration // of the requests, in a step that counts round trips
 }
@@ -54,7 +59,8 @@ const referenceLimit = 3 * time.Minute
 
 func allowed(reference time.Duration) time.Duration { return 3*reference + 5*time.Second }
 
-// Compare returns an error if a response differs from the reference, or if a step or the whole run took too long.
+// Compare returns an error if a response differs from the reference, if a stream has a trait that it has in no step
+// of the reference, or if a step or the whole run took too long.
 func (r Result) Compare(reference Result) error {
 	var problems []error
 	checkTime := func(name string, took, reference time.Duration) {
@@ -62,7 +68,17 @@ func (r Result) Compare(reference Result) error {
 			problems = append(problems, fmt.Errorf("%s: %.1f s, and %.1f s on etcd", name, took.Seconds(), reference.Seconds()))
 		}
 	}
+	known := map[string]string{}
+	for _, s := range reference {
+		maps.Copy(known, s.traits)
+	}
 	for i, s := range r {
+		for _, trait := range slices.Sorted(maps.Keys(s.traits)) {
+			if _, ok := known[trait]; !ok {
+				known[trait] = s.traits[trait]
+				problems = append(problems, fmt.Errorf("%s: %s (%s), which never happens on etcd", s.Name, trait, s.traits[trait]))
+			}
+		}
 		if err := s.responses.compare(&reference[i].responses); err != nil {
 			problems = append(problems, fmt.Errorf("%s: %w", s.Name, err))
 		}
@@ -87,6 +103,7 @@ type run struct {
 	control           *client
 	reference, result Result
 	current           *Step
+	traits            traits
 	err               error
 	// lastOrdered is the last revision that stands for the same write in every run.
 	lastOrdered atomic.Int64
@@ -133,7 +150,7 @@ func (r *run) step(name string, do func() error) {
 		r.err = fmt.Errorf("%s: %w", name, err)
 		return
 	}
-	r.current.Took = time.Since(began)
+	r.current.Took, r.current.traits = time.Since(began), r.traits.take()
 	r.result = append(r.result, r.current)
 }
 

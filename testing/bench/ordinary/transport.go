@@ -2,7 +2,9 @@ package ordinary
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
+	"fmt"
 	"io"
 	"math"
 	"net"
@@ -24,7 +26,19 @@ const (
 	overJSON transport = "JSON"
 	// overWebSocket works like a browser: it opens a WebSocket for a bidirectional stream, and posts other calls.
 	overWebSocket transport = "WebSocket"
+	// With TLS, etcd serves gRPC with Go's HTTP/2 server, which cuts frames in its own way. JSON then uses HTTP/2 too.
+	overGRPCWithTLS transport = "gRPC with TLS"
+	overJSONWithTLS transport = "JSON with TLS"
 )
+
+var allTransports = []transport{overGRPC, overJSON, overWebSocket, overGRPCWithTLS, overJSONWithTLS}
+
+func (t transport) isGRPC() bool  { return t == overGRPC || t == overGRPCWithTLS }
+func (t transport) hasTLS() bool  { return t == overGRPCWithTLS || t == overJSONWithTLS }
+func (t transport) isHTTP2() bool { return t.isGRPC() || t.hasTLS() }
+
+// tappedWindowBytes is so large that flow control cuts no frame.
+const tappedWindowBytes = 1 << 30
 
 // client has all services on one transport. Its connections close when the run ends.
 type client struct {
@@ -59,6 +73,9 @@ func (r *run) connect(over transport, endpoint string, mbits int) *client {
 }
 
 func (r *run) connectBy(l link, over transport, endpoint string) *client {
+	if over.hasTLS() {
+		endpoint = r.TLSEndpoints[endpoint]
+	}
 	dial := func(ctx context.Context, _ string) (net.Conn, error) {
 		conn, err := new(net.Dialer).DialContext(ctx, "tcp", endpoint)
 		if err != nil {
@@ -70,19 +87,37 @@ func (r *run) connectBy(l link, over transport, endpoint string) *client {
 			tcp.SetLinger(0)
 			tcp.Close()
 		})
-		return l.wrap(r.ctx, tcp)
+		if conn, err = l.wrap(r.ctx, tcp); err != nil {
+			return nil, err
+		}
+		if over.hasTLS() {
+			// The members sign their own certificates.
+			conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}})
+		}
+		if l.tapped {
+			conn = tapped(conn, over, func(trait, example string) { r.traits.add(fmt.Sprintf("over %s, %s", over, trait), example) })
+		}
+		return conn, nil
 	}
 	var conn grpc.ClientConnInterface
-	if over == overGRPC {
-		etcd, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{
-			grpc.WithContextDialer(dial), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32), grpc.WaitForReady(true))}})
+	if over.isGRPC() {
+		options := []grpc.DialOption{grpc.WithContextDialer(dial), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32), grpc.WaitForReady(true))}
+		if l.tapped {
+			options = append(options, grpc.WithInitialWindowSize(tappedWindowBytes), grpc.WithInitialConnWindowSize(tappedWindowBytes))
+		}
+		etcd, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, Logger: zap.NewNop(), DialOptions: options})
 		if err != nil {
 			panic(err) // New does not wait for a connection, so the configuration is wrong.
 		}
 		context.AfterFunc(r.ctx, func() { etcd.Close() })
 		conn = etcd.ActiveConnection()
 	} else {
+		protocols := new(http.Protocols)
+		protocols.SetHTTP1(!over.isHTTP2())
+		// The dialer has done the encryption.
+		protocols.SetUnencryptedHTTP2(over.isHTTP2())
 		conn = &gateway{endpoint: endpoint, webSocket: over == overWebSocket, http: &http.Transport{MaxIdleConnsPerHost: math.MaxInt32,
+			Protocols: protocols, HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: tappedWindowBytes, MaxReceiveBufferPerConnection: tappedWindowBytes},
 			DialContext: func(ctx context.Context, _, address string) (net.Conn, error) { return dial(ctx, address) }}}
 	}
 	return &client{pb.NewKVClient(conn), pb.NewWatchClient(conn), pb.NewLeaseClient(conn), pb.NewClusterClient(conn),

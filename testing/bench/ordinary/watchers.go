@@ -7,17 +7,24 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
-// watcher sums up the events that it receives. How revisions are batched into responses does not count.
+// watcher sums up the events that it receives. How revisions are batched into responses counts only with listsResponses.
 type watcher struct {
-	request  *pb.WatchCreateRequest
-	expected int // events
+	request        *pb.WatchCreateRequest
+	expected       int // events
+	listsResponses bool
 
 	received  int
 	hash      uint64
 	revision  int64  // of the last event
 	position  uint64 // of the last event in its revision
 	continues bool   // the last response was a fragment
+	covered   int64  // the highest header revision that etcd's clients take for complete
+	batched   int    // revisions in the current response and its fragments
+	responses string
 }
+
+// etcdBatchRevisions is where etcd cuts a catch-up. Only the header of such a part runs ahead of its events.
+const etcdBatchRevisions = 1000
 
 func keyWatcher(key []byte, expected int) *watcher {
 	return &watcher{request: &pb.WatchCreateRequest{Key: key}, expected: expected}
@@ -32,12 +39,22 @@ func (w *watcher) take(r *run, response *pb.WatchResponse) error {
 	if response.Fragment && !w.request.Fragment {
 		return fmt.Errorf("it got a fragment of %d events without asking", len(response.Events))
 	}
+	header := response.GetHeader().GetRevision()
+	if w.listsResponses {
+		w.responses += fmt.Sprintf("[%d events, header %d]", len(response.Events), header)
+	}
 	for i, event := range response.Events {
+		if revision := event.Kv.ModRevision; revision <= w.covered {
+			r.traits.add("an event follows a header that covers it", fmt.Sprintf("revision %d after header %d", revision, w.covered))
+		} else if revision > header {
+			r.traits.add("an event is newer than its header", fmt.Sprintf("revision %d under header %d", revision, header))
+		}
 		switch revision := event.Kv.ModRevision; {
 		case revision < w.revision:
 			return fmt.Errorf("revision %d came after %d", revision, w.revision)
 		case revision > w.revision:
 			w.revision, w.position = revision, 0
+			w.batched++
 		case i == 0 && !w.continues:
 			return fmt.Errorf("revision %d came in several responses", revision)
 		default:
@@ -47,7 +64,12 @@ func (w *watcher) take(r *run, response *pb.WatchResponse) error {
 		// A sum does not depend on the order of concurrent writes.
 		w.hash += maphash.Comparable(hashSeed, [2]uint64{r.hash(event), w.position})
 	}
-	w.continues = response.Fragment
+	if w.continues = response.Fragment; !w.continues {
+		if w.batched != etcdBatchRevisions {
+			w.covered = max(w.covered, header)
+		}
+		w.batched = 0
+	}
 	if w.received += len(response.Events); w.received > w.expected {
 		return fmt.Errorf("it got %d events instead of %d", w.received, w.expected)
 	}

@@ -2,7 +2,7 @@
 // reference for the responses and the time of a run on etcd-j. No request is retried.
 //
 // Read in this order: work, hosts, run, responses, transport, link, watchers; then the kinds in bursts, many,
-// large, remote and stores.
+// large, remote and stores; then framing and shapes.
 package ordinary
 
 import (
@@ -82,6 +82,9 @@ func Draw(seed int) Work {
 }
 
 func (w Work) String() string {
+	if w.seed == 0 {
+		return w.Name
+	}
 	return fmt.Sprintf("seed %d, %s over %s (%s)", w.seed, w.Name, w.dice.transport, strings.Join(w.dice.drawn, ", "))
 }
 
