@@ -47,7 +47,6 @@ public final class ClientPort implements AutoCloseable {
   // Also counts the streams that we reset because of what the client sends.
   private static final int MAX_RESETS = 30_000;
   private static final int RESET_WINDOW_SECONDS = 10;
-  private static final long GRPC_PING_NANOS = TimeUnit.MINUTES.toNanos(5);
 
   private final List<Server> servers = new ArrayList<>();
   private final ChannelGroup httpConnections =
@@ -66,7 +65,8 @@ public final class ClientPort implements AutoCloseable {
   /// @param grpc pings and streams (LIM-4, LIM-5, LIM-6)
   /// @param firstBytesNanos how long a connection may take to say what it speaks
   /// @param headerNanos how long the head of an HTTP/1 request may take (LIM-12)
-  /// @param floodClock refills the [FrameAllowance] of each connection; in nanoseconds
+  /// @param floodClock refills the [FrameAllowance] of each connection, and times its pings; in
+  // nanoseconds
   public record Limits(
       ConnectionLimit connections,
       int maxRequestBytes,
@@ -134,8 +134,7 @@ public final class ClientPort implements AutoCloseable {
             served.tracers,
             bytes -> GoStyleServices.tooLong(bytes, maxBytes));
     ClientPort port =
-        new ClientPort(
-            new GrpcConnections(services, served.memory, maxBytes, direct, limits.floodClock));
+        new ClientPort(new GrpcConnections(services, served.memory, maxBytes, direct, limits));
     for (BoundSocket socket : sockets) {
       ListenPoint point = socket.point();
       HttpServerOptions options =
@@ -200,15 +199,14 @@ public final class ClientPort implements AutoCloseable {
     return builder.build();
   }
 
-  /// Pings and streams. A shortest interval of 0 stands for gRPC's own, as in etcd; without an
-  /// interval or a time limit of its own, the server does not ping.
+  /// Pings and streams. [PingPolicy] judges the client's pings. Without an interval or a time limit
+  /// of its own, the server does not ping.
   private static void bound(NettyServerBuilder builder, GrpcConfig grpc) {
-    long minNanos = grpc.keepaliveMinNanos();
     builder
         .maxConcurrentCallsPerConnection(
             Math.clamp(grpc.maxConcurrentStreams(), 1, Integer.MAX_VALUE))
-        .permitKeepAliveTime(minNanos > 0 ? minNanos : GRPC_PING_NANOS, TimeUnit.NANOSECONDS)
-        .permitKeepAliveWithoutCalls(false);
+        .permitKeepAliveTime(0, TimeUnit.NANOSECONDS)
+        .permitKeepAliveWithoutCalls(true);
     if (grpc.keepaliveIntervalNanos() > 0 && grpc.keepaliveTimeoutNanos() > 0) {
       builder
           .keepAliveTime(grpc.keepaliveIntervalNanos(), TimeUnit.NANOSECONDS)

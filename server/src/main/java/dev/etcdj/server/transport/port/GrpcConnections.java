@@ -16,13 +16,13 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -33,18 +33,18 @@ final class GrpcConnections {
   private final int maxMessageBytes;
   private final DirectMethods direct;
   private final Set<CharSequence> unaryPaths;
-  private final LongSupplier floodClock;
+  private final ClientPort.Limits limits;
 
   GrpcConnections(
       List<ServerServiceDefinition> services,
       RequestBudget requests,
       int maxMessageBytes,
       DirectMethods direct,
-      LongSupplier floodClock) {
+      ClientPort.Limits limits) {
     this.maxMessageBytes = maxMessageBytes;
     this.requests = requests;
     this.direct = direct;
-    this.floodClock = floodClock;
+    this.limits = limits;
     this.unaryPaths =
         services.stream()
             .flatMap(service -> service.getServiceDescriptor().getMethods().stream())
@@ -63,7 +63,7 @@ final class GrpcConnections {
       @Nullable HttpServerOptions routes) {
     Http2ConnectionHandler http2 = codec.handler();
     LoopScheduler.ConnectionSlices slices = LoopScheduler.of(first.executor()).newConnection();
-    FrameBatches reads = new FrameBatches(http2, slices, floodClock);
+    FrameBatches reads = new FrameBatches(http2, slices, limits.floodClock());
     Attributes attributes =
         ofPort.toBuilder()
             .set(ConnectionAttributes.READ_PAUSES, reads::pauses)
@@ -88,6 +88,12 @@ final class GrpcConnections {
       HttpStreams.install(codec, httpKey, routes, requests, reads.allowance());
     }
     pipeline.addBefore(context.name(), null, new BdpPings(http2));
+    // Where etcd serves gRPC and HTTP with TLS, Go's HTTP/2 server reads the pings, and takes all.
+    if (routes == null || pipeline.get(SslHandler.class) == null) {
+      long minNanos = limits.grpc().keepaliveMinNanos();
+      pipeline.addBefore(
+          context.name(), null, new PingPolicy(http2, minNanos, limits.floodClock()));
+    }
     HeaderTableUpdates.install(http2);
     ConnectionAbort.install(context, http2.connection());
     open.add(first.channel());

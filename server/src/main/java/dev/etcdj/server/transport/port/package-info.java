@@ -8,7 +8,8 @@
 /// Several handlers keep one connection from harming others. `FrameBatches` and `SmallWrites` keep
 /// it within its slices of the event loop, `FrameAllowance` closes it in a flood, `RequestFlow`
 /// limits its memory, and `FinishedStreams` its calls. `CallDeadlines` and `ConnectionAbort` decide
-/// how calls end. `SendProgress` tells a slow client from a stalled one.
+/// how calls end. `SendProgress` tells a slow client from a stalled one. `PingPolicy` limits its
+/// pings as etcd does.
 ///
 /// The code runs on the connection's event loop.
 @NullMarked

@@ -84,9 +84,16 @@ class GrpcLimitsTest {
   void tooManyPings(long minMillis) throws IOException {
     int number = serve(new GrpcConfig(minMillis * MILLI, 0, 0, 100), HOUR);
     try (RawHttp2 client = new RawHttp2(number)) {
-      for (int i = 0; i < 10; i++) {
-        client.write(RawHttp2.PING, 0, 0, new byte[8]);
+      for (int stream = 1; stream <= 3; stream += 2) {
+        client.call(stream, "no.Such/Method");
+        client.message(stream, new byte[0], true);
+        client.flush();
+        assertNotNull(client.await(RawHttp2.HEADERS));
+        for (int i = 0; i < 3; i++) {
+          assertTrue(pings(client), "ping " + i + " after a response");
+        }
       }
+      client.write(RawHttp2.PING, 0, 0, new byte[8]);
       client.flush();
       RawHttp2.Frame end = client.await(RawHttp2.GOAWAY);
       assertNotNull(end);
@@ -94,6 +101,12 @@ class GrpcLimitsTest {
       assertEquals("too_many_pings", end.goAwayText());
       assertNull(client.await(RawHttp2.GOAWAY), "the connection stays open");
     }
+  }
+
+  private static boolean pings(RawHttp2 client) throws IOException {
+    client.write(RawHttp2.PING, 0, 0, new byte[8]);
+    client.flush();
+    return client.await(RawHttp2.PING) != null;
   }
 
   @Test
