@@ -24,6 +24,7 @@ import dev.etcdj.proto.etcdserverpb.ResponseHeader;
 import dev.etcdj.proto.etcdserverpb.StatusRequest;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.etcdserverpb.TxnResponse;
+import dev.etcdj.proto.mvccpb.KeyValue;
 import dev.etcdj.server.integration.TestMember;
 import io.grpc.CallOptions;
 import io.grpc.Status;
@@ -292,6 +293,21 @@ class KvServiceTest {
                         .setSortOrder(RangeRequest.SortOrder.DESCEND)
                         .build()));
     assertEquals(Status.Code.UNIMPLEMENTED, sorted.getStatus().getCode());
+  }
+
+  /// KV-45, KV-48, KV-56.
+  @Test
+  void aStreamWithATargetAndNoOrderSortsEachChunkAndHasEachKeyOnce() {
+    for (int i = 0; i < 25; i++) {
+      var _ = kv.put(put("k%02d".formatted(i), "%02d".formatted(25 - i)));
+    }
+    var byValue = prefix("k", "l").toBuilder().setSortTarget(RangeRequest.SortTarget.VALUE);
+    List<KeyValue> all = kv.range(prefix("k", "l")).getKvsList();
+    List<KeyValue> expected = new ArrayList<>(all.subList(0, 10).reversed());
+    expected.addAll(all.subList(10, 25).reversed());
+    assertEquals(expected, streamed(byValue.build()).getKvsList());
+    byValue.setLimit(3).setKeysOnly(true);
+    assertEquals(kv.range(byValue.build()), streamed(byValue.build()));
   }
 
   /// All chunks put together (KV-56).

@@ -125,7 +125,9 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
     if (asked == null || reading || from.isEmpty() || call.hasEnded() || !call.isReady()) {
       return;
     }
-    RangeQuery chunk = chunk(asked, Math.min(chunkKeys, left));
+    // KV-48: the chunk that reaches the limit sorts one more key than it returns.
+    boolean sortsOneMore = !asked.sort().isKeyOrder() && left <= chunkKeys;
+    RangeQuery chunk = chunk(asked, sortsOneMore ? left + 1 : Math.min(chunkKeys, left));
     KvStore store = context.stores().kv();
     // The sizes of earlier chunks say nothing about the next values.
     long maxBytes = context.readBytes() / 2;
@@ -170,23 +172,25 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
       headerRevision = result.revision();
       count = result.count();
     }
-    List<byte[]> kvs = result.kvs();
+    List<byte[]> kvs = ChunkOrder.sort(result.kvs(), asked, left);
+    boolean more = result.more() || kvs.size() < result.kvs().size();
     left -= kvs.size();
-    boolean last = !result.more() || left == 0 || kvs.isEmpty();
+    boolean last = !more || left == 0 || kvs.isEmpty();
     if (last) {
       // KV-61
       Access.requireCurrent(who, context.stores());
     }
     Replies.Range reply =
         last
-            ? new Replies.Range(context.headers().encode(headerRevision), kvs, result.more(), count)
+            ? new Replies.Range(context.headers().encode(headerRevision), kvs, more, count)
             : new Replies.Range(null, kvs, false, 0);
     call.send(Replies.Wrapped.chunk(reply));
     if (last) {
       call.complete();
       return;
     }
-    from = KeyRanges.after(StoredKeyValue.key(kvs.getLast()));
+    // etcd goes on after the last key in the sorted order, which repeats or skips keys.
+    from = KeyRanges.after(StoredKeyValue.key(result.kvs().getLast()));
     adjust(reply.serializedSize());
   }
 
@@ -194,7 +198,7 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
     return RangeQuery.of(from, asked.rangeEnd())
         .withRevision(begun ? revision : asked.revision())
         .withLimit(keys)
-        .withKeysOnly(asked.keysOnly())
+        .withKeysOnly(!ChunkOrder.needsValues(asked))
         .withCountOnly(asked.countOnly());
   }
 
