@@ -118,6 +118,7 @@ func main() {
 	keyValue(ctx, client)
 	transactions(ctx, client)
 	watches(ctx, client)
+	largeWatches(ctx, client)
 	leases(ctx, client)
 	wrappers(ctx, client, connect(endpoints))
 	recipes(ctx, client)

@@ -92,6 +92,44 @@ func watches(parent context.Context, c *clientv3.Client) {
 	check("where it could start", gone.Header.Revision, behind.CompactRevision)
 }
 
+// largeWatches has a value of 1 MB and a revision of 2,560 deletions, for a live watcher and for one that catches up.
+// Like TiCDC, the watchers drop the events that an earlier header has covered.
+func largeWatches(parent context.Context, c *clientv3.Client) {
+	const batches, perBatch = 20, 128
+	const events = 1 + 2*batches*perBatch
+	ctx, cancel := context.WithTimeout(parent, patience)
+	defer cancel()
+	count := func(ch clientv3.WatchChan) (kept, bytes int) {
+		seen, covered := 0, int64(0)
+		for response := range ch {
+			for _, event := range response.Events {
+				if event.Kv.ModRevision > covered {
+					kept, bytes = kept+1, bytes+len(event.Kv.Value)
+				}
+			}
+			if seen, covered = seen+len(response.Events), response.Header.Revision; seen >= events {
+				break
+			}
+		}
+		return kept, bytes
+	}
+	first := got(c.Put(ctx, "large", "")).Header.Revision + 1
+	live := c.Watch(ctx, "large/", clientv3.WithPrefix(), clientv3.WithRev(first))
+	got(c.Put(ctx, "large/value", string(make([]byte, 1_000_000))))
+	for batch := range batches {
+		var puts []clientv3.Op
+		for i := range perBatch {
+			puts = append(puts, clientv3.OpPut(fmt.Sprintf("large/keys/%d/%d", batch, i), string(make([]byte, 100))))
+		}
+		got(c.Txn(ctx).Then(puts...).Commit())
+	}
+	got(c.Delete(ctx, "large/keys/", clientv3.WithPrefix()))
+	expected := fmt.Sprint(events, 1_000_000+100*batches*perBatch)
+	check("a large value and a large revision", expected, fmt.Sprint(count(live)))
+	check("the same in a catch-up", expected, fmt.Sprint(count(c.Watch(ctx, "large/", clientv3.WithPrefix(), clientv3.WithRev(first)))))
+	got(c.Delete(ctx, "large", clientv3.WithPrefix()))
+}
+
 func leases(ctx context.Context, c *clientv3.Client) {
 	grant := got(c.Grant(ctx, 60))
 	got(c.Put(ctx, "lease/a", "1", clientv3.WithLease(grant.ID)))

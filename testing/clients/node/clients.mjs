@@ -131,6 +131,34 @@ async function watches(client) {
   await reaches(() => deletes.length >= 1);
   check('deletes only', ['Delete'], deletes);
   await only.cancel();
+  await largeWatches(client);
+}
+
+// A value of 1 MB and a revision of 2,560 deletions, for a live watcher and for one that catches up.
+async function largeWatches(client) {
+  const [batches, perBatch] = [20, 128];
+  const expected = { events: 1 + 2 * batches * perBatch, bytes: 1_000_000 + 100 * batches * perBatch };
+  const first = Number((await client.put('large').value('')).header.revision) + 1;
+  async function watch(name, write) {
+    const found = { events: 0, bytes: 0 };
+    // The listener is there before the first response, which create() does not ensure.
+    const watcher = client.watch().prefix('large/').startRevision(String(first)).watcher();
+    watcher.on('data', r => r.events.forEach(e => { found.events++; found.bytes += e.kv.value.length; }));
+    await write?.();
+    await reaches(() => found.events >= expected.events);
+    check(name, expected, found);
+    await watcher.cancel();
+  }
+  await watch('a large value and a large revision', async () => {
+    await client.put('large/value').value(Buffer.alloc(1_000_000));
+    for (let batch = 0; batch < batches; batch++) {
+      const puts = Array.from({ length: perBatch }, (_, i) => client.put(`large/keys/${batch}/${i}`).value(Buffer.alloc(100)));
+      await client.if('large', 'Version', '>', 0).then(...puts).commit();
+    }
+    await client.delete().prefix('large/keys/');
+  });
+  await watch('the same in a catch-up');
+  await client.delete().prefix('large');
 }
 
 async function leases(client) {

@@ -9,6 +9,9 @@ import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
 import io.etcd.jetcd.Watch;
 import io.etcd.jetcd.common.exception.CompactedException;
+import io.etcd.jetcd.op.Op;
+import io.etcd.jetcd.options.DeleteOption;
+import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.watch.WatchEvent;
 import io.etcd.jetcd.watch.WatchResponse;
@@ -34,6 +37,7 @@ final class Watches {
   static void run(Client client) {
     Watches watches = new Watches(client);
     watches.history();
+    watches.large();
     watches.notices();
     watches.compacted();
   }
@@ -110,6 +114,42 @@ final class Watches {
       check("a watch from the future", true, reaches(() -> !future.isEmpty()));
       check("its first event", start + " PUT watch/c=in time", show(future.getFirst()));
     }
+  }
+
+  /// A value of 1 MB and a revision of 2,560 deletions, for a live watcher and for one that catches
+  /// up.
+  private void large() {
+    int batches = 20;
+    int perBatch = 128;
+    int count = 1 + 2 * batches * perBatch;
+    String expected = count + " events, " + (1_000_000 + 100 * batches * perBatch) + " bytes";
+    DeleteOption prefix = DeleteOption.builder().isPrefix(true).build();
+    long first = put("large", "") + 1;
+    List<WatchEvent> live = new CopyOnWriteArrayList<>();
+    try (var _ = events("large/", from(first).isPrefix(true), live)) {
+      put("large/value", "v".repeat(1_000_000));
+      for (int batch = 0; batch < batches; batch++) {
+        Op[] puts = new Op[perBatch];
+        for (int i = 0; i < perBatch; i++) {
+          String key = "large/keys/" + batch + "/" + i;
+          puts[i] = Op.put(bytes(key), bytes("v".repeat(100)), PutOption.DEFAULT);
+        }
+        get(kv.txn().Then(puts).commit());
+      }
+      get(kv.delete(bytes("large/keys/"), prefix));
+      check("a large value and a large revision", expected, sum(live, count));
+    }
+    List<WatchEvent> past = new CopyOnWriteArrayList<>();
+    try (var _ = events("large/", from(first).isPrefix(true), past)) {
+      check("the same in a catch-up", expected, sum(past, count));
+    }
+    get(kv.delete(bytes("large"), prefix));
+  }
+
+  private static String sum(List<WatchEvent> events, int awaited) {
+    reaches(() -> events.size() >= awaited);
+    int bytes = events.stream().mapToInt(e -> e.getKeyValue().getValue().size()).sum();
+    return events.size() + " events, " + bytes + " bytes";
   }
 
   /// Progress is reported to a watcher that has caught up, so it is asked for again until it is.
