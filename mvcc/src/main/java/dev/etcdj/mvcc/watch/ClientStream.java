@@ -134,7 +134,6 @@ final class ClientStream implements WatchStream {
     watchers.put(watcher.id, watcher);
     byAge.add(watcher);
     watcher.next = joined.next();
-    watcher.headerRevision = joined.revision();
     watcher.entry = joined.entry();
     if (watcher.entry == null) {
       toUnsynced(watcher);
@@ -446,7 +445,6 @@ final class ClientStream implements WatchStream {
   /// Makes a message of gathered events; of a large one the first fragment.
   WatchMessage events(StoreWatcher watcher, long revision, List<EncodedEvent> wires) {
     watcher.sentSinceTick = true;
-    watcher.headerRevision = revision;
     var whole = new WatchMessage.Events(watcher.id, revision, wires, false);
     return watcher.fragment ? fragments.split(whole) : whole;
   }

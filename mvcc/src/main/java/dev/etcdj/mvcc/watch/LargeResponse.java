@@ -34,7 +34,6 @@ final class LargeResponse {
 
   final StoreWatcher watcher;
   final long revision;
-  private final long headerRevision;
   private final List<KeyBlocks.Span> spans;
   private final long fragmentBytes;
   private State state = State.READING;
@@ -63,11 +62,10 @@ final class LargeResponse {
   LargeResponse(StoreWatcher watcher, RevisionEvents at, WatchHub.Options options) {
     this.watcher = watcher;
     this.revision = at.revision;
-    this.headerRevision = Math.max(revision, watcher.headerRevision);
     this.spans = at.storedSpans(watcher.filter);
     long maxWholeBytes = options.maxWholeBytes();
     this.fragmentBytes =
-        options.maxResponseBytes() - 1 - Fragments.emptyBytes(watcher.id, headerRevision);
+        options.maxResponseBytes() - 1 - Fragments.emptyBytes(watcher.id, revision);
     long bound =
         watcher.prevKv
             ? Long.MAX_VALUE
@@ -166,7 +164,7 @@ final class LargeResponse {
 
   /// Takes the message that is ready, which may have no events.
   WatchMessage.PackedEvents take() {
-    var message = new WatchMessage.PackedEvents(watcher.id, headerRevision, count, encoded, full);
+    var message = new WatchMessage.PackedEvents(watcher.id, revision, count, encoded, full);
     beginMessage();
     return message;
   }

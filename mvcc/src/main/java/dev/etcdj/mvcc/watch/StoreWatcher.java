@@ -40,9 +40,6 @@ final class StoreWatcher {
 
   long markedThrough;
 
-  /// The revision in the header of its latest response, which must not decrease (WATCH-48).
-  long headerRevision;
-
   boolean cancelled;
 
   /// Compaction has removed the history that it needs.

@@ -139,8 +139,9 @@ final class UnsyncedSender {
     } else if (!tryMarkSynced(watcher)) {
       add(watcher);
     }
-    // The revision is read last: history may just have been read to the end.
-    return batch.isEmpty() ? null : stream.events(watcher, group.last(), batch.wires());
+    // Clients take the header for "I have all events up to here", so it names the revision that
+    // this response completes. For the last part of a catch-up that is the store's revision.
+    return batch.isEmpty() ? null : stream.events(watcher, watcher.next - 1, batch.wires());
   }
 
   private @Nullable WatchMessage advance(LargeResponse response) {

@@ -22,6 +22,7 @@ public sealed interface WatchMessage {
   /// All events of one or more whole revisions for one watcher (WATCH-44..46), or a fragment of
   /// them (`fragment`: more parts follow, WATCH-90).
   ///
+  /// @param revision the watcher has no event up to it in a later response
   /// @param events shared between watchers
   record Events(long watchId, long revision, List<EncodedEvent> events, boolean fragment)
       implements WatchMessage {

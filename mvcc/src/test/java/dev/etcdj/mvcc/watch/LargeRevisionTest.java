@@ -48,7 +48,7 @@ class LargeRevisionTest {
     client.stream.create(Rig.range("a", "z").from(2).prevKv(true).spec());
     assertEquals(
         List.of(
-            "events 1 @3 a=V#2 b=V#2 c=V#2 d=V#2 e=V#2",
+            "events 1 @2 a=V#2 b=V#2 c=V#2 d=V#2 e=V#2",
             "events 1 @3 -a#3<V#2> -b#3<V#2> -c#3<V#2> -d#3<V#2> -e#3<V#2>"),
         read());
   }

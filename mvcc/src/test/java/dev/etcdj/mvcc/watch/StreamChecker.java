@@ -155,6 +155,7 @@ final class StreamChecker {
     StoreEvent next = peek(w);
     if (open == null && next != null) {
       assertTrue(next.revision().main() != before, "revision in two responses"); // WATCH-44
+      assertTrue(next.revision().main() > m.revision(), "header ahead of an event"); // WATCH-46
     }
   }
 

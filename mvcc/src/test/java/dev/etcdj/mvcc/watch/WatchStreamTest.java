@@ -184,8 +184,9 @@ class WatchStreamTest {
     reader.stream.create(key("a").from(2).spec());
     List<String> got = reader.readAll();
     assertEquals("created 0 @30", got.get(0));
-    assertTrue(got.get(1).startsWith("events 0 @30 a=2#2 a=3#3"), got.get(1));
+    assertTrue(got.get(1).startsWith("events 0 @11 a=2#2 a=3#3"), got.get(1));
     assertTrue(got.get(1).endsWith("a=11#11"), got.get(1)); // ten revisions
+    assertTrue(got.getLast().startsWith("events 0 @30 "), got.getLast());
     assertTrue(got.getLast().endsWith("a=30#30"), got.getLast());
     small.write("a=31");
     assertEquals(List.of("events 0 @31 a=31#31"), reader.readAll());

@@ -194,6 +194,10 @@ final class Watching extends Client {
             more == null || more.revision().main() > upTo,
             WHOLE,
             () -> this + " got a part of revision " + upTo);
+        Broken.unless(
+            more == null || more.revision().main() > events.revision(),
+            PROGRESS,
+            () -> this + " got the header " + events.revision() + " before " + more);
       }
       case WatchMessage.PackedEvents _ ->
           throw new Broken(WHOLE, "a small revision was read as a large one");
