@@ -32,7 +32,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// After a broken connection, the watch resumes at [#nextRevision] and drops late responses from
 /// the old stream. That revision is based on the last event, not on the response header, whose
-/// revision can be ahead of undelivered events (WATCH-46).
+/// revision can be ahead of undelivered events (WATCH-46). The stream always asks for progress
+/// notifications, so that a quiet watch does not resume at a compacted revision. The reader gets
+/// them only if it has asked too.
 /// If it resumes in another cluster, or in one whose revision has gone back, that position means
 /// nothing, and the watch ends with [WatchResponse.Compacted].
 /// Invariant: nextRevision never decreases.
@@ -54,6 +56,9 @@ public final class Watcher implements AutoCloseable {
 
   /// Any other watch then reads from a member without a leader for this long, and searches again.
   private static final long LEADERLESS_STREAM_SECONDS = 10;
+
+  /// The watch ID of the response to a progress request (WATCH-74).
+  private static final long REQUESTED_PROGRESS_ID = -1;
 
   private final Calls calls;
   private final WatchRequest request;
@@ -192,7 +197,7 @@ public final class Watcher implements AutoCloseable {
             .setRangeEnd(request.range().end())
             .setStartRevision(nextRevision)
             .setPrevKv(request.prevKv())
-            .setProgressNotify(request.progressNotify())
+            .setProgressNotify(true)
             .setFragment(true);
     for (Event.Type type : request.without()) {
       create.addFilters(
@@ -435,7 +440,7 @@ public final class Watcher implements AutoCloseable {
           checkHistory(this, known);
         }
       } else if (wire.getEventsCount() == 0) {
-        deliver(this, new WatchResponse.Progress(header), header.revision() + 1);
+        progress(header, wire.getWatchId() == REQUESTED_PROGRESS_ID);
       } else {
         events(wire, header);
       }
@@ -449,6 +454,19 @@ public final class Watcher implements AutoCloseable {
         if (nextRevision == 0 && stream == this) {
           // Everything up to here is before the watch, also for a stream that comes later.
           nextRevision = header.revision() + 1;
+        }
+      }
+      request(1);
+    }
+
+    private void progress(ResponseHeader header, boolean requested) {
+      if (requested || request.progressNotify()) {
+        deliver(this, new WatchResponse.Progress(header), header.revision() + 1);
+        return;
+      }
+      synchronized (Watcher.this) {
+        if (stream == this) {
+          nextRevision = Math.max(nextRevision, header.revision() + 1);
         }
       }
       request(1);

@@ -224,6 +224,25 @@ class WatcherTest {
     }
   }
 
+  @Test
+  void progressThatTheReaderDidNotAskForOnlyMovesThePosition() throws Exception {
+    Scripted server =
+        new Scripted(
+            (create, out) -> {
+              out.onNext(created(20));
+              out.onNext(response(Math.max(20, create.getStartRevision())).build());
+              out.onError(Status.UNAVAILABLE.asRuntimeException());
+            });
+    try (FaultyServer running = FaultyServer.start(0, server);
+        Client client = Client.open(ClientConfig.to(running.endpoint()));
+        Watcher watcher = client.watch().start(WatchRequest.of(RANGE).from(3))) {
+      assertTrue(server.creates.take().getProgressNotify());
+      assertEquals(21, server.creates.take().getStartRevision());
+      watcher.close();
+      assertInstanceOf(WatchResponse.Closed.class, next(watcher));
+    }
+  }
+
   /// The first stream reaches revision 9 of cluster 1. The second begins with `resumed`.
   private static WatchResponse afterResuming(ResponseHeader.Builder resumed, long clusterRevision)
       throws Exception {

@@ -380,13 +380,12 @@ final class WatchHandler
   }
 
   /// A client resumes after the last revision that it was told. For a quiet key that one may be
-  /// compacted, which would end the watch.
+  /// compacted, which would end the watch. Only watchers with `progress_notify` are told, because
+  /// other clients expect events in every response.
   @Override
   public void beforeMove() {
-    if (stream.acceptsControl()) {
-      stream.requestProgress();
-      sendAll();
-    }
+    stream.notifyProgress();
+    sendAll();
   }
 
   @Override

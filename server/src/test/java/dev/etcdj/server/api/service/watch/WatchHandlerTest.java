@@ -108,9 +108,12 @@ final class WatchHandlerTest {
     }
 
     Client(ByteString key, long startRevision) {
+      this(WatchCreateRequest.newBuilder().setKey(key).setStartRevision(startRevision));
+    }
+
+    Client(WatchCreateRequest.Builder create) {
       assertTrue(call.admit());
       call.start();
-      var create = WatchCreateRequest.newBuilder().setKey(key).setStartRevision(startRevision);
       call.onRequest(WatchRequest.newBuilder().setCreateRequest(create).build());
       queuedBytes = 0;
     }
@@ -152,7 +155,7 @@ final class WatchHandlerTest {
       queuedBytes += message.serializedSize();
       WatchResponse response = InProcessClient.parse(message, WatchResponse.parser());
       events += response.getEventsCount();
-      if (response.getWatchId() == -1) {
+      if (response.getEventsCount() == 0 && !response.getCreated() && !response.getCanceled()) {
         ending.add("revision " + response.getHeader().getRevision());
       }
       if (response.getCanceled()) {
@@ -542,8 +545,9 @@ final class WatchHandlerTest {
   }
 
   @Test
-  void aQuietWatchLearnsItsRevisionBeforeItMoves() {
-    Client client = new Client(ByteString.copyFromUtf8("quiet"), 0);
+  void onlyAWatchWithProgressNotifyLearnsItsRevisionBeforeItMoves() {
+    Client client = quietClient(true);
+    Client plain = quietClient(false);
     writeBacklog();
     fixture.machine.memberChanges().add(List.of("http://other:2380"), false, _ -> {});
     fixture.machine.run();
@@ -551,19 +555,30 @@ final class WatchHandlerTest {
     fixture.machine.logShortage = "full";
     fixture.health.refresh();
     client.call.endIfMemberSheds();
+    plain.call.endIfMemberSheds();
     assertEquals(
         List.of("revision " + store.revision(), "etcdserver: server stopped"), client.ending);
+    assertEquals(List.of("etcdserver: server stopped"), plain.ending);
   }
 
   @Test
-  void aQuietWatchLearnsItsRevisionBeforeItEndsWithoutALeader() {
-    Client client = new Client(ByteString.copyFromUtf8("quiet"), 0);
+  void onlyAWatchWithProgressNotifyLearnsItsRevisionBeforeItEndsWithoutALeader() {
+    Client client = quietClient(true);
+    Client plain = quietClient(false);
     writeBacklog();
     fixture.raft.follow(0, 2);
     for (int check = 0; check < 3; check++) {
       fixture.machine.advance(SECOND);
     }
     assertEquals(List.of("revision " + store.revision(), "etcdserver: no leader"), client.ending);
+    assertEquals(List.of("etcdserver: no leader"), plain.ending);
+  }
+
+  private Client quietClient(boolean progressNotify) {
+    return new Client(
+        WatchCreateRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("quiet"))
+            .setProgressNotify(progressNotify));
   }
 
   /// Takes a sample, and says whether a write of the current revision would stay in the window.
