@@ -225,10 +225,9 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
   }
 
   private void sendInPieces(WireMessage message) {
-    sender.text("{\"result\":".getBytes(StandardCharsets.UTF_8));
     try {
-      sender.message(method.answer(), message, false);
-      sender.text("}\n".getBytes(StandardCharsets.UTF_8));
+      sender.message("{\"result\":", method.answer(), message, "}");
+      sender.text(new byte[] {'\n'});
     } catch (EtcdException noMemory) {
       meter.ended(noMemory);
       meter.close();

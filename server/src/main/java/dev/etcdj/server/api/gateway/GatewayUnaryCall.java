@@ -105,7 +105,8 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
   public void sendResponse(WireMessage response) {
     count(response);
     if (response.serializedSize() > JsonSender.MAX_WHOLE_BYTES) {
-      sendInPieces(response, false);
+      sender.message("", method.answer(), response, "");
+      endResponse();
     } else {
       HttpReply reply = ok(new JsonEncoder().message(method.read(response)).toByteArray());
       origin.loop().execute(() -> send(reply));
@@ -120,7 +121,8 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
   @Override
   public void sendPaced(WireMessage response) {
     count(response);
-    sendInPieces(response, true);
+    sender.pacedMessage(method.answer(), response);
+    endResponse();
   }
 
   private void count(WireMessage response) {
@@ -128,8 +130,7 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
     meter.ended(null);
   }
 
-  private void sendInPieces(WireMessage response, boolean paced) {
-    sender.message(method.answer(), response, paced);
+  private void endResponse() {
     origin.loop().execute(() -> sender.end(call::close));
   }
 

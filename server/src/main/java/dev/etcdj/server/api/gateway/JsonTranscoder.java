@@ -30,7 +30,7 @@ final class JsonTranscoder {
     CONTENT,
     UNKNOWN_NUMBER,
     UNKNOWN_LENGTH,
-    UNKNOWN_CONTENT
+    SKIPPED_CONTENT
   }
 
   /// A message whose object is open.
@@ -66,6 +66,8 @@ final class JsonTranscoder {
   private long contentEnd;
   private long varint;
   private int shift;
+  private boolean measuring;
+  private long skippedBase64Bytes;
 
   /// @param bytes the length of the wire form, at least 1
   JsonTranscoder(Descriptor type, long bytes) {
@@ -74,10 +76,28 @@ final class JsonTranscoder {
 
   /// Reads all of `wire`, and returns the JSON that it completes.
   byte[] transcode(ByteBuf wire) {
+    read(wire);
+    byte[] text = json.toByteArray();
+    json.reset();
+    return text;
+  }
+
+  /// As [#transcode], but skips keys and values and returns only a length. The lengths of all
+  /// pieces add up to that of the message's JSON. A transcoder either measures or prints.
+  long measure(ByteBuf wire) {
+    measuring = true;
+    read(wire);
+    long bytes = json.size() + skippedBase64Bytes;
+    json.reset();
+    skippedBase64Bytes = 0;
+    return bytes;
+  }
+
+  private void read(ByteBuf wire) {
     while (wire.isReadable()) {
       if (expected == Expected.CONTENT) {
         readContent(wire);
-      } else if (expected == Expected.UNKNOWN_CONTENT) {
+      } else if (expected == Expected.SKIPPED_CONTENT) {
         int bytes = (int) Math.min(wire.readableBytes(), contentEnd - position);
         wire.skipBytes(bytes);
         position += bytes;
@@ -90,9 +110,6 @@ final class JsonTranscoder {
         print(closed.isMapEntry() ? "" : closing(closed.last) + "}");
       }
     }
-    byte[] text = json.toByteArray();
-    json.reset();
-    return text;
   }
 
   private void readVarintByte(byte next) {
@@ -111,7 +128,7 @@ final class JsonTranscoder {
       case LENGTH -> length(value);
       case UNKNOWN_NUMBER -> skip(0);
       case UNKNOWN_LENGTH -> skip(value);
-      case CONTENT, UNKNOWN_CONTENT -> throw new IllegalStateException("content is no varint");
+      case CONTENT, SKIPPED_CONTENT -> throw new IllegalStateException("content is no varint");
     }
   }
 
@@ -140,7 +157,7 @@ final class JsonTranscoder {
 
   private void skip(long bytes) {
     contentEnd = position + bytes;
-    expected = bytes == 0 ? Expected.TAG : Expected.UNKNOWN_CONTENT;
+    expected = bytes == 0 ? Expected.TAG : Expected.SKIPPED_CONTENT;
   }
 
   private FieldDescriptor field() {
@@ -169,6 +186,12 @@ final class JsonTranscoder {
     if (field().getType() == FieldDescriptor.Type.MESSAGE) {
       expected = Expected.TAG;
       open(field().getMessageType(), position + bytes);
+      return;
+    }
+    if (measuring && field().getType() == FieldDescriptor.Type.BYTES) {
+      print("\"\"");
+      skippedBase64Bytes += Math.ceilDiv(bytes, 3) * 4;
+      skip(bytes);
       return;
     }
     expected = Expected.CONTENT;

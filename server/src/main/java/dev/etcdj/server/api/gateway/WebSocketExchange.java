@@ -5,6 +5,7 @@ import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.HttpReply;
 import dev.etcdj.server.transport.http.Route;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -25,7 +26,6 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.cookie.Cookie;
 import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
 import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
-import io.netty.handler.codec.http.websocketx.ContinuationWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
@@ -48,6 +48,7 @@ import org.jspecify.annotations.Nullable;
 final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Route.Exchange {
   private static final String BEARER = "Bearer";
   private static final String VERSION = "13";
+  private static final int FINAL_TEXT_FRAME = 0x81;
 
   /// See RFC 6455, section 1.3.
   private static final String GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
@@ -59,6 +60,12 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
 
   /// Whether the rest of a frame waits in the socket for memory.
   private boolean paused;
+
+  /// What is missing of the frame that is being sent in parts. No other frame may be sent
+  // meanwhile.
+  private long frameBytesLeft;
+
+  private @Nullable Runnable afterFrame;
 
   private WebSocketExchange(ChannelHandlerContext http, boolean oneMessage) {
     this.http = http;
@@ -156,10 +163,13 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
     try {
       switch (message) {
         // The next frame is read once the pong is sent, so that pongs do not pile up.
-        case PingWebSocketFrame ping ->
-            context
-                .writeAndFlush(new PongWebSocketFrame(ping.content().retain()))
-                .addListener(_ -> context.read());
+        case PingWebSocketFrame ping -> {
+          var pong =
+              new PongWebSocketFrame(Unpooled.wrappedBuffer(ByteBufUtil.getBytes(ping.content())));
+          betweenFrames(() -> context.writeAndFlush(pong).addListener(_ -> context.read()));
+        }
+        // The client does not want the rest of the frame that is being sent.
+        case CloseWebSocketFrame _ when frameBytesLeft > 0 -> context.close();
         case CloseWebSocketFrame close ->
             context.writeAndFlush(close.retain()).addListener(ChannelFutureListener.CLOSE);
         case PongWebSocketFrame _ -> context.read();
@@ -169,6 +179,15 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
       }
     } finally {
       ReferenceCountUtil.release(message);
+    }
+  }
+
+  /// Of several pings that wait, only the last gets a pong (RFC 6455, section 5.5.3).
+  private void betweenFrames(Runnable control) {
+    if (frameBytesLeft == 0) {
+      control.run();
+    } else {
+      afterFrame = control;
     }
   }
 
@@ -279,12 +298,9 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
         .addListener(ChannelFutureListener.CLOSE);
   }
 
-  private static boolean endsLine(byte[] part) {
-    return part[part.length - 1] == '\n';
-  }
-
   private static ByteBuf withoutNewline(byte[] part) {
-    return Unpooled.wrappedBuffer(part, 0, endsLine(part) ? part.length - 1 : part.length);
+    return Unpooled.wrappedBuffer(
+        part, 0, part[part.length - 1] == '\n' ? part.length - 1 : part.length);
   }
 
   @Override
@@ -302,27 +318,51 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
     private final Runnable room;
     private int unsentBytes;
 
-    /// Whether a line has begun, whose message the next part continues.
-    private boolean inMessage;
-
     Messages(Runnable room) {
       this.room = room;
     }
 
+    /// Netty's encoder needs a whole frame, and passes on plain bytes. So the head of this frame is
+    /// written here (RFC 6455, section 5.2).
+    @Override
+    public void beginUnit(long bytes) {
+      frameBytesLeft = bytes;
+      ByteBuf head = Unpooled.buffer(10).writeByte(FINAL_TEXT_FRAME);
+      if (bytes < 126) {
+        head.writeByte((int) bytes);
+      } else if (bytes <= 0xffff) {
+        head.writeByte(126).writeShort((int) bytes);
+      } else {
+        head.writeByte(127).writeLong(bytes);
+      }
+      socket().write(head).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
+    }
+
     @Override
     public void write(byte[] part) {
-      WebSocketFrame frame =
-          inMessage
-              ? new ContinuationWebSocketFrame(endsLine(part), 0, withoutNewline(part))
-              : new TextWebSocketFrame(endsLine(part), 0, withoutNewline(part));
-      inMessage = !endsLine(part);
-      unsentBytes += part.length;
+      ByteBuf text = withoutNewline(part);
+      if (frameBytesLeft == 0) {
+        // The newline behind a long message is an empty part, which makes no message.
+        send(text.isReadable() ? new TextWebSocketFrame(text) : text, part.length);
+        return;
+      }
+      frameBytesLeft -= part.length;
+      send(Unpooled.wrappedBuffer(part), part.length);
+      Runnable control = afterFrame;
+      if (frameBytesLeft == 0 && control != null) {
+        afterFrame = null;
+        control.run();
+      }
+    }
+
+    private void send(Object frameOrBytes, int length) {
+      unsentBytes += length;
       socket()
-          .writeAndFlush(frame)
+          .writeAndFlush(frameOrBytes)
           .addListener(ChannelFutureListener.CLOSE_ON_FAILURE)
           .addListener(
               _ -> {
-                unsentBytes -= part.length;
+                unsentBytes -= length;
                 room.run();
               });
     }
@@ -335,11 +375,6 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
     @Override
     public void end() {
       body = null;
-      if (inMessage) {
-        socket()
-            .write(new ContinuationWebSocketFrame(true, 0, Unpooled.EMPTY_BUFFER))
-            .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
-      }
       WebSocketExchange.this.end();
     }
 

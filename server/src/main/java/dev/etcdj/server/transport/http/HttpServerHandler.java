@@ -1,5 +1,7 @@
 package dev.etcdj.server.transport.http;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import dev.etcdj.server.transport.call.ChannelTasks;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -60,6 +62,7 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
   private static final int MAX_HEADER_BYTES = 64 << 10;
   private static final int MAX_PIECE_BYTES = 64 << 10;
   private static final long LINGER_MILLIS = 500;
+  private static final byte[] CRLF = {'\r', '\n'};
 
   /// An event for a connection that is to close once the request in hand is answered.
   public enum Drain {
@@ -504,14 +507,46 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
     private final Runnable room;
     private int unsentBytes;
 
+    /// What is missing of the chunk that [#beginUnit] has begun.
+    private long chunkBytesLeft;
+
     Parts(Runnable room) {
       this.room = room;
+    }
+
+    /// Netty makes a chunk of each part, so the bytes of a longer chunk bypass its encoder.
+    // HTTP/1.0
+    /// and HTTP/2 have no chunks.
+    @Override
+    public void beginUnit(long bytes) {
+      if (knowsChunks && ctx.pipeline().context(HttpServerCodec.class) != null) {
+        chunkBytesLeft = bytes;
+        writeEncoded(Unpooled.copiedBuffer(Long.toHexString(bytes) + "\r\n", US_ASCII))
+            .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
+      }
+    }
+
+    private ChannelFuture writeEncoded(ByteBuf bytes) {
+      ChannelHandlerContext codec = ctx.pipeline().context(HttpServerCodec.class);
+      // The pipeline of a closed connection is empty, and fails the write.
+      return (codec == null ? ctx : codec).write(bytes);
+    }
+
+    private ChannelFuture writePart(byte[] part) {
+      if (chunkBytesLeft == 0) {
+        return ctx.write(new DefaultHttpContent(Unpooled.wrappedBuffer(part)));
+      }
+      chunkBytesLeft -= part.length;
+      return writeEncoded(
+          chunkBytesLeft == 0 ? Unpooled.wrappedBuffer(part, CRLF) : Unpooled.wrappedBuffer(part));
     }
 
     @Override
     public void write(byte[] part) {
       unsentBytes += part.length;
-      ctx.writeAndFlush(new DefaultHttpContent(Unpooled.wrappedBuffer(part)))
+      ChannelFuture written = writePart(part);
+      ctx.flush();
+      written
           .addListener(ChannelFutureListener.CLOSE_ON_FAILURE)
           .addListener(
               _ -> {

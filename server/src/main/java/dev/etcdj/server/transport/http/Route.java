@@ -48,7 +48,11 @@ public sealed interface Route {
 
   /// An answer in parts. Event loop only.
   interface Answer {
+    /// Writes one chunk or WebSocket frame, or the next bytes of the one that [#beginUnit] began.
     void write(byte[] part);
+
+    /// Makes one chunk or WebSocket frame of the next parts, which have exactly `bytes` together.
+    void beginUnit(long bytes);
 
     /// What was written and is not sent yet.
     int unsentBytes();

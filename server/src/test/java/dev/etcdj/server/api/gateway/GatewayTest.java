@@ -12,6 +12,7 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.server.integration.TestMember;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.Socket;
@@ -224,6 +225,58 @@ class GatewayTest {
       assertTrue(client.line().startsWith("{\"error\":{\"code\":3,"));
     }
     awaitWatchers(before);
+  }
+
+  /// Python's etcd3gw parses each chunk as one object.
+  @Test
+  void aLargeMessageIsOneChunk() throws Exception {
+    String value = "v".repeat(200_001);
+    String key = "{\"key\":\"" + base64("chunk") + "\"}";
+    put("chunk", ByteString.copyFromUtf8(value));
+    try (Connection client = new Connection()) {
+      client.post("kv/range", key);
+      assertEquals(200, client.status());
+      assertTrue(client.line().endsWith(base64(value) + "\"}],\"count\":\"1\"}"));
+      assertEquals("", client.line());
+
+      client.post("watch", "{\"create_request\":" + key + "}");
+      assertEquals(200, client.status());
+      assertTrue(client.line().contains("\"created\":true"));
+      for (int i = 0; i < 2; i++) {
+        put("chunk", ByteString.copyFromUtf8(value));
+        String object = client.line();
+        assertTrue(object.startsWith("{\"result\":{\"header\":"));
+        assertTrue(object.endsWith(base64(value) + "\"}}]}}"));
+        assertEquals("\n", client.line());
+      }
+    }
+    awaitWatchers(0);
+  }
+
+  @Test
+  void aLargeMessageIsOneWebSocketFrameThatNoPongInterrupts() throws Exception {
+    String value = "v".repeat(1 << 20);
+    awaitWatchers(0);
+    try (Connection client = new Connection()) {
+      client.send(
+          "GET /v3/watch HTTP/1.1\r\nHost: m\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+              + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: a2V5\r\n\r\n");
+      assertEquals(101, client.status());
+      String create = "{\"create_request\":{\"key\":\"" + base64("frame") + "\"}}";
+      client.socket.getOutputStream().write(frame(create, 200));
+      DataInputStream in = new DataInputStream(client.socket.getInputStream());
+      assertEquals(0x81, in.read());
+      int length = in.read();
+      in.skipNBytes(length == 126 ? in.readUnsignedShort() : length);
+
+      put("frame", ByteString.copyFromUtf8(value));
+      assertEquals(0x817f, in.readUnsignedShort());
+      client.socket.getOutputStream().write(new byte[] {(byte) 0x89, (byte) 0x80, 0, 0, 0, 0});
+      String object = new String(in.readNBytes((int) in.readLong()), UTF_8);
+      assertTrue(object.endsWith(base64(value) + "\"}}]}}"));
+      assertEquals(0x8a00, in.readUnsignedShort());
+    }
+    awaitWatchers(0);
   }
 
   @Test

@@ -51,12 +51,16 @@ class JsonTranscoderTest {
     }
     JsonTranscoder transcoder =
         new JsonTranscoder(message.getDescriptorForType(), wire.readableBytes());
+    JsonTranscoder measurer =
+        new JsonTranscoder(message.getDescriptorForType(), wire.readableBytes());
     ByteArrayOutputStream json = new ByteArrayOutputStream();
+    long measuredBytes = 0;
     while (wire.isReadable()) {
-      json.writeBytes(
-          transcoder.transcode(
-              wire.readSlice(Math.min(wire.readableBytes(), 1 + random.nextInt(9)))));
+      ByteBuf piece = wire.readSlice(Math.min(wire.readableBytes(), 1 + random.nextInt(9)));
+      measuredBytes += measurer.measure(piece.duplicate());
+      json.writeBytes(transcoder.transcode(piece));
     }
+    assertEquals(json.size(), measuredBytes);
     assertEquals(
         new String(new JsonEncoder().message(message).toByteArray(), StandardCharsets.UTF_8),
         json.toString(StandardCharsets.UTF_8));
