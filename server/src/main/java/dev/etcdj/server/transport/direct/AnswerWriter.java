@@ -3,6 +3,7 @@ package dev.etcdj.server.transport.direct;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.server.transport.call.ChannelTasks;
 import dev.etcdj.server.transport.call.Gzip;
+import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
 import dev.etcdj.server.transport.grpcnetty.RawMetadata;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
@@ -46,6 +47,7 @@ final class AnswerWriter implements Runnable {
 
   private final ChannelHandlerContext context;
   private final EventExecutor loop;
+  private final GrpcCodec grpc;
   private final Http2ConnectionHandler codec;
   private final Http2RemoteFlowController windows;
   private final Queue<DirectUnaryCall<?, ?>> due = new ArrayDeque<>();
@@ -57,10 +59,11 @@ final class AnswerWriter implements Runnable {
   /// Whether the next message of a stream has to.
   private boolean codecIsDueForData;
 
-  AnswerWriter(ChannelHandlerContext context, Http2ConnectionHandler codec) {
+  AnswerWriter(ChannelHandlerContext context, GrpcCodec grpc) {
     this.context = context;
     this.loop = context.executor();
-    this.codec = codec;
+    this.grpc = grpc;
+    this.codec = grpc.handler();
     this.windows = codec.encoder().flowController();
   }
 
@@ -205,7 +208,7 @@ final class AnswerWriter implements Runnable {
   }
 
   private ChannelFuture writeData(Http2Stream stream, ByteBuf data) {
-    return codec.encoder().writeData(context, stream.id(), data, 0, false, context.newPromise());
+    return grpc.writeMessages(context, stream, data);
   }
 
   /// Whether the body can be sent now, without passing others that wait for the window.

@@ -34,15 +34,12 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
   private final Http2Connection.PropertyKey callKey;
 
   private DirectCalls(
-      ChannelHandlerContext context,
-      Http2ConnectionHandler codec,
-      DirectMethods methods,
-      Attributes attributes) {
-    super(codec.decoder().frameListener());
-    this.connection = codec.connection();
+      ChannelHandlerContext context, GrpcCodec grpc, DirectMethods methods, Attributes attributes) {
+    super(grpc.handler().decoder().frameListener());
+    this.connection = grpc.handler().connection();
     this.methods = methods;
     this.attributes = attributes;
-    this.answers = new AnswerWriter(context, codec);
+    this.answers = new AnswerWriter(context, grpc);
     this.callKey = connection.newKey();
   }
 
@@ -53,7 +50,7 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
   public static void install(
       ChannelHandlerContext context, GrpcCodec grpc, DirectMethods methods, Attributes attributes) {
     Http2ConnectionHandler codec = grpc.handler();
-    DirectCalls calls = new DirectCalls(context, codec, methods, attributes);
+    DirectCalls calls = new DirectCalls(context, grpc, methods, attributes);
     codec.decoder().frameListener(calls);
     grpc.onAbort(calls::aborted);
     codec

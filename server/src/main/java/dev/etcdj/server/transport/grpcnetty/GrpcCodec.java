@@ -10,6 +10,8 @@ import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
@@ -19,6 +21,7 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
 import java.io.IOException;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +42,7 @@ public final class GrpcCodec {
 
   private final GrpcHttp2ConnectionHandler handler;
   private BiConsumer<Http2Stream, Status> onAbort = (_, _) -> {};
+  private @Nullable MessageWrites messages;
 
   private GrpcCodec(GrpcHttp2ConnectionHandler handler) {
     this.handler = handler;
@@ -82,7 +86,23 @@ public final class GrpcCodec {
         InternalProtocolNegotiationEvent.withAttributes(
             InternalProtocolNegotiationEvent.getDefault(), attributes));
     handler.encoder().lifecycleManager(new MalformedHeaders(this));
-    return previous.pipeline().context(handler);
+    ChannelHandlerContext context = previous.pipeline().context(handler);
+    messages = new MessageWrites(handler.encoder());
+    previous.pipeline().addAfter(context.name(), null, messages);
+    return context;
+  }
+
+  /// Writes gRPC messages with their prefixes, for a stream that grpc-java does not serve. Each
+  /// message begins a DATA frame, as it does on grpc-java's streams.
+  ///
+  /// @return done when the bytes have reached the socket
+  public ChannelFuture writeMessages(ChannelHandlerContext ctx, Http2Stream stream, ByteBuf data) {
+    return Objects.requireNonNull(messages).write(ctx, stream, data, true);
+  }
+
+  /// As [#writeMessages], for a part of an HTTP response. It shares no frame with another part.
+  public ChannelFuture writePart(ChannelHandlerContext ctx, Http2Stream stream, ByteBuf data) {
+    return Objects.requireNonNull(messages).write(ctx, stream, data, false);
   }
 
   /// Tells `listener` of each [#abort], for the calls that grpc-java does not know.

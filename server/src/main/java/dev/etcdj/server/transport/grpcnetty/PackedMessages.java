@@ -7,11 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Short messages of one stream that go out in one write. Each message that is sent for itself
-/// costs a buffer, a frame, a promise and a turn of flow control: for the event that a thousand
+/// costs a buffer, a promise and a turn of flow control: for the event that a thousand
 /// watchers wait for, three quarters of its price.
 ///
 /// gRPC sees the first message and puts its prefix before it; the others write theirs themselves,
-/// into the same buffer, for which [MessageBuffers] makes room.
+/// into the same buffer, for which [MessageBuffers] makes room. [MessageFrames] then gives each
+/// message a frame of its own.
 public final class PackedMessages implements WireMessage {
   /// With all prefixes. A watch stream waits for the socket after one pack, so smaller ones cost
   /// more system calls (bench case `fanout`).

@@ -3,7 +3,8 @@
 /// Read in this order: [dev.etcdj.server.transport.grpcnetty.GrpcCodec] (one connection's HTTP/2
 /// codec), [dev.etcdj.server.transport.grpcnetty.RawMetadata] (headers as bytes),
 /// [dev.etcdj.server.transport.grpcnetty.PackedMessages] with
-/// [dev.etcdj.server.transport.grpcnetty.MessageBuffers] (several messages in one write).
+/// [dev.etcdj.server.transport.grpcnetty.MessageBuffers] (several messages in one write),
+/// `MessageWrites` with `MessageFrames` (one message in each DATA frame).
 /// Everything runs on a connection's event loop.
 ///
 /// `GrpcContractTest` states each assumption, and fails on an upgrade of grpc-java that breaks one.

@@ -237,7 +237,9 @@ final class HttpStreamChannel extends AbstractChannel {
           return written;
         }
       }
-      return encoder.writeData(context, stream.id(), body.retain(), 0, ends, context.newPromise());
+      return ends
+          ? encoder.writeData(context, stream.id(), body.retain(), 0, true, context.newPromise())
+          : codec.writePart(context, stream, body.retain());
     }
 
     private void written(@Nullable Throwable failure, boolean ends, ChannelPromise promise) {

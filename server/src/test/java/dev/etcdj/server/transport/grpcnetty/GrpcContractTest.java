@@ -243,9 +243,9 @@ class GrpcContractTest {
     assertEquals(List.of(), warnings);
   }
 
-  /// `PackedMessages`, `MessageBuffers`.
+  /// `PackedMessages`, `MessageBuffers`, `MessageWrites`.
   @Test
-  void messagesBehindTheFirstReachTheClientInTheSameFrame() throws IOException {
+  void messagesBehindTheFirstReachTheClientInFramesOfTheirOwn() throws IOException {
     ServerCall<byte[], WireMessage> stream = call("");
     onLoop(
         _ -> {
@@ -255,9 +255,8 @@ class GrpcContractTest {
           packed.prepare(METHOD, (_, _, _) -> {});
           stream.sendMessage(packed);
         });
-    assertArrayEquals(
-        new byte[] {0, 0, 0, 0, 2, 8, 1, 0, 0, 0, 0, 2, 8, 2},
-        client.await(RawHttp2.DATA).payload());
+    assertArrayEquals(new byte[] {0, 0, 0, 0, 2, 8, 1}, client.await(RawHttp2.DATA).payload());
+    assertArrayEquals(new byte[] {0, 0, 0, 0, 2, 8, 2}, client.await(RawHttp2.DATA).payload());
   }
 
   /// `RawMetadata.of`, `RawMetadata.trailers`.

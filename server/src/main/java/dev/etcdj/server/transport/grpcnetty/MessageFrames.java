@@ -1,0 +1,180 @@
+package dev.etcdj.server.transport.grpcnetty;
+
+import dev.etcdj.proto.check.OwnedBy;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionEncoder;
+import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.netty.handler.codec.http2.Http2RemoteFlowController;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.util.concurrent.PromiseNotifier;
+import java.util.ArrayDeque;
+import java.util.Queue;
+
+/// The messages of one HTTP/2 stream that wait for flow control. It cuts them into DATA frames as
+/// etcd does: a message begins a frame, and is split only if it exceeds a frame or the client's
+/// window. Netty would join what waits, and some clients decode one message from each frame.
+///
+/// The sender bounds what waits here, by the promises of its writes.
+@OwnedBy("event-loop")
+final class MessageFrames implements Http2RemoteFlowController.FlowControlled {
+  /// Of a gRPC message: whether it is compressed, and its length.
+  private static final int PREFIX_BYTES = 5;
+
+  /// Every client accepts frames of this size.
+  private static final int FRAME_BYTES = Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
+
+  private final Http2ConnectionEncoder encoder;
+  private final Http2Stream stream;
+  private final Position position;
+  private final Queue<Write> writes = new ArrayDeque<>(2);
+  private int size;
+
+  private record Write(ByteBuf data, ChannelPromise promise) {}
+
+  /// Where a stream is in its current message, which may span several writes.
+  static final class Position {
+    private final boolean prefixed;
+    private long messageBytesLeft;
+
+    /// @param prefixed true for gRPC's messages; otherwise each write is a message
+    Position(boolean prefixed) {
+      this.prefixed = prefixed;
+    }
+
+    /// The length of the message that begins `data`. No write ends within a prefix.
+    private long messageBytes(ByteBuf data) {
+      return prefixed
+          ? PREFIX_BYTES + data.getUnsignedInt(data.readerIndex() + 1)
+          : data.readableBytes();
+    }
+  }
+
+  /// @param data not empty; it is released here
+  /// @param promise completes when all of `data` has reached the socket
+  MessageFrames(
+      Http2ConnectionEncoder encoder,
+      Http2Stream stream,
+      Position position,
+      ByteBuf data,
+      ChannelPromise promise) {
+    this.encoder = encoder;
+    this.stream = stream;
+    this.position = position;
+    writes.add(new Write(data, promise));
+    size = data.readableBytes();
+  }
+
+  @Override
+  public int size() {
+    return size;
+  }
+
+  @Override
+  public boolean merge(ChannelHandlerContext ctx, Http2RemoteFlowController.FlowControlled next) {
+    if (!(next instanceof MessageFrames later)) {
+      return false;
+    }
+    writes.addAll(later.writes);
+    size += later.size;
+    return true;
+  }
+
+  /// `allowedBytes` is the stream's share of this flush. A frame that the client has window for may
+  /// go beyond it, because the controller subtracts what was really written.
+  @Override
+  public void write(ChannelHandlerContext ctx, int allowedBytes) {
+    int sizeAtShare = Math.max(0, size - allowedBytes);
+    int sizeAtWindow = Math.max(0, size - window());
+    while (size > sizeAtShare) {
+      writeNext(ctx, size - sizeAtShare, size - sizeAtWindow);
+      if (size > sizeAtShare && position.prefixed && position.messageBytesLeft == 0) {
+        writeShortMessages(ctx, size - sizeAtShare, size - sizeAtWindow);
+      }
+    }
+  }
+
+  private int window() {
+    Http2RemoteFlowController windows = encoder.flowController();
+    Http2Connection connection = encoder.connection();
+    return Math.min(windows.windowSize(stream), windows.windowSize(connection.connectionStream()));
+  }
+
+  /// Gives the next message, or whole frames of it, to Netty's frame writer.
+  private void writeNext(ChannelHandlerContext ctx, int share, int window) {
+    if (position.messageBytesLeft == 0) {
+      position.messageBytesLeft = position.messageBytes(writes.element().data);
+    }
+    long wholeFrames = Math.ceilDiv(share, FRAME_BYTES) * (long) FRAME_BYTES;
+    int bytes = (int) Math.min(Math.min(position.messageBytesLeft, wholeFrames), window);
+    position.messageBytesLeft -= bytes;
+    ChannelPromise written = ctx.newPromise();
+    var _ =
+        encoder.frameWriter().writeData(ctx, stream.id(), take(bytes, written), 0, false, written);
+  }
+
+  /// Takes the next bytes, which may come from several writes.
+  private ByteBuf take(int bytes, ChannelPromise written) {
+    ByteBuf data = writes.element().data;
+    int step = Math.min(bytes, data.readableBytes());
+    ByteBuf first = data.readRetainedSlice(step);
+    consumed(step, written);
+    return step == bytes ? first : Unpooled.wrappedBuffer(first, take(bytes - step, written));
+  }
+
+  /// Frames the short messages at the start of the first write in one buffer. The frame writer
+  /// would take two buffers and three promises for each of them.
+  private void writeShortMessages(ChannelHandlerContext ctx, int share, int window) {
+    ByteBuf data = writes.element().data;
+    int limit = Math.min(window, data.readableBytes());
+    int start = data.readerIndex();
+    int bytes = 0;
+    int count = 0;
+    while (bytes < share && bytes < limit) {
+      long length = PREFIX_BYTES + data.getUnsignedInt(start + bytes + 1);
+      if (length > FRAME_BYTES || bytes + length > limit) {
+        break;
+      }
+      bytes += (int) length;
+      count++;
+    }
+    if (count < 2) {
+      return;
+    }
+    ByteBuf frames = ctx.alloc().directBuffer(bytes + count * Http2CodecUtil.FRAME_HEADER_LENGTH);
+    for (int i = 0; i < count; i++) {
+      int length = (int) position.messageBytes(data);
+      // Length, type, flags and stream (RFC 9113, 4.1).
+      frames.writeInt(length << 8 | Http2FrameTypes.DATA).writeByte(0).writeInt(stream.id());
+      frames.writeBytes(data, length);
+    }
+    ChannelPromise written = ctx.newPromise();
+    consumed(bytes, written);
+    var _ = ctx.write(frames, written);
+  }
+
+  /// Counts bytes that were read from the first write, and drops that write if they were its last.
+  private void consumed(int bytes, ChannelPromise written) {
+    size -= bytes;
+    if (!writes.element().data.isReadable()) {
+      Write done = writes.remove();
+      done.data.release();
+      written.addListener(new PromiseNotifier<>(false, done.promise));
+    }
+  }
+
+  @Override
+  public void error(ChannelHandlerContext ctx, Throwable cause) {
+    for (Write each = writes.poll(); each != null; each = writes.poll()) {
+      each.data.release();
+      each.promise.tryFailure(cause);
+    }
+  }
+
+  @Override
+  public void writeComplete() {}
+}
