@@ -3,7 +3,6 @@ package ordinary
 import (
 	"errors"
 	"fmt"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -68,10 +67,15 @@ type shapeRun struct {
 
 func newShapeRun(r *run) *shapeRun {
 	s := &shapeRun{run: r, gate: &gate{}}
-	for _, over := range allTransports {
-		s.clients = append(s.clients, r.connectBy(link{gate: s.gate, tapped: true}, over, r.Endpoints[0]))
-	}
+	s.connectAll()
 	return s
+}
+
+func (s *shapeRun) connectAll() {
+	s.control, s.clients = s.connectBy(link{}, overGRPC, s.Endpoints[0]), nil
+	for _, over := range allTransports {
+		s.clients = append(s.clients, s.connectBy(link{gate: s.gate, tapped: true}, over, s.Endpoints[0]))
+	}
 }
 
 func streamShapes(r *run) {
@@ -84,8 +88,11 @@ func streamShapes(r *run) {
 	for _, catchUp := range s.catchUps {
 		catchUp("of recent events")
 	}
-	r.step("a restart", func() error { return r.TakeAway(r.Endpoints[0], true)() })
-	s.clients = newShapeRun(r).clients
+	// The restart is no step, because its time is not compared.
+	if r.err == nil {
+		r.err = r.TakeAway(r.Endpoints[0], true)()
+	}
+	s.connectAll()
 	for _, catchUp := range s.catchUps {
 		catchUp("after the restart")
 	}
@@ -301,7 +308,6 @@ func streamEnds(r *run) {
 		if err != nil {
 			return err
 		}
-		time.Sleep(200 * time.Millisecond)
 		bringBack := r.TakeAway(r.Endpoints[1], false)
 		err = s.onAll(func(n int, over transport) error {
 			for over != overWebSocket {
