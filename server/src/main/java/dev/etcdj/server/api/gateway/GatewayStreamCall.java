@@ -3,6 +3,7 @@ package dev.etcdj.server.api.gateway;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.api.pipeline.Pipeline;
 import dev.etcdj.server.api.pipeline.StreamLifecycle;
@@ -144,7 +145,12 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
       }
       request = method.requestOrEmpty(json);
     } catch (EtcdException e) {
-      failMalformed(e);
+      if (hasRequest && e.code() == RpcError.Code.INVALID_ARGUMENT) {
+        // As in etcd, only the input ends. A C client may send the NUL behind its request.
+        halfClose();
+      } else {
+        failMalformed(e);
+      }
       return false;
     }
     memory.release();

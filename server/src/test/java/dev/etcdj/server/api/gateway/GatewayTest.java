@@ -222,7 +222,8 @@ class GatewayTest {
       put("two", ByteString.copyFromUtf8("x"));
       assertTrue(client.line().contains("\"value\":\"eA==\""));
       client.chunk("{nonsense");
-      assertTrue(client.line().startsWith("{\"error\":{\"code\":3,"));
+      put("two", ByteString.copyFromUtf8("y"));
+      assertTrue(client.line().contains("\"value\":\"eQ==\""));
     }
     awaitWatchers(before);
   }
