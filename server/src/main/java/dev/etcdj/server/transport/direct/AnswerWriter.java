@@ -56,9 +56,6 @@ final class AnswerWriter implements Runnable {
   /// Whether the next headers have to go through the codec.
   private boolean codecIsDue;
 
-  /// Whether the next message of a stream has to.
-  private boolean codecIsDueForData;
-
   AnswerWriter(ChannelHandlerContext context, GrpcCodec grpc) {
     this.context = context;
     this.loop = context.executor();
@@ -81,12 +78,10 @@ final class AnswerWriter implements Runnable {
     return context.alloc();
   }
 
-  /// Has the codec write the next headers and message. After a ping, because gRPC's server takes
-  /// pings for a flood unless it sees answers between them. After settings, because a new size of
-  /// the header table has to be confirmed in the next block (RFC 7541, 4.2).
+  /// Has the codec write the next headers. After the client's settings, it must confirm a new size
+  /// of the header table in the next block (RFC 7541, 4.2).
   void involveCodec() {
     codecIsDue = true;
-    codecIsDueForData = true;
   }
 
   /// Takes a call that has its answer. Any thread.
@@ -158,10 +153,7 @@ final class AnswerWriter implements Runnable {
   /// @return null when it is on its way; else done when it has reached the socket
   @Nullable ChannelFuture writeMessage(Http2Stream stream, AnswerBody body) {
     flushSoon();
-    if (codecIsDueForData
-        || !(body instanceof AnswerBody.Framed whole)
-        || !takeWindow(stream, whole)) {
-      codecIsDueForData = false;
+    if (!(body instanceof AnswerBody.Framed whole) || !takeWindow(stream, whole)) {
       return writeData(stream, body);
     }
     shrinkWindow(stream, body);

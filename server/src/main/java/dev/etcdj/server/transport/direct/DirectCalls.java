@@ -133,12 +133,6 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
   }
 
   @Override
-  public void onPingRead(ChannelHandlerContext ctx, long data) throws Http2Exception {
-    answers.involveCodec();
-    listener.onPingRead(ctx, data);
-  }
-
-  @Override
   public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings settings)
       throws Http2Exception {
     answers.involveCodec();

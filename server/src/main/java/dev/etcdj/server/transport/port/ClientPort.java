@@ -66,7 +66,7 @@ public final class ClientPort implements AutoCloseable {
   /// @param firstBytesNanos how long a connection may take to say what it speaks
   /// @param headerNanos how long the head of an HTTP/1 request may take (LIM-12)
   /// @param floodClock refills the [FrameAllowance] of each connection, and times its pings; in
-  // nanoseconds
+  ///     nanoseconds
   public record Limits(
       ConnectionLimit connections,
       int maxRequestBytes,
