@@ -267,7 +267,9 @@ public final class Wal implements AutoCloseable {
   public static WalContents read(
       FileStore files, Path dir, long maxSnapshotIndex, Predicate<Entry> needsData) {
     var read = LogOpener.read(files, dir, maxSnapshotIndex, needsData);
-    return new WalContents(read.outcome().snapshot(), read.outcome().entries(), read.damagedEnd());
+    var log = read.outcome();
+    return new WalContents(
+        log.snapshot(), log.entries(), log.hardState().commit(), read.damagedEnd());
   }
 
   /// Cuts off a [WalContents#damagedEnd], durably. The segment is first copied to `NAME.broken`.
