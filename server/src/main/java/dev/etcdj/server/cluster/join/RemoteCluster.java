@@ -25,8 +25,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -57,19 +59,48 @@ public record RemoteCluster(PeerClient client) implements MemberStorage.Joining 
 
   /// Fetches the IDs that the cluster has for the listed members (CLUS-14). A member that has run
   /// before must not join without its data, because it could vote twice in a term.
+  ///
+  /// A peer may not have applied this member's addition yet, so a list that does not fit ends the
+  /// start only when all peers have responded or the time is up.
   @Override
   public InitialCluster join(ServerConfig config) throws StartException {
     InitialCluster listed = InitialCluster.of(config);
     List<URI> others = others(listed);
     Retries retries = new Retries(RETRY_LIMIT, RETRY_PAUSE);
-    Answer answer = firstAnswer(others, JOIN_NANOS, true);
-    while (answer == null && !others.isEmpty() && retries.awaitNext()) {
-      answer = firstAnswer(others, JOIN_NANOS, true);
-    }
-    if (answer == null) {
-      throw new StartException(
-          "cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs");
-    }
+    Set<Member> seen = new HashSet<>();
+    StartException refusal = null;
+    boolean allResponded;
+    do {
+      allResponded = true;
+      for (URI url : others) {
+        Answer answer = firstAnswer(List.of(url), JOIN_NANOS, true);
+        if (answer == null) {
+          allResponded = false;
+          continue;
+        }
+        seen.addAll(answer.members());
+        InitialCluster cluster;
+        try {
+          cluster = match(answer, listed, seen);
+          MemberStorage.requireFewLearners(cluster.members(), answer.replicas(), config);
+        } catch (StartException misfit) {
+          refusal = refusal == null ? misfit : refusal;
+          continue;
+        }
+        requireCompatible(cluster.members(), cluster.self());
+        return cluster;
+      }
+    } while (!allResponded && retries.awaitNext());
+    throw refusal != null
+        ? refusal
+        : new StartException(
+            "cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs");
+  }
+
+  /// @param seen the records that any peer has sent. One that shows this member as started counts,
+  ///     because a peer that says otherwise is behind.
+  private static InitialCluster match(Answer answer, InitialCluster listed, Set<Member> seen)
+      throws StartException {
     if (answer.members().size() != listed.members().size()) {
       throw mismatch("member count is unequal", answer.members(), listed.members());
     }
@@ -92,15 +123,15 @@ public record RemoteCluster(PeerClient client) implements MemberStorage.Joining 
             answer.members(),
             listed.members());
       }
-      if (member.id() == listed.self()) {
-        requireNeverStarted(remote);
-      }
       known.add(
           new Member(remote.id(), member.name(), remote.peerUrls(), List.of(), remote.learner()));
       self = member.id() == listed.self() ? remote.id() : self;
     }
-    requireCompatible(known, self);
-    MemberStorage.requireFewLearners(known, answer.replicas(), config);
+    for (Member member : seen) {
+      if (member.id() == self) {
+        requireNeverStarted(member);
+      }
+    }
     known.sort(Comparator.comparing(Member::id, Long::compareUnsigned));
     return new InitialCluster(self, answer.clusterId(), List.copyOf(known));
   }
@@ -213,11 +244,12 @@ public record RemoteCluster(PeerClient client) implements MemberStorage.Joining 
             .formatted(finding, OLDEST, MemberIds.hex(self), OLDEST));
   }
 
-  /// The versions of the other members that respond.
+  /// The versions of the other voters that respond.
   private List<PeerVersions> versions(List<Member> members, long self, long timeoutNanos) {
     List<PeerVersions> found = new ArrayList<>();
     for (Member member : members) {
-      PeerVersions versions = member.id() == self ? null : versions(member, timeoutNanos);
+      PeerVersions versions =
+          member.id() == self || member.learner() ? null : versions(member, timeoutNanos);
       if (versions != null) {
         found.add(versions);
       }
