@@ -81,6 +81,9 @@ public final class CatchUpLog implements LogReader {
   private long fileBytes;
   private long writingBytes;
 
+  /// Raft takes the entries up to this index for compacted, wherever they are still kept.
+  private long hiddenThrough;
+
   /// @param files makes an empty file; null if nothing is to be kept
   /// @param storeBytes the size of the store in use
   /// @param memoryBytes see [LogCompactor.Limits]; twice as much may wait to be written
@@ -114,6 +117,13 @@ public final class CatchUpLog implements LogReader {
       close();
     }
     return file != null;
+  }
+
+  /// Makes raft send a snapshot to a follower that lacks the entry at `index`.
+  ///
+  /// @param index at least [#firstIndex], and covered by the snapshot of the log in memory
+  void hideThrough(long index) {
+    hiddenThrough = index;
   }
 
   /// Compacts the log in memory through `index`, and keeps the entries from `needed` on.
@@ -213,6 +223,9 @@ public final class CatchUpLog implements LogReader {
 
   @Override
   public @Nullable List<Entry> entries(long lo, long hi, long maxBytes) {
+    if (lo <= hiddenThrough) {
+      return null;
+    }
     Chunk chunk = chunkOf(lo);
     if (chunk == null) {
       return memory.entries(lo, hi, maxBytes);
@@ -296,7 +309,7 @@ public final class CatchUpLog implements LogReader {
 
   @Override
   public long firstIndex() {
-    return keepsEntries() ? chunks.firstKey() : memory.firstIndex();
+    return Math.max(hiddenThrough + 1, keepsEntries() ? chunks.firstKey() : memory.firstIndex());
   }
 
   @Override

@@ -9,6 +9,7 @@ import dev.etcdj.server.agent.AgentGuard;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
@@ -32,6 +33,10 @@ import org.slf4j.LoggerFactory;
 /// Below these bounds, an applied entry leaves the memory after a few seconds, unless this member
 /// leads and a follower lacks it. A follower does not know what the others lack, so it keeps a
 /// reserve in case it becomes the leader.
+///
+/// An entry that [LearnerAdditions] finds is not replayed once it is applied. A follower that lacks
+/// it gets a snapshot, and a checkpoint follows at once, so that any program that starts on this
+/// WAL begins behind it.
 ///
 /// Invariant: no mark and no release lies past the index that the store has durably committed.
 @OwnedBy("raft-loop")
@@ -80,7 +85,12 @@ public final class LogCompactor {
   private final Map<Long, Long> snapshotIndexes = new HashMap<>();
 
   private Supplier<Map<Long, Long>> matches = Map::of;
+  private Supplier<Map<Long, Long>> replicating = Map::of;
   private long lastApplied;
+
+  /// The last applied entry that must not be replayed; 0 for none.
+  private long unreplayable;
+
   private AgentGuard guard = new AgentGuard("raft-loop");
   private @Nullable Consumer<Input> answers;
   private @Nullable Supplier<ConfState> inForce;
@@ -103,12 +113,14 @@ public final class LogCompactor {
 
   /// @param releaseSegments lets go of log segments that hold only entries up to an index
   /// @param lastCheckpoint index of the newest snapshot mark in the log
+  /// @param applied index of the last entry that the store holds
   public LogCompactor(
       CatchUpLog catchUp,
       Checkpointer checkpointer,
       LongConsumer releaseSegments,
       Limits limits,
-      long lastCheckpoint) {
+      long lastCheckpoint,
+      long applied) {
     this.catchUp = catchUp;
     this.log = catchUp.memory();
     this.checkpointer = checkpointer;
@@ -116,20 +128,30 @@ public final class LogCompactor {
     this.limits = limits;
     this.lastCheckpoint = lastCheckpoint;
     this.lastMemoryCut = log.firstIndex() - 1;
+    this.lastApplied = applied;
+    if (applied >= log.firstIndex()) {
+      this.unreplayable =
+          LearnerAdditions.lastWithOwnLimit(
+              Objects.requireNonNull(log.entries(log.firstIndex(), applied + 1, Long.MAX_VALUE)));
+    }
   }
 
   /// @param owner the loop, inside which all else here is called
   /// @param inForce the configuration as of the last applied entry
   /// @param matches the match index of each member; empty unless this one leads
+  /// @param replicating the same for the members to which entries are flowing
   void connect(
       AgentGuard owner,
       Consumer<Input> answers,
       Supplier<ConfState> inForce,
-      Supplier<Map<Long, Long>> matches) {
+      Supplier<Map<Long, Long>> matches,
+      Supplier<Map<Long, Long>> replicating) {
+    this.replicating = replicating;
     this.matches = matches;
     this.guard = owner;
     this.answers = answers;
     this.inForce = inForce;
+    hideUnreplayable();
   }
 
   /// `entries`, of which there is at least one, and everything before them is applied.
@@ -138,8 +160,12 @@ public final class LogCompactor {
     long index = entries.getLast().index();
     lastApplied = index;
     uncheckedBytes += MemoryLog.weightOf(entries);
+    unreplayable = Math.max(unreplayable, LearnerAdditions.lastWithOwnLimit(entries));
+    hideUnreplayable();
     boolean due =
-        index - lastCheckpoint > limits.snapshotCount || uncheckedBytes > limits.checkpointBytes;
+        index - lastCheckpoint > limits.snapshotCount
+            || uncheckedBytes > limits.checkpointBytes
+            || lastCheckpoint < unreplayable;
     if (due && !checkpointing) {
       checkpointing = true;
       uncheckedBytes = 0;
@@ -158,6 +184,28 @@ public final class LogCompactor {
                           : new Input.CheckpointFailed()));
     }
     cutMemory(index, nowNanos);
+  }
+
+  /// A follower that is receiving entries or a snapshot keeps its place: the proposer has seen
+  /// which program it runs, and a script that repeats a refused addition would make it start over
+  /// for ever. The first entry goes in any case, so a new member always begins with a snapshot.
+  private void hideUnreplayable() {
+    if (unreplayable < catchUp.firstIndex()) {
+      return;
+    }
+    Map<Long, Long> places = new HashMap<>(replicating.get());
+    Map<Long, Long> matched = matches.get();
+    snapshotIndexes.forEach(
+        (id, index) -> {
+          if (matched.getOrDefault(id, index) < index) {
+            places.put(id, index);
+          }
+        });
+    long through = Math.max(1, places.values().stream().reduce(unreplayable, Math::min));
+    if (through >= catchUp.firstIndex()) {
+      log.createSnapshot(lastApplied, connected(inForce).get(), Bytes.EMPTY);
+      catchUp.hideThrough(through);
+    }
   }
 
   void checkpointed(Checkpoint checkpoint, ReadyPump pump) {
@@ -245,6 +293,7 @@ public final class LogCompactor {
 
   /// Frees entries, in memory and on disk, also when nothing is applied.
   void tick(long nowNanos) {
+    hideUnreplayable();
     if (appliedAtLastExpiry == 0 || nowNanos - lastExpiryNanos >= EXPIRY_INTERVAL_NANOS) {
       expireThrough(appliedAtLastExpiry);
       lastExpiryNanos = nowNanos;

@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 
 /// Drives the consensus state machine: ticks it, feeds it what came in, and hands on what is
 /// ready. See the package for what it owns.
@@ -33,6 +34,7 @@ public final class RaftLoop implements Agent, RaftHandle {
   private final LeadershipTransfer transfer;
   private final LeaderLoss leaderLoss;
   private final HeldChanges heldChanges;
+  private final SnapshotRetries snapshotRetries;
   private final EarlyCampaign earlyCampaign;
   private final RaftEvents events;
   private final LongSupplier nanoClock;
@@ -108,6 +110,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     this.transfer = new LeadershipTransfer(node, pump.peers(), events, ticks.electionTicks());
     this.leaderLoss = new LeaderLoss(node, ticks.electionTicks());
     this.heldChanges = new HeldChanges(node);
+    this.snapshotRetries = new SnapshotRetries(node, ticks.electionTicks());
     this.earlyCampaign = new EarlyCampaign(node);
     this.events = events;
     this.nanoClock = ticks.nanoClock();
@@ -126,12 +129,9 @@ public final class RaftLoop implements Agent, RaftHandle {
             status.hardState().term(),
             status.hardState().commit(),
             0);
-    pump.connect(
-        guard,
-        this::answer,
-        node::step,
-        to -> logCompactor.snapshotLeaves(to, nanoClock.getAsLong()));
-    logCompactor.connect(guard, this::answer, () -> node.status().confState(), this::matches);
+    pump.connect(guard, this::answer, node::step, this::snapshotLeaves);
+    logCompactor.connect(
+        guard, this::answer, () -> node.status().confState(), this::matches, this::replicating);
   }
 
   @Override
@@ -220,6 +220,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     doubt.tick(node.quorumSilentTicks());
     transfer.tick();
     leaderLoss.tick();
+    snapshotRetries.tick();
     pump.tick();
     logCompactor.tick(now);
     syncStallNanos = pump.syncStallNanos(now);
@@ -326,7 +327,7 @@ public final class RaftLoop implements Agent, RaftHandle {
         ConfState confState = node.applyConfChange(change);
         change.changes().stream()
             .filter(single -> single.kind() == ConfChange.Kind.REMOVE_NODE)
-            .forEach(single -> leaderLoss.removed(single.nodeId()));
+            .forEach(single -> removed(single.nodeId()));
         inForce.complete(confState);
       }
       case Input.Checkpointed(Checkpoint checkpoint) -> logCompactor.checkpointed(checkpoint, pump);
@@ -334,11 +335,21 @@ public final class RaftLoop implements Agent, RaftHandle {
     }
   }
 
+  private void removed(long id) {
+    leaderLoss.removed(id);
+    snapshotRetries.removed(id);
+  }
+
+  private void snapshotLeaves(long to) {
+    logCompactor.snapshotLeaves(to, nanoClock.getAsLong());
+    snapshotRetries.sending(to);
+  }
+
   /// A member of etcd counts entries as applied, but not a snapshot. Until an entry follows it, the
   /// member seems to itself far behind and refuses every write, also the one by which it joins.
   private void snapshotSent(long to, boolean failed) {
     logCompactor.snapshotSent(to, failed, nanoClock.getAsLong());
-    node.reportSnapshot(to, failed);
+    snapshotRetries.sent(to, failed);
     if (!failed && node.status().softState().role() == Role.LEADER) {
       // Refused only in a hand-over or with a full log, and either brings entries of its own.
       var _ = node.propose(List.of(Bytes.EMPTY));
@@ -349,6 +360,12 @@ public final class RaftLoop implements Agent, RaftHandle {
     Map<Long, Long> matches = new HashMap<>();
     node.status().progress().forEach((id, member) -> matches.put(id, member.match()));
     return matches;
+  }
+
+  private Map<Long, Long> replicating() {
+    return node.status().progress().entrySet().stream()
+        .filter(member -> member.getValue().isReplicating())
+        .collect(Collectors.toMap(Map.Entry::getKey, member -> member.getValue().match()));
   }
 
   /// A leader refuses proposals while it hands over, and changes of the members that come too soon,

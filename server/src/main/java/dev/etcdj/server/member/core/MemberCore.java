@@ -303,7 +303,8 @@ public final class MemberCore implements AutoCloseable {
                 limits.raft().log().memoryCutInterval(),
                 limits.raft().log().memoryBytes(),
                 limits.admission().pool()::cacheBytes),
-            storage.log().snapshotIndex());
+            storage.log().snapshotIndex(),
+            storage.log().applied());
     return new RaftLoop(
         node,
         pump,

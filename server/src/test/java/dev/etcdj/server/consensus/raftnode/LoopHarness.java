@@ -108,6 +108,7 @@ final class LoopHarness {
             released::add,
             new LogCompactor.Limits(
                 snapshotCount, Long.MAX_VALUE, catchupEntries, 100, memoryBytes, () -> cacheBytes),
+            0,
             0);
     loop =
         new RaftLoop(
