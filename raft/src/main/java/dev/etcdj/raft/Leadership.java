@@ -261,6 +261,10 @@ final class Leadership {
       appendRejected(from, response);
       return;
     }
+    if (response.index() > log.lastIndex() && raft.members().isLearner(from.id())) {
+      // The voters were rolled back and the learner was not. It must not stop the leader.
+      return;
+    }
     boolean advanced = from.acknowledge(response.index());
     if (!advanced && !(from.match() == response.index() && from.state() == ProgressState.PROBE)) {
       return;

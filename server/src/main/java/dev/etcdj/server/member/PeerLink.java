@@ -6,6 +6,7 @@ import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import dev.etcdj.server.member.core.MemberCore;
 import dev.etcdj.server.member.core.StateMachine;
+import dev.etcdj.server.membership.Member;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -58,6 +59,14 @@ record PeerLink(Supplier<MemberCore> core, SnapshotTransfers snapshots) implemen
   @Override
   public CompletableFuture<SnapshotSource> openPackedSnapshot() {
     return snapshots.openPacked();
+  }
+
+  /// A learner that has never started cannot have taken over. Whoever responds at its URL is a
+  /// stranger, such as a replica from before a restore that has given this member an old ID again.
+  @Override
+  public boolean believesRemovalBy(long id) {
+    Member peer = core.get().machine().membership().member(id);
+    return peer == null || !peer.learner() || peer.started();
   }
 
   @Override

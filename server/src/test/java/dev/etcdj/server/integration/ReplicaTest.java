@@ -21,6 +21,8 @@ import dev.etcdj.proto.etcdserverpb.LeaseGrpc;
 import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.MemberAddRequest;
+import dev.etcdj.proto.etcdserverpb.MemberListRequest;
+import dev.etcdj.proto.etcdserverpb.MemberRemoveRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.StatusRequest;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
@@ -30,9 +32,12 @@ import dev.etcdj.proto.etcdserverpb.WatchResponse;
 import dev.etcdj.server.cluster.corruption.ReplicaDiffersException;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.RecoveryMark;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.embed.EtcdCluster;
 import dev.etcdj.server.embed.EtcdServer;
+import dev.etcdj.wal.io.RealFileStore;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -46,12 +51,16 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullUnmarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -211,6 +220,67 @@ class ReplicaTest {
     put(channel(0), "a");
     put(channel(1), "b");
     assertEquals(List.of(), CorruptionTest.alarms(channel(1)));
+  }
+
+  @Test
+  void oneThatIsAheadOfItsOnlyVoterStopsInPlaceOfIt() throws Exception {
+    start(1, _ -> {});
+    Path data = folder.resolve("m0/member");
+    cluster.stop(0);
+    try (Stream<Path> files = Files.walk(data)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, folder.resolve("copy").resolve(data.relativize(file)));
+      }
+    }
+    cluster.restart(0);
+    ManagedChannel replica = channel(1);
+    for (int i = 0; i < 50; i++) {
+      put(replica, "lost");
+    }
+    // Members exchange their watermarks when they start.
+    cluster.stop(0);
+    cluster.restart(0);
+    cluster.stop(0);
+    Files.move(data, folder.resolve("newer"));
+    Files.move(folder.resolve("copy"), data);
+    cluster.restart(0);
+
+    var why = assertInstanceOf(ReplicaDiffersException.class, cluster.member(1).failure().get());
+    assertFalse(why.isConfirmed(), "it has the only copy of the lost writes");
+    put(channel(0), "a");
+    assertEquals(List.of(), CorruptionTest.alarms(channel(0)));
+  }
+
+  /// The stranger is the former replica, in whose history the voter was removed.
+  @Test
+  void aStrangerAtTheUrlOfANewLearnerRemovesNoVoter() throws Exception {
+    start(1, _ -> {});
+    long former = cluster.member(1).memberId();
+    cluster.stop(1);
+    var members = ClusterGrpc.newBlockingStub(channel(0));
+    String url =
+        members.memberList(MemberListRequest.getDefaultInstance()).getMembersList().stream()
+            .filter(member -> member.getID() == former)
+            .findAny()
+            .orElseThrow()
+            .getPeerURLs(0);
+    members.memberRemove(MemberRemoveRequest.newBuilder().setID(former).build());
+    new RecoveryMark(new RealFileStore(), new DataDir(folder.resolve("m1"))).write(0, false);
+    cluster.restart(1);
+
+    // A member's ID depends on the second of its addition.
+    var add = MemberAddRequest.newBuilder().setIsLearner(true).addPeerURLs(url).build();
+    TestMember.await(
+        () -> {
+          try {
+            return members.memberAdd(add).hasMember();
+          } catch (StatusRuntimeException sameId) {
+            return false;
+          }
+        });
+    assertThrows(
+        TimeoutException.class, () -> cluster.member(0).failure().get(2, TimeUnit.SECONDS));
+    put(channel(0), "a");
   }
 
   @Test

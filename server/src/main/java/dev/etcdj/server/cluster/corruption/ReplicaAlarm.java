@@ -29,7 +29,7 @@ public record ReplicaAlarm(MemberCalls calls, LongConsumer alarm) {
   /// @param id of the member that differs, or 0 for the whole cluster
   /// @param confirmed whether two voters agree that it differs. If not, the leader may be the
   ///     damaged one, so a replica keeps its data.
-  void accuse(long id, boolean confirmed) {
+  public void accuse(long id, boolean confirmed) {
     Member member = calls.membership().member(id);
     if (member == null || !member.learner()) {
       alarm.accept(id);

@@ -16,15 +16,20 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Finds out that this member runs on an older copy of its data, whoever leads (ADR 17).
 ///
 /// Members tell each other how far they have applied the log, and keep what they hear in their
 /// [Watermarks]. An entry is durable before it is applied, and never taken back after that. So a
 /// member whose log ends below its watermark has lost entries.
+///
+/// Only a voter is believed. A replica or a stranger may be left from before a restore that has
+/// given the voters their old IDs again.
 ///
 /// Question and answer are the same message, and both sides check it: of two members that start,
 /// the later one brings the news. Members of etcd do not answer. Thread-safe.
@@ -38,6 +43,9 @@ public final class RollbackCheck {
   /// The longest that a start waits for a member that stands still. The first request of a new JVM
   /// can take over a second on a busy machine, and a member that catches up hides its loss.
   private static final long START_TIMEOUT_NANOS = 3_000_000_000L;
+
+  private static final long WARNING_PAUSE_NANOS = 60_000_000_000L;
+  private static final Logger LOG = LoggerFactory.getLogger(RollbackCheck.class);
 
   /// The receiver of a report whose sender does not know who runs at the URL.
   private static final long ANYBODY = 0;
@@ -54,6 +62,13 @@ public final class RollbackCheck {
   /// By member id.
   @GuardedBy("this")
   private final Map<Long, Exchange> exchanges = new HashMap<>();
+
+  // Set by the starting thread, read by the peers' event loop.
+  private volatile List<String> listedUrls = List.of();
+  private volatile LongConsumer learnerIsAhead = _ -> {};
+
+  @GuardedBy("this")
+  private @Nullable Long warnedNanos;
 
   /// What has come of the messages to one member.
   private static final class Exchange {
@@ -112,15 +127,21 @@ public final class RollbackCheck {
     return exchange(START_TIMEOUT_NANOS).thenApply(_ -> Optional.ofNullable(found.getNow(null)));
   }
 
-  /// As [#ask()]. The only voter also asks whoever runs at `listedUrls`: it needs nobody's vote,
-  /// and on a copy from before the others joined it does not know them.
-  public CompletableFuture<Optional<LostEntries>> ask(List<String> listedUrls) {
-    boolean alone = isOnlyVoter();
-    return CompletableFuture.allOf(
-            Stream.concat(
-                    Stream.of(ask()), listedUrls.stream().filter(_ -> alone).map(this::askAnybody))
-                .toArray(CompletableFuture[]::new))
+  /// As [#ask()], with [#askListed].
+  ///
+  /// @param voterUrls where the settings say that voters run
+  public CompletableFuture<Optional<LostEntries>> ask(List<String> voterUrls) {
+    listedUrls = List.copyOf(voterUrls);
+    return CompletableFuture.allOf(ask(), askListed())
         .thenApply(_ -> Optional.ofNullable(found.getNow(null)));
+  }
+
+  /// The only voter also believes whoever runs at the listed URLs: it needs nobody's vote, and on a
+  /// copy from before the others became voters it does not know that they are.
+  private CompletableFuture<Void> askListed() {
+    List<String> urls = isOnlyVoter() ? listedUrls : List.of();
+    return CompletableFuture.allOf(
+        urls.stream().map(this::askAnybody).toArray(CompletableFuture[]::new));
   }
 
   private boolean isOnlyVoter() {
@@ -142,7 +163,7 @@ public final class RollbackCheck {
             START_TIMEOUT_NANOS,
             (status, body) -> {
               if (status == 200) {
-                var _ = take(body);
+                var _ = take(body, true);
               }
               over.complete(null);
             });
@@ -152,7 +173,10 @@ public final class RollbackCheck {
   /// Keeps the others informed from now on. Nothing is sent to one that knows it all.
   ///
   /// @param end ends this member, when another shows that entries are lost; on any thread
-  public void start(Timers timers, Consumer<Throwable> end) {
+  /// @param learnerIsAhead told of a learner that knows of entries which this member lacks; on any
+  ///     thread
+  public void start(Timers timers, Consumer<Throwable> end, LongConsumer learnerIsAhead) {
+    this.learnerIsAhead = learnerIsAhead;
     var _ = found.thenAccept(end);
     timers.every(PERIOD_NANOS, this::report);
   }
@@ -162,14 +186,14 @@ public final class RollbackCheck {
     var _ = exchange(PERIOD_NANOS);
   }
 
-  /// Only the only voter waits for learners, so that a replica does not delay the start of others.
+  /// It does not wait for learners, so that a replica does not delay the start of others.
   private CompletableFuture<Void> exchange(long timeoutNanos) {
     forgetRemoved();
     List<CompletableFuture<Void>> awaited = new ArrayList<>();
     for (Member member : membership.members()) {
       if (member.id() != membership.self() && !member.peerUrls().isEmpty()) {
         CompletableFuture<Void> over = exchangeWith(member, timeoutNanos);
-        if (!member.learner() || isOnlyVoter()) {
+        if (!member.learner()) {
           awaited.add(over);
         }
       }
@@ -195,7 +219,7 @@ public final class RollbackCheck {
             reportTo(member.id()),
             timeoutNanos,
             (status, body) -> {
-              if (status != 200 || take(body) == null) {
+              if (status != 200 || take(body, false) == null) {
                 failed(member.id(), status == 404 ? REFUSED_PAUSE_NANOS : 0);
               }
               over.complete(null);
@@ -224,7 +248,7 @@ public final class RollbackCheck {
     Report asked = Report.decode(request);
     boolean toAnybody =
         asked != null && asked.to() == ANYBODY && asked.clusterId() == membership.clusterId();
-    Report report = toAnybody ? asked : take(request);
+    Report report = toAnybody ? asked : take(request, false);
     if (report == null) {
       answer.done(400, new byte[0]);
     } else {
@@ -240,7 +264,9 @@ public final class RollbackCheck {
 
   /// Null when it is not for this member: a URL may have passed to another, even of another
   /// cluster. Nor does a removed member count: `--force-new-cluster` may have gone back behind it.
-  private @Nullable Report take(byte[] bytes) {
+  ///
+  /// @param listed whether it comes from one of the listed URLs
+  private @Nullable Report take(byte[] bytes, boolean listed) {
     Report report = Report.decode(bytes);
     if (report == null
         || report.clusterId() != membership.clusterId()
@@ -249,18 +275,43 @@ public final class RollbackCheck {
       return null;
     }
     long held = Math.max(lastIndexAtStart, appliedIndex.getAsLong());
-    if (report.watermark() > held) {
+    Member sender = membership.member(report.from());
+    if (report.watermark() <= held) {
+      // After a restore with the same ids, an accuser is of the old cluster. What it has applied
+      // must not be held against it once it is restored too.
+      if (!found.isDone() && sender != null) {
+        note(report);
+      }
+    } else if (listed || (sender != null && !sender.learner())) {
       found.complete(
           new LostEntries(
               "member %s knows that this member had applied index %d, but its log ended at %d: the data directory is an older copy, or its disk has lost writes"
                   .formatted(MemberIds.hex(report.from()), report.watermark(), lastIndexAtStart)));
-    }
-    // After a restore with the same ids, an accuser is of the old cluster. What it has applied must
-    // not be held against it once it is restored too.
-    if (!found.isDone() && membership.member(report.from()) != null) {
-      note(report);
+    } else {
+      warn(report);
+      var _ =
+          askListed()
+              .thenRun(
+                  () -> {
+                    if (sender != null && !found.isDone()) {
+                      learnerIsAhead.accept(sender.id());
+                    }
+                  });
     }
     return report;
+  }
+
+  private synchronized void warn(Report report) {
+    long now = nanoClock.getAsLong();
+    if (warnedNanos == null || now - warnedNanos >= WARNING_PAUSE_NANOS) {
+      warnedNanos = now;
+      LOG.atWarn()
+          .addKeyValue("remote-peer-id", MemberIds.hex(report.from()))
+          .addKeyValue("remote-peer-knows-index", report.watermark())
+          .addKeyValue("last-index-at-start", lastIndexAtStart)
+          .log(
+              "a peer that is no voter knows of entries that this member lacks; if this cluster was restored without that peer, stop it and set its data aside; otherwise check this member's --data-dir");
+    }
   }
 
   private synchronized void note(Report report) {

@@ -132,6 +132,9 @@ public final class StoreRoute {
       refuse(answer, "cluster ID mismatch");
     } else if (kind == TERM) {
       answer.done(200, numbers(raft.view().term()));
+    } else if (kind == OPEN && state.membership().isReplica()) {
+      // No CORRUPT alarm would show that its data differs.
+      refuse(answer, "it is a replica");
     } else if (kind == OPEN) {
       boolean packed = request.remaining() >= Long.BYTES && request.getLong() == PACKED;
       disconnectWait.await(

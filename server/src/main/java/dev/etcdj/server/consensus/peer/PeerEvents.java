@@ -40,6 +40,11 @@ public interface PeerEvents {
     return openSnapshot();
   }
 
+  /// Whether the peer at the URLs of `id` is believed when it says that this member was removed.
+  default boolean believesRemovalBy(long id) {
+    return true;
+  }
+
   /// The cluster has removed this member: a peer said so.
   void removedFromCluster();
 }

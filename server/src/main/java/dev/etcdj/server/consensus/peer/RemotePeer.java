@@ -279,6 +279,9 @@ final class RemotePeer {
 
   /// The peer says that this member is no longer one. It will say nothing else from now on.
   void removedByPeer() {
+    if (!context.events().believesRemovalBy(id)) {
+      return;
+    }
     synchronized (this) {
       if (removed) {
         return;

@@ -392,7 +392,7 @@ public final class MemberCore implements AutoCloseable {
     machine.timers().every(Admission.SWEEP_NANOS, admission::sweep);
     leaseTasks.start(machine.timers());
     effects.start(machine.timers());
-    rollbacks.start(machine.timers(), listener::failed);
+    rollbacks.start(machine.timers(), listener::failed, this::learnerIsAhead);
     indexShares.start(machine.timers());
     health.start(machine.timers());
     lag.start(machine.timers());
@@ -415,6 +415,14 @@ public final class MemberCore implements AutoCloseable {
         new Publisher(config, membership().self(), machine.proposer(), machine.timers(), known);
     afterInstall = () -> machine.timers().after(0, publisher::publish);
     publisher.publish();
+  }
+
+  /// A leader has every committed entry, so the learner's history is another one. It keeps its
+  /// data, which may be the only copy of what the voters have lost.
+  private void learnerIsAhead(long id) {
+    if (raft.view().isLeader()) {
+      alarm.accuse(id, false);
+    }
   }
 
   /// The rest of the old cluster may still be a quorum, so the member must refuse by itself.

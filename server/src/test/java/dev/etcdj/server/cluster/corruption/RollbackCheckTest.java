@@ -35,9 +35,15 @@ class RollbackCheckTest {
   private long nanos = -RollbackCheck.PERIOD_NANOS;
   private long responseNanos;
 
+  /// As the next node that starts knows them.
+  private List<Member> members = List.of(member(1), member(2), member(ETCD));
+
+  private List<String> listed = List.of();
+
   private final class Node {
     private final Timers timers = new Timers(() -> nanos, () -> {});
     private final List<Throwable> ends = new ArrayList<>();
+    private final List<Long> learnersAhead = new ArrayList<>();
     private final RollbackCheck check;
     private final Optional<String> refusal;
     private long applied;
@@ -49,7 +55,6 @@ class RollbackCheckTest {
 
     Node(long id, long lastIndex, long cluster, Set<Long> removed) {
       Watermarks watermarks = Watermarks.read(files, Path.of("/m" + id));
-      List<Member> members = List.of(member(1), member(2), member(ETCD));
       applied = lastIndex / 2;
       check =
           new RollbackCheck(
@@ -61,8 +66,8 @@ class RollbackCheckTest {
               RollbackCheckTest.this::post,
               () -> nanos);
       running.put(id, this);
-      refusal = check.ask().join().map(Throwable::getMessage);
-      check.start(timers, ends::add);
+      refusal = check.ask(listed).join().map(Throwable::getMessage);
+      check.start(timers, ends::add, learnersAhead::add);
     }
   }
 
@@ -136,6 +141,39 @@ class RollbackCheckTest {
             () -> nanos);
     assertEquals(Optional.empty(), alone.ask().join());
     assertTrue(alone.ask(List.of("2")).join().isPresent());
+  }
+
+  @Test
+  void alsoByAListedPeerThatStartsLater() {
+    List<Member> all = members;
+    members = List.of(member(1));
+    listed = List.of("2");
+    Node alone = new Node(1, 5);
+    members = all;
+    var _ = new Node(2, 100);
+    assertEquals(1, alone.ends.size());
+  }
+
+  @Test
+  void aStrangerIsNoWitness() {
+    var _ = new Node(2, 100);
+    members = List.of(member(1), member(ETCD));
+    Node restored = new Node(1, 5);
+    running.get(2L).applied = 200;
+    periodPasses();
+    assertEquals(List.of(), restored.ends);
+    assertEquals(List.of(), restored.learnersAhead);
+  }
+
+  @Test
+  void aLearnerIsNoWitnessButIsReported() {
+    members = List.of(member(1), new Member(2, "m2", List.of("2"), List.of(), true));
+    var _ = new Node(2, 100);
+    Node voter = new Node(1, 99);
+    periodPasses();
+    assertEquals(Optional.empty(), voter.refusal);
+    assertEquals(List.of(), voter.ends);
+    assertEquals(Set.of(2L), Set.copyOf(voter.learnersAhead));
   }
 
   @Test
