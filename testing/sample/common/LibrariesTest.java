@@ -78,6 +78,9 @@ class LibrariesTest {
       HttpRequest scrape = HttpRequest.newBuilder(finished.resolve("/metrics")).build();
       String metrics = http.send(scrape, BodyHandlers.ofString()).body();
       assertTrue(metrics.contains("jvm_memory_used_bytes"), metrics);
+      assertTrue(metrics.contains("\netcd_debugging_mvcc_keys_total 1\n"), metrics);
+      String fsyncs = "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"+Inf\"} ";
+      assertTrue(metrics.contains(fsyncs) && !metrics.contains(fsyncs + "0\n"), metrics);
     }
   }
 

@@ -4,6 +4,8 @@ import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.convert.DirectoryImport;
 import dev.etcdj.server.member.RunningMember;
+import dev.etcdj.server.observability.metrics.MeterPublisher;
+import io.micrometer.core.instrument.binder.MeterBinder;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,12 +28,14 @@ public final class EtcdServer implements AutoCloseable {
   private final ServerConfig config;
   private final RunningMember member;
   private final Runnable whenClosed;
+  private final MeterPublisher meters;
 
   /// @param whenClosed runs after each [#close]
   EtcdServer(ServerConfig config, RunningMember member, Runnable whenClosed) {
     this.config = config;
     this.member = member;
     this.whenClosed = whenClosed;
+    this.meters = new MeterPublisher(member.metrics(), config.identity().name());
     MissingLogBackend.report(member.failure());
   }
 
@@ -122,11 +126,24 @@ public final class EtcdServer implements AutoCloseable {
     return member.isLeader();
   }
 
+  /// Publishes the member's metrics into each Micrometer registry that it is bound to, until the
+  /// member is closed.
+  ///
+  /// A meter has the metric's name with dots for underscores, and the tag `member` with the
+  /// member's name. A histogram of durations is a timer without the unit in its name, such as
+  /// `etcd.disk.wal.fsync.duration`, and counts from the binding on.
+  ///
+  /// `bindTo` throws `IllegalStateException` if the registry shows another member of that name.
+  public MeterBinder metrics() {
+    return meters;
+  }
+
   /// Stops serving, makes durable what can be and ends the threads. What was acknowledged is
   /// durable without it.
   @Override
   public void close() {
     try {
+      meters.close();
       member.close();
     } finally {
       whenClosed.run();

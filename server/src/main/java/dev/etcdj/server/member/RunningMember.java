@@ -20,6 +20,7 @@ import dev.etcdj.server.durable.convert.DirectoryImport;
 import dev.etcdj.server.member.core.MemberCore;
 import dev.etcdj.server.member.core.StateMachine;
 import dev.etcdj.server.membership.MemberIds;
+import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.transport.http.ListenPoint;
 import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
@@ -312,6 +313,10 @@ public final class RunningMember implements AutoCloseable {
   /// Proposes a learner that the caller starts as a replica once the members know it. Any thread.
   public void addReplica(List<String> peerUrls) {
     var _ = parts.context.changes().addReplica(peerUrls, _ -> {});
+  }
+
+  public Metrics metrics() {
+    return parts.metrics;
   }
 
   public long memberId() {

@@ -1,11 +1,12 @@
 package dev.etcdj.server.observability.metrics;
 
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// A number that only grows. Any thread.
-public final class Counter {
+public final class Counter implements DoubleSupplier {
   private final LongAdder sum = new LongAdder();
   // Set once while the member is put together, read by scrapes.
   private volatile @Nullable LongSupplier source;
@@ -31,5 +32,10 @@ public final class Counter {
   public long value() {
     LongSupplier supplier = source;
     return supplier != null ? sum.sum() + supplier.getAsLong() : sum.sum();
+  }
+
+  @Override
+  public double getAsDouble() {
+    return (double) value();
   }
 }

@@ -5,7 +5,7 @@ import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// A number that goes up and down: either set, or asked for at each scrape. Any thread.
-public final class Gauge {
+public final class Gauge implements DoubleSupplier {
   private final AtomicLong value = new AtomicLong();
   // Set once while the member is put together, read by scrapes.
   private volatile @Nullable DoubleSupplier source;
@@ -30,5 +30,10 @@ public final class Gauge {
   public double value() {
     DoubleSupplier supplier = source;
     return supplier != null ? supplier.getAsDouble() : value.get();
+  }
+
+  @Override
+  public double getAsDouble() {
+    return value();
   }
 }

@@ -12,8 +12,8 @@ final class GoNumber {
       return "NaN";
     } else if (Double.isInfinite(value)) {
       return value > 0 ? "+Inf" : "-Inf";
-    } else if (value == 0) {
-      return "0";
+    } else if (Math.abs(value) < 1e6 && value == Math.rint(value)) {
+      return Integer.toString((int) value);
     }
     BigDecimal digits = new BigDecimal(Double.toString(value)).stripTrailingZeros();
     int exponent = digits.precision() - digits.scale() - 1;

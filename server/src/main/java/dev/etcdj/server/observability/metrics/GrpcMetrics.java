@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,9 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
   private final Vec<Counter> streamFailures;
   private final Map<String, PerMethod> methods = new ConcurrentHashMap<>();
   private final ServerStreamTracer unknownMethod = new Bytes();
+
+  // Guarded by this.
+  private boolean lacksZeros;
 
   GrpcMetrics(
       Registry registry, NetworkMetrics network, boolean extensive, LongSupplier nanoClock) {
@@ -105,7 +109,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
   }
 
   /// Makes the series of all methods, at zero. Once, before the port opens.
-  public void serve(List<ServerServiceDefinition> services) {
+  public synchronized void serve(List<ServerServiceDefinition> services) {
     for (ServerServiceDefinition service : services) {
       service
           .getMethods()
@@ -114,6 +118,20 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
                 MethodDescriptor<?, ?> descriptor = method.getMethodDescriptor();
                 methods.put(descriptor.getFullMethodName(), new PerMethod(descriptor));
               });
+    }
+    lacksZeros = true;
+  }
+
+  /// etcd prints a line for each method and code. Most of them stay 0, so they get no meter, which
+  /// would cost time at the start, and space in an application's registry.
+  synchronized void addZeros(PrometheusText text) {
+    if (lacksZeros) {
+      lacksZeros = false;
+      for (PerMethod method : methods.values()) {
+        for (int code = 0; code < CODES.length; code++) {
+          handled.addZero(method.outcome(code), text);
+        }
+      }
     }
   }
 
@@ -126,7 +144,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
     method.started.increment();
     String version = headers.get(CLIENT_API_VERSION);
     method.requestsOf(version == null ? "unknown" : version).increment();
-    return extensive ? new Timed(method, nanoClock.getAsLong(), nanoClock) : method;
+    return method.handling == null ? method : new Timed(method, method.handling, nanoClock);
   }
 
   /// Counts messages that went along with one that was traced.
@@ -147,7 +165,8 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
         (name, method) -> {
           if (services.contains(MethodDescriptor.extractFullServiceName(name))) {
             for (int code = 0; code < CODES.length; code++) {
-              counts.merge(CODES[code], method.handled[code].value(), Long::sum);
+              Counter calls = method.handled.get(code);
+              counts.merge(CODES[code], calls == null ? 0 : calls.value(), Long::sum);
             }
           }
         });
@@ -181,12 +200,16 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
 
   /// Counts all calls of one method.
   private final class PerMethod extends Bytes {
+    private final String name;
+    private final String service;
+    private final String type;
     private final String streamed;
     private final Counter started;
     private final Counter received;
     private final Counter sent;
-    private final Counter[] handled = new Counter[CODES.length];
-    private final Histogram handling;
+    private final AtomicReferenceArray<@Nullable Counter> handled =
+        new AtomicReferenceArray<>(CODES.length);
+    private final @Nullable Histogram handling;
     // Of the latest call: nearly all clients of a cluster are of one version. Any thread.
     private volatile @Nullable VersionCount latest;
 
@@ -200,20 +223,27 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
             case "etcdserverpb.Lease/LeaseKeepAlive" -> "lease-keepalive";
             default -> null;
           };
-      String service = String.valueOf(method.getServiceName());
-      String name = String.valueOf(method.getBareMethodName());
-      String type = typeOf(method);
+      this.service = String.valueOf(method.getServiceName());
+      this.name = String.valueOf(method.getBareMethodName());
+      this.type = typeOf(method);
       this.streamed = type.equals("unary") ? "unary" : "stream";
       this.started = GrpcMetrics.this.started.with(name, service, type);
       this.received = GrpcMetrics.this.received.with(name, service, type);
       this.sent = GrpcMetrics.this.sent.with(name, service, type);
-      for (int code = 0; code < CODES.length; code++) {
-        handled[code] = GrpcMetrics.this.handled.withKnown(CODES[code], name, service, type);
+      this.handling = extensive ? GrpcMetrics.this.handling.with(name, service, type) : null;
+    }
+
+    List<String> outcome(int code) {
+      return List.of(CODES[code], name, service, type);
+    }
+
+    private Counter handled(int code) {
+      Counter calls = handled.get(code);
+      if (calls == null) {
+        calls = GrpcMetrics.this.handled.withKnown(outcome(code));
+        handled.set(code, calls);
       }
-      this.handling =
-          extensive
-              ? GrpcMetrics.this.handling.with(name, service, type)
-              : new Histogram(Histogram.SECONDS, HANDLING);
+      return calls;
     }
 
     Counter requestsOf(String version) {
@@ -240,7 +270,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
       // etcd sees a client that closes its connection as one that cancels its calls.
       Status.Code code =
           GrpcCodec.isConnectionLoss(status) ? Status.Code.CANCELLED : status.getCode();
-      handled[code.value()].increment();
+      handled(code.value()).increment();
       if (status.getCode() == Status.Code.INTERNAL && stream != null) {
         streamFailures.with("receive", stream).increment();
       }
@@ -250,12 +280,14 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
   /// One call that is timed.
   private static final class Timed extends ServerStreamTracer {
     private final PerMethod method;
+    private final Histogram handling;
     private final long began;
     private final LongSupplier nanoClock;
 
-    Timed(PerMethod method, long began, LongSupplier nanoClock) {
+    Timed(PerMethod method, Histogram handling, LongSupplier nanoClock) {
       this.method = method;
-      this.began = began;
+      this.handling = handling;
+      this.began = nanoClock.getAsLong();
       this.nanoClock = nanoClock;
     }
 
@@ -282,7 +314,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
     @Override
     public void streamClosed(Status status) {
       method.streamClosed(status);
-      method.handling.observe(nanoClock.getAsLong() - began);
+      handling.observe(nanoClock.getAsLong() - began);
     }
   }
 }

@@ -1,10 +1,15 @@
 package dev.etcdj.server.observability.metrics;
 
-import java.util.Arrays;
-import java.util.concurrent.atomic.LongAdder;
+import io.micrometer.core.instrument.DistributionSummary;
+import io.micrometer.core.instrument.distribution.CountAtBucket;
+import io.micrometer.core.instrument.distribution.HistogramSnapshot;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.LongConsumer;
 
 /// Counts observations by upper bound. Values are whole units of `unitsPerOne` to the printed one
-/// (nanoseconds for a metric in seconds), so that observing takes no floating point. Any thread.
+/// (nanoseconds for a metric in seconds), because Micrometer sorts only whole numbers into the
+/// right bucket. Any thread.
 public final class Histogram {
   /// Nanoseconds in a second.
   static final double SECONDS = 1e9;
@@ -15,22 +20,14 @@ public final class Histogram {
   /// Observed as it is printed.
   static final double PLAIN = 1;
 
-  private final double[] bounds;
+  private final DistributionSummary summary;
   private final long[] limits;
-  private final double unitsPerOne;
-  private final LongAdder[] buckets;
-  private final LongAdder sum = new LongAdder();
+  private final List<LongConsumer> recorders = new CopyOnWriteArrayList<>();
 
-  Histogram(double unitsPerOne, double[] bounds) {
-    this.bounds = bounds.clone();
-    this.unitsPerOne = unitsPerOne;
-    this.limits = new long[bounds.length];
-    this.buckets = new LongAdder[bounds.length + 1];
-    for (int i = 0; i < bounds.length; i++) {
-      limits[i] = Math.round(bounds[i] * unitsPerOne);
-      buckets[i] = new LongAdder();
-    }
-    buckets[bounds.length] = new LongAdder();
+  /// @param summary has a bucket for each of `limits`, and one for all larger values
+  Histogram(DistributionSummary summary, long[] limits) {
+    this.summary = summary;
+    this.limits = limits;
   }
 
   /// `count` bounds, each `factor` times the one before.
@@ -43,45 +40,47 @@ public final class Histogram {
     return bounds;
   }
 
-  /// Counts one observation, in the histogram's units.
+  /// Counts one observation, in the histogram's units. A negative one counts as 0.
   public void observe(long units) {
-    int bucket = 0;
-    while (bucket < limits.length && units > limits[bucket]) {
-      bucket++;
+    long counted = Math.max(0, units);
+    summary.record((double) counted);
+    if (!recorders.isEmpty()) {
+      recorders.forEach(recorder -> recorder.accept(counted));
     }
-    buckets[bucket].increment();
-    sum.add(units);
   }
 
   /// Number of observations.
   public long count() {
-    long total = 0;
-    for (LongAdder bucket : buckets) {
-      total += bucket.sum();
-    }
-    return total;
+    return summary.count();
   }
 
   /// Copies the counts.
   public Distribution distribution() {
-    return new Distribution(
-        limits, Arrays.stream(buckets).mapToLong(LongAdder::sum).toArray(), sum.sum());
+    HistogramSnapshot snapshot = summary.takeSnapshot();
+    CountAtBucket[] cumulative = snapshot.histogramCounts();
+    long[] counts = new long[cumulative.length];
+    for (int i = 0; i < counts.length; i++) {
+      counts[i] = (long) (cumulative[i].count() - (i == 0 ? 0 : cumulative[i - 1].count()));
+    }
+    return new Distribution(limits, counts, (long) snapshot.total());
   }
 
-  /// Appends its lines. `labels` without braces, empty for none.
-  void print(String name, String labels, StringBuilder out) {
-    String before = labels.isEmpty() ? "" : labels + ",";
-    String after = labels.isEmpty() ? "" : "{" + labels + "}";
-    long cumulative = 0;
-    for (int i = 0; i <= bounds.length; i++) {
-      cumulative += buckets[i].sum();
-      out.append(name).append("_bucket{").append(before).append("le=\"");
-      out.append(i < bounds.length ? GoNumber.print(bounds[i]) : "+Inf").append("\"} ");
-      out.append(GoNumber.print(cumulative)).append('\n');
-    }
-    out.append(name).append("_sum").append(after).append(' ');
-    out.append(GoNumber.print(sum.sum() / unitsPerOne)).append('\n');
-    out.append(name).append("_count").append(after).append(' ');
-    out.append(GoNumber.print(cumulative)).append('\n');
+  DistributionSummary summary() {
+    return summary;
+  }
+
+  /// The upper bounds of the buckets, in the histogram's units.
+  long[] limits() {
+    return limits.clone();
+  }
+
+  /// Passes each further observation to `recorder`, and returns it.
+  LongConsumer forward(LongConsumer recorder) {
+    recorders.add(recorder);
+    return recorder;
+  }
+
+  void stopForwarding(LongConsumer recorder) {
+    recorders.remove(recorder);
   }
 }

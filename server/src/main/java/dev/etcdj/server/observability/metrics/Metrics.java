@@ -1,6 +1,7 @@
 package dev.etcdj.server.observability.metrics;
 
 import com.google.common.base.Splitter;
+import com.google.common.base.Suppliers;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
 import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.transport.http.ConnectionCounts;
@@ -27,17 +28,20 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.ObjDoubleConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
 
 /// Everything a member counts. Made once per member; groups hold the single metrics.
 public final class Metrics implements HealthCounts, AutoCloseable {
   private static final String CONTENT_TYPE =
       "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
-  private static final Pattern WRITE_TYPES = Pattern.compile("\"(Put|DeleteRange|Txn)\"");
+  private static final Set<String> WRITE_TYPES = Set.of("Put", "DeleteRange", "Txn");
 
   private final Registry registry = new Registry();
+  // Made at the first use, so that it adds nothing to a member's start.
+  private final Supplier<PrometheusText> text =
+      Suppliers.memoize(() -> PrometheusText.of(registry))::get;
   private final PrometheusMeterRegistry jvm = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   private final JvmGcMetrics gc = new JvmGcMetrics();
   private final ServerMetrics server;
@@ -164,6 +168,10 @@ public final class Metrics implements HealthCounts, AutoCloseable {
     return registry.families();
   }
 
+  Registry registry() {
+    return registry;
+  }
+
   public void add(BackupMetrics backup) {
     backup.addTo(registry);
   }
@@ -201,7 +209,7 @@ public final class Metrics implements HealthCounts, AutoCloseable {
     List<Distribution> writes = new ArrayList<>();
     server.requestDuration.each(
         (labels, histogram) -> {
-          if (WRITE_TYPES.matcher(labels).find()) {
+          if (WRITE_TYPES.contains(labels.getFirst())) {
             writes.add(histogram.distribution());
           }
         });
@@ -242,28 +250,34 @@ public final class Metrics implements HealthCounts, AutoCloseable {
     beforeScrape.add(action);
   }
 
+  /// Brings at least the metrics with these names up to date.
+  void refresh(Predicate<String> names) {
+    beforeScrape.forEach(Runnable::run);
+    registry.refresh(names);
+  }
+
   /// All metrics as Prometheus text.
   public String print() {
-    beforeScrape.forEach(Runnable::run);
+    refresh(_ -> true);
     StringBuilder out = new StringBuilder(256 << 10);
-    registry.print(out);
+    grpc.addZeros(text.get());
+    text.get().print(_ -> true, out);
     return out.append(jvm.scrape()).toString();
   }
 
   /// Passes each series of these metrics, with its labels, to `action`. It leaves out counters that
   /// are 0.
   public void forEachSeries(Set<String> names, ObjDoubleConsumer<String> action) {
-    beforeScrape.forEach(Runnable::run);
-    for (Registry.Family family : registry.families()) {
-      if (names.contains(family.name())) {
-        StringBuilder text = new StringBuilder();
-        family.samples().accept(text);
-        for (String line : Splitter.on('\n').omitEmptyStrings().split(text)) {
-          if (!family.type().equals(Registry.COUNTER) || !line.endsWith(" 0")) {
-            int space = line.lastIndexOf(' ');
-            action.accept(line.substring(0, space), Double.parseDouble(line.substring(space + 1)));
-          }
-        }
+    refresh(names::contains);
+    StringBuilder lines = new StringBuilder();
+    text.get().print(names::contains, lines);
+    boolean isCounter = false;
+    for (String line : Splitter.on('\n').omitEmptyStrings().split(lines)) {
+      if (line.startsWith("#")) {
+        isCounter = line.endsWith(" " + Registry.COUNTER);
+      } else if (!isCounter || !line.endsWith(" 0")) {
+        int space = line.lastIndexOf(' ');
+        action.accept(line.substring(0, space), Double.parseDouble(line.substring(space + 1)));
       }
     }
   }
@@ -282,10 +296,10 @@ public final class Metrics implements HealthCounts, AutoCloseable {
   private HttpReply scrape(boolean zipped) {
     scrapesInFlight.add(1);
     try {
-      byte[] text = print().getBytes(StandardCharsets.UTF_8);
+      byte[] page = print().getBytes(StandardCharsets.UTF_8);
       return zipped
-          ? HttpReply.of(200, CONTENT_TYPE, zip(text)).with("Content-Encoding", "gzip")
-          : HttpReply.of(200, CONTENT_TYPE, text);
+          ? HttpReply.of(200, CONTENT_TYPE, zip(page)).with("Content-Encoding", "gzip")
+          : HttpReply.of(200, CONTENT_TYPE, page);
     } finally {
       scrapesInFlight.add(-1);
       scrapes.increment();

@@ -1,7 +1,9 @@
 package dev.etcdj.server.observability.metrics;
 
 import dev.etcdj.server.admission.quota.PrefixQuotas.Use;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -53,26 +55,17 @@ public record QuotaMetrics(
 
   private void add(
       Registry registry, String name, String type, String help, ToLongFunction<Use> value) {
-    registry.add(
-        name,
-        type,
-        help,
-        out ->
-            uses.get()
-                .forEach(
-                    use -> Registry.line(out, name, labels(use), (double) value.applyAsLong(use))),
-        "prefix",
-        "resource",
-        "mode");
+    registry.table(name, type, help, () -> rows(value), "prefix", "resource", "mode");
   }
 
-  private static String labels(Use use) {
-    return Registry.labels(
-        "mode",
-        use.limit().mode(),
-        "prefix",
-        use.limit().prefix().toStringUtf8(),
-        "resource",
-        use.limit().resource().label());
+  private Map<List<String>, Long> rows(ToLongFunction<Use> value) {
+    Map<List<String>, Long> rows = new HashMap<>();
+    for (Use use : uses.get()) {
+      var limit = use.limit();
+      rows.put(
+          List.of(limit.prefix().toStringUtf8(), limit.resource().label(), limit.mode()),
+          value.applyAsLong(use));
+    }
+    return rows;
   }
 }

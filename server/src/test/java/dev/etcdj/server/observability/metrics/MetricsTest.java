@@ -106,6 +106,27 @@ class MetricsTest {
   }
 
   @Test
+  void aBucketEndsExactlyAtItsBound() {
+    Histogram fsyncs = metrics.storage().diskWalFsyncDuration;
+    for (long nanos : new long[] {-1, 1_000_000, 1_000_001, 8_192_000_001L}) {
+      fsyncs.observe(nanos);
+    }
+    Set<String> lines = Set.copyOf(metrics.print().lines().toList());
+    for (String line :
+        List.of(
+            "bucket{le=\"0.001\"} 2",
+            "bucket{le=\"0.002\"} 3",
+            "bucket{le=\"8.192\"} 3",
+            "bucket{le=\"+Inf\"} 4",
+            "sum 8.194000002",
+            "count 4")) {
+      assertTrue(lines.contains("etcd_disk_wal_fsync_duration_seconds_" + line), line);
+    }
+    assertEquals(4, fsyncs.distribution().count());
+    assertEquals(8_192_000_000L, fsyncs.distribution().maxAtLeast());
+  }
+
+  @Test
   void callsAreCountedByMethodAndOutcome() {
     metrics
         .grpc()
