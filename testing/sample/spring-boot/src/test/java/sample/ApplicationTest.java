@@ -46,7 +46,10 @@ class ApplicationTest {
 
   @Test
   void actuatorShowsTheMembersMetrics(
-      EtcdServer server, Client client, @Autowired MeterRegistry registry, @LocalServerPort int port)
+      EtcdServer server,
+      Client client,
+      @Autowired MeterRegistry registry,
+      @LocalServerPort int port)
       throws IOException {
     server.metrics().bindTo(registry);
     client.kv().put(copyFromUtf8("greeting"), copyFromUtf8("hello")).join();

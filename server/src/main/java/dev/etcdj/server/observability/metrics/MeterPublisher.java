@@ -22,8 +22,7 @@ public final class MeterPublisher implements MeterBinder, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MeterPublisher.class);
   private static final String MEMBER = "member";
 
-  /// A registry does not say when it is read, so what a scrape would compute is computed this
-  // often.
+  /// A registry does not say when it is read, so a timer does what a scrape would do first.
   private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(1);
 
   private final Metrics metrics;

@@ -2,8 +2,7 @@
 ///
 /// Read in this order: [Metrics] (groups with one field for each metric), `Registry` (makes each
 /// series a Micrometer meter), `PrometheusText` (prints the meters), [MeterPublisher] (shows them
-// in
-/// an application's registry).
+/// in an application's registry).
 ///
 /// Micrometer's Prometheus registry prints only the `jvm_*` metrics. It would rename etcd's gauges
 /// that end in `_total` and its counters that do not. It also prints `1.0` for `1`, which breaks
