@@ -183,7 +183,9 @@ final class CommandTree {
     List<String> rest = new ArrayList<>(args);
     List<String> names = new ArrayList<>(ALL.keySet());
     names.addAll(List.of(HELP, OPTIONS));
-    CommandWords words = new CommandWords(names, OWN, COMMON_FLAGS, CommandTree::ownFlags);
+    CommandWords words =
+        new CommandWords(
+            names, OWN, COMMON_FLAGS, CommandTree::ownFlags, MovedCommands::offlineTool);
     String name = words.take(rest);
     if (name.equals(HELP)) {
       rest.addFirst("--help");

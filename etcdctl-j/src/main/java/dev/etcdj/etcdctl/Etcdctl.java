@@ -105,6 +105,11 @@ public final class Etcdctl {
     }
   }
 
+  /// Returns the full names of all commands.
+  public static List<String> commands() {
+    return CommandTree.names();
+  }
+
   /// Prints a group's help. Unless the line asks for that, it fails: a script must not go on.
   private static int help(CommandTree.Call call, Console console) {
     List<Flag> flags = new ArrayList<>(CommandTree.ownFlags(call.words()));

@@ -1,8 +1,11 @@
 package dev.etcdj.etcdctl;
 
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.flags.CommandSet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 
 /// Refuses the offline commands of etcdctl 3.5 and older, and names their successors.
 final class MovedCommands {
@@ -16,6 +19,13 @@ final class MovedCommands {
           "backup verify");
 
   private MovedCommands() {}
+
+  /// `UtlHintsTest` keeps this list complete.
+  static CommandSet offlineTool() {
+    List<String> names = new ArrayList<>(new TreeSet<>(IN_ETCDUTL));
+    names.addAll(List.of("hashkv", "recover-quorum", "refetch", "set-aside", "undo", "unfence"));
+    return new CommandSet(etcdutl(), names);
+  }
 
   /// @param words the command as far as it is known, and the word after a group
   /// @param rest the other arguments

@@ -61,7 +61,7 @@ class EtcdctlTest {
         "lease revoke zz | 128 | bad lease ID arg (strconv.ParseInt: parsing \"zz\": invalid"
             + " syntax), expecting ID in Hex",
         "txn extra | 128 | txn command does not accept argument",
-        "--ca-file ca.pem get k | 1 | unknown flag: --ca-file",
+        "--no-sync x get k | 1 | unknown flag: --no-sync",
         "snapshot restore f --data-dir d | 1 | etcdctl has no \"snapshot restore\": use"
             + " \"etcdutl snapshot restore\"",
         "defrag --data-dir=d | 1 | etcdctl has no \"defrag --data-dir\": use"
@@ -97,6 +97,42 @@ class EtcdctlTest {
     Console console = new Console(new ByteArrayInputStream(new byte[0]), out, out, Map.of());
     assertEquals(1, Etcdctl.run(List.of(line.split(" ")), console));
     assertTrue(out.toString(StandardCharsets.UTF_8).contains(message));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "ls / | get --prefix --keys-only \"\"",
+        "rm k | del",
+        "delete k | del",
+        "set k v | put",
+        "status | endpoint status; doctor",
+        "member ls | list",
+        "member delete 1 | remove",
+        "user rm a | delete",
+        "lease ttl 1 | timetolive",
+        "grant 5 | lease grant",
+        "restore f | etcdutl backup restore; etcdutl snapshot restore",
+        "undo /a | etcdutl undo",
+        "rollback | etcdutl undo",
+        "memebr list | member",
+        "cp a b | ''",
+        "--ca-file ca.pem get k | --cacert",
+        "get k --recursive | --prefix",
+        "put k v --recursive | ''",
+        "get k --endpoint=a | --endpoints",
+        "get k --new | ''",
+      })
+  void aMistakeGetsOnlyTheSuggestionsThatFit(String line, String expected) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    Console console = new Console(new ByteArrayInputStream(new byte[0]), out, out, Map.of());
+    assertEquals(1, Etcdctl.run(List.of(line.split(" ")), console));
+    String error = out.toString(StandardCharsets.UTF_8);
+    assertTrue(error.startsWith("Error: unknown "), error);
+    List<String> suggested =
+        error.lines().filter(each -> each.startsWith("\t")).map(String::strip).toList();
+    assertEquals(expected, String.join("; ", suggested));
   }
 
   @ParameterizedTest

@@ -1,7 +1,9 @@
 package dev.etcdj.etcdutl;
 
+import dev.etcdj.etcdctl.Etcdctl;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.CommandSet;
 import dev.etcdj.etcdctl.flags.CommandWords;
 import dev.etcdj.etcdctl.flags.CompletionScripts;
 import dev.etcdj.etcdctl.flags.CompletionScripts.Entry;
@@ -52,9 +54,15 @@ final class UtlCommandTree {
           ALL.stream().map(UtlSpec::name).toList(),
           Set.of(),
           ROOT.flags(),
-          name -> named(name).flags());
+          name -> named(name).flags(),
+          UtlCommandTree::client);
 
   private UtlCommandTree() {}
+
+  private static CommandSet client() {
+    String program = UtlUsage.program().equals("etcdutl") ? "etcdctl" : "etcdctl-j";
+    return new CommandSet(program, Etcdctl.commands());
+  }
 
   /// Finds the command that `arguments` call, and removes its name from them.
   static UtlSpec take(List<String> arguments) {

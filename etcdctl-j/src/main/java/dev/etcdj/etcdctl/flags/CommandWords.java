@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /// Finds the command in a command line. Its words are the first arguments that are neither flags
 /// nor the values of flags, and may be cut to what still tells them apart.
@@ -15,11 +16,13 @@ import java.util.function.Function;
 /// @param whole the names that cannot be cut
 /// @param flags the flags of all commands
 /// @param ownFlags returns the further flags of the command or group with a name
+/// @param otherProgram the commands of etcdutl-j for etcdctl-j, and the reverse
 public record CommandWords(
     Collection<String> names,
     Set<String> whole,
     List<Flag> flags,
-    Function<String, List<Flag>> ownFlags) {
+    Function<String, List<Flag>> ownFlags,
+    Supplier<CommandSet> otherProgram) {
 
   /// One way to read a command line.
   ///
@@ -118,14 +121,8 @@ public record CommandWords(
 
   /// Returns Cobra's error for a `word` that is no command of `group`, with similar commands.
   public String unknown(String program, String group, String word) {
-    String prefix = prefix(group);
     List<String> similar =
-        names.stream()
-            .filter(name -> name.startsWith(prefix) && !name.equals("help"))
-            .map(name -> name.substring(prefix.length()).split(" ", 2)[0])
-            .distinct()
-            .filter(name -> Typos.mayMean(word, name))
-            .toList();
+        new CommandSet(program, names).suggest(prefix(group), word, otherProgram.get());
     return "unknown command %s for %s%s"
         .formatted(
             GoText.quote(word),

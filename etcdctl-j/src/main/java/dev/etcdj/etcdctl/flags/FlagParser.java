@@ -90,6 +90,10 @@ public final class FlagParser {
   public Arguments parse(List<String> args) {
     Map<String, String> given = new LinkedHashMap<>();
     List<String> plain = takeSwitches(args, given);
+    // Loading picocli costs more than the rest of a short command such as `--help`.
+    if (plain.stream().noneMatch(arg -> arg.startsWith("-"))) {
+      return new Arguments(given, flags, List.copyOf(plain), List.of());
+    }
     ParseResult result;
     try {
       result = parser(plain).parseArgs(plain.toArray(String[]::new));
@@ -201,13 +205,18 @@ public final class FlagParser {
       String name = equals < 0 ? argument : argument.substring(0, equals);
       List<String> similar =
           flags.values().stream()
+              .filter(own -> mayMean(name.substring(2), own.name()))
               .map(Flag::dashed)
-              .filter(own -> Typos.mayMean(name, own))
               .toList();
       return new Failure(Failure.ERROR, "unknown flag: " + name + Typos.suggestion(similar));
     }
     return new Failure(
         Failure.ERROR, "unknown shorthand flag: '" + argument.substring(1, 2) + "' in " + argument);
+  }
+
+  private boolean mayMean(String typed, String name) {
+    String synonym = Synonyms.ofFlag(typed);
+    return flags.containsKey(synonym) ? name.equals(synonym) : Typos.mayMean(typed, name);
   }
 
   private static Failure missing(MissingParameterException e, String last) {
