@@ -18,6 +18,10 @@ public final class Urls {
   private static final Pattern ADDRESS =
       Pattern.compile("(?<host>\\[[^]]+]|[^:\\[\\]@]*):(?<port>[^:\\[\\]@]*)");
 
+  /// A host and a port. `unix:2379` names a socket file.
+  private static final Pattern BARE_ADDRESS =
+      Pattern.compile("(?!(http|unix)s?:)(\\[[^]]+]|[\\w.-]*):\\d+");
+
   private Urls() {}
 
   /// A comma-separated list, sorted as etcd sorts it.
@@ -34,6 +38,9 @@ public final class Urls {
 
   /// One URL: a known scheme and, for http, host and port and no path.
   public static URI parse(String text) {
+    if (BARE_ADDRESS.matcher(text).matches()) {
+      throw withoutScheme(text);
+    }
     URI url;
     try {
       url = new URI(text);
@@ -60,6 +67,22 @@ public final class Urls {
       }
     }
     return url;
+  }
+
+  /// The reasons are those of Go's parser, which takes a host name for the scheme.
+  private static IllegalArgumentException withoutScheme(String address) {
+    boolean hasHost = !address.startsWith(":");
+    String reason =
+        address.matches("[A-Za-z][A-Za-z0-9.-]*:\\d+")
+            ? "URL scheme must be http, https, unix, or unixs: " + address
+            : "parse \"%s\": %s"
+                .formatted(
+                    address,
+                    hasHost
+                        ? "first path segment in URL cannot contain colon"
+                        : "missing protocol scheme");
+    return new IllegalArgumentException(
+        "%s; did you mean http://%s%s?".formatted(reason, hasHost ? "" : "127.0.0.1", address));
   }
 
   /// The host to connect to, without brackets. [URI#getHost] knows none with an underscore, which

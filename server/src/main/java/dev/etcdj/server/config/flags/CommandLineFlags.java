@@ -39,7 +39,9 @@ record CommandLineFlags(List<Given<?>> given, boolean help, List<String> rest) {
           Flags.named(name)
               .orElseThrow(
                   () ->
-                      new ConfigException(Kind.GRAMMAR, "flag provided but not defined: -" + name));
+                      new ConfigException(
+                          Kind.GRAMMAR,
+                          "flag provided but not defined: -" + name + FlagHints.ofFlag(name)));
       String value;
       if (sides.length == 2) {
         value = sides[1];

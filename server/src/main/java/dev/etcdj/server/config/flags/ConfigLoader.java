@@ -68,8 +68,10 @@ public final class ConfigLoader {
       return new Request.Print(HelpText.text());
     }
     if (!parsed.rest().isEmpty()) {
+      int at = arguments.length - parsed.rest().size();
+      String hint = FlagHints.ofArgument(arguments[at], at == 0 ? "" : arguments[at - 1]);
       throw new ConfigException(
-          Kind.CHECK, "\"%s\" is not a valid flag".formatted(parsed.rest().getFirst()));
+          Kind.CHECK, "\"%s\" is not a valid flag%s".formatted(arguments[at], hint));
     }
     if (Boolean.TRUE.equals(last(parsed.given(), Flags.VERSION, false))) {
       return new Request.Print(versionText);

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -66,8 +67,8 @@ class RecordedRefusalsTest {
       String expected = etcd == null ? each.answer : ask(etcd, each);
       record.append(text(each, expected));
       String found = own(each);
-      // A good time or size may follow etcd's text.
-      if (!found.equals(expected) && !found.startsWith(expected + "; expected ")) {
+      // A hint may follow etcd's text.
+      if (!found.matches(Pattern.quote(expected) + "(; (expected|did you mean) .*)?")) {
         differences.add(
             "%s%n  etcd:   %s%n  etcd-j: %s%n".formatted(each.command, expected, found));
       }
