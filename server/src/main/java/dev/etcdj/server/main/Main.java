@@ -26,6 +26,7 @@ import dev.etcdj.server.observability.logging.ProcessLog;
 import java.util.List;
 import java.util.Optional;
 import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /// Runs a member as a process. Exit status: 0 after printing what was asked for and for a member
 /// that was removed from its cluster, so that nothing starts it again, 2 for a command
@@ -105,16 +106,20 @@ public final class Main {
         .log(e.kind().logLine());
   }
 
+  private static void logRefusedStart(String error) {
+    StartFailure failure = StartFailure.of(error);
+    LoggingEventBuilder line = LOG.atError().addMarker(Markers.FATAL).addKeyValue("error", error);
+    (failure.hint().isEmpty() ? line : line.addKeyValue("hint", failure.hint()))
+        .log(failure.message());
+  }
+
   private static Next run(ServerConfig config, List<String> arguments) {
     RunningMember server;
     try {
       LOG.atInfo().addKeyValue("args", SecretArguments.redact(arguments)).log("Running: ");
       server = RunningMember.start(config, RunningMember.SYSTEM_CLOCK, DirectoryImport::open);
     } catch (StartException e) {
-      LOG.atError()
-          .addMarker(Markers.FATAL)
-          .addKeyValue("error", FileErrors.describe(e))
-          .log(ConfigException.Kind.START.logLine());
+      logRefusedStart(FileErrors.describe(e));
       return new Next.Exit(1);
     } catch (RuntimeException | Error e) {
       // Uncaught, it would miss the log, and threads that have started would keep the process.

@@ -47,7 +47,9 @@ class RefusedStartTest {
     try (ServerSocket busy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       String address = "127.0.0.1:" + busy.getLocalPort();
       assertRefused(
-          "listen tcp " + address + ": bind: address already in use",
+          "\"msg\":\"failed to start\",\"error\":\"listen tcp "
+              + address
+              + ": bind: address already in use\",\"hint\":\"stop the program",
           Map.of(),
           "--data-dir=data",
           "--listen-peer-urls=http://" + address,
@@ -55,6 +57,27 @@ class RefusedStartTest {
           "--advertise-client-urls=http://127.0.0.1:0");
     }
     assertFalse(Files.exists(folder.resolve("data")));
+  }
+
+  @Test
+  void onlyAnErrorAboutTheClusterIsCalledAFailedDiscovery() throws Exception {
+    String listen = "--listen-client-urls=http://127.0.0.1:0";
+    String advertise = "--advertise-client-urls=http://127.0.0.1:0";
+    String peers = "--listen-peer-urls=http://127.0.0.1:0";
+    assertRefused(
+        "\"msg\":\"failed to start\",\"error\":\"--auth-file absent.yml",
+        Map.of(),
+        listen,
+        advertise,
+        peers,
+        "--auth-file=absent.yml");
+    assertRefused(
+        "\"msg\":\"discovery failed\",\"error\":\"couldn't find local name",
+        Map.of(),
+        listen,
+        advertise,
+        peers,
+        "--initial-cluster=other=http://127.0.0.1:0");
   }
 
   private void assertRefused(String reason, Map<String, String> variables, String... arguments)
