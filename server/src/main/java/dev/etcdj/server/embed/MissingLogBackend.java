@@ -18,7 +18,9 @@ final class MissingLogBackend {
       return;
     }
     System.Logger log = System.getLogger("dev.etcdj");
-    if (!WARNED.getAndSet(true)) {
+    // With this property, SLF4J omits its own warning too.
+    boolean isIntended = "ERROR".equalsIgnoreCase(System.getProperty("slf4j.internal.verbosity"));
+    if (!isIntended && !WARNED.getAndSet(true)) {
       log.log(
           Level.WARNING,
           "etcd-j's logs are discarded, because SLF4J has no backend; add a dependency such as"

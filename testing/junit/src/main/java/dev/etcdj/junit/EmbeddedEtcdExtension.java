@@ -24,6 +24,15 @@ public final class EmbeddedEtcdExtension implements ParameterResolver {
   private static final Set<Class<?>> TYPES =
       Set.of(Client.class, EtcdServer.class, EtcdCluster.class, MovableClock.class);
 
+  // A test needs no log, so a project without an SLF4J backend gets no warning about that. The
+  // JDK's logger still reports a member's failure.
+  static {
+    String backends = "META-INF/services/org.slf4j.spi.SLF4JServiceProvider";
+    if (EmbeddedEtcdExtension.class.getClassLoader().getResource(backends) == null) {
+      System.getProperties().putIfAbsent("slf4j.internal.verbosity", "ERROR");
+    }
+  }
+
   /// An annotation, and what it stands on.
   private record Declared(EmbeddedEtcd annotation, ExtensionContext on) {}
 

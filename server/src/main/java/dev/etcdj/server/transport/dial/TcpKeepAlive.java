@@ -4,8 +4,9 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioChannelOption;
-import java.net.SocketOption;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import jdk.net.ExtendedSocketOptions;
 
 /// Sets the timers of TCP keepalive, whose default is two hours. A machine that dies sends no FIN,
@@ -20,21 +21,20 @@ public final class TcpKeepAlive {
 
   /// Does nothing to a channel that is not a TCP connection.
   public static void configure(Channel channel) {
-    set(channel, EpollChannelOption.TCP_KEEPIDLE, ExtendedSocketOptions.TCP_KEEPIDLE, IDLE_SECONDS);
-    set(
-        channel,
-        EpollChannelOption.TCP_KEEPINTVL,
-        ExtendedSocketOptions.TCP_KEEPINTERVAL,
-        PROBE_SECONDS);
-    set(channel, EpollChannelOption.TCP_KEEPCNT, ExtendedSocketOptions.TCP_KEEPCOUNT, PROBES);
+    if (channel instanceof NioSocketChannel) {
+      set(channel, NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE), IDLE_SECONDS);
+      set(channel, NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPINTERVAL), PROBE_SECONDS);
+      set(channel, NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPCOUNT), PROBES);
+    } else if (channel instanceof SocketChannel) {
+      set(channel, EpollChannelOption.TCP_KEEPIDLE, IDLE_SECONDS);
+      set(channel, EpollChannelOption.TCP_KEEPINTVL, PROBE_SECONDS);
+      set(channel, EpollChannelOption.TCP_KEEPCNT, PROBES);
+    }
   }
 
-  private static void set(
-      Channel channel, ChannelOption<Integer> epoll, SocketOption<Integer> nio, int value) {
+  private static void set(Channel channel, ChannelOption<Integer> option, int value) {
     try {
-      if (!channel.config().setOption(epoll, value)) {
-        channel.config().setOption(NioChannelOption.of(nio), value);
-      }
+      channel.config().setOption(option, value);
     } catch (ChannelException closed) {
       // macOS refuses options for a connection that was reset. The next read reports the reset.
     }

@@ -37,6 +37,9 @@ import org.jspecify.annotations.Nullable;
 /// A fixed number of event loops with the channel types that fit them: native epoll where it
 /// works, NIO elsewhere. Nothing that runs on them may block.
 public final class EventLoops implements AutoCloseable {
+  /// Whether Netty's epoll transport is on the class path. `etcd-j-junit` leaves it out.
+  public static final boolean HAS_EPOLL_CLASSES = hasEpollClasses();
+
   private final EventLoopGroup group;
   private final EventLoopGroup acceptor;
   private final boolean epoll;
@@ -56,7 +59,7 @@ public final class EventLoops implements AutoCloseable {
   public EventLoops(String name, int threads, boolean local) {
     this.name = name;
     this.local = local;
-    this.epoll = !local && Epoll.isAvailable();
+    this.epoll = !local && HAS_EPOLL_CLASSES && Epoll.isAvailable();
     this.group = loops(name, threads);
     this.acceptor = loops(name + "-accept", 1);
     List<SingleThreadEventExecutor> all = new ArrayList<>();
@@ -64,6 +67,15 @@ public final class EventLoops implements AutoCloseable {
     acceptor.forEach(loop -> all.add((SingleThreadEventExecutor) loop));
     this.watchdog = new LoopWatchdog(all);
     watchdog.start(name + "-watchdog", LoopWatchdog.CHECK_INTERVAL);
+  }
+
+  private static boolean hasEpollClasses() {
+    try {
+      Class.forName("io.netty.channel.epoll.Epoll", false, EventLoops.class.getClassLoader());
+      return true;
+    } catch (ClassNotFoundException _) {
+      return false;
+    }
   }
 
   // A program that embeds a member may have Netty 4.1, which lacks the successors of these groups.

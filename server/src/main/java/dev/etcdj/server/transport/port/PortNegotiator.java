@@ -4,6 +4,7 @@ import dev.etcdj.server.transport.call.ConnectionAttributes;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
+import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.http.HttpServerHandler;
 import dev.etcdj.server.transport.http.HttpServerOptions;
 import dev.etcdj.server.transport.http.ListenPoint;
@@ -108,7 +109,9 @@ final class PortNegotiator {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-      ctx.channel().config().setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, UNSENT_BYTES);
+      if (EventLoops.HAS_EPOLL_CLASSES) {
+        ctx.channel().config().setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, UNSENT_BYTES);
+      }
       if (tls != null && point.takesTls()) {
         tls.acceptGrpc(ctx.pipeline(), point.takesPlain());
       }
