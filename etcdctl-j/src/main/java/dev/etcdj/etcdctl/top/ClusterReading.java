@@ -24,15 +24,16 @@ public record ClusterReading(
   /// @param status null: it did not answer
   /// @param metrics empty when there were none
   /// @param problem why something is missing; empty: nothing is
+  /// @param isReplica whether it runs with `--replica`, or did when it last responded
   public record MemberReading(
       ClusterMember member,
       String endpoint,
       @Nullable StatusResponse status,
       MetricsPage metrics,
-      String problem) {
-    /// Whether its metrics say that it runs with `--replica`.
-    public boolean isReplica() {
-      return metrics.sum("etcdj_server_is_replica") > 0;
+      String problem,
+      boolean isReplica) {
+    MemberReading asReplica() {
+      return new MemberReading(member, endpoint, status, metrics, problem, true);
     }
   }
 

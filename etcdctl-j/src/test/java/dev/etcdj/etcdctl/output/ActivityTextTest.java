@@ -24,7 +24,7 @@ class ActivityTextTest {
     return new ClusterReading(
         Instant.EPOCH,
         nanos,
-        List.of(new MemberReading(member, "a:1", null, MetricsPage.parse(page), "too slow")),
+        List.of(new MemberReading(member, "a:1", null, MetricsPage.parse(page), "too slow", false)),
         List.of(new PrefixRate(ByteString.copyFromUtf8("/app/"), 1.5)));
   }
 

@@ -31,7 +31,7 @@ class ClusterActivityTest {
       long id, @Nullable StatusResponse status, String metrics, String problem) {
     ClusterMember member =
         new ClusterMember(id, "m" + id, List.of(), List.of("http://m" + id), false);
-    return new MemberReading(member, "m" + id, status, MetricsPage.parse(metrics), problem);
+    return new MemberReading(member, "m" + id, status, MetricsPage.parse(metrics), problem, false);
   }
 
   private static StatusResponse status(

@@ -22,9 +22,14 @@ final class MemberDescription {
   private MemberDescription() {}
 
   static DescribeResponse of(
-      ServerConfig config, Certificates certificates, StatusReporter status, Metrics metrics) {
+      ServerConfig config,
+      Certificates certificates,
+      StatusReporter status,
+      Metrics metrics,
+      List<Long> replicas) {
     return withoutMetrics(config, certificates, status).toBuilder()
         .setMetrics(metrics.print())
+        .addAllReplicas(replicas)
         .setTimeMillis(System.currentTimeMillis())
         .build();
   }

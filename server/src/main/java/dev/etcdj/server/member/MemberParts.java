@@ -249,7 +249,10 @@ final class MemberParts {
         UsageWiring.connect(
             config, machine.state(), inspect, pipeline.quotas(), metrics, slowWork, nanoClock);
     inspect.describe.connect(
-        slowWork.reports(), _ -> MemberDescription.of(config, certificates, status, metrics));
+        slowWork.reports(),
+        _ ->
+            MemberDescription.of(
+                config, certificates, status, metrics, replicas(machine.membership())));
     RevisionSampler revisions =
         new RevisionSampler(
             raft::view,
@@ -374,6 +377,13 @@ final class MemberParts {
   }
 
   /// Returns the major and minor cluster version, or an empty string until it is decided.
+  private List<Long> replicas(Membership membership) {
+    return membership.members().stream()
+        .filter(member -> member.learner() && core.health().isReplica(member.id()))
+        .map(member -> member.id())
+        .toList();
+  }
+
   private static String clusterMinor(Membership membership) {
     String version = membership.clusterVersion();
     return version == null ? "" : version.substring(0, version.lastIndexOf('.'));

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.etcdj.client.Client;
+import dev.etcdj.client.ClientConfig;
 import dev.etcdj.client.auth.RolePermission;
 import dev.etcdj.client.auth.RolePermission.Access;
 import dev.etcdj.client.blocking.BlockingAuth;
@@ -17,6 +18,8 @@ import dev.etcdj.client.watch.WatchRequest;
 import dev.etcdj.client.watch.Watcher;
 import dev.etcdj.etcdctl.Etcdctl;
 import dev.etcdj.etcdctl.console.Console;
+import dev.etcdj.etcdctl.inspect.ClusterInspector;
+import dev.etcdj.etcdctl.inspect.MemberInspector;
 import dev.etcdj.server.embed.EtcdCluster;
 import dev.etcdj.server.embed.EtcdServer;
 import java.io.ByteArrayOutputStream;
@@ -97,6 +100,10 @@ class InspectionCommandsTest {
   }
 
   private Result run(String line) {
+    return run(cluster, line);
+  }
+
+  private static Result run(EtcdCluster cluster, String line) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     Map<String, String> environment =
@@ -144,6 +151,30 @@ class InspectionCommandsTest {
     JsonObject holder = run("top --by lease -w json").first("entries");
     assertEquals("%016x".formatted(lease), holder.get("id").getAsString());
     assertEquals(20, holder.get("keys").getAsLong());
+  }
+
+  /// Each run of the command is new, so only the voter can tell it.
+  @Test
+  @Order(4)
+  void aReplicaThatIsDownStaysAReplica() throws Exception {
+    try (EtcdCluster sites = EtcdServer.builder().startCluster(1, 1)) {
+      awaitReplicaKnown(sites);
+      sites.stop(1);
+      String screen = run(sites, "top --count 1 --interval 100ms").out;
+      assertTrue(
+          screen.lines().anyMatch(line -> line.matches("m1 +replica +unreachable.*")), screen);
+    }
+  }
+
+  private static void awaitReplicaKnown(EtcdCluster sites) throws InterruptedException {
+    ClientConfig voter = ClientConfig.builder().endpoints(sites.endpoints().subList(0, 1)).build();
+    try (ClusterInspector inspector = new ClusterInspector(voter, false, PATIENCE, () -> {})) {
+      long end = System.nanoTime() + PATIENCE.toNanos();
+      while (inspector.first(MemberInspector::describe).getReplicasCount() == 0) {
+        assertTrue(System.nanoTime() - end < 0, "the voter does not know the replica");
+        Thread.sleep(50);
+      }
+    }
   }
 
   @Test
