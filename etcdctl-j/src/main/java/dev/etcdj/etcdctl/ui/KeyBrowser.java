@@ -125,7 +125,8 @@ final class KeyBrowser {
     while (versions.size() < PAGE_VERSIONS) {
       RangeResponse found;
       try {
-        found = get(keysOnly(key), at);
+        // A read of keys only omits the lease, unless it has to load the values to sort by them.
+        found = get(keysOnly(key).setSortTarget(RangeRequest.SortTarget.VALUE), at);
       } catch (EtcdException e) {
         if (versions.isEmpty() || !e.text().equals(RpcError.COMPACTED.text())) {
           throw e;
