@@ -1,10 +1,11 @@
-// The checks of ../ui, which has started the members:  node ui.mjs ROOT PORT
+// The checks of ../ui, which has started the members:  node ui.mjs ROOT PORT ORACLE_DIR
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { Gateway, MARKUP, base64, fill, fillWithObjects, fillWithOddities, load, stalledWatch } from './data.mjs';
 
 /** @typedef {import('playwright-core').Page} Page */
@@ -13,6 +14,7 @@ import { Gateway, MARKUP, base64, fill, fillWithObjects, fillWithOddities, load,
 const { chromium } = createRequire(import.meta.url)('playwright-core');
 const root = process.argv[2];
 const ports = [0, 10, 20, 30].map(offset => Number(process.argv[3]) + offset);
+const oracle = process.argv[4];
 const first = new Gateway(ports[0]);
 const etcd = new Gateway(ports[3]);
 const pictures = process.env.UI_PICTURES;
@@ -81,6 +83,23 @@ async function sees(selector, text) {
     throw new Error(`${selector} does not show ${text}, but: ${(await page.locator(selector).allInnerTexts()).join(' | ').slice(0, 500)}`);
   }
 }
+
+/**
+ * Returns the rows of a table, each with its cells by the titles of their columns.
+ * @param {string} name
+ * @returns {Promise<Record<string, string>[]>}
+ */
+const rows = name => page.getByRole('table', { name, exact: true }).evaluate(table => {
+  const [titles, ...body] = [...table.rows].map(row => [...row.cells].map(cell => cell.textContent));
+  return body.map(cells => Object.fromEntries(titles.map((title, i) => [title, cells[i]])));
+});
+
+/**
+ * Returns the output of etcd's own etcdctl.
+ * @param {...string} args
+ */
+const etcdctl = (...args) => execFileSync(`${oracle}/etcdctl`,
+  [`--endpoints=127.0.0.1:${ports[0]}`, '--dial-timeout=30s', '--command-timeout=30s', ...args], { encoding: 'utf8' });
 
 /** @param {string} name */
 async function picture(name) {
@@ -172,6 +191,17 @@ await check('the members and the leader are shown, and the token leaves the addr
   assert.doesNotMatch(page.url(), /token/);
 });
 
+await check('the page opens with the members, and says how many voters may fail', async () => {
+  assert.equal(await page.locator('#overview-view section').first().getAttribute('id'), 'members');
+  await sees('#members header', /1 voter may fail\s+3 of 3 voters responding, and a quorum needs 2/);
+  const release = /etcd-j Version: (.*)/.exec(execFileSync(`${root}/bin/etcdctl-j`, ['--version'], { encoding: 'utf8' }))[1];
+  for (const row of await rows('Members')) {
+    assert.ok(row.Version.startsWith(`etcd-j ${release} `), row.Version);
+    assert.match(row.Uptime, /^[\d.]+ (s|min)$/);
+    assert.match(row.Memory, /^[\d.]+ [MG]B$/);
+  }
+});
+
 await check('the treemap has the largest prefix first, and opens by keyboard and by mouse', async () => {
   await sees('#store tbody tr:first-child', /^\/registry\/events\/570/);
   await page.getByRole('button', { name: '/registry/events/', exact: true }).press('Enter');
@@ -211,7 +241,7 @@ await check('a page that has just been opened shows what the members recorded be
   await sees('#latency .legend', /m1 [\d.]+ m?s/);
   await sees('#errors .legend', /m1 \d.*m2 \d.*m3 \d/);
   await page.getByLabel('Figure of the growth chart').selectOption('Number of keys');
-  await sees('#growth .legend', /m1 849.*m2 849.*m3 849/);
+  await sees('#growth .legend', /^Highest:m1 849m2 849m3 849$/);
   await sees('#timeline li', /m2 started/);
   await page.getByLabel('Compactions and snapshots').press('Space');
   await sees('#timeline li', /compacted/);
@@ -261,6 +291,43 @@ watching.destroy();
 await fillWithOddities(first);
 await fillWithObjects(first);
 await appliedByAll();
+
+await check("the members' columns are those of etcdctl", async () => {
+  /** @param {number} size at least a megabyte */
+  const bytes = size => (size < 1e9 ? `${Number((size / 1e6).toPrecision(3))} MB` : `${Number((size / 1e9).toPrecision(3))} GB`);
+  // A member commits its store a while after the last write, so the sizes may still change.
+  for (let attempt = 1; ; attempt++) {
+    const { members } = JSON.parse(etcdctl('member', 'list', '--hex', '-w', 'json'));
+    const statuses = JSON.parse(etcdctl('endpoint', 'status', '--cluster', '-w', 'json'));
+    const expected = members.sort((a, b) => a.name.localeCompare(b.name)).map(({ name, clientURLs: [endpoint] }) => {
+      const { header, leader, version, dbSize, dbSizeInUse, dbSizeQuota } = statuses.find(one => one.Endpoint === endpoint).Status;
+      return [name, header.member_id === leader ? 'leader' : 'follower', endpoint, version, '0', bytes(dbSizeInUse), `${bytes(dbSize)} of ${bytes(dbSizeQuota)}`];
+    });
+    await page.waitForResponse(/api\/cluster/);
+    const shown = (await rows('Members')).map(row =>
+      [row.Member, row.Role, row.Endpoint, row.Version.split('API ')[1], row['Entries behind'], row['Store in use'], row['Size of quota']]);
+    if (attempt === 10 || isDeepStrictEqual(shown, expected)) return assert.deepEqual(shown, expected);
+  }
+});
+
+await check("a key's versions and their leases are those of etcdctl", async () => {
+  const leases = [1, 2].map(() => etcdctl('lease', 'grant', '3600').split(' ')[1]);
+  const revisions = [leases[0], '0', leases[1]].map(lease =>
+    JSON.parse(etcdctl('put', '/registry/leases/held', 'x', `--lease=${lease}`, '-w', 'json')).header.revision);
+  const expected = revisions.reverse().map(revision => {
+    const fields = etcdctl('get', '/registry/leases/held', `--rev=${revision}`, '--hex', '-w', 'fields');
+    const [version, changed, lease] = ['Version', 'ModRevision', 'Lease'].map(name => new RegExp(`"${name}" : (\\w+)`).exec(fields)[1]);
+    return [`Version ${version}`, changed, /^0+$/.test(lease) ? '–' : lease];
+  });
+  await appliedByAll();
+  await browse('/registry/leases/held');
+  await sees('#history', `Created at revision ${revisions[2]}.`);
+  assert.deepEqual((await rows('Versions')).map(row => [row.Version, row.Revision, row.Lease]), expected);
+  await picture('leases');
+  await page.locator('#to-overview').click();
+  await rankBy('Leases');
+  await sees('#top tbody tr', new RegExp(`^${leases[1]}/registry/leases/[a-z]*160 min$`));
+});
 
 await check('the key browser lists folders, and a large folder by pages', async () => {
   await browse('/registry/');
@@ -383,6 +450,7 @@ await check('a lost member is marked, and the doctor names it', async () => {
   execFileSync(`${root}/bin/cluster`, ['kill', lost.slice(1)]);
   await sees('#state', '2 of 3 members healthy');
   await sees('#members tbody tr', new RegExp(`^${lost}.*unreachable`));
+  await sees('#tolerance', 'No further voter may fail');
   await sees('#findings li', `${lost} does not respond`);
   await sees('#hour > .content', `No history from ${lost}`);
   await sees('#timeline li', new RegExp(`connection to ${lost}.*not over`));
@@ -432,6 +500,7 @@ await check('without a quorum the page says so, and still reads keys', async () 
   await browse('/registry/pods/shop/web-0007');
   await sees('#value-summary', 'version 1, 5 kB');
   await page.locator('#to-overview').click();
+  await sees('#members header', /Too few voters respond\s+1 of 3/);
   await picture('no-leader');
 });
 
@@ -441,6 +510,8 @@ await check('against etcd the page says what is missing, and scans only on reque
   await etcd.putAll(['/a/1', '/a/2', '/b/1'], 10);
   await page.goto(onEtcd.url);
   await sees('#state', '1 of 1 member healthy');
+  await sees('#tolerance', 'No voter may fail');
+  await sees('#members tbody tr', /\d\.\d\.\d+[\d.]+ (s|min)[\d.]+ MB/);
   await sees('#hour', 'keep no history: they run etcd');
   assert.equal(await page.locator('#latency').isVisible(), false);
   await sees('#top', 'Not available');

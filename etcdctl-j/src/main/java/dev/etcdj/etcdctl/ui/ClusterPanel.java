@@ -3,6 +3,7 @@ package dev.etcdj.etcdctl.ui;
 import dev.etcdj.client.maintenance.StatusResponse;
 import dev.etcdj.etcdctl.inspect.ClusterInspector;
 import dev.etcdj.etcdctl.inspect.MemberInspector;
+import dev.etcdj.etcdctl.inspect.MetricsPage;
 import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.etcdctl.top.ClusterActivity;
 import dev.etcdj.etcdctl.top.ClusterActivity.Latency;
@@ -45,6 +46,8 @@ final class ClusterPanel {
 
   /// A figure that is null is not known.
   ///
+  /// @param version that of etcd's API
+  /// @param release that of etcd-j; null for etcd
   /// @param lag the entries that the leader has applied and this member has not
   /// @param requests per second
   /// @param fsyncSeconds the 99th percentile
@@ -57,6 +60,9 @@ final class ClusterPanel {
       String health,
       String problem,
       @Nullable String version,
+      @Nullable String release,
+      @Nullable Long uptimeSeconds,
+      @Nullable Long residentBytes,
       StatusResponse.@Nullable Size size,
       @Nullable Long lag,
       @Nullable Double requests,
@@ -154,6 +160,8 @@ final class ClusterPanel {
     ClusterReading.MemberReading reading = member.reading();
     StatusResponse status = reading.status();
     Latency fsync = member.latencies().get(ClusterActivity.Stage.WAL_FSYNC);
+    MetricsPage metrics = reading.metrics();
+    Long started = metrics.whole("process_start_time_seconds");
     return new MemberRow(
         SafeText.of(member.name()),
         Long.toHexString(reading.member().id()),
@@ -161,7 +169,10 @@ final class ClusterPanel {
         role(member, activity),
         member.health().name().toLowerCase(Locale.ROOT),
         SafeText.of(member.problem()),
-        status == null ? null : status.version(),
+        status == null ? label(metrics, "etcd_server_version", "server_version") : status.version(),
+        label(metrics, "etcdj_version", "version"),
+        started == null ? null : Math.max(0, activity.time().getEpochSecond() - started),
+        metrics.whole("process_resident_memory_bytes"),
         status == null ? null : status.size(),
         member.lag(),
         // The page's own calls keep this map from being empty if the rates are known.
@@ -173,8 +184,12 @@ final class ClusterPanel {
                 .sum(),
         fsync == null ? null : fsync.p99(),
         member.watchers(),
-        reading.metrics().whole("etcd_debugging_mvcc_slow_watcher_total"),
+        metrics.whole("etcd_debugging_mvcc_slow_watcher_total"),
         watchLags.get(reading.member().id()));
+  }
+
+  private static @Nullable String label(MetricsPage metrics, String name, String label) {
+    return metrics.sums(name, label).keySet().stream().findFirst().map(SafeText::of).orElse(null);
   }
 
   private static String role(MemberActivity member, ClusterActivity activity) {

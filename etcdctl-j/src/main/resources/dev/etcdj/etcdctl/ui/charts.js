@@ -218,8 +218,8 @@ export class LineChart {
       const value = pointed === undefined && peaks ? peak(line) : valueAt(line, pointed ?? to);
       return element('li', {}, swatch, element('span', { class: 'muted' }, `${line.name} `), unit.format(value));
     });
-    const when = pointed === undefined ? peaks && 'at most' : `at ${clock(pointed)}`;
-    replace(this.#legend, ...entries, when && element('li', { class: 'muted' }, when));
+    const when = pointed === undefined ? peaks && 'Highest:' : `At ${clock(pointed)}:`;
+    replace(this.#legend, when && element('li', { class: 'muted' }, when), ...entries);
   }
 }
 

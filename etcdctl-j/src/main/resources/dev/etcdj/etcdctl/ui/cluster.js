@@ -2,7 +2,7 @@
 import { Panel, Poller, get } from './api.js';
 import { LiveChart, Units } from './charts.js';
 import { badge, detail, element, empty, find, meter, name, note, setText, table } from './dom.js';
-import { UNKNOWN, bytes, clock, count, plural } from './format.js';
+import { UNKNOWN, bytes, clock, count, plural, seconds } from './format.js';
 
 /**
  * MemberRow of ClusterPanel.java.
@@ -14,6 +14,9 @@ import { UNKNOWN, bytes, clock, count, plural } from './format.js';
  * @property {'ok' | 'impaired' | 'unreachable' | 'unstarted'} health
  * @property {string} problem
  * @property {string} [version]
+ * @property {string} [release]
+ * @property {number} [uptimeSeconds]
+ * @property {number} [residentBytes]
  * @property {{db: number, dbInUse: number, dbQuota: number}} [size]
  * @property {number} [lag]
  * @property {number} [requests]
@@ -39,10 +42,12 @@ const MEMBER_COLUMNS = [
   { title: 'Role', cell: member => (member.role === 'leader' ? element('strong', {}, member.role) : member.role) },
   { title: 'Health', cell: member => [badge(member.health, HEALTH_TONES[member.health]), detail(member.problem)] },
   { title: 'Endpoint', cell: member => name(member.endpoint) },
-  { title: 'Version', cell: member => member.version ?? UNKNOWN },
+  { title: 'Version', cell: version },
+  { title: 'Uptime', kind: 'number', cell: member => (member.uptimeSeconds === 0 ? '0 s' : seconds(member.uptimeSeconds)) },
+  { title: 'Memory', kind: 'number', cell: member => bytes(member.residentBytes) },
   { title: 'Entries behind', kind: 'number', cell: member => count(member.lag) },
   { title: 'Watchers', kind: 'number', cell: member => count(member.watchers) },
-  { title: 'In use', kind: 'number', cell: member => bytes(member.size?.dbInUse) },
+  { title: 'Store in use', kind: 'number', cell: member => bytes(member.size?.dbInUse) },
   {
     title: 'Size of quota',
     kind: 'number',
@@ -51,6 +56,31 @@ const MEMBER_COLUMNS = [
       : bytes(size?.db)),
   },
 ];
+
+/**
+ * A member of etcd-j reports the version of etcd whose API it serves, and its own release only as a metric.
+ * @param {Member} member
+ */
+function version({ version: api, release }) {
+  return release ? [`etcd-j ${release} `, element('span', { class: 'muted' }, `API ${api ?? UNKNOWN}`)] : api ?? UNKNOWN;
+}
+
+/**
+ * Says how many more voters may fail before the cluster loses its quorum.
+ * @param {Member[]} members
+ */
+function showTolerance(members) {
+  const voters = members.filter(member => !['learner', 'replica'].includes(member.role));
+  const responding = voters.filter(member => ['ok', 'impaired'].includes(member.health)).length;
+  const quorum = Math.floor(voters.length / 2) + 1;
+  const spare = responding - quorum;
+  const voter = responding < voters.length ? 'further voter' : 'voter';
+  const verdict = `${spare > 0 ? plural(spare, voter) : `No ${voter}`} may fail`;
+  // A voter may be out of reach only from here, so this does not claim that the quorum is lost.
+  setText(find('#tolerance'), spare < 0 ? 'Too few voters respond' : verdict);
+  find('#tolerance').className = spare < 0 ? 'critical' : spare === 0 ? 'warning' : 'ok';
+  setText(find('#voters'), `${responding} of ${plural(voters.length, 'voter')} responding, and a quorum needs ${quorum}`);
+}
 
 /** @param {() => void} changed called when the leader or the health of a member has changed */
 export function pollCluster(changed) {
@@ -72,6 +102,7 @@ export function pollCluster(changed) {
     if (state !== (lastState ?? state)) changed();
     lastState = state;
     setText(find('#position'), `${term > 0 ? `term ${term} · revision ${revision} · ` : ''}${clock(time)}`);
+    showTolerance(members);
     panel.show(table('Members', members, MEMBER_COLUMNS));
 
     /** @param {(member: Member) => number | undefined} figure */
@@ -89,7 +120,10 @@ export function pollCluster(changed) {
 
   return new Poller(CLUSTER_INTERVAL_MILLIS, async () => {
     const error = await panel.load(get('cluster'), show);
-    if (error) showState('State unknown', 'critical');
+    if (error) {
+      showState('State unknown', 'critical');
+      for (const id of ['#tolerance', '#voters']) setText(find(id), '');
+    }
     for (const id of ['requests', 'fsync', 'lag']) find(`#${id}`).classList.toggle('stale', error !== undefined);
     return error;
   });

@@ -31,7 +31,8 @@ export const seconds = value => {
   if (value === undefined) return UNKNOWN;
   if (value < 0.9995) return `${SHORT.format(value * 1000)} ms`;
   if (value < 120) return `${SHORT.format(value)} s`;
-  return value < 7200 ? `${WHOLE.format(value / 60)} min` : `${WHOLE.format(value / 3600)} h`;
+  if (value < 7200) return `${WHOLE.format(value / 60)} min`;
+  return value < 172_800 ? `${WHOLE.format(value / 3600)} h` : `${WHOLE.format(value / 86_400)} d`;
 };
 
 /**
