@@ -170,6 +170,7 @@ final class ClusterChecks {
     PodProcess process = pod.process;
     Write write = world.writes.add(world.time.now());
     boolean mustFail = world.fences.mustRefuse(process);
+    boolean isSecond = world.fences.isSecondCluster(process);
     var _ =
         process
             .core
@@ -181,6 +182,7 @@ final class ClusterChecks {
                 result -> {
                   if (!(result instanceof ApplyResult.Refused)) {
                     world.require(!mustFail, Rule.STAYS_OUT, pod::state);
+                    world.require(!isSecond, Rule.ONE_CLUSTER, pod::state);
                     process.after(0, () -> acknowledge(process, write));
                   }
                 });

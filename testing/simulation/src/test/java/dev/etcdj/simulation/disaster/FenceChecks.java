@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Set;
 
 /// Knows which clusters the operator has replaced, at all sites of a run, and checks
-/// [Rule#STAYS_OUT] and [Rule#NO_FALSE_FENCE].
+/// [Rule#STAYS_OUT], [Rule#ONE_CLUSTER] and [Rule#NO_FALSE_FENCE].
 final class FenceChecks {
   /// A period of the check, and a step of the uploader.
   private static final long NOTICE_NANOS = TakeOverCheck.PERIOD_NANOS + 2 * SECOND;
@@ -27,6 +27,29 @@ final class FenceChecks {
 
   /// The data on which the operator has recovered a quorum since the last take-over.
   private final Set<Volume.Data> recovered = new HashSet<>();
+
+  /// The members of [#watched] that have exited with the proof, whatever they hold by now.
+  final Set<Pod> withProof = new HashSet<>();
+
+  /// The site that another one has replaced, and that the operator does not want back; or null.
+  private PodWorld watched;
+
+  void watch(PodWorld replaced) {
+    watched = replaced;
+    withProof.clear();
+  }
+
+  /// Whether a write through this process would be acknowledged beside the restored cluster's,
+  /// although its site has had the proof. Only the replaced cluster itself may go on, and only
+  // while
+  /// the members without the proof are a majority.
+  boolean isSecondCluster(PodProcess process) {
+    long revision = process.core.machine().state().revision();
+    return process.world == watched
+        && !withProof.isEmpty()
+        && (revision >= replacedBelow.getOrDefault(process.data.clusterId, 0L)
+            || withProof.size() > watched.size / 2);
+  }
 
   void exists(Volume.Data data) {
     clusters.add(data.clusterId);
@@ -61,6 +84,13 @@ final class FenceChecks {
 
   void exited(Volume.Data data) {
     marked.add(data);
+  }
+
+  void exitedAsReplaced(Pod pod, Volume.Data data) {
+    exited(data);
+    if (pod.world == watched) {
+      withProof.add(pod);
+    }
   }
 
   boolean isMarked(Volume.Data data) {

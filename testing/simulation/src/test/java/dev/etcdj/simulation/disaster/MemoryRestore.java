@@ -76,7 +76,7 @@ final class MemoryRestore implements RestorePlan.Sink {
 
   /// Makes the result the pod's data directory in one step, as the rename of `restoring` does.
   ///
-  /// @param founding lists the member alone
+  /// @param founding lists the restored members
   void install(Pod pod, ServerConfig founding, long newRevision, TimelineClaim claim)
       throws StartException {
     Volume volume = pod.volume;
@@ -93,8 +93,9 @@ final class MemoryRestore implements RestorePlan.Sink {
     data.claims = List.of(claim);
     WalMetadata metadata = new WalMetadata(cluster.self(), cluster.clusterId());
     try (Wal wal = Wal.create(volume.files, Volume.DIR.wal(), metadata, PodProcess.WAL)) {
-      WalSnapshot begin = new WalSnapshot(1, 1, ClusterMembership.confState(cluster.members()));
-      wal.append(begin, List.of(), new HardState(1, 0, 1));
+      long index = cluster.members().size();
+      WalSnapshot begin = new WalSnapshot(index, 1, ClusterMembership.confState(cluster.members()));
+      wal.append(begin, List.of(), new HardState(1, 0, index));
       wal.sync();
     }
     volume.add(data);

@@ -11,7 +11,9 @@ import dev.etcdj.server.backup.upload.BackupHealth;
 import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.StartException;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /// Does what each member's log and backup status say, a few seconds later and without comparing
 /// them. It repairs nothing that they do not name. [Procedures] follows the manual.
@@ -20,6 +22,12 @@ final class Operator {
 
   /// While false, lines are logged and nobody reads them.
   boolean isWatching = true;
+
+  /// The members whose logs it does not read for now.
+  final Set<Pod> unread = new HashSet<>();
+
+  /// It has stopped the cluster that has taken over, and wants this site back.
+  boolean regretsTakeOver;
 
   private boolean hasActed;
   private int shares;
@@ -48,9 +56,9 @@ final class Operator {
     procedures++;
   }
 
-  private void later(Runnable step) {
+  private void later(Pod author, Runnable step) {
     int then = procedures;
-    if (isWatching) {
+    if (isWatching && !unread.contains(author)) {
       world.time.after(
           world.random.nextLong(3 * SECOND),
           () -> {
@@ -65,7 +73,7 @@ final class Operator {
     world.note(pod + " logs: " + advice.reason() + "; " + advice.remedy());
     quorumAdvice = advice.step() == Advice.Step.RECOVER_QUORUM ? advice : quorumAdvice;
     if (advice.step() != Advice.Step.WAIT) {
-      later(() -> follow(pod, advice));
+      later(pod, () -> follow(pod, advice));
     }
   }
 
@@ -143,14 +151,10 @@ final class Operator {
   void readRollback(Pod pod, Volume.Data data) {
     world.note(pod + " exits: its data directory is an older copy");
     later(
+        pod,
         () -> {
           if (pod.data() == data) {
-            pod.exited();
-            try {
-              world.happened("operator replaces an old copy", files(pod).setAside());
-            } catch (IOException e) {
-              throw world.fail(e);
-            }
+            stopAndSetAside(pod, "operator replaces an old copy");
           }
         });
   }
@@ -159,22 +163,34 @@ final class Operator {
   void readReplaced(Pod pod, Volume.Data data) {
     world.note(pod + " exits: its cluster was replaced");
     later(
+        pod,
         () -> {
           if (pod.data() != data) {
             return;
           }
           // A recovery with neither the backup nor a right clock stays below the take-over.
-          if (world.fences.isWanted(data)) {
+          if (regretsTakeOver || world.fences.isWanted(data)) {
             unfence(pod);
-            return;
-          }
-          pod.exited();
-          try {
-            world.happened("operator sets a replaced member aside", files(pod).setAside());
-          } catch (IOException e) {
-            throw world.fail(e);
+          } else {
+            stopAndSetAside(pod, "operator sets a replaced member aside");
           }
         });
+  }
+
+  /// Runs `etcdutl-j set-aside` between two processes of the member.
+  void stopAndSetAside(Pod pod, String kind) {
+    pod.exited();
+    try {
+      files(pod).forgetRemoval();
+      if (pod.data() == null) {
+        files(pod).setAsideNothing();
+      } else {
+        var _ = files(pod).setAside();
+      }
+    } catch (IOException e) {
+      throw world.fail(e);
+    }
+    world.happened(kind, pod);
   }
 
   /// Runs `etcdutl-j unfence`, and restarts the member.

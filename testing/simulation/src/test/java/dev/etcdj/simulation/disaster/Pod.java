@@ -54,6 +54,9 @@ final class Pod {
   ServerConfig config;
   boolean exists;
 
+  /// While false, all its requests to an object store fail.
+  boolean reachesStore = true;
+
   /// The IDs that `member add` has given it, until it has joined. Null with its usual flags.
   InitialCluster added;
 
@@ -81,13 +84,13 @@ final class Pod {
       process.flushBackup();
     }
     settings = next;
-    config = configure();
+    config = configure(next);
     exists = true;
     terminating = false;
     crash();
   }
 
-  private ServerConfig configure() {
+  ServerConfig configure(Settings settings) {
     String members =
         IntStream.range(0, settings.listed())
             .mapToObj(i -> "m" + i + "=" + url(i))

@@ -368,7 +368,7 @@ final class PodProcess implements AutoJoin.Host {
   }
 
   private void exitAsReplaced() {
-    world.fences.exited(data);
+    world.fences.exitedAsReplaced(pod, data);
     world.operator.readReplaced(pod, data);
     pod.exited();
   }

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -175,6 +176,15 @@ final class PodWorld {
   void runFor(long nanos) {
     for (long end = time.now() + nanos; time.now() < end; ) {
       step();
+    }
+  }
+
+  /// Runs until `done` holds, which may take a minute.
+  void await(String otherwise, BooleanSupplier done) {
+    long end = time.now() + 60 * SECOND;
+    while (!done.getAsBoolean()) {
+      require(time.now() < end, Rule.EXITS, () -> otherwise);
+      runFor(250 * MILLI);
     }
   }
 

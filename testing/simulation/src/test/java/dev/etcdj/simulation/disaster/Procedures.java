@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /// The procedures of `docs/operating/what-to-do-when.md`, a method for each section, with and
 /// without auto-join. The operator is tired, and makes the slips that the product must survive.
@@ -82,15 +83,43 @@ final class Procedures {
   /// @param takesOver whether the command has `--take-over`
   Write restore(
       Pod pod, Share share, long revision, long timeline, boolean takesOver, String kind) {
+    RestoreTarget target = new RestoreTarget(RestoreTarget.Unit.REVISION, revision, timeline);
+    return restore(pod, share, target, takesOver, kind, token -> alone(pod, token));
+  }
+
+  /// Restores each listed member with `--take-over`, and starts it before it turns to the next.
+  void restoreHostByHost(BackupPoint point) {
+    world.checks.dataReturns();
+    for (Pod pod : world.wanted()) {
+      var _ =
+          restore(
+              pod,
+              world.settings.share(),
+              RestoreTarget.at(point),
+              true,
+              "members restored host by host",
+              token -> pod.configure(world.settings.withToken(token)));
+      pod.start();
+      world.runFor(world.random.nextLong(15 * PodWorld.SECOND));
+    }
+  }
+
+  /// @param settings gives the restored member's for a cluster token
+  private Write restore(
+      Pod pod,
+      Share share,
+      RestoreTarget target,
+      boolean takesOver,
+      String kind,
+      Function<String, ServerConfig> settings) {
     Backup backup = share.open(null);
     try {
-      RestoreTarget target = new RestoreTarget(RestoreTarget.Unit.REVISION, revision, timeline);
       MemoryRestore restore = new MemoryRestore(world, backup, target);
       BackupPoint point = restore.restored.point();
       long raised =
           RestoreRevision.choose(
-              backup, InitialCluster.of(alone(pod, "etcd")), point, pod.clock.millis(), true);
-      ServerConfig founding = alone(pod, "etcd-" + raised);
+              backup, InitialCluster.of(settings.apply("etcd")), point, pod.clock.millis(), true);
+      ServerConfig founding = settings.apply("etcd-" + raised);
       TimelineClaim claim =
           new BackupRestore(backup, target)
               .takingOver(true)

@@ -1,6 +1,6 @@
 package dev.etcdj.simulation.disaster;
 
-/// The names of the checks for the six rules of recovery, and for the two of the fence.
+/// The names of the checks for the six rules of recovery, and for the three of the fence.
 public final class Rule {
   public static final String DELETES = "nothing is deleted without a durable replacement";
   public static final String HEALTH = "a healthy backup can be restored";
@@ -9,6 +9,7 @@ public final class Rule {
   public static final String ADVICE = "doing what the logs say is safe";
   public static final String EXITS = "the logs lead out of every dead end";
   public static final String STAYS_OUT = "a replaced member acknowledges no write";
+  public static final String ONE_CLUSTER = "a site with proof of a take-over is no second cluster";
   public static final String NO_FALSE_FENCE = "only a take-over fences a cluster";
 
   private Rule() {}

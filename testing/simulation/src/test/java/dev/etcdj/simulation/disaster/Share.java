@@ -176,7 +176,7 @@ final class Share {
       }
       if (caller != null) {
         caller.requireAlive();
-        if (!caller.world.reachesStore) {
+        if (!caller.world.reachesStore || !caller.pod.reachesStore) {
           throw new IOException(name + " cannot be reached");
         }
       }

@@ -1,6 +1,5 @@
 package dev.etcdj.simulation.disaster;
 
-import static dev.etcdj.simulation.disaster.PodWorld.MILLI;
 import static dev.etcdj.simulation.disaster.PodWorld.SECOND;
 
 import dev.etcdj.server.backup.archive.Backup;
@@ -10,14 +9,11 @@ import dev.etcdj.server.backup.upload.BackupHealth;
 import dev.etcdj.server.durable.RecoveryMark;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.function.BooleanSupplier;
 
 /// The end of a run, which begins with a cluster and a backup that work. A drill may run beside the
 /// cluster. Then the cluster is replaced, by a restore at another site or by a recovery of one
 /// member, and it returns at any moment: before, during or after that, or it has never stopped.
 final class SitesScenario {
-  private static final long STEP_NANOS = 60 * SECOND;
-
   private final PodWorld old;
   private final SplittableRandom random;
   private final Share share;
@@ -36,6 +32,8 @@ final class SitesScenario {
     boolean keepsBackup = random.nextInt(3) != 0 || drill();
     if (keepsBackup && !old.hasAutoJoin && old.size > 1 && random.nextBoolean()) {
       recoverOneMember();
+    } else if (random.nextBoolean()) {
+      followAdvice();
     } else {
       takeOver();
     }
@@ -61,7 +59,7 @@ final class SitesScenario {
     old.anyPod().crash();
     old.runFor(random.nextLong(8 * SECOND));
     stop(copy);
-    await(old::isSettled, "the cluster does not serve after a drill");
+    old.await("the cluster does not serve after a drill", old::isSettled);
     return copy.pods.getFirst().data().claims.stream()
         .noneMatch(claim -> claim.kind() == TimelineClaim.Kind.OWNER);
   }
@@ -95,11 +93,11 @@ final class SitesScenario {
     // From here on, nothing keeps a member from reading the record.
     long provenNanos = Math.max(old.time.now(), old.reachesStore ? 0 : returnedNanos);
     replaced.forEach(one -> one.provenSinceNanos = provenNanos);
-    await(() -> isOut(old.wanted()), "a replaced member keeps running");
+    old.await("a replaced member keeps running", () -> isOut(old.wanted()));
     // A member that has joined the restored one may not have a claim yet.
-    await(
-        () -> isOut(List.of(replaced.getLast().pods.getFirst())),
-        "a restored member keeps running");
+    old.await(
+        "a restored member keeps running",
+        () -> isOut(List.of(replaced.getLast().pods.getFirst())));
     restartWithoutProof(old.wanted());
     PodWorld current = site;
     if (replaced.size() == 1 && random.nextInt(4) == 0) {
@@ -107,8 +105,29 @@ final class SitesScenario {
       lift();
     } else {
       stop(old);
-      await(() -> isBackedUp(current), "the cluster that has taken over is not backed up");
+      old.await("the cluster that has taken over is not backed up", () -> isBackedUp(current));
     }
+  }
+
+  private void followAdvice() {
+    if (random.nextInt(4) == 0) {
+      stop(old);
+      restoreHostByHost();
+      return;
+    }
+    if (random.nextBoolean()) {
+      stop(old);
+    }
+    new AdviceScenario(old, restoreElsewhere(true, "take-overs")).run();
+  }
+
+  private void restoreHostByHost() {
+    PodWorld site = old.newSite();
+    site.settings = old.settings.withListed(3);
+    site.hasAutoJoin = old.hasAutoJoin;
+    site.size = 3;
+    site.page.restoreHostByHost(old.page.lastRange(share).end());
+    old.await("the members that were restored one by one are not one cluster", site::isSettled);
   }
 
   /// The first member continues alone, and the others return as a majority of the old cluster.
@@ -123,8 +142,8 @@ final class SitesScenario {
     old.runFor(random.nextLong(2 * SECOND));
     new RecoveryMark(survivor.volume.files, Volume.DIR).write(0);
     survivor.start();
-    await(() -> isOut(others), "a removed member keeps running");
-    await(survivor::serves, "the recovered member does not serve");
+    old.await("a removed member keeps running", () -> isOut(others));
+    old.await("the recovered member does not serve", survivor::serves);
     survivor.delete();
     restartWithoutProof(others);
   }
@@ -144,7 +163,7 @@ final class SitesScenario {
     old.count("fences lifted");
     old.wanted().forEach(old.operator::unfence);
     old.fences.revoked(old.pods.getFirst().data().clusterId);
-    await(old::isSettled, "the cluster does not serve after `unfence`");
+    old.await("the cluster does not serve after `unfence`", old::isSettled);
     if (old.hasAutoJoin && old.size > 1) {
       // The new member has no mark to lift.
       old.runFor(SECOND);
@@ -186,13 +205,5 @@ final class SitesScenario {
     Pod first = site.pods.getFirst();
     return first.serves()
         && first.process.backup.uploader.status().state() == BackupHealth.State.HEALTHY;
-  }
-
-  private void await(BooleanSupplier done, String otherwise) {
-    long end = old.time.now() + STEP_NANOS;
-    while (!done.getAsBoolean()) {
-      old.require(old.time.now() < end, Rule.EXITS, () -> otherwise);
-      old.runFor(250 * MILLI);
-    }
   }
 }

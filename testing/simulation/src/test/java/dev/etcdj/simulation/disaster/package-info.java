@@ -1,7 +1,8 @@
 /// Simulates members with a continuous backup, with or without `--auto-join`, as the pods of a
 /// StatefulSet. They are the product's classes, on one thread and on disks in memory.
 ///
-/// Read in this order: `DisasterScenario`, `SitesScenario` and `ScalingScenario` (what happens),
+/// Read in this order: `DisasterScenario`, `SitesScenario`, `AdviceScenario` and `ScalingScenario`
+// (what happens),
 /// `Operator` and `Procedures`, `Pod` and `PodProcess` (a member), `Share` (an object store),
 /// `ClusterChecks`, `BackupChecks` and `FenceChecks`.
 ///
