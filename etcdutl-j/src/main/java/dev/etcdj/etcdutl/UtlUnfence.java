@@ -31,11 +31,13 @@ final class UtlUnfence implements UtlCommand {
   public void run(UtlRoot root) throws IOException {
     DataDir dir = new DataDir(dataDir);
     RealFileStore files = new RealFileStore();
-    if (!files.exists(dir.snap())) {
+    Fence.Kind lifted = Fence.lift(files, dir);
+    if (lifted == Fence.Kind.LIFTED && !files.exists(dir.snap())) {
       throw new Failure(Failure.ERROR, "data-dir \"%s\" holds no member".formatted(dataDir));
     }
-    Fence.Kind lifted = Fence.lift(files, dir);
-    Fence.giveToMember(dir);
+    if (files.exists(dir.snap())) {
+      Fence.giveToMember(dir);
+    }
     root.out.print(
         switch (lifted) {
           case REPLACED ->

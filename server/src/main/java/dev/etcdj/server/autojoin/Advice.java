@@ -19,6 +19,8 @@ public record Advice(Step step, List<String> members, String reason, String reme
     FIX_NETWORK,
     FIX_BACKUP,
     FINISH_RESTORE,
+    /// Add the members to the cluster that has taken over, or lift their fences if it is gone.
+    JOIN_OR_UNFENCE,
     /// [OperatorRequest#RECOVER_QUORUM] on the one member.
     RECOVER_QUORUM,
     /// [OperatorRequest#SET_ASIDE] on the one member.

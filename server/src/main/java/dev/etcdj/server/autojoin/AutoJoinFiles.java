@@ -2,7 +2,9 @@ package dev.etcdj.server.autojoin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.etcdj.server.autojoin.JoinMessages.Exclusion;
 import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.Folders;
 import dev.etcdj.server.durable.RecoveryMark;
 import dev.etcdj.server.durable.RecoveryRevision;
@@ -33,6 +35,7 @@ import org.slf4j.LoggerFactory;
 /// <request>.expire-leases[.force]   the same with `--expire-leases`; older releases do not take it
 /// <request>.answer                  `done` or `refused`, a line feed, and a text for the operator
 /// removed                           a cluster has removed this member, which has not served since
+/// fence                             a take-over has replaced this member's cluster, see [Fence]
 /// removed-<cluster ID>-<revision>/  `member`, as it was when that cluster removed this member
 /// set-aside-<number>/               `member`, for another reason; only the operator deletes it
 /// ```
@@ -66,7 +69,7 @@ public final class AutoJoinFiles {
     this.dir = new DataDir(dataDir);
     this.member = dataDir.resolve("member");
     this.joining = dataDir.resolve("joining");
-    this.removal = dataDir.resolve("removed");
+    this.removal = dir.removed();
   }
 
   /// Whether the member may have data. A store without a WAL counts, unless auto-join was
@@ -77,7 +80,8 @@ public final class AutoJoinFiles {
 
   /// Whether an entry of a data directory can remain after [#setAside], and is no member's data.
   public static boolean isLeftover(String name) {
-    return name.matches("set-aside-\\d+|joining|removed|(set-aside|recover-quorum)\\.answer")
+    return name.matches(
+            "set-aside-\\d+|joining|removed|(tmp-)?fence|(set-aside|recover-quorum)\\.answer")
         || REMOVED.matcher(name).matches();
   }
 
@@ -89,9 +93,13 @@ public final class AutoJoinFiles {
     return files.exists(joining);
   }
 
-  /// Whether the cluster that has removed this member may still run, with other members.
-  boolean wasRemoved() {
-    return files.exists(removal);
+  /// Why this empty member knows of a cluster that may run elsewhere; null if it knows of none.
+  @Nullable Exclusion exclusion() throws StartException {
+    Fence.Mark replaced = Fence.kept(files, dir);
+    if (replaced != null) {
+      return new Exclusion(replaced.revision());
+    }
+    return files.exists(removal) ? Exclusion.REMOVED : null;
   }
 
   /// The member serves again, or the operator has said that its former cluster does not matter.
@@ -152,15 +160,28 @@ public final class AutoJoinFiles {
     var _ = take(joining);
   }
 
-  /// Makes the directory of a stopped member empty with one rename.
+  /// Makes the directory of a stopped member empty with one rename. What the member knows of its
+  /// replacement or removal stays in the directory.
   ///
   /// @return where the data is afterwards
   public Path setAside() throws IOException {
+    if (Fence.Mark.REMOVED.equals(Fence.keep(files, dir))) {
+      recordRemoval();
+    }
+    return moveMember(nextSetAside());
+  }
+
+  private void recordRemoval() throws IOException {
+    create(removal);
+    files.syncDirectory(dir.root());
+  }
+
+  private Path nextSetAside() {
     int number = 1;
     while (files.exists(dir.root().resolve("set-aside-" + number))) {
       number++;
     }
-    return moveMember(dir.root().resolve("set-aside-" + number));
+    return dir.root().resolve("set-aside-" + number);
   }
 
   /// Records for a directory without data that the member belongs to a cluster that is recovered.
@@ -174,11 +195,10 @@ public final class AutoJoinFiles {
   /// @param revision 0 if the member's log has never held an entry
   void setAsideRemoved(long clusterId, long revision) throws IOException {
     if (revision > 0) {
-      create(removal);
-      files.syncDirectory(dir.root());
+      recordRemoval();
     }
     Path aside = dir.root().resolve("removed-%s-%d".formatted(MemberIds.hex(clusterId), revision));
-    var _ = files.exists(aside) ? setAside() : moveMember(aside);
+    var _ = moveMember(files.exists(aside) ? nextSetAside() : aside);
   }
 
   private Path moveMember(Path aside) throws IOException {

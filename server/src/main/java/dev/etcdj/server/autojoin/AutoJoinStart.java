@@ -1,5 +1,6 @@
 package dev.etcdj.server.autojoin;
 
+import dev.etcdj.server.autojoin.JoinMessages.Exclusion;
 import dev.etcdj.server.autojoin.Joiner.Decision;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.consensus.peer.PeerCalls;
@@ -9,6 +10,7 @@ import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.membership.MemberIds;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -97,18 +99,19 @@ public final class AutoJoinStart {
   }
 
   /// Completes the plan if the member has data.
-  private boolean isEmpty() throws IOException {
+  private boolean isEmpty() throws IOException, StartException {
     StartPlan found = withData(config, files);
     if (found != null) {
       plan.complete(found);
       return false;
     }
     files.abandonJoining();
+    joiner.setExclusion(files.exclusion());
     return true;
   }
 
   /// Whether the directory is auto-join's to fill. If not, the plan is complete or a round is due.
-  private boolean mayFill() throws IOException {
+  private boolean mayFill() throws IOException, StartException {
     if (!isEmpty()) {
       return false;
     }
@@ -126,14 +129,21 @@ public final class AutoJoinStart {
     return true;
   }
 
-  private void beginRound() throws IOException {
+  private void beginRound() throws IOException, StartException {
     if (mayFill()) {
-      joiner.decide(decision -> attempt(() -> carryOut(decision)));
+      Exclusion exclusion = joiner.exclusion();
+      joiner.decide(decision -> attempt(() -> carryOut(decision, exclusion)));
     }
   }
 
-  private void carryOut(Decision decision) throws IOException {
+  /// @param exclusion on which the decision rests; a late mount can bring another
+  private void carryOut(Decision decision, @Nullable Exclusion exclusion)
+      throws IOException, StartException {
     if (!mayFill()) {
+      return;
+    }
+    if (!Objects.equals(exclusion, joiner.exclusion())) {
+      after(0, this::beginRound);
       return;
     }
     switch (decision) {
@@ -149,7 +159,6 @@ public final class AutoJoinStart {
                 config.withCluster(config.cluster().existing()),
                 new InitialCluster(memberId, clusterId, List.of())));
       }
-      case Decision.Form _ when files.wasRemoved() -> pause(adviseRemoved());
       case Decision.Form(String token) -> {
         files.beginJoining();
         ServerConfig founding =
@@ -157,17 +166,6 @@ public final class AutoJoinStart {
         context.blocking().execute(() -> attempt(() -> restore(founding)));
       }
     }
-  }
-
-  /// All listed members are empty also when the cluster has moved to others, as to another site.
-  private Advice adviseRemoved() {
-    String dataDir = config.storage().dataDir().toAbsolutePath().toString();
-    return new Advice(
-        Advice.Step.SET_ASIDE,
-        List.of(config.identity().name()),
-        "a cluster has removed this member, and may run on members that are not listed",
-        "add this member to that cluster, without --auto-join; if that cluster is gone, run `%s`"
-            .formatted(OperatorRequest.SET_ASIDE.command(dataDir)));
   }
 
   /// Runs on the blocking executor.
@@ -192,7 +190,7 @@ public final class AutoJoinStart {
         });
   }
 
-  private void restoreFailed(IOException cause) throws IOException {
+  private void restoreFailed(IOException cause) throws IOException, StartException {
     if (!isEmpty()) {
       return;
     }

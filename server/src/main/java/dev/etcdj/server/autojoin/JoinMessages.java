@@ -42,10 +42,32 @@ public final class JoinMessages {
   /// @param id the member ID; for an empty member, the random ID under which it would join
   /// @param size the wanted size that the member read last, or [WantedSize#UNKNOWN]
   /// @param cluster null if the member is empty
-  record Status(Sender sender, long id, int size, @Nullable ClusterView cluster) {
+  /// @param exclusion null if the member has data or no such proof, and from releases before 0.6
+  record Status(
+      Sender sender,
+      long id,
+      int size,
+      @Nullable ClusterView cluster,
+      @Nullable Exclusion exclusion) {
     Status {
       requireNonNull(sender);
     }
+
+    Status(Sender sender, long id, int size, @Nullable ClusterView cluster) {
+      this(sender, id, size, cluster, null);
+    }
+
+    /// Whether the member has proof that a cluster at this revision was replaced.
+    boolean provesReplaced(long revision) {
+      return exclusion != null && revision < exclusion.takeOverRevision;
+    }
+  }
+
+  /// An empty member's proof that a cluster has gone on without it, perhaps at another site.
+  ///
+  /// @param takeOverRevision at which the restored cluster began; 0 if the member was removed
+  record Exclusion(long takeOverRevision) {
+    static final Exclusion REMOVED = new Exclusion(0);
   }
 
   /// What a member with data knows of its cluster.

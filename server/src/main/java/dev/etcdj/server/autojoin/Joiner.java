@@ -3,12 +3,15 @@ package dev.etcdj.server.autojoin;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.etcdj.server.autojoin.JoinMessages.ClusterView;
+import dev.etcdj.server.autojoin.JoinMessages.Exclusion;
 import dev.etcdj.server.autojoin.JoinMessages.Request;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
 import dev.etcdj.server.autojoin.JoinPeers.Round;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.propose.Timers;
+import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.membership.MemberIds;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +44,7 @@ final class Joiner {
   }
 
   private final JoinPeers peers;
+  private final DataDir dir;
   private final int maxLearners;
   private final WantedSize wantedSize;
   private final Timers timers;
@@ -48,6 +53,7 @@ final class Joiner {
   private Consumer<Decision> decided = _ -> {};
   private long id;
   private int size = WantedSize.UNKNOWN;
+  private @Nullable Exclusion exclusion;
 
   /// The IDs of the other wanted members if all were empty in the previous round, else null.
   private @Nullable List<Long> emptyBefore;
@@ -64,6 +70,7 @@ final class Joiner {
       Timers timers,
       LongSupplier random) {
     this.peers = new JoinPeers(config, calls, timers);
+    this.dir = new DataDir(config.storage().dataDir().toAbsolutePath());
     this.maxLearners = config.cluster().maxLearners();
     this.wantedSize = wantedSize;
     this.timers = timers;
@@ -81,13 +88,22 @@ final class Joiner {
     beginRound();
   }
 
+  /// What the data directory says of this member's former cluster.
+  @Nullable Exclusion exclusion() {
+    return exclusion;
+  }
+
+  void setExclusion(@Nullable Exclusion found) {
+    exclusion = found;
+  }
+
   /// Serves [JoinMessages#STATUS_PATH]. Any thread.
   void serveStatus(PeerCalls.Answer answer) {
     var _ = timers.after(0, () -> answer.done(200, JoinMessages.encode(status())));
   }
 
   private Status status() {
-    return new Status(peers.sender(peers.self()), id, size, null);
+    return new Status(peers.sender(peers.self()), id, size, null, exclusion);
   }
 
   private long newId() {
@@ -142,10 +158,18 @@ final class Joiner {
         leader = response.getKey();
       }
     }
-    if (newest != null) {
-      join(round, leader, newest);
-    } else if (!withData.isEmpty()) {
+    // Without a leader the cluster would be a new one, which every take-over forbids.
+    long revision = newest == null ? 0 : newest.revision();
+    List<String> replaced = wanted(round, status -> status.provesReplaced(revision));
+    List<String> removed = wanted(round, status -> Exclusion.REMOVED.equals(status.exclusion()));
+    if (newest == null && !withData.isEmpty()) {
       pause(adviseWithoutLeader(round, withData));
+    } else if (!replaced.isEmpty()) {
+      pause(adviseReplaced(replaced));
+    } else if (newest != null) {
+      join(round, leader, newest);
+    } else if (!removed.isEmpty() && peers.self() == JoinPeers.FOUNDER) {
+      pause(adviseRemoved(removed));
     } else if (peers.self() == JoinPeers.FOUNDER) {
       formIfAllEmpty(round, previous);
     } else {
@@ -157,6 +181,38 @@ final class Joiner {
               : Advice.waitFor(
                   reason, "take the step that the log of %s names".formatted(founder)));
     }
+  }
+
+  /// The names of the wanted members with such a status, this one included.
+  private List<String> wanted(Round round, Predicate<Status> matches) {
+    return IntStream.range(0, peers.count())
+        .filter(index -> !JoinPeers.isBeyond(index, size))
+        .mapToObj(index -> index == peers.self() ? status() : round.statuses().get(index))
+        .filter(status -> status != null && matches.test(status))
+        .map(status -> status.sender().name())
+        .toList();
+  }
+
+  private Advice adviseReplaced(List<String> members) {
+    return new Advice(
+        Advice.Step.JOIN_OR_UNFENCE,
+        members,
+        "a restored cluster has taken over from %s, and does not run on the listed members"
+            .formatted(members),
+        "add this member to that cluster, without --auto-join; only if that cluster is gone for good, run `%s` on %s"
+            .formatted(Fence.liftCommand(dir), String.join(", ", members)));
+  }
+
+  /// All listed members are empty also when the cluster has moved to others, as to another site.
+  private Advice adviseRemoved(List<String> members) {
+    return new Advice(
+        Advice.Step.SET_ASIDE,
+        members,
+        "a cluster has removed %s, and may run on members that are not listed".formatted(members),
+        "add this member to that cluster, without --auto-join; only if that cluster is gone for good, run `%s` on %s"
+            .formatted(
+                OperatorRequest.SET_ASIDE.command(dir.root().toString()),
+                String.join(", ", members)));
   }
 
   /// Members with data have responded, but no leader that admits members.

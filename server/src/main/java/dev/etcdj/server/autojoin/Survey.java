@@ -342,6 +342,17 @@ final class Survey {
         .filter(rival -> !prevails(own, rival))
         .forEach(rival -> survivors.addAll(rival.holders));
     Holder best = best(survivors);
+    List<Integer> replaced =
+        round.statuses().entrySet().stream()
+            .filter(response -> response.getValue().provesReplaced(best.view.revision()))
+            .map(Map.Entry::getKey)
+            .toList();
+    if (!replaced.isEmpty()) {
+      // A recovery would go above the take-over, so the record would not stop its cluster.
+      return setAside(
+          "%s have proof that a restored cluster has taken over from this one"
+              .formatted(peers.names(replaced)));
+    }
     List<Integer> lost =
         own.newest.voters().stream()
             .filter(voter -> own.holders.stream().noneMatch(holder -> holder.id == voter.id()))

@@ -19,6 +19,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 /// Layout of a data directory, which has etcd's names:
 ///
 /// ```
+/// <root>/fence                          the member is empty and was replaced, see [Fence]
+/// <root>/removed                        the member is empty and was removed
 /// <root>/member/wal/<seq>-<index>.wal   the log
 /// <root>/member/history                 the last hour, for `etcdctl-j doctor`
 /// <root>/member/snap/db                 the store
@@ -60,6 +62,11 @@ public record DataDir(Path root, Path wal) {
   /// The member's history. etcd warns of unknown files beside the store or the WAL, but not here.
   public Path history() {
     return root.resolve("member").resolve("history");
+  }
+
+  /// An empty file. It says that a cluster has removed this member, whose data is set aside.
+  public Path removed() {
+    return root.resolve("removed");
   }
 
   /// The directory in which a restore builds `member`, before it renames it into place.

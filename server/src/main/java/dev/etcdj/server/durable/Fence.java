@@ -30,6 +30,9 @@ import org.slf4j.LoggerFactory;
 /// ```
 /// 1 KIND REVISION     the format, a Kind in lower case, and a decimal number
 /// ```
+///
+/// When a replaced member's data is set aside, the same line goes to the file `fence` in the data
+/// directory. It stays there until the member has data again.
 @ThreadSafe
 public final class Fence {
   private static final Logger LOG = LoggerFactory.getLogger(Fence.class);
@@ -76,55 +79,79 @@ public final class Fence {
     return dir.snap().resolve("fence");
   }
 
+  private static Path keptPath(DataDir dir) {
+    return dir.root().resolve("fence");
+  }
+
   /// Reads the mark of a member that starts with data.
   ///
   /// @param recovers the member is to continue alone, so a removal no longer concerns it
   /// @throws StartException if the member was replaced, or its mark cannot be read
   public static Fence open(FileStore files, DataDir dir, boolean recovers) throws StartException {
-    Mark mark;
-    try {
-      mark = read(files, dir);
-    } catch (IOException e) {
-      throw new StartException(
-          "cannot read %s, which may say that this member was replaced: %s. If it was not, run `%s`"
-              .formatted(path(dir), e.getMessage(), liftCommand(dir)),
-          e);
-    }
+    Mark mark = readAtStart(files, dir, path(dir));
     if (mark != null && mark.kind() == Kind.REPLACED) {
       throw new StartException(explain(mark, dir));
     }
-    return recovers && Mark.REMOVED.equals(mark) ? anew(files, dir) : new Fence(files, dir, mark);
+    if (recovers && Mark.REMOVED.equals(mark)) {
+      return anew(files, dir);
+    }
+    deleteAtStart(files, keptPath(dir));
+    return new Fence(files, dir, mark);
   }
 
-  /// Deletes a mark that is left from other data.
+  /// Deletes the marks that are left from other data.
   static Fence anew(FileStore files, DataDir dir) throws StartException {
-    try {
-      delete(files, dir);
-    } catch (IOException e) {
-      throw new StartException("cannot remove %s: %s".formatted(path(dir), e), e);
-    }
+    deleteAtStart(files, path(dir));
+    deleteAtStart(files, keptPath(dir));
     return new Fence(files, dir, null);
   }
 
-  /// Lets a stopped member start again. It is durable on return.
+  /// Keeps the proof of a take-over outside the data, which the caller then sets aside. It is
+  /// durable on return.
+  ///
+  /// @return the mark in the data; null if there is none, or if it is damaged
+  public static @Nullable Mark keep(FileStore files, DataDir dir) throws IOException {
+    Mark mark;
+    try {
+      mark = read(files, path(dir));
+    } catch (UnknownMarkException _) {
+      // Setting the data aside is also the cure for a damaged disk.
+      return null;
+    }
+    if (mark != null && mark.kind() == Kind.REPLACED) {
+      write(files, keptPath(dir), mark);
+    }
+    return mark;
+  }
+
+  /// Returns the proof that [#keep] has left for a member without data, or null.
+  ///
+  /// @throws StartException if it cannot be read
+  public static @Nullable Mark kept(FileStore files, DataDir dir) throws StartException {
+    return readAtStart(files, dir, keptPath(dir));
+  }
+
+  /// Lets a stopped member start again, and an empty one form or join any cluster.
+  /// It is durable on return.
   ///
   /// @return why the member was out, or [Kind#LIFTED] if it was not
   public static Kind lift(FileStore files, DataDir dir) throws IOException {
+    boolean wasKept = delete(files, keptPath(dir));
     Mark mark;
     try {
-      mark = read(files, dir);
+      mark = read(files, path(dir));
     } catch (UnknownMarkException _) {
-      delete(files, dir);
+      var _ = delete(files, path(dir));
       return Kind.REPLACED;
     }
     if (mark == null || mark.kind() == Kind.LIFTED) {
-      return Kind.LIFTED;
+      return wasKept ? Kind.REPLACED : Kind.LIFTED;
     }
     if (mark.kind() == Kind.REPLACED) {
       // The record is still in the backup, and would raise the fence again.
-      write(files, dir, new Mark(Kind.LIFTED, mark.revision()));
+      write(files, path(dir), new Mark(Kind.LIFTED, mark.revision()));
     } else {
-      delete(files, dir);
+      var _ = delete(files, path(dir));
     }
     return mark.kind();
   }
@@ -172,7 +199,10 @@ public final class Fence {
       return false;
     }
     try {
-      write(files, dir, raised.join());
+      // A store in memory has no durable folder.
+      files.createDirectories(dir.snap());
+      files.syncDirectory(Objects.requireNonNull(dir.snap().getParent()));
+      write(files, path, raised.join());
     } catch (IOException | StorageException e) {
       LOG.atError()
           .addKeyValue("path", path)
@@ -196,16 +226,37 @@ public final class Fence {
         .formatted(replaced.revision(), dir.root(), liftCommand(dir));
   }
 
-  private static String liftCommand(DataDir dir) {
+  /// The command that lifts the marks in `dir`.
+  public static String liftCommand(DataDir dir) {
     return "etcdutl-j unfence --data-dir " + dir.root();
   }
 
-  private static @Nullable Mark read(FileStore files, DataDir dir) throws IOException {
-    if (!files.exists(path(dir))) {
+  private static @Nullable Mark readAtStart(FileStore files, DataDir dir, Path path)
+      throws StartException {
+    try {
+      return read(files, path);
+    } catch (IOException e) {
+      throw new StartException(
+          "cannot read %s, which may say that this member was replaced: %s. If it was not, run `%s`"
+              .formatted(path, e.getMessage(), liftCommand(dir)),
+          e);
+    }
+  }
+
+  private static void deleteAtStart(FileStore files, Path path) throws StartException {
+    try {
+      var _ = delete(files, path);
+    } catch (IOException e) {
+      throw new StartException("cannot remove %s: %s".formatted(path, e), e);
+    }
+  }
+
+  private static @Nullable Mark read(FileStore files, Path path) throws IOException {
+    if (!files.exists(path)) {
       return null;
     }
     ByteBuffer bytes = ByteBuffer.allocate(MAX_BYTES);
-    try (StoredFile file = files.open(path(dir), FileStore.Access.READ)) {
+    try (StoredFile file = files.open(path, FileStore.Access.READ)) {
       var _ = file.read(bytes, 0);
     }
     Matcher line = LINE.matcher(US_ASCII.decode(bytes.flip()));
@@ -216,11 +267,8 @@ public final class Fence {
         Kind.valueOf(line.group(1).toUpperCase(Locale.ROOT)), Long.parseLong(line.group(2)));
   }
 
-  private static void write(FileStore files, DataDir dir, Mark mark) throws IOException {
-    Path temporary = dir.snap().resolve("tmp-fence");
-    // A store in memory has no durable folder.
-    files.createDirectories(dir.snap());
-    files.syncDirectory(Objects.requireNonNull(dir.snap().getParent()));
+  private static void write(FileStore files, Path path, Mark mark) throws IOException {
+    Path temporary = path.resolveSibling("tmp-fence");
     files.delete(temporary);
     try (StoredFile file = files.open(temporary, FileStore.Access.CREATE)) {
       String kind = mark.kind().name().toLowerCase(Locale.ROOT);
@@ -228,15 +276,22 @@ public final class Fence {
       var _ = file.write(line, 0);
       var _ = file.sync();
     }
-    files.rename(temporary, path(dir));
-    files.syncDirectory(dir.snap());
+    files.rename(temporary, path);
+    files.syncDirectory(folderOf(path));
   }
 
-  private static void delete(FileStore files, DataDir dir) throws IOException {
-    if (files.exists(path(dir))) {
-      files.delete(path(dir));
-      files.syncDirectory(dir.snap());
+  /// Returns whether there was such a file.
+  private static boolean delete(FileStore files, Path path) throws IOException {
+    if (!files.exists(path)) {
+      return false;
     }
+    files.delete(path);
+    files.syncDirectory(folderOf(path));
+    return true;
+  }
+
+  private static Path folderOf(Path file) {
+    return Objects.requireNonNull(file.toAbsolutePath().getParent());
   }
 
   private static final class UnknownMarkException extends IOException {

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
@@ -136,6 +137,36 @@ class AutoJoinStartTest {
     files.forgetRemoval();
     runForAMinute();
     assertNotNull(plan.resultNow().cluster());
+  }
+
+  @Test
+  void aReplacedFounderFormsNoClusterUntilItsFenceIsLifted() throws Exception {
+    setAsideWith(new Fence.Mark(Fence.Kind.REPLACED, 12));
+    // This is what a second `set-aside` does.
+    files.forgetRemoval();
+    files.setAsideNothing();
+    var plan = start(JoinBackup.NONE);
+    assertFalse(plan.isDone());
+    assertTrue(advice.getLast().remedy().contains("unfence --data-dir /data"));
+
+    assertEquals(Fence.Kind.REPLACED, Fence.lift(disk, DIR));
+    runForAMinute();
+    assertNotNull(plan.resultNow().cluster());
+  }
+
+  @Test
+  void aFounderThatWasRemovedWithoutAutoJoinFormsNoCluster() throws Exception {
+    setAsideWith(Fence.Mark.REMOVED);
+    assertFalse(start(JoinBackup.NONE).isDone());
+    assertEquals(Advice.Step.SET_ASIDE, advice.getLast().step());
+  }
+
+  private void setAsideWith(Fence.Mark proof) throws Exception {
+    createStore(DIR);
+    Fence fence = Fence.open(disk, DIR, false);
+    fence.raise(proof);
+    assertTrue(fence.save());
+    var _ = files.setAside();
   }
 
   @Test

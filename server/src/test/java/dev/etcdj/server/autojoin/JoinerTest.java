@@ -1,8 +1,10 @@
 package dev.etcdj.server.autojoin;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import dev.etcdj.server.autojoin.JoinMessages.ClusterView;
+import dev.etcdj.server.autojoin.JoinMessages.Exclusion;
 import dev.etcdj.server.autojoin.JoinMessages.Position;
 import dev.etcdj.server.autojoin.JoinMessages.Sender;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
@@ -31,7 +33,7 @@ class JoinerTest {
     Status status = new Status(new Sender("m1", token, FOUNDER_URL), 7, 1, null);
     assertEquals(
         clustersFormed,
-        decide(code, status).stream().filter(Joiner.Decision.Form.class::isInstance).count(),
+        decide(1, code, status).stream().filter(Joiner.Decision.Form.class::isInstance).count(),
         peer);
   }
 
@@ -45,11 +47,25 @@ class JoinerTest {
     List<Position> members = List.of(new Position(1, 7, false), new Position(2, 8, false));
     ClusterView view = new ClusterView(5, leader, 1, 1, members, 1, yields, "/data");
     Status status = new Status(new Sender("m1", "t", FOUNDER_URL), 7, 1, view);
-    assertEquals(reason, ((Joiner.Decision.Wait) decide(200, status).getFirst()).advice().reason());
+    assertEquals(
+        reason, ((Joiner.Decision.Wait) decide(1, 200, status).getFirst()).advice().reason());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, SET_ASIDE", "12, JOIN_OR_UNFENCE"})
+  void aWantedPeersProofKeepsTheFounderFromForming(long takeOverRevision, Advice.Step step)
+      throws Exception {
+    Status status =
+        new Status(new Sender("m1", "t", FOUNDER_URL), 7, 2, null, new Exclusion(takeOverRevision));
+    Advice advice = ((Joiner.Decision.Wait) decide(2, 200, status).getFirst()).advice();
+    assertEquals(step, advice.step());
+    assertEquals(List.of("m1"), advice.members());
+    assertInstanceOf(Joiner.Decision.Form.class, decide(1, 200, status).getFirst());
   }
 
   /// The member m1 gives this response, and m2 is down.
-  private static List<Joiner.Decision> decide(int code, Status response) throws Exception {
+  private static List<Joiner.Decision> decide(int wanted, int code, Status response)
+      throws Exception {
     ServerConfig config =
         ServerConfig.builder()
             .identity(c -> c.name("m0").advertisePeerUrls(List.of(URI.create(FOUNDER_URL))))
@@ -67,7 +83,7 @@ class JoinerTest {
             config,
             (urls, _, _, _, answer) ->
                 answer.done(urls.contains("http://m1:2380") ? code : 0, status),
-            size -> size.accept(1),
+            size -> size.accept(wanted),
             timers,
             () -> 1)
         .decide(decisions::add);

@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: the advice of all members can be followed at once. Survivors name one member, and of
@@ -32,6 +33,7 @@ class SurveyTest {
   private final Map<Integer, ClusterView> views = new HashMap<>();
   private final List<Integer> empty = new ArrayList<>();
   private boolean hasBackup;
+  private JoinMessages.@Nullable Exclusion ofEmptyMembers;
 
   private static long id(long cluster, int index) {
     return cluster * 100 + index;
@@ -66,7 +68,8 @@ class SurveyTest {
       ClusterView view = views.get(index);
       if (view != null || empty.contains(index)) {
         long id = view == null ? 7 : id(view.id(), index);
-        round.statuses().put(index, new Status(peers.sender(index), id, 0, view));
+        var exclusion = view == null ? ofEmptyMembers : null;
+        round.statuses().put(index, new Status(peers.sender(index), id, 0, view, exclusion));
       } else {
         round.problems().put(index, "does not respond");
       }
@@ -99,6 +102,16 @@ class SurveyTest {
     assertAdvice(3, 5, Step.RECOVER_QUORUM, "m3");
     assertEquals(survey(3).adviseWithoutLeader(5, 0), survey(4).adviseWithoutLeader(5, 0));
     assertTrue(survey(4).adviseWithoutLeader(5, 0).remedy().contains("--data-dir=/d3`"));
+  }
+
+  @Test
+  void aClusterThatWasReplacedIsNotRecovered() throws Exception {
+    ofEmptyMembers = new JoinMessages.Exclusion(RECOVERED);
+    empty.addAll(List.of(1, 2));
+    cluster(1, 3, NO_LEADER, 9, 0);
+    assertAdvice(0, 3, Step.SET_ASIDE, "m0");
+    cluster(1, 3, NO_LEADER, RECOVERED, 0);
+    assertAdvice(0, 3, Step.RECOVER_QUORUM, "m0");
   }
 
   @Test

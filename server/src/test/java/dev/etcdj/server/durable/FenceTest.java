@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.Fence.Kind;
 import dev.etcdj.server.durable.Fence.Mark;
 import dev.etcdj.wal.io.FileStore;
@@ -89,6 +90,23 @@ class FenceTest {
     Files.copy(FIXTURES.resolve("replaced"), file);
     assertFalse(Fence.anew(files, dir).isRaised());
     assertFalse(Files.exists(file));
+  }
+
+  @Test
+  void aKeptMarkForbidsABootstrapUntilTheMemberHasData() throws Exception {
+    ServerConfig alone = ServerConfig.builder().storage(c -> c.dataDir(dir.root())).build();
+    Files.copy(FIXTURES.resolve("replaced"), file);
+    assertEquals(new Mark(Kind.REPLACED, REVISION), Fence.keep(files, dir));
+    assertEquals(Files.readString(file), Files.readString(dir.root().resolve("fence")));
+    Files.delete(file);
+    assertThrows(
+        StartException.class, () -> SecondClusterCheck.requireNothingSetAside(alone, files));
+
+    assertFalse(Fence.open(files, dir, false).isRaised());
+    SecondClusterCheck.requireNothingSetAside(alone, files);
+    Files.createFile(dir.removed());
+    assertThrows(
+        StartException.class, () -> SecondClusterCheck.requireNothingSetAside(alone, files));
   }
 
   private void save(Mark proof) throws StartException {

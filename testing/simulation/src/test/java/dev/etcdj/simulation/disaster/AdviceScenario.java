@@ -87,7 +87,7 @@ final class AdviceScenario {
     old.await("the old site does not serve after `unfence`", old::isSettled);
   }
 
-  /// The other site is lost too, and the logs say to restore its backup here.
+  /// The other site is lost too, and the operator restores its backup here.
   private void returnToOldSite() {
     restored.wanted().forEach(Pod::delete);
     old.count("returns to a replaced site");

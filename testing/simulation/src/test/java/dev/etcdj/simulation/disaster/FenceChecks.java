@@ -39,6 +39,11 @@ final class FenceChecks {
     withProof.clear();
   }
 
+  /// Whether the cluster that the operator wants runs at another site than this one.
+  boolean runsElsewhere(PodWorld site) {
+    return site == watched;
+  }
+
   /// Whether a write through this process would be acknowledged beside the restored cluster's,
   /// although its site has had the proof. Only the replaced cluster itself may go on, and only
   // while

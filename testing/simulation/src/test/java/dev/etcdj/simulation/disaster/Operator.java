@@ -98,7 +98,13 @@ final class Operator {
       case FIX_BACKUP -> repairBackup(author, advice.reason());
       case RECOVER_QUORUM ->
           ask(named.getFirst(), OperatorRequest.RECOVER_QUORUM, "operator runs recover-quorum");
-      case SET_ASIDE -> setAside(named.getFirst());
+      case SET_ASIDE -> named.forEach(this::setAside);
+      case JOIN_OR_UNFENCE -> {
+        // Members of two sites do not reach each other here, so none can be added to the other.
+        if (!world.fences.runsElsewhere(world)) {
+          named.stream().filter(pod -> pod.data() == null).forEach(this::unfence);
+        }
+      }
     }
   }
 

@@ -73,8 +73,14 @@ final class DisasterMutants {
               Rule.STAYS_OUT,
               "disaster: a replaced member forgets its mark",
               SERVER + "durable/Fence.java",
-              "write(files, dir, raised.join());",
-              "delete(files, dir);"),
+              "write(files, path, raised.join());",
+              "delete(files, path);"),
+          Mutant.ofRule(
+              Rule.ONE_CLUSTER,
+              "disaster: a replaced member forgets its proof when it is set aside",
+              SERVER + "durable/Fence.java",
+              "write(files, keptPath(dir), mark);",
+              ""),
           Mutant.ofRule(
               Rule.NO_FALSE_FENCE,
               "disaster: a drill fences the cluster",
