@@ -95,7 +95,16 @@ final class UtlBackupRestore implements UtlCommand {
             + " of `date -d '10 minutes ago'`");
     RestoreTarget asked = askedTarget();
     try (Backup backup = location.open()) {
-      RestoreTarget target = asked == null ? location.newest(backup) : asked;
+      RestoreTarget ofPeers =
+          asked != null || toFile || hasBump
+              ? null
+              : RestoreRevision.ofMajority(backup, InitialCluster.of(member.config()));
+      if (ofPeers != null) {
+        root.err.print(
+            "Most members of --initial-cluster are restored already. This one gets the same state, and the later writes from them.\n");
+      }
+      RestoreTarget target =
+          asked != null ? asked : ofPeers != null ? ofPeers : location.newest(backup);
       long highest = BackupRevisions.highest(backup);
       // A restore that keeps its revision is a copy, which does not replace the cluster.
       boolean isCopy = hasBump && bump == 0;

@@ -3,12 +3,14 @@ package dev.etcdj.etcdutl;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.etcdj.server.backup.archive.Backup;
+import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.backup.archive.TakeOver;
 import dev.etcdj.server.backup.store.DirectoryStore;
 import java.io.ByteArrayOutputStream;
@@ -53,6 +55,46 @@ class UtlTakeOverTest {
     assertHas("raised to " + record.revision(), text);
     assertEquals(List.of(backup.newestHeader().timelineId()), record.timelineIds());
     run(0, "backup", "verify", "--backup-url=" + url);
+  }
+
+  @Test
+  void theLastMemberJoinsTheTakeOverOfAMajorityThatRunsAlready() throws IOException {
+    restoreOneOfThree("a", "a", "--revision=2");
+    restoreOneOfThree("b", "b", "--revision=2");
+    TakeOver record = TakeOver.read(backup);
+    assertNotNull(record);
+    // As their first write would, this takes the backup's highest revision beyond theirs.
+    BackupRevisions.reserve(backup, record.revision() + 1);
+
+    String text = restoreOneOfThree("c", "c");
+    assertHas("Restored revision 2 ", text);
+    assertHas("raised to " + record.revision(), text);
+    assertEquals(record, TakeOver.read(backup));
+
+    restoreOneOfThree("c", "again");
+    assertNotEquals(record, TakeOver.read(backup));
+  }
+
+  private String restoreOneOfThree(String name, String dir, String... more) {
+    Stream<String> flags =
+        Stream.of(
+            "--take-over",
+            "--data-dir=" + folder.resolve(dir),
+            "--name=" + name,
+            "--initial-cluster=a=http://a:1,b=http://b:1,c=http://c:1",
+            "--initial-advertise-peer-urls=http://" + name + ":1");
+    return restore(0, Stream.concat(flags, Stream.of(more)).toArray(String[]::new));
+  }
+
+  @Test
+  void aReplacedMemberStaysFencedThroughRepeatedSetAsides() throws IOException {
+    String toDir = "--data-dir=" + dataDir;
+    Path snap = Files.createDirectories(dataDir.resolve("member/snap"));
+    Files.writeString(snap.resolve("fence"), "1 replaced 5\n");
+    run(0, "set-aside", toDir);
+    run(0, "set-aside", toDir);
+    assertHas("The fence is lifted", run(0, "unfence", toDir));
+    assertHas("holds no member", run(1, "unfence", toDir));
   }
 
   @Test

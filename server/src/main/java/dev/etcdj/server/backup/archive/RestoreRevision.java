@@ -5,10 +5,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.etcdj.server.config.BackupConfig;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.RecoveryRevision;
+import dev.etcdj.server.membership.Member;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,6 +30,8 @@ import org.slf4j.LoggerFactory;
 public final class RestoreRevision {
   private static final Logger LOG = LoggerFactory.getLogger(RestoreRevision.class);
   private static final String FOLDER = "restores";
+  private static final Pattern LINE =
+      Pattern.compile("([0-9]{1,18}) ([0-9a-f]{1,16}) ([0-9]{1,18}) ([0-9]{1,18})\n");
   private static final int MAX_BYTES = 256;
 
   /// Two are needed, and one more for each other restore that runs at the same time.
@@ -71,27 +79,81 @@ public final class RestoreRevision {
     return revision;
   }
 
+  /// Returns the state to which a majority of `cluster` was restored, if this member is still to
+  /// follow; else null. Their cluster may run by now, so the newest state may be another.
+  public static @Nullable RestoreTarget ofMajority(Backup backup, InitialCluster cluster) {
+    try {
+      Agreement last = cluster.members().size() == 1 ? null : Agreement.read(backup, cluster);
+      return last != null && last.hasMajority ? last.open : null;
+    } catch (IOException _) {
+      // `choose` meets the same failure, and reports it.
+      return null;
+    }
+  }
+
+  /// The last object in `restores/`, as one member sees it.
+  ///
+  /// @param revision 0 if there is none, or if it is damaged
+  /// @param open the restored state, if the member belongs to that cluster and has not taken the
+  ///     revision yet; else null
+  /// @param hasMajority whether a majority of the members have taken it, and no take-over has
+  ///     replaced them since
+  private record Agreement(
+      long number, long revision, @Nullable RestoreTarget open, boolean hasMajority) {
+    static Agreement read(Backup backup, InitialCluster cluster) throws IOException {
+      List<String> names = backup.store().list(FOLDER, "", Integer.MAX_VALUE);
+      long number = Backup.sequencesIn(names).stream().reduce(0L, Math::max);
+      byte[] bytes = backup.store().get(Backup.name(FOLDER, number), MAX_BYTES);
+      Matcher line = LINE.matcher(bytes == null ? "" : new String(bytes, UTF_8));
+      if (!line.matches()) {
+        return new Agreement(number, 0, null, false);
+      }
+      List<Long> takers = new ArrayList<>();
+      for (Member member : cluster.members()) {
+        if (backup.store().get(takenName(number, member.id()), 1) != null) {
+          takers.add(member.id());
+        }
+      }
+      boolean isOpen =
+          line.group(2).equals(Long.toHexString(cluster.clusterId()))
+              && !takers.contains(cluster.self());
+      RestoreTarget state =
+          new RestoreTarget(
+              RestoreTarget.Unit.INDEX,
+              Long.parseLong(line.group(4)),
+              Long.parseLong(line.group(3)));
+      long revision = Long.parseLong(line.group(1));
+      TakeOver takeOver = TakeOver.read(backup);
+      boolean isReplaced = takeOver != null && takeOver.revision() > revision;
+      return new Agreement(
+          number,
+          revision,
+          isOpen ? state : null,
+          !isReplaced && takers.size() > cluster.members().size() / 2);
+    }
+  }
+
+  private static String takenName(long number, long memberId) {
+    return "%s-%x".formatted(Backup.name(FOLDER, number), memberId);
+  }
+
   private static long agree(
       Backup backup, InitialCluster cluster, BackupPoint point, long highest, long nowMillis)
       throws IOException {
-    String subject = " %x %s %s\n".formatted(cluster.clusterId(), point.timeline(), point.index());
     for (int round = 0; round < MAX_ROUNDS; round++) {
-      long number =
-          Backup.sequencesIn(backup.store().list(FOLDER, "", Integer.MAX_VALUE)).stream()
-              .reduce(0L, Math::max);
-      String name = Backup.name(FOLDER, number);
-      byte[] bytes = backup.store().get(name, MAX_BYTES);
-      String text = bytes == null ? "" : new String(bytes, UTF_8);
-      long last = text.matches("[0-9]{1,18} .*\n") ? Long.parseLong(text.split(" ", 2)[0]) : 0;
-      String taken = "%s-%x".formatted(name, cluster.self());
-      if (text.equals(last + subject) && last >= highest && backup.store().get(taken, 1) == null) {
+      Agreement last = Agreement.read(backup, cluster);
+      // A majority may have started and written since. The rest can serve only together with
+      // them, so their revision is safe for it, and another would make a cluster of its own.
+      if (RestoreTarget.at(point).equals(last.open)
+          && (last.revision >= highest || last.hasMajority)) {
         // Only this member writes that name. A repeated request finds its own object there.
-        var _ = backup.store().create(taken, new byte[] {'\n'});
-        return last;
+        var _ = backup.store().create(takenName(last.number, cluster.self()), new byte[] {'\n'});
+        return last.revision;
       }
-      long next = RecoveryRevision.above(Math.max(highest, last), nowMillis);
-      var _ =
-          backup.store().create(Backup.name(FOLDER, number + 1), (next + subject).getBytes(UTF_8));
+      long next = RecoveryRevision.above(Math.max(highest, last.revision), nowMillis);
+      String line =
+          "%s %x %s %s\n".formatted(next, cluster.clusterId(), point.timeline(), point.index());
+      var _ = backup.store().create(Backup.name(FOLDER, last.number + 1), line.getBytes(UTF_8));
     }
     throw new IOException("the objects in " + FOLDER + "/ keep changing, or are not stored");
   }
