@@ -4,6 +4,7 @@ import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.console.StandardStream;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.FlagParser;
+import dev.etcdj.etcdutl.offline.NewFileOwner;
 import dev.etcdj.proto.host.ProgramName;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ProcessText;
@@ -89,7 +90,10 @@ public final class Etcdutl {
     } catch (Failure failure) {
       return refuse(failure.text(), UtlUsage.of(spec));
     }
-    command.run(new UtlRoot(out, err, arguments));
+    try (var _ = new NewFileOwner(arguments.given().getOrDefault("data-dir", ""));
+        var _ = new NewFileOwner(arguments.given().getOrDefault("wal-dir", ""))) {
+      command.run(new UtlRoot(out, err, arguments));
+    }
     return 0;
   }
 

@@ -35,9 +35,6 @@ final class UtlUnfence implements UtlCommand {
     if (lifted == Fence.Kind.LIFTED && !files.exists(dir.snap())) {
       throw new Failure(Failure.ERROR, "data-dir \"%s\" holds no member".formatted(dataDir));
     }
-    if (files.exists(dir.snap())) {
-      Fence.giveToMember(dir);
-    }
     root.out.print(
         switch (lifted) {
           case REPLACED ->

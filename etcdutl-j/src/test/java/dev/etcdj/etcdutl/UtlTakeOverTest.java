@@ -153,6 +153,33 @@ class UtlTakeOverTest {
     assertEquals(Files.getOwner(snap), Files.getOwner(mark));
   }
 
+  @Test
+  void theMemberOwnsWhatRootMakesInItsDirectory() throws IOException {
+    assumeTrue("root".equals(System.getProperty("user.name")), "needs root");
+    Files.setAttribute(Files.createDirectory(dataDir), "unix:uid", 12345);
+    Path earlier = Files.createDirectory(dataDir.resolve("lost+found"));
+    String toDir = "--data-dir=" + dataDir;
+    restore(0, toDir);
+    assertRootOwnsOnly(earlier);
+    run(0, "recover-quorum", "--force", toDir);
+    assertRootOwnsOnly(earlier);
+    run(0, "defrag", toDir);
+    assertRootOwnsOnly(earlier);
+    Files.writeString(dataDir.resolve("member/snap/fence"), "1 replaced 5\n");
+    Files.setAttribute(dataDir.resolve("member/snap/fence"), "unix:uid", 12345);
+    run(0, "set-aside", toDir);
+    assertRootOwnsOnly(earlier);
+  }
+
+  private void assertRootOwnsOnly(Path earlier) throws IOException {
+    try (Stream<Path> all = Files.walk(dataDir)) {
+      for (Path path : all.toList()) {
+        Object uid = Files.getAttribute(path, "unix:uid");
+        assertEquals(path.equals(earlier) ? 0 : 12345, uid, path::toString);
+      }
+    }
+  }
+
   private String restore(int status, String... flags) {
     Stream<String> command = Stream.of("backup", "restore", "--backup-url=" + url);
     return run(status, Stream.concat(command, Stream.of(flags)).toArray(String[]::new));

@@ -8,11 +8,7 @@ import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.io.StoredFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileOwnerAttributeView;
-import java.nio.file.attribute.UserPrincipal;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -154,17 +150,6 @@ public final class Fence {
       var _ = delete(files, path(dir));
     }
     return mark.kind();
-  }
-
-  /// Makes the owner of the data own the mark, which root may have written. Only its owner can read
-  /// it, and a member that cannot read it does not start.
-  public static void giveToMember(DataDir dir) throws IOException {
-    Path mark = path(dir);
-    UserPrincipal member = Files.getOwner(dir.snap());
-    if (Files.exists(mark) && !Files.getOwner(mark).equals(member)) {
-      Files.getFileAttributeView(mark, FileOwnerAttributeView.class, LinkOption.NOFOLLOW_LINKS)
-          .setOwner(member);
-    }
   }
 
   /// Records a proof, unless there is one. The next [#save] makes it durable. It does not block.
