@@ -34,7 +34,10 @@ public final class Etcdutl {
 
   public static void main(String[] line) throws ConfigException {
     ProgramName.nameProcess();
-    ProcessLog.use(ServerConfig.builder().logs(logs -> logs.format("console")).buildLogs());
+    // Setting up the log would double the time that a help text takes.
+    if (!asksForHelp(List.of(line))) {
+      ProcessLog.use(ServerConfig.builder().logs(logs -> logs.format("console")).buildLogs());
+    }
     // A command finishes its work on the data, even if nobody reads its output.
     AtomicBoolean brokenPipe = new AtomicBoolean();
     var stream = new StandardStream(FileDescriptor.out, () -> brokenPipe.set(true));
@@ -45,6 +48,16 @@ public final class Etcdutl {
       exit = brokenPipe.get() ? Failure.BROKEN_PIPE : tool.fail("cannot write the output");
     }
     System.exit(exit);
+  }
+
+  /// `--help` after a flag may be that flag's value.
+  private static boolean asksForHelp(List<String> line) {
+    return line.isEmpty()
+        || List.of("help", "completion", "version").contains(line.getFirst())
+        || line.stream()
+            .filter(word -> word.startsWith("-"))
+            .limit(1)
+            .anyMatch(List.of("--help", "-h")::contains);
   }
 
   /// Runs one command.
