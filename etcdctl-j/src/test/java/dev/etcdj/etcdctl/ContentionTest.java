@@ -66,6 +66,15 @@ class ContentionTest {
   }
 
   @Test
+  void aLockIsLostWhenSomebodyElseDeletesItsKey() {
+    RunningCommand holder = waiting("lock a --ttl=5", 1);
+    RunningCommand.await(() -> holder.printed().startsWith("a/"));
+    RunningCommand.run(server, "del --prefix a/");
+    assertEquals(1, holder.exit());
+    assertTrue(holder.printed().endsWith("Error: session expired\n"), holder.printed());
+  }
+
+  @Test
   void anObserverSeesEachLeader() {
     RunningCommand observer = RunningCommand.start(server, "elect a -l");
     RunningCommand first = waiting("elect a ann", 1);

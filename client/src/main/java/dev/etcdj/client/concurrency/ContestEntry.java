@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +51,9 @@ final class ContestEntry {
 
     /// The create revision in the last ownership that a caller got; 0 if none has.
     long grantedRevision;
+
+    /// The requests of this client that may have deleted the key of `createRevision`.
+    AtomicInteger ownDeletions = new AtomicInteger();
 
     /// Whether only `unlock` ends it, because a claim was granted or its future was cancelled.
     boolean kept;
@@ -113,7 +117,8 @@ final class ContestEntry {
     return current == null ? List.of() : List.copyOf(current.waiting);
   }
 
-  /// Reads the key, and returns whether a caller holds an ownership whose key is gone.
+  /// Reads the key, and returns whether a caller holds an ownership whose key is gone. If this
+  /// client has deleted the key, the caller has unlocked instead.
   CompletableFuture<Boolean> hasLostItsKey() {
     long held = grantedRevision();
     if (held == 0) {
@@ -125,7 +130,46 @@ final class ContestEntry {
         .thenApply(
             found ->
                 found.kvs().stream().noneMatch(pair -> pair.createRevision() == held)
-                    && grantedRevision() == held);
+                    && isLost(held));
+  }
+
+  private boolean isLost(long held) {
+    synchronized (lock) {
+      if (current == null || current.grantedRevision != held) {
+        return false;
+      }
+      if (current.createRevision != held || current.ownDeletions.get() == 0) {
+        return true;
+      }
+      current.grantedRevision = 0;
+      current.kept = false;
+      if (current.waiting.isEmpty()) {
+        var unused = release();
+      }
+      return false;
+    }
+  }
+
+  /// The caller holds `lock`.
+  void stopCountingDeletions() {
+    session.kv().ownDeletions().forget(key.bytes());
+  }
+
+  /// Records the place that a claim has got. The caller holds `lock`.
+  private void placedAt(Acquisition acquisition, long createRevision) {
+    if (acquisition.createRevision == createRevision) {
+      return;
+    }
+    if (acquisition.createRevision != 0) {
+      acquisition.kept = false; // The key that was granted is gone.
+      if (acquisition.ownDeletions.get() > 0) {
+        acquisition.grantedRevision = 0;
+      }
+    }
+    acquisition.createRevision = createRevision;
+    if (acquisition == current && !session.hasEnded()) {
+      acquisition.ownDeletions = session.kv().ownDeletions().track(key.bytes());
+    }
   }
 
   private long grantedRevision() {
@@ -136,6 +180,7 @@ final class ContestEntry {
 
   private CompletableFuture<ResponseHeader> release() {
     current = null;
+    stopCountingDeletions();
     return enqueue(key::delete);
   }
 
@@ -264,12 +309,7 @@ final class ContestEntry {
           .thenApply(
               place -> {
                 synchronized (lock) {
-                  if (acquisition.createRevision != 0
-                      && acquisition.createRevision != place.createRevision()) {
-                    acquisition.kept =
-                        false; // Another client has deleted the key that was granted.
-                  }
-                  acquisition.createRevision = place.createRevision();
+                  placedAt(acquisition, place.createRevision());
                 }
                 return place;
               });
@@ -314,7 +354,10 @@ final class ContestEntry {
       } else if (decided.compareAndSet(false, true)
           && granted.complete(new Ownership(key.bytes(), place.createRevision(), header))) {
         synchronized (lock) {
-          acquisition.grantedRevision = place.createRevision();
+          // The caller's callback may have deleted the key and locked again by now.
+          if (acquisition.createRevision == place.createRevision()) {
+            acquisition.grantedRevision = place.createRevision();
+          }
         }
       }
     }

@@ -99,7 +99,8 @@ public final class LeaseSession implements AutoCloseable {
   /// session's locks. See [KeepAlive#ended].
   ///
   /// It also completes, with [KeepAlive.End#GONE], if the key of a lock or leadership that the
-  /// session holds is gone, as after a restore or a deletion. The lease is then no longer renewed.
+  /// session holds is gone, as after a restore or another client's deletion. The lease is then no
+  /// longer renewed. If the session's own client deletes the key, that only releases the lock.
   public CompletableFuture<KeepAlive.End> ended() {
     return keepAlive.ended();
   }
@@ -257,6 +258,7 @@ public final class LeaseSession implements AutoCloseable {
     List<ContestEntry.Claim> waiting = new ArrayList<>();
     synchronized (entries) {
       entries.values().forEach(entry -> waiting.addAll(entry.waiting()));
+      entries.values().forEach(ContestEntry::stopCountingDeletions);
     }
     waiting.forEach(ContestEntry.Claim::expire);
   }

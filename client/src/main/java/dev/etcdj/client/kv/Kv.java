@@ -3,11 +3,19 @@ package dev.etcdj.client.kv;
 import com.google.protobuf.ByteString;
 import dev.etcdj.client.transport.CallSettings;
 import dev.etcdj.client.transport.Calls;
+import dev.etcdj.client.transport.Errors;
+import dev.etcdj.client.transport.OwnDeletions;
 import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.client.transport.Retry;
+import dev.etcdj.client.transport.UnknownOutcomeException;
 import dev.etcdj.proto.etcdserverpb.CompactionRequest;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /// Reads and writes keys. Futures complete on an event loop, and fail with `EtcdException`.
 ///
@@ -71,15 +79,75 @@ public final class Kv {
 
   /// Deletes a range.
   public CompletableFuture<DeleteResponse> delete(DeleteRequest request) {
-    return callsFor(request)
-        .unary(KVGrpc.getDeleteRangeMethod(), KvCodec.delete(request), KvCodec::deleted);
+    return countingDeletions(
+        List.of(request),
+        List.of(),
+        deleted -> true,
+        () ->
+            callsFor(request)
+                .unary(KVGrpc.getDeleteRangeMethod(), KvCodec.delete(request), KvCodec::deleted));
   }
 
   /// Runs a transaction.
   public CompletableFuture<TxnResponse> txn(TxnRequest request) {
     Retry retry = request.readOnly() ? Retry.READ : Retry.WRITE;
-    return callsFor(request)
-        .unary(KVGrpc.getTxnMethod(), KvCodec.txn(request), retry, KvCodec::txn);
+    return countingDeletions(
+        request.success(),
+        request.failure(),
+        TxnResponse::succeeded,
+        () ->
+            callsFor(request)
+                .unary(KVGrpc.getTxnMethod(), KvCodec.txn(request), retry, KvCodec::txn));
+  }
+
+  /// Counts the deletions of both branches before the request is sent, and takes back those that
+  /// have certainly not run.
+  private <T> CompletableFuture<T> countingDeletions(
+      List<Op> success,
+      List<Op> failure,
+      Predicate<T> succeeded,
+      Supplier<CompletableFuture<T>> send) {
+    List<AtomicInteger> onSuccess = count(success, new ArrayList<>());
+    List<AtomicInteger> onFailure = count(failure, new ArrayList<>());
+    CompletableFuture<T> sent = send.get();
+    if (!onSuccess.isEmpty() || !onFailure.isEmpty()) {
+      var unused =
+          sent.whenComplete(
+              (response, error) -> {
+                if (error == null) {
+                  (succeeded.test(response) ? onFailure : onSuccess)
+                      .forEach(AtomicInteger::decrementAndGet);
+                } else if (!sent.isCancelled()
+                    && !(Errors.of(error) instanceof UnknownOutcomeException)) {
+                  onSuccess.forEach(AtomicInteger::decrementAndGet);
+                  onFailure.forEach(AtomicInteger::decrementAndGet);
+                }
+              });
+    }
+    return sent;
+  }
+
+  private List<AtomicInteger> count(List<Op> ops, List<AtomicInteger> counted) {
+    for (Op op : ops) {
+      if (op instanceof DeleteRequest delete) {
+        for (AtomicInteger count :
+            ownDeletions().within(delete.range().key(), delete.range().end())) {
+          count.incrementAndGet();
+          counted.add(count);
+        }
+      } else if (op instanceof TxnRequest nested) {
+        count(nested.failure(), count(nested.success(), counted));
+      }
+    }
+    return counted;
+  }
+
+  /// Returns the counters that all APIs of this client share.
+  ///
+  /// @deprecated internal to the client
+  @Deprecated
+  public OwnDeletions ownDeletions() {
+    return calls.transport().ownDeletions();
   }
 
   /// Discards the history older than `revision`.

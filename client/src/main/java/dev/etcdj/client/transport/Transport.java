@@ -41,6 +41,7 @@ public final class Transport implements AutoCloseable {
   private final GrpcCarrier carrier;
   private final Channel intercepted;
   private final @Nullable PasswordLogin login;
+  private final OwnDeletions ownDeletions = new OwnDeletions();
 
   private Transport(Options options, GrpcCarrier carrier, @Nullable PasswordLogin login) {
     this.login = login;
@@ -119,6 +120,11 @@ public final class Transport implements AutoCloseable {
 
   List<CallObserver> observers() {
     return options.observers;
+  }
+
+  /// Returns the deletions of lock keys that were sent on these connections.
+  public OwnDeletions ownDeletions() {
+    return ownDeletions;
   }
 
   @Nullable PasswordLogin login() {
