@@ -26,11 +26,8 @@ record ClientShedding(MemberHealth health) {
   boolean refuses(Operation<?> operation) {
     return switch (health.shedding()) {
       case NONE, RETRIED_CALLS -> false;
-      case WAITING_CALLS ->
-          operation instanceof StreamOperation<?> stream
-              && stream.needsEntries()
-              && !isForOperator(operation);
-      case ALL_CALLS -> !isForOperator(operation);
+      case WAITING_CALLS -> operation instanceof StreamOperation<?> && mayRefuse(operation);
+      case ALL_CALLS -> mayRefuse(operation);
     };
   }
 
@@ -55,7 +52,9 @@ record ClientShedding(MemberHealth health) {
     }
   }
 
-  private static boolean isForOperator(Operation<?> operation) {
-    return OPERATOR_METHODS.stream().anyMatch(operation.name()::startsWith);
+  /// A keepalive needs nothing of this member's disk.
+  private static boolean mayRefuse(Operation<?> operation) {
+    return !(operation instanceof StreamOperation<?> stream && !stream.needsEntries())
+        && OPERATOR_METHODS.stream().noneMatch(operation.name()::startsWith);
   }
 }

@@ -8,7 +8,7 @@ public enum Shedding {
   RETRIED_CALLS,
   /// A stall does not pass: all calls that would wait for it, and watches.
   WAITING_CALLS,
-  /// The member lacks space: all calls of clients.
+  /// The member lacks space: all calls of clients but keepalives.
   ALL_CALLS;
 
   /// Whether probes fail, and connections get GOAWAY.

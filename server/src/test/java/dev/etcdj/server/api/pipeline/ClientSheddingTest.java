@@ -123,6 +123,15 @@ class ClientSheddingTest {
     }
   }
 
+  @Test
+  void aFullDiskRefusesNoKeepAlive() {
+    addHealthyVoter();
+    member.machine.logShortage = "full";
+    member.machine.advance(MemberHealth.PERIOD_NANOS);
+    assertEquals(RETRY, call("KV/Put", PUT).error);
+    assertFalse(pipeline.shedding().refuses(operation("Lease/LeaseKeepAlive")));
+  }
+
   private Operation<?> operation(String method) {
     return pipeline.operations().named("etcdserverpb." + method);
   }
