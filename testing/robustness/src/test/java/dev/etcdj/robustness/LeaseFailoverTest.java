@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: an abandoned lease ends within one and a half TTLs, and not early (LEASE-4), though
-/// the leader is killed at every half TTL. etcd would keep it for ever (LEASE-75). A lease that is
-/// renewed survives.
+/// the leader is killed at every two thirds of the TTL. etcd would keep it for ever (LEASE-75). A
+/// lease that is renewed survives.
 ///
 /// Method: three processes, SIGKILL, and a restart of the killed member. `-DleaseSeconds=` sets
 /// the TTL. `LessorTest` tries every time of the first kill.
@@ -53,14 +53,13 @@ class LeaseFailoverTest {
   /// Returns a member that has seen the lease end.
   private static int killLeadersUntilItEnds(ProcessCluster cluster, long lease, long asked)
       throws Exception {
-    long period = TTL.toNanos() / 2;
-    // The second kill must come before the lease expires.
-    long nextKill = asked + period - TimeUnit.SECONDS.toNanos(1);
+    long period = TTL.toNanos() * 2 / 3;
+    long nextKill = asked + period;
     int survivor = cluster.leader();
     // The list of leases is local, so the member must have applied the grant.
     var _ = cluster.revision(survivor);
     while (leases(cluster, survivor).contains(lease)) {
-      assertTrue(System.nanoTime() - asked < 3 * period, "the lease is still there");
+      assertTrue(System.nanoTime() - asked < TTL.toNanos() * 3 / 2, "the lease is still there");
       if (System.nanoTime() - nextKill >= 0) {
         cluster.awaitHealthy();
         cluster.reconnect();

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 /// Decides when a lease's remaining time goes into the log (LEASE-81), and how much of it a new
 /// leader gives the lease (LEASE-75). Guarded by the [Lessor].
 ///
-/// The first checkpoint is due when a keepalive at a third of the TTL has failed to come, or after
+/// The first checkpoint is due when a keepalive at half of the TTL has failed to come, or after
 /// the longest interval if this leader has never renewed the lease. Further ones follow at each
 /// tenth of the TTL, until a renewal resets the checkpoint to 0 (LEASE-54).
 ///
@@ -73,10 +73,10 @@ final class CheckpointSchedule {
     return lease.ttlSeconds() * SECOND <= maxIntervalNanos;
   }
 
-  /// A third of the TTL and a margin. Clients look for due keepalives every half second.
+  /// Half of the TTL and a margin. etcd's clients renew at a third, and many others at half.
   private static long silenceNanos(LeaseRecord lease) {
     long ttl = lease.ttlSeconds() * SECOND;
-    return ttl / 3 + Math.max(SECOND, ttl / 30);
+    return ttl / 2 + Math.max(SECOND, ttl / 30);
   }
 
   private long intervalNanos(LeaseRecord lease) {
@@ -116,8 +116,8 @@ final class CheckpointSchedule {
     }
   }
 
-  /// A long lease that nobody renews must also expire under leaders that each last less than a
-  /// third of its TTL.
+  /// A long lease that nobody renews must also expire under leaders that each last less than
+  /// half of its TTL.
   private long firstWaitNanos(LeaseRecord lease) {
     return Math.min(silenceNanos(lease), maxIntervalNanos);
   }

@@ -253,7 +253,7 @@ class LeaseRenewalsTest {
       grant(id, 60);
     }
     int before = machine.raft.log.size();
-    machine.advance(30 * Machine.SECOND);
+    machine.advance(40 * Machine.SECOND);
     machine.run();
     assertEquals(before + 1, machine.raft.log.size());
     for (int id = 1; id <= 100; id++) {

@@ -124,7 +124,10 @@ class LessorModelTest {
       lease.ttl = (random.nextBoolean() ? 40 : 8 + random.nextInt(60)) * SECOND;
       lease.earliest = now + lease.ttl;
       lease.latest = lease.earliest;
-      lease.period = random.nextBoolean() ? lease.ttl / 3 : random.nextLong(lease.ttl - STEP);
+      lease.period =
+          random.nextBoolean()
+              ? lease.ttl / (2 + random.nextInt(2))
+              : random.nextLong(lease.ttl - STEP);
       lease.nextRenewal = now + lease.period;
       lease.renewalsLeft = random.nextInt(4);
       lease.silentSince = now;
@@ -183,7 +186,7 @@ class LessorModelTest {
     for (Lease checkpoint : proposed) {
       Expected lease = model.get(checkpoint.getID());
       assertTrue(checkpoints, "a short lease was checkpointed in a mixed cluster");
-      assertTrue(lease.period > lease.ttl / 3 || lease.renewalsLeft <= 0, "a needless write");
+      assertTrue(lease.period > lease.ttl / 2 || lease.renewalsLeft <= 0, "a needless write");
     }
     timedOut = !proposed.isEmpty() && random.nextInt(8) == 0;
     if (timedOut) {
@@ -231,7 +234,7 @@ class LessorModelTest {
     elect(next, downtime);
     for (Expected lease : model.values()) {
       long latest = now + lease.ttl + ELECTION;
-      if (checkpoints && crash - lease.silentSince > lease.ttl * 0.37 + 3 * SECOND) {
+      if (checkpoints && crash - lease.silentSince > lease.ttl * 0.54 + 3 * SECOND) {
         // Only rounding, the time to commit, and the age of the last checkpoint are added.
         long kept = lease.latest + downtime + lease.ttl / 10 + 3 * SECOND + ELECTION;
         latest = Math.min(latest, Math.max(kept, now + 5 * ELECTION));

@@ -218,13 +218,13 @@ class LessorTest {
     for (long id = 1; id <= count; id++) {
       assertEquals("RENEWED 1000", renew(id));
     }
-    nanos.addAndGet(400 * SECOND);
+    nanos.addAndGet(600 * SECOND);
     while (lessor.hasCheckpointsDue()) {
       takeCheckpoints(1_000);
       backend.doWork();
     }
     lead(2);
-    nanos.addAndGet(599 * SECOND);
+    nanos.addAndGet(399 * SECOND);
     assertEquals(List.of(), lessor.takeOverdue(count, SECOND));
     nanos.addAndGet(SECOND);
     assertEquals(count, Set.copyOf(lessor.takeOverdue(count, SECOND)).size());
@@ -262,29 +262,29 @@ class LessorTest {
   void onlyALeaseThatIsNotRenewedIsCheckpointed() {
     leadWithLease(60);
     for (int i = 0; i < 5; i++) {
-      assertEquals("", run(21));
+      assertEquals("", run(31));
       assertEquals("RENEWED 60", renew(1));
     }
-    assertEquals("1:38 1:32 1:26 1:20 1:14 1:8 1:2", run(100));
+    assertEquals("1:28 1:22 1:16 1:10 1:4", run(100));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2, 3})
-  void aLeaseOf60SecondsEndsWithin90WhenTheLeaderDiesEvery30(int electionSeconds) {
+  void aLeaseOf60SecondsEndsWithin100WhenTheLeaderDiesEvery40(int electionSeconds) {
     long term = 1;
     lead(term);
     lessor.checkpointShortLeases(true);
-    for (int firstCrash = 1; firstCrash <= 30; firstCrash++) {
+    for (int firstCrash = 1; firstCrash <= 40; firstCrash++) {
       inUnit(unit -> leases.grant(1, 60, unit));
       int age = 0;
-      while (lessor.takeOverdue(1, SECOND).isEmpty() && age < 90) {
+      while (lessor.takeOverdue(1, SECOND).isEmpty() && age < 100) {
         run(1);
-        if (++age % 30 == firstCrash % 30) {
+        if (++age % 40 == firstCrash % 40) {
           failOver(++term, electionSeconds);
           age += electionSeconds;
         }
       }
-      assertTrue(age >= 60 && age < 90, age + " s with the first crash at " + firstCrash);
+      assertTrue(age >= 60 && age < 100, age + " s with the first crash at " + firstCrash);
       inUnit(unit -> leases.remove(1, unit));
     }
   }
@@ -293,23 +293,23 @@ class LessorTest {
   @Test
   void aFailoverCountsAndAnOutageDoesNot() {
     leadWithLease(60);
-    run(30);
+    run(34);
     failOver(2, 2);
-    assertEquals(28, secondsLeft());
-    assertEquals("1:28", run(1));
+    assertEquals(24, secondsLeft());
+    assertEquals("1:24", run(1));
     failOver(3, 5);
-    assertEquals(29, secondsLeft());
+    assertEquals(25, secondsLeft());
     // All members were frozen, and none noticed that there was no leader.
     nanos.addAndGet(500 * SECOND);
     failOver(4, 0);
-    assertEquals(29, secondsLeft());
-    run(28);
+    assertEquals(25, secondsLeft());
+    run(24);
     failOver(5, 2);
     assertEquals(4, secondsLeft());
   }
 
   @Test
-  void aLongLeaseRunsDownUnderLeadersThatLastLessThanAThirdOfIt() {
+  void aLongLeaseRunsDownUnderLeadersThatLastLessThanHalfOfIt() {
     leadWithLease(3_600);
     assertEquals("RENEWED 3600", renew(1));
     assertEquals("", run(600));
@@ -329,10 +329,10 @@ class LessorTest {
   void aMixedClusterKeepsOnlyTheCheckpointsOfLongLeases() {
     leadWithLease(300);
     inUnit(unit -> leases.grant(2, 330, unit));
-    assertEquals("1:190 2:209", run(121));
+    assertEquals("1:140 2:154", run(176));
     lessor.checkpointShortLeases(false);
     assertEquals("1:0", run(1));
-    assertEquals("2:176 2:143", run(70));
+    assertEquals("2:121 2:88", run(70));
   }
 
   /// LEASE-54, LEASE-84
@@ -352,7 +352,7 @@ class LessorTest {
   @Test
   void aCheckpointThatHasTimedOutMayStillCommit() {
     leadWithLease(60);
-    nanos.addAndGet(30 * SECOND);
+    nanos.addAndGet(40 * SECOND);
     List<Lease> taken = lessor.takeCheckpoints(10);
     assertEquals("waits", renew(1));
     lessor.checkpointsEnded(taken, false);

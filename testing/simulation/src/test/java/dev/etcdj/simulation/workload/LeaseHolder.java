@@ -129,7 +129,7 @@ final class LeaseHolder extends Client {
             world
                 .time()
                 .after(
-                    200 * MILLI + random.nextLong((renewsLate ? 6_000 : 700) * MILLI), this::renew);
+                    200 * MILLI + random.nextLong((renewsLate ? 7_500 : 700) * MILLI), this::renew);
           }
         });
   }
