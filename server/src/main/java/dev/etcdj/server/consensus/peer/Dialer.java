@@ -21,6 +21,7 @@ import java.net.UnixDomainSocketAddress;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -97,7 +98,7 @@ public final class Dialer {
   /// @param callerNanos the caller's timeout. An attempt gets at most three quarters of it.
   /// @param setUp adds the handlers; called once, on the loop, when the channel is connected and
   ///     before anything is read. The handlers may not see `channelActive`.
-  /// @return the connection, or why there is none; cancelling it stops dialing
+  /// @return the connection, or why there is none
   CompletableFuture<Channel> dial(
       List<URI> urls, EventLoop loop, long callerNanos, Consumer<Channel> setUp) {
     long nanos =
@@ -107,36 +108,48 @@ public final class Dialer {
     connected.whenComplete(
         (channel, failure) -> {
           if (failure == null) {
-            setUp(channel, setUp, result);
+            secure(channel).whenComplete((_, noTls) -> setUp(channel, noTls, setUp, result));
           } else {
             result.completeExceptionally(failure);
           }
         });
-    result.whenComplete((_, _) -> connected.cancel(false));
     ConnectRace.run(loop, urls, nanos, url -> connect(url, loop, nanos), connected);
     return result;
   }
 
-  private void setUp(Channel channel, Consumer<Channel> setUp, CompletableFuture<Channel> result) {
+  private CompletableFuture<Void> secure(Channel channel) {
     URI url = urlOf(channel);
     try {
-      if (url.getScheme().equals("unixs")) {
-        tls.dial(channel.pipeline(), "localhost", 0);
-      } else if (url.getScheme().equals("https")) {
-        tls.dial(channel.pipeline(), Urls.host(url), port(url));
+      return switch (url.getScheme()) {
+        case "unixs" -> tls.dial(channel, "localhost", 0);
+        case "https" -> tls.dial(channel, Urls.host(url), port(url));
+        default -> CompletableFuture.completedFuture(null);
+      };
+    } catch (RuntimeException | OutOfMemoryError failure) {
+      return CompletableFuture.failedFuture(failure);
+    }
+  }
+
+  private static void setUp(
+      Channel channel,
+      @Nullable Throwable noTls,
+      Consumer<Channel> setUp,
+      CompletableFuture<Channel> result) {
+    try {
+      if (noTls != null) {
+        Throwable cause = noTls instanceof CompletionException ? noTls.getCause() : noTls;
+        throw cause instanceof IOException known ? known : new IOException(cause);
       }
       if (!channel.isActive()) {
         // The caller's handlers might never see `channelInactive`.
         throw new IOException("connection closed by the peer");
       }
       setUp.accept(channel);
-      if (result.complete(channel)) {
-        return;
-      }
+      result.complete(channel);
     } catch (IOException | RuntimeException | OutOfMemoryError failure) {
       result.completeExceptionally(failure);
+      channel.close();
     }
-    channel.close();
   }
 
   private static int port(URI url) {

@@ -38,15 +38,21 @@ final class LargeHandshakes {
       private long receivedBytes;
 
       @Override
+      public void handlerAdded(ChannelHandlerContext ctx) {
+        tls.handshakeFuture()
+            .addListener(
+                _ -> {
+                  if (!ctx.isRemoved()) {
+                    ctx.pipeline().remove(this);
+                  }
+                });
+      }
+
+      @Override
       public void channelRead(ChannelHandlerContext ctx, Object message) {
         receivedBytes += ((ByteBuf) message).readableBytes();
         ctx.fireChannelRead(message);
-        if (ctx.isRemoved()) {
-          return;
-        }
-        if (tls.handshakeFuture().isDone()) {
-          ctx.pipeline().remove(this);
-        } else if (receivedBytes > FREE_BYTES) {
+        if (!ctx.isRemoved() && receivedBytes > FREE_BYTES) {
           count(ctx.channel(), receivedBytes - FREE_BYTES).forEach(LargeHandshakes.this::close);
         }
       }

@@ -11,8 +11,12 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.ReferenceCountUtil;
+import io.netty.util.ReferenceCounted;
+import io.netty.util.concurrent.ImmediateExecutor;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -23,6 +27,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -228,11 +234,13 @@ public final class Tls {
 
   /// In the order in which bytes from the socket pass them.
   private List<ChannelHandler> acceptingHandlers(ChannelPipeline pipeline, boolean grpc) {
-    SslHandler handler = handler(pipeline.channel(), grpc);
+    HandshakeOffload offload = kind == Kind.PEER ? new HandshakeOffload(pipeline.channel()) : null;
+    SslHandler handler =
+        handler(pipeline.channel(), grpc, offload != null ? offload : ImmediateExecutor.INSTANCE);
     List<ChannelHandler> handlers =
         new ArrayList<>(
             List.of(
-                takeTurns(pipeline, handler),
+                offload != null ? offload : takeTurns(pipeline, handler),
                 largeHandshakes.handler(handler),
                 handler,
                 new Handshake(kind.text(), onCertificateFailure)));
@@ -277,23 +285,58 @@ public final class Tls {
     }
   }
 
-  private synchronized SslHandler handler(Channel channel, boolean grpc) {
+  private synchronized SslHandler handler(Channel channel, boolean grpc, Executor tasks) {
     TlsContexts ready = contexts;
     if (ready == null) {
       throw new IllegalStateException("certificates are loaded before anybody may connect");
     }
-    return ready.accepting(channel.alloc(), grpc);
+    return ready.accepting(channel.alloc(), grpc, tasks);
   }
 
-  /// Puts TLS before everything else on a connection this member makes.
+  /// Prepares TLS for a connection that this member makes to a peer. Nothing may be written to the
+  /// connection meanwhile.
   ///
   /// @param host what the other side's certificate has to be for
-  /// @throws IOException when the files cannot be used
-  public synchronized void dial(ChannelPipeline pipeline, String host, int port)
+  /// @return completes on the channel's event loop, when TLS stands before everything else; fails
+  ///     if the files cannot be used or the connection closes
+  public CompletableFuture<Void> dial(Channel channel, String host, int port) {
+    HandshakeOffload offload = new HandshakeOffload(channel);
+    CompletableFuture<SslHandler> prepared = new CompletableFuture<>();
+    channel
+        .closeFuture()
+        .addListener(_ -> prepared.completeExceptionally(new ClosedChannelException()));
+    offload.execute(
+        () -> {
+          try {
+            SslHandler handler = dialling(channel, host, port, offload);
+            if (!(handler.engine() instanceof ReferenceCounted)) {
+              // The JDK's engine computes its key shares here, and not in a delegated task.
+              handler.engine().beginHandshake();
+            }
+            if (!prepared.complete(handler)) {
+              ReferenceCountUtil.release(handler.engine());
+            }
+          } catch (IOException | RuntimeException | OutOfMemoryError failure) {
+            prepared.completeExceptionally(failure);
+          }
+        });
+    return prepared.thenAcceptAsync(
+        handler -> {
+          channel
+              .pipeline()
+              .addFirst(
+                  largeHandshakes.handler(handler),
+                  handler,
+                  dialFailures.handler(host + ":" + port));
+          // The handler sends nothing by itself for a handshake that has begun.
+          channel.flush();
+        },
+        channel.eventLoop());
+  }
+
+  private synchronized SslHandler dialling(Channel channel, String host, int port, Executor tasks)
       throws IOException {
-    pipeline.addFirst(
-        loaded().dialling(pipeline.channel().alloc(), host, port),
-        dialFailures.handler(host + ":" + port));
+    return loaded().dialling(channel.alloc(), host, port, tasks);
   }
 
   /// One thread for each connection at most, so the connection limit bounds them.

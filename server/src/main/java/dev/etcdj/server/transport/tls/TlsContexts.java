@@ -33,6 +33,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
@@ -96,11 +97,12 @@ final class TlsContexts {
             : ChainVerifier.trusting(files.authorities(), clock);
     TrustManager rules = new MemberTrustManager(verifier, files.revoked(), config);
     SingleKeyManager shown = files.server();
-    SslContext accepting = shown == null ? null : accepting(config, shown, rules, "http/1.1", "h2");
+    SslContext accepting =
+        shown == null ? null : accepting(config, kind, shown, rules, "http/1.1", "h2");
     SslContext grpc = null;
     try {
       if (shown != null && kind == Tls.Kind.CLIENT) {
-        grpc = accepting(config, shown, rules, "h2", "http/1.1");
+        grpc = accepting(config, kind, shown, rules, "h2", "http/1.1");
       }
       return new TlsContexts(
           accepting,
@@ -117,8 +119,8 @@ final class TlsContexts {
   /// BoringSSL costs less, but it refuses certificates that etcd accepts before any trust manager
   /// is asked: keys on P-521, Ed25519 keys, and a key usage without digitalSignature. So it serves
   /// only where all certificates of the handshake are known to suit it (ADR 20).
-  private static SslProvider engine(@Nullable SingleKeyManager shown, boolean receivesCertificate) {
-    return (!receivesCertificate || Boolean.getBoolean(PREFER_BORINGSSL))
+  private static SslProvider engine(@Nullable SingleKeyManager shown, boolean prefersJdk) {
+    return (!prefersJdk || Boolean.getBoolean(PREFER_BORINGSSL))
             && (shown == null || suitsBoringSsl(shown.chain().getFirst()))
             && OpenSsl.isAvailable()
         ? SslProvider.OPENSSL_REFCNT
@@ -140,10 +142,15 @@ final class TlsContexts {
   }
 
   private static SslContext accepting(
-      TlsConfig config, SingleKeyManager shown, TrustManager rules, String... protocols)
+      TlsConfig config,
+      Tls.Kind kind,
+      SingleKeyManager shown,
+      TrustManager rules,
+      String... protocols)
       throws SSLException {
     boolean asks = config.asksForCertificate();
-    SslProvider engine = engine(shown, asks);
+    // BoringSSL signs on the event loop, which on the peer port carries Raft's messages.
+    SslProvider engine = engine(shown, asks || kind == Tls.Kind.PEER);
     ClientAuth clientAuth = asks ? ClientAuth.REQUIRE : ClientAuth.NONE;
     ApplicationProtocolConfig alpn =
         new ApplicationProtocolConfig(
@@ -257,16 +264,17 @@ final class TlsContexts {
     return firstToExpire;
   }
 
-  SslHandler accepting(ByteBufAllocator alloc, boolean grpc) {
+  /// @param tasks runs the engine's delegated tasks
+  SslHandler accepting(ByteBufAllocator alloc, boolean grpc, Executor tasks) {
     SslContext context = grpc ? acceptingGrpc : accepting;
     if (context == null) {
       throw new IllegalStateException("no certificate to show");
     }
-    return limited(context.newHandler(alloc));
+    return limited(context.newHandler(alloc, tasks));
   }
 
-  SslHandler dialling(ByteBufAllocator alloc, String host, int port) {
-    return limited(dialling.newHandler(alloc, host, port));
+  SslHandler dialling(ByteBufAllocator alloc, String host, int port, Executor tasks) {
+    return limited(dialling.newHandler(alloc, host, port, tasks));
   }
 
   private static SslHandler limited(SslHandler handler) {

@@ -3,11 +3,13 @@
 /// Read in this order: [Tls] (the entry point), `TlsFiles` (reads and checks the files),
 /// `TlsContexts` (creates the handlers of a connection), `MemberTrustManager` (checks allowed names
 /// and revocation, on top of `dev.etcdj.proto.x509`), `PeerAddressCheck` (requires a peer's address
-/// in its certificate), `HandshakeTurns` (keeps handshakes from delaying other connections),
-/// `LargeHandshakes` (limits their memory), `Handshake` and `DialFailures` (log why one failed).
+/// in its certificate), `HandshakeTurns` and `HandshakeOffload` (keep handshakes from delaying
+/// other connections), `LargeHandshakes` (limits their memory),
+/// `Handshake` and `DialFailures` (log why one failed).
 ///
-/// A thread of the member checks the files for changes once a second. Handshakes run on the
-/// connection's event loop. A separate thread resolves the names in a peer's certificate.
+/// A thread of the member checks the files for changes once a second. A client's handshake runs on
+/// its event loop, and a peer's on the thread `peer-handshake`. Another thread resolves the names
+/// in a peer's certificate.
 ///
 /// A member without TLS loads only the class [Tls].
 @NullMarked

@@ -17,13 +17,15 @@ import dev.etcdj.server.transport.tls.Tls;
 import dev.etcdj.testkit.FreePorts;
 import dev.etcdj.testkit.TestAuthority;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.util.concurrent.EventExecutor;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -51,8 +53,12 @@ class PeerTlsTest {
   }
 
   private Tls tls(Consumer<TlsConfig.Builder> settings) throws Exception {
+    return tls(settings, InstantSource.system());
+  }
+
+  private Tls tls(Consumer<TlsConfig.Builder> settings, InstantSource clock) throws Exception {
     TlsConfig config = ServerConfig.builder().peers(it -> it.tls(settings)).build().peers().tls();
-    Tls tls = Tls.of(Tls.Kind.PEER, config, folder, List.of("127.0.0.1"), InstantSource.system());
+    Tls tls = Tls.of(Tls.Kind.PEER, config, folder, List.of("127.0.0.1"), clock);
     tls.load();
     return tls;
   }
@@ -137,14 +143,28 @@ class PeerTlsTest {
                 HttpServerHandler.install(ctx, new HttpServerOptions(router, 0));
               })) {
         secured.get();
-        // The client's loop may still be in the step that ended its side of the handshake.
-        for (EventExecutor loop : member.loops.group()) {
-          loop.submit(() -> {}).sync();
-        }
         var next = client.call(url, "GET", "/version", new byte[0], "", 0, 1 << 16);
         assertEquals(200, next.get().status());
         assertEquals(1, accepted.get());
       }
+    }
+  }
+
+  /// Each side reads the clock when it verifies the other's certificate.
+  @Test
+  void neitherSideComputesItsHandshakeOnAnEventLoop() throws Exception {
+    Set<String> threads = ConcurrentHashMap.newKeySet();
+    InstantSource clock =
+        () -> {
+          threads.add(Thread.currentThread().getName());
+          return Instant.now();
+        };
+    Tls watched = tls(mutual("server", "client"), clock);
+    Tls other = tls(mutual("server", "client"));
+    for (List<Tls> sides : List.of(List.of(watched, other), List.of(other, watched))) {
+      threads.clear();
+      assertEquals(200, ask(sides.getFirst(), sides.getLast()));
+      assertEquals(Set.of("peer-handshake"), threads);
     }
   }
 

@@ -134,8 +134,7 @@ class HandshakeTest {
             .handler(
                 new ChannelInitializer<>() {
                   @Override
-                  protected void initChannel(Channel channel) throws IOException {
-                    dialling.dial(channel.pipeline(), ChainGenerator.HOST, 2380);
+                  protected void initChannel(Channel channel) {
                     channel.pipeline().addLast(outcome);
                   }
                 })
@@ -143,6 +142,7 @@ class HandshakeTest {
             .sync()
             .channel();
     try {
+      dialling.dial(client, ChainGenerator.HOST, 2380).get();
       client.writeAndFlush(Unpooled.wrappedBuffer(new byte[1]));
       return outcome.text.get();
     } finally {
@@ -214,7 +214,6 @@ class HandshakeTest {
     EmbeddedChannel channel = new EmbeddedChannel();
     channel.freezeTime();
     accepting.accept(channel.pipeline(), false);
-    channel.pipeline().remove(HandshakeTurns.class);
     for (int i = 0; i < records; i++) {
       channel.writeInbound(
           Unpooled.buffer()

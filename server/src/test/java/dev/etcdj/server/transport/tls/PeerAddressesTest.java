@@ -12,6 +12,7 @@ import dev.etcdj.server.config.TlsConfig;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.util.concurrent.ImmediateExecutor;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -108,10 +109,16 @@ class PeerAddressesTest {
               return new InetSocketAddress(FROM, 1);
             }
           };
-      server.pipeline().addLast(contexts.accepting(server.alloc(), false));
+      server
+          .pipeline()
+          .addLast(contexts.accepting(server.alloc(), false, ImmediateExecutor.INSTANCE));
       server.pipeline().addLast(new PeerAddressCheck(named(name), lookups::add));
       EmbeddedChannel client = new EmbeddedChannel();
-      client.pipeline().addLast(contexts.dialling(client.alloc(), ChainGenerator.HOST, 2380));
+      client
+          .pipeline()
+          .addLast(
+              contexts.dialling(
+                  client.alloc(), ChainGenerator.HOST, 2380, ImmediateExecutor.INSTANCE));
       client.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {42}));
       while (move(client, server) | move(server, client)) {}
       assertNull(server.readInbound());
