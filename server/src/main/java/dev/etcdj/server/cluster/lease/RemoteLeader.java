@@ -15,14 +15,14 @@ import java.util.function.LongSupplier;
 
 /// Forwards keepalives and time-to-live queries to the leader of one term (LEASE-55, LEASE-92).
 ///
-/// Each request in flight takes a connection. So keepalives wait for one of a few requests, which
-/// names each of their leases once. A leader without the batch route gets a request for each lease.
+/// Keepalives wait for one of a few requests, which names each of their leases once. A leader
+/// without the batch route gets a request for each lease, and those share a few connections.
 ///
 /// Any thread. The callers bound the queue: a client stream limits its pending keepalives.
 final class RemoteLeader implements LeaseLeader {
   enum Route {
     BATCH(LeaseRoutes.BATCH, LeaseMessages.MAX_BATCH_LEASES, 4),
-    ETCD(LeaseRoutes.KEEP_ALIVE, 1, 256);
+    ETCD(LeaseRoutes.KEEP_ALIVE, 1, 64);
 
     final String path;
     final int maxLeases;
@@ -127,11 +127,16 @@ final class RemoteLeader implements LeaseLeader {
         // A leader of release 0.4.0 may hold a batch for one election timeout.
         2 * limits.electionTimeoutNanos(),
         (status, body) -> {
+          if (by == Route.BATCH && status == 404) {
+            useEtcdRoute(leases);
+            sendQueued();
+            return;
+          }
           List<LeaseOutcome<Renewal>> outcomes =
               by == Route.BATCH
                   ? LeaseMessages.batchOutcomes(status, body, ids.size(), sentNanos)
                   : List.of(LeaseMessages.keepAliveOutcome(status, body, sentNanos));
-          List<Waiters> stranded = ended(by, status);
+          List<Waiters> stranded = ended(status);
           for (int i = 0; i < leases.size(); i++) {
             leases.get(i).accept(outcomes.get(i));
           }
@@ -140,12 +145,21 @@ final class RemoteLeader implements LeaseLeader {
         });
   }
 
-  /// @return the queued keepalives if the leader did not respond, because another may lead by now
-  private synchronized List<Waiters> ended(Route by, int status) {
+  /// The leases go first, because a stream responds in order.
+  private synchronized void useEtcdRoute(List<Waiters> refused) {
     inFlight--;
-    if (by == Route.BATCH && status == 404) {
-      route = Route.ETCD;
+    route = Route.ETCD;
+    for (Waiters lease : refused.reversed()) {
+      Waiters later = queue.putFirst(lease.id(), lease);
+      if (later != null) {
+        lease.all().addAll(later.all());
+      }
     }
+  }
+
+  /// @return the queued keepalives if the leader did not respond, because another may lead by now
+  private synchronized List<Waiters> ended(int status) {
+    inFlight--;
     return status == 0 ? take(Integer.MAX_VALUE) : List.of();
   }
 

@@ -18,10 +18,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// One client connection: one request at a time, then idle until used again or too old.
+/// One client connection, which carries one request at a time.
 final class ClientConnection extends ChannelInboundHandlerAdapter {
   /// The connection closed before any byte of the request was written.
   static final class NotSent extends IOException {
@@ -32,22 +31,19 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private final Predicate<ClientConnection> giveBack;
   private final Consumer<ClientConnection> forget;
   // Set before the connection is handed to anyone.
   private volatile @Nullable Channel channel;
 
-  // Event loop only.
+  // Event loop only. With TLS a channel stays active for a while after its close has begun.
+  private boolean reusable = true;
   private @Nullable CompletableFuture<PeerClient.Response> pending;
   private int maxBytes;
   private @Nullable HttpResponse head;
   private byte[] body = new byte[0];
-  private @Nullable Future<?> expiry;
 
-  /// @param giveBack called when idle; false closes the connection
-  /// @param forget called when an idle connection is gone
-  ClientConnection(Predicate<ClientConnection> giveBack, Consumer<ClientConnection> forget) {
-    this.giveBack = giveBack;
+  /// @param forget called when the connection has closed
+  ClientConnection(Consumer<ClientConnection> forget) {
     this.forget = forget;
   }
 
@@ -58,10 +54,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
 
   boolean isOpen() {
     Channel opened = channel;
-    return opened != null && opened.isActive();
+    return reusable && opened != null && opened.isActive();
   }
 
   void close() {
+    reusable = false;
     Channel opened = channel;
     if (opened != null) {
       opened.close();
@@ -86,9 +83,6 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
               maxBytes = maxResponseBytes;
               head = null;
               body = new byte[0];
-              if (expiry != null) {
-                expiry.cancel(false);
-              }
               opened
                   .writeAndFlush(request)
                   .addListener(
@@ -148,9 +142,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
   private void finish(ChannelHandlerContext ctx, HttpResponse answered) {
     CompletableFuture<PeerClient.Response> answer = pending;
     pending = null;
-    if (HttpUtil.isKeepAlive(answered)) {
-      becomeIdle();
-    } else {
+    if (!HttpUtil.isKeepAlive(answered)) {
+      reusable = false;
       ctx.close();
     }
     if (answer != null) {
@@ -158,25 +151,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /// Offers the connection to later calls, or closes it if enough are idle. Event loop only.
-  void becomeIdle() {
-    Channel opened = Objects.requireNonNull(channel);
-    if (giveBack.test(this)) {
-      expiry =
-          opened
-              .eventLoop()
-              .schedule(this::expire, PeerClient.MAX_IDLE_NANOS, TimeUnit.NANOSECONDS);
-    } else {
-      opened.close();
-    }
-  }
-
-  private void expire() {
-    // Whoever has taken it out of the idle ones meanwhile has a request on the way to this loop.
-    forget.accept(this);
-    if (pending == null) {
-      close();
-    }
+  /// Runs `task` on the connection's event loop after a delay.
+  Future<?> after(long nanos, Runnable task) {
+    return Objects.requireNonNull(channel).eventLoop().schedule(task, nanos, TimeUnit.NANOSECONDS);
   }
 
   private void fail(Throwable cause) {

@@ -10,54 +10,57 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.ScheduledFuture;
 import java.io.IOException;
 import java.net.URI;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Makes HTTP/1.1 requests to peer URLs. Connections are kept for a short while and used again;
-/// redirects are not followed. Any thread; callbacks come on event loops.
+/// Makes HTTP/1.1 requests to peer URLs. Redirects are not followed. Any thread; callbacks come on
+/// event loops.
 ///
 /// A request that may have arrived is not sent again, unless it is a GET or is made through
 /// [#repeatable]. A call that fails therefore has an unknown outcome.
 ///
-/// At most [#MAX_IDLE] idle connections are kept per URL. There is no bound on calls in
-/// flight here: every caller has its own.
+/// Calls wait in [CallQueues] for their turn, and [IdleConnections] keeps the connections between
+/// them.
 public final class PeerClient {
-  static final int MAX_IDLE = 4;
-  // Below the 5 s after which a peer closes an idle connection, and above the interval of the
-  // prober, which would otherwise need a TLS handshake for each probe.
-  static final long MAX_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(4_500);
-
   private final Dialer dialer;
   private final UrlOrder order;
-  private final Map<URI, Deque<ClientConnection>> idle;
+  private final CallQueues queues;
+  private final IdleConnections idle;
   private final boolean repeatsPosts;
 
   /// A client on connections of this dialer.
   public PeerClient(Dialer dialer) {
-    this(dialer, new UrlOrder(), new HashMap<>(), false);
+    this(dialer, new IdleConnections(IdleConnections.PROBE_AFTER_NANOS));
+  }
+
+  PeerClient(Dialer dialer, IdleConnections idle) {
+    this(dialer, new UrlOrder(), new CallQueues(dialer.nextLoop()), idle, false);
   }
 
   private PeerClient(
-      Dialer dialer, UrlOrder order, Map<URI, Deque<ClientConnection>> idle, boolean repeatsPosts) {
+      Dialer dialer,
+      UrlOrder order,
+      CallQueues queues,
+      IdleConnections idle,
+      boolean repeatsPosts) {
     this.dialer = dialer;
     this.order = order;
+    this.queues = queues;
     this.idle = idle;
     this.repeatsPosts = repeatsPosts;
   }
 
   /// Returns a client on the same connections, for requests that do no harm when they arrive twice.
   PeerClient repeatable() {
-    return new PeerClient(dialer, order, idle, true);
+    return new PeerClient(dialer, order, queues, idle, true);
   }
 
   /// An answer: whatever status came.
@@ -101,8 +104,8 @@ public final class PeerClient {
       Consumer<HttpHeaders> headers,
       long timeoutNanos,
       int maxResponseBytes) {
-    return new Call(method, path, body, headers, timeoutNanos, maxResponseBytes)
-        .start(List.of(base));
+    return new Call(List.of(base), method, path, body, headers, timeoutNanos, maxResponseBytes)
+        .submit();
   }
 
   /// Requests `path` of a member, at any of its URLs. The request is sent on the first connection
@@ -118,56 +121,21 @@ public final class PeerClient {
     if (peerUrls.isEmpty()) {
       return CompletableFuture.failedFuture(new IOException("the member has no peer URL"));
     }
-    return new Call(method, path, body, headers, timeoutNanos, maxResponseBytes)
-        .start(order.sort(peerUrls.stream().map(URI::create).toList()));
+    List<URI> urls = peerUrls.stream().map(URI::create).toList();
+    return new Call(urls, method, path, body, headers, timeoutNanos, maxResponseBytes).submit();
   }
 
   UrlOrder order() {
     return order;
   }
 
-  private @Nullable ClientConnection takeIdle(URI base) {
-    synchronized (idle) {
-      Deque<ClientConnection> waiting = idle.get(base);
-      while (waiting != null && !waiting.isEmpty()) {
-        ClientConnection candidate = waiting.removeLast();
-        if (candidate.isOpen()) {
-          return candidate;
-        }
-      }
-      return null;
-    }
-  }
-
-  /// Takes a connection back after a call; false when there are enough.
-  private boolean giveBack(URI base, ClientConnection connection) {
-    synchronized (idle) {
-      Deque<ClientConnection> waiting = idle.computeIfAbsent(base, any -> new ArrayDeque<>());
-      if (waiting.size() >= MAX_IDLE) {
-        return false;
-      }
-      waiting.addLast(connection);
-      return true;
-    }
-  }
-
-  private void forget(URI base, ClientConnection connection) {
-    synchronized (idle) {
-      Deque<ClientConnection> waiting = idle.get(base);
-      if (waiting != null) {
-        waiting.remove(connection);
-        if (waiting.isEmpty()) {
-          idle.remove(base);
-        }
-      }
-    }
-  }
-
   /// One request. If it is repeatable, it is sent again when its connection breaks: the peer may
   /// have closed a kept connection meanwhile, and a proxy may accept connections for a URL that is
-  /// dead.
-  private final class Call {
+  /// dead. It runs on the loop of the queues, as all connections of this client do.
+  private final class Call implements CallQueues.Queued {
     private final CompletableFuture<Response> result = new CompletableFuture<>();
+    private final List<URI> urls;
+    private final CallQueues.Kind kind;
     private final String method;
     private final String path;
     private final byte[] body;
@@ -178,13 +146,24 @@ public final class PeerClient {
     /// Completes just before the call fails for its timeout.
     private final CompletableFuture<Void> expired = new CompletableFuture<>();
 
+    private @Nullable ScheduledFuture<?> timer;
+
+    /// How long it was queued.
+    private long waitedNanos;
+
+    /// Whether it has left the waiting calls.
+    private boolean started;
+
     Call(
+        List<URI> urls,
         String method,
         String path,
         byte[] body,
         Consumer<HttpHeaders> headers,
         long timeoutNanos,
         int maxResponseBytes) {
+      this.urls = order.sort(urls);
+      this.kind = new CallQueues.Kind(this.urls.getFirst(), path);
       this.method = method;
       this.path = path;
       this.body = body;
@@ -193,61 +172,84 @@ public final class PeerClient {
       this.maxResponseBytes = maxResponseBytes;
     }
 
-    CompletableFuture<Response> start(List<URI> urls) {
-      URI first = urls.getFirst();
-      ClientConnection kept = takeIdle(first);
-      if (kept != null) {
-        send(kept, true, first, urls);
-      } else {
-        dial(urls);
-      }
-      if (timeoutNanos > 0) {
-        var timer =
-            dialer.nextLoop().schedule(() -> expire(first), timeoutNanos, TimeUnit.NANOSECONDS);
-        result.whenComplete((_, _) -> timer.cancel(false));
-      }
+    CompletableFuture<Response> submit() {
+      queues.loop.execute(this::enqueue);
       return result;
     }
 
-    private void expire(URI url) {
-      expired.complete(null);
-      result.completeExceptionally(new TimeoutException(method + " " + url + path + " timed out"));
-    }
-
-    private void dial(List<URI> urls) {
-      CompletableFuture<Channel> dialed =
-          dialer.dial(
-              urls,
-              dialer.nextLoop(),
-              timeoutNanos > 0 ? timeoutNanos : Long.MAX_VALUE,
-              channel -> connected(channel, urls));
-      dialed.whenComplete(
-          (_, failure) -> {
-            if (failure != null && !expired.isDone()) {
-              result.completeExceptionally(failure);
-            }
-          });
-      expired.thenRun(() -> dialed.cancel(false));
-    }
-
-    private void connected(Channel channel, List<URI> urls) {
-      URI url = Dialer.urlOf(channel);
-      urls.subList(0, urls.indexOf(url)).forEach(order::failed);
-      ClientConnection connection =
-          new ClientConnection(used -> giveBack(url, used), closed -> forget(url, closed));
-      connection.setUp(channel);
-      SslHandler tls = channel.pipeline().get(SslHandler.class);
-      if (tls == null) {
-        send(connection, false, url, urls);
-      } else {
-        sendAfter(tls.handshakeFuture(), connection, url, urls);
+    private void enqueue() {
+      if (timeoutNanos > 0) {
+        timer = queues.loop.schedule(this::expire, timeoutNanos, TimeUnit.NANOSECONDS);
       }
+      result.whenComplete((_, _) -> leave());
+      queues.add(this);
+    }
+
+    private void leave() {
+      if (timer != null) {
+        timer.cancel(false);
+      }
+      queues.remove(this);
+    }
+
+    @Override
+    public CallQueues.Kind kind() {
+      return kind;
+    }
+
+    @Override
+    public boolean sendOnIdleConnection() {
+      ClientConnection kept = idle.take(kind.url());
+      if (kept != null) {
+        send(kept, true, kind.url(), urls);
+      }
+      return kept != null;
+    }
+
+    @Override
+    public CompletableFuture<?> dial() {
+      return dial(urls, () -> !started && !expired.isDone());
+    }
+
+    private void expire() {
+      expired.complete(null);
+      result.completeExceptionally(
+          new TimeoutException(method + " " + kind.url() + path + " timed out"));
     }
 
     /// A handshake outlives the call's timeout and serves the next call. Otherwise members that are
     /// short of CPU would spend it on handshakes that never finish.
-    private void sendAfter(
-        Future<Channel> handshake, ClientConnection connection, URI url, List<URI> urls) {
+    ///
+    /// @param wanted whether the call still needs the connection
+    /// @return completes when the handshake is over, or the attempt has failed
+    private CompletableFuture<?> dial(List<URI> at, BooleanSupplier wanted) {
+      CompletableFuture<Void> over = new CompletableFuture<>();
+      CompletableFuture<Channel> dialed =
+          dialer.dial(
+              at,
+              queues.loop,
+              timeoutNanos > 0 ? timeoutNanos : Long.MAX_VALUE,
+              channel -> connected(channel, at, wanted, over));
+      dialed.whenComplete(
+          (_, failure) -> {
+            if (failure != null) {
+              if (wanted.getAsBoolean()) {
+                result.completeExceptionally(failure);
+              }
+              over.complete(null);
+            }
+          });
+      return over;
+    }
+
+    private void connected(
+        Channel channel, List<URI> at, BooleanSupplier wanted, CompletableFuture<Void> over) {
+      URI url = Dialer.urlOf(channel);
+      at.subList(0, at.indexOf(url)).forEach(order::failed);
+      ClientConnection connection = new ClientConnection(closed -> idle.remove(url, closed));
+      connection.setUp(channel);
+      SslHandler tls = channel.pipeline().get(SslHandler.class);
+      Future<?> handshake = tls == null ? channel.newSucceededFuture() : tls.handshakeFuture();
       expired.thenRun(
           () -> {
             if (!handshake.isDone()) {
@@ -256,52 +258,78 @@ public final class PeerClient {
           });
       handshake.addListener(
           done -> {
-            if (!done.isSuccess()) {
-              if (!expired.isDone()) {
-                retry(url, false, urls, done.cause());
+            if (!wanted.getAsBoolean()) {
+              if (done.isSuccess()) {
+                keep(url, connection);
               }
-            } else if (expired.isDone()) {
-              connection.becomeIdle();
+            } else if (done.isSuccess()) {
+              send(connection, false, url, at);
             } else {
-              send(connection, false, url, urls);
+              retry(url, false, at, done.cause());
             }
+            over.complete(null);
           });
     }
 
-    private void send(ClientConnection connection, boolean kept, URI url, List<URI> urls) {
-      CompletableFuture<Response> sent = connection.send(request(url), maxResponseBytes);
+    private void keep(URI url, ClientConnection connection) {
+      idle.add(url, connection);
+      queues.dispatch();
+    }
+
+    private void start() {
+      if (!started) {
+        started = true;
+        waitedNanos = timer == null ? 0 : timeoutNanos - timer.getDelay(TimeUnit.NANOSECONDS);
+        queues.sent(this);
+      }
+    }
+
+    private void send(ClientConnection connection, boolean kept, URI url, List<URI> at) {
+      start();
+      CompletableFuture<Response> sent;
+      try {
+        sent = connection.send(request(url), maxResponseBytes);
+      } catch (IllegalArgumentException badHeader) {
+        keep(url, connection);
+        result.completeExceptionally(badHeader);
+        return;
+      }
       expired.thenRun(
           () -> {
             if (!sent.isDone()) {
               order.failed(url);
-              connection.close();
+              // The peer gets the whole timeout. Otherwise a backlog would close every connection.
+              var closing = connection.after(waitedNanos, connection::close);
+              sent.whenComplete((_, _) -> closing.cancel(false));
             }
           });
       sent.whenComplete(
           (response, failure) -> {
             if (failure == null) {
+              keep(url, connection);
               if (response.status() >= 500) {
                 order.failed(url); // A proxy may have responded for a URL that is dead.
               }
               result.complete(response);
             } else if (!expired.isDone()) {
-              retry(url, kept, urls, failure);
+              retry(url, kept, at, failure);
             }
           });
     }
 
-    private void retry(URI broken, boolean kept, List<URI> urls, Throwable failure) {
+    private void retry(URI broken, boolean kept, List<URI> at, Throwable failure) {
+      start();
       boolean mayResend = isRepeatable() || failure instanceof ClientConnection.NotSent;
       if (mayResend && kept) {
-        dial(urls);
+        var _ = dial(at, () -> !expired.isDone());
         return;
       }
       order.failed(broken);
-      List<URI> others = urls.stream().filter(url -> !url.equals(broken)).toList();
+      List<URI> others = at.stream().filter(url -> !url.equals(broken)).toList();
       if (!mayResend || others.isEmpty()) {
         result.completeExceptionally(failure);
       } else {
-        dial(others);
+        var _ = dial(others, () -> !expired.isDone());
       }
     }
 

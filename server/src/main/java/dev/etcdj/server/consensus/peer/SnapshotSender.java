@@ -158,7 +158,7 @@ final class SnapshotSender {
     head.headers().set(HttpHeaderNames.CONNECTION, "close");
     context.identity().describe(head.headers());
 
-    ClientConnection connection = new ClientConnection(any -> false, any -> {});
+    ClientConnection connection = new ClientConnection(any -> {});
     ChannelOutputStream.Gate gate = new ChannelOutputStream.Gate();
     Channel channel =
         context

@@ -9,13 +9,15 @@
 /// transfer snapshots.
 ///
 /// Other calls go through [PeerClient], which takes all URLs of a member. `UrlOrder` ranks them,
-/// and [Dialer] connects to the first that accepts. [MemberCalls] encodes etcd-j's own calls.
+/// and [Dialer] connects to the first that accepts. `CallQueues` and `IdleConnections` make the
+/// calls share a few connections. [MemberCalls] encodes etcd-j's own calls.
 ///
 /// | thread | does | may block on |
 /// |---|---|---|
 /// | raft-loop | queues messages, and flushes once per batch | nothing |
 /// | event loops | encode, write, read, decode, call `PeerEvents` | nothing |
 /// | one per transfer | copies the contents of a snapshot | the disk, the peer |
+/// | peer-handshake | computes TLS handshakes | nothing |
 /// | peer-resolve, one per name | resolves a host name | the name server |
 ///
 /// None of these is a virtual thread. A virtual thread that waits for class initialization holds

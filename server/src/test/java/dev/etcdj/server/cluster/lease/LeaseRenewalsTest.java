@@ -1,5 +1,6 @@
 package dev.etcdj.server.cluster.lease;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -455,7 +456,7 @@ class LeaseRenewalsTest {
     for (int id = 1; id <= 1_000; id++) {
       keepAlive(id);
     }
-    passMillis(1);
+    assertArrayEquals(LeaseMessages.keepAliveRequest(1), open.getFirst().body());
     for (int left = 1_000; left > 0; left--) {
       assertEquals(Math.min(left, RemoteLeader.Route.ETCD.maxInFlight), open.size());
       open.removeFirst().answer().done(200, LeaseMessages.keepAliveResponse(1, 30));

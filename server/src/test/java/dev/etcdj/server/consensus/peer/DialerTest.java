@@ -129,8 +129,8 @@ class DialerTest {
 
   @Test
   void aConnectionIsKeptUntilTheNextProbeButNotUntilThePeerClosesIt() {
-    assertTrue(Prober.INTERVAL_NANOS < PeerClient.MAX_IDLE_NANOS);
-    assertTrue(PeerClient.MAX_IDLE_NANOS < TimeUnit.SECONDS.toNanos(5), "LIM-44");
+    assertTrue(Prober.INTERVAL_NANOS < IdleConnections.PROBE_AFTER_NANOS);
+    assertTrue(IdleConnections.PROBE_AFTER_NANOS < TimeUnit.SECONDS.toNanos(5), "LIM-44");
   }
 
   @Test

@@ -1,0 +1,143 @@
+package dev.etcdj.server.consensus.peer;
+
+import io.netty.channel.EventLoop;
+import java.net.URI;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/// Makes a burst of calls share a few connections. Each call in flight takes one, and a new one
+/// costs both members a TLS handshake.
+///
+/// Each path at a URL has a queue of its own, so that no kind of call holds up another. A call
+/// takes the first connection that is idle, even if it is dialing another. A queue dials until it
+/// has [#FEW] connections. A distant peer needs more for the same rate, so a lasting backlog adds a
+/// few at a time, up to [#MAX_IN_FLIGHT].
+///
+/// The callers bound the waiting calls, and each leaves at its timeout. All methods run on [#loop].
+final class CallQueues {
+  static final int FEW = 4;
+  static final int MAX_IN_FLIGHT = 64;
+  static final long GROWTH_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  /// The calls that share a queue.
+  record Kind(URI url, String path) {}
+
+  /// What a queue needs of a call.
+  interface Queued {
+    Kind kind();
+
+    /// Sends the request if a connection is idle, and returns whether it did.
+    boolean sendOnIdleConnection();
+
+    /// Opens a connection, and sends the request on it unless that has happened by then.
+    ///
+    /// @return completes when the handshake is over or has failed, which may be after the call
+    CompletableFuture<?> dial();
+  }
+
+  final EventLoop loop;
+  private final Map<Kind, Queue> queues = new HashMap<>();
+  private boolean dispatchDue;
+
+  CallQueues(EventLoop loop) {
+    this.loop = loop;
+  }
+
+  /// Queues a call. [#remove] must follow when it has ended.
+  void add(Queued call) {
+    queues.computeIfAbsent(call.kind(), _ -> new Queue()).waiting.add(call);
+    dispatch();
+  }
+
+  /// Records that a call has got a connection.
+  void sent(Queued call) {
+    Queue queue = queues.get(call.kind());
+    if (queue != null && queue.waiting.remove(call)) {
+      queue.inFlight.add(call);
+    }
+  }
+
+  void remove(Queued call) {
+    Queue queue = queues.get(call.kind());
+    if (queue != null) {
+      queue.waiting.remove(call);
+      queue.inFlight.remove(call);
+    }
+    dispatch();
+  }
+
+  /// Lets waiting calls use what has become free. It runs in a task of its own, because a call can
+  /// end while it is being sent.
+  void dispatch() {
+    if (dispatchDue) {
+      return;
+    }
+    dispatchDue = true;
+    loop.execute(
+        () -> {
+          dispatchDue = false;
+          // A kind with many connections would otherwise take every one that becomes idle.
+          queues.values().stream()
+              .sorted(Comparator.comparingInt(queue -> queue.inFlight.size()))
+              .forEachOrdered(Queue::advance);
+          queues.values().removeIf(Queue::isEmpty);
+        });
+  }
+
+  private final class Queue {
+    final SequencedSet<Queued> waiting = new LinkedHashSet<>();
+    final Set<Queued> inFlight = new HashSet<>();
+
+    /// The calls that have begun a dial which is not over.
+    private final Set<Queued> dialing = new HashSet<>();
+
+    /// The queue dials while it has fewer connections than this.
+    private int target = FEW;
+
+    private boolean growthScheduled;
+
+    boolean isEmpty() {
+      return waiting.isEmpty() && inFlight.isEmpty() && dialing.isEmpty();
+    }
+
+    void advance() {
+      while (!waiting.isEmpty()
+          && inFlight.size() < MAX_IN_FLIGHT
+          && waiting.getFirst().sendOnIdleConnection()) {}
+      for (Queued call : waiting.stream().limit(FEW).toList()) {
+        if (dialing.size() < FEW
+            && inFlight.size() + dialing.size() < target
+            && dialing.add(call)) {
+          var _ = call.dial().whenComplete((_, _) -> dialed(call));
+        }
+      }
+      if (waiting.isEmpty()) {
+        target = FEW;
+      } else if (!growthScheduled) {
+        growthScheduled = true;
+        var _ = loop.schedule(this::grow, GROWTH_NANOS, TimeUnit.NANOSECONDS);
+      }
+    }
+
+    private void dialed(Queued call) {
+      dialing.remove(call);
+      dispatch();
+    }
+
+    /// Slow handshakes show a lack of CPU time, which more of them would make worse.
+    private void grow() {
+      growthScheduled = false;
+      if (dialing.isEmpty()) {
+        target = Math.min(inFlight.size() + FEW, MAX_IN_FLIGHT);
+      }
+      dispatch();
+    }
+  }
+}

@@ -1,0 +1,98 @@
+package dev.etcdj.server.consensus.peer;
+
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.util.concurrent.Future;
+import java.net.URI;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps the connections to each peer URL between calls, up to [CallQueues#MAX_IN_FLIGHT] of them.
+///
+/// A peer closes a connection that is silent for 5 s (LIM-44), and keepalives come in waves that
+/// are further apart. So an idle connection is probed, for about a minute after its last call.
+///
+/// All methods run on the event loop of the connections.
+final class IdleConnections {
+  /// Longer than the [Prober]'s interval, so that its connection needs no other probe.
+  static final long PROBE_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(4_500);
+
+  static final int MAX_PROBES = 13;
+  private static final int MAX_PROBE_RESPONSE_BYTES = 4096;
+
+  private final long probeAfterNanos;
+
+  /// Each connection has the timer of its next probe. The connection of the latest call is last,
+  /// and is taken first, so that a surplus expires.
+  private final Map<URI, SequencedMap<ClientConnection, Future<?>>> byUrl = new HashMap<>();
+
+  IdleConnections(long probeAfterNanos) {
+    this.probeAfterNanos = probeAfterNanos;
+  }
+
+  @Nullable ClientConnection take(URI url) {
+    for (var all = byUrl.get(url); all != null; all = byUrl.get(url)) {
+      ClientConnection latest = all.lastEntry().getKey();
+      remove(url, latest);
+      if (latest.isOpen()) {
+        return latest;
+      }
+    }
+    return null;
+  }
+
+  /// Takes a connection whose call has ended.
+  void add(URI url, ClientConnection connection) {
+    add(url, connection, 0);
+  }
+
+  private void add(URI url, ClientConnection connection, int probes) {
+    var all = byUrl.getOrDefault(url, new LinkedHashMap<>());
+    if (!connection.isOpen() || all.size() >= CallQueues.MAX_IN_FLIGHT) {
+      connection.close();
+      return;
+    }
+    byUrl.put(url, all);
+    Future<?> timer = connection.after(probeAfterNanos, () -> probe(url, connection, probes));
+    var _ = probes == 0 ? all.putLast(connection, timer) : all.putFirst(connection, timer);
+  }
+
+  /// Does nothing if the connection is not idle.
+  void remove(URI url, ClientConnection connection) {
+    var all = byUrl.get(url);
+    if (all == null) {
+      return;
+    }
+    Future<?> timer = all.remove(connection);
+    if (timer != null) {
+      timer.cancel(false);
+    }
+    if (all.isEmpty()) {
+      byUrl.remove(url);
+    }
+  }
+
+  private void probe(URI url, ClientConnection connection, int probes) {
+    remove(url, connection);
+    if (probes == MAX_PROBES) {
+      connection.close();
+      return;
+    }
+    FullHttpRequest request =
+        new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, "/raft/probing");
+    request.headers().set(HttpHeaderNames.HOST, Dialer.hostHeader(url));
+    Future<?> timeout = connection.after(PROBE_AFTER_NANOS, connection::close);
+    var _ =
+        connection
+            .send(request, MAX_PROBE_RESPONSE_BYTES)
+            .thenRun(() -> add(url, connection, probes + 1))
+            .whenComplete((_, _) -> timeout.cancel(false));
+  }
+}

@@ -1,0 +1,139 @@
+package dev.etcdj.server.consensus.peer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.etcdj.server.transport.http.ConnectionCounts;
+import dev.etcdj.server.transport.http.ConnectionLimit;
+import dev.etcdj.server.transport.http.HttpReply;
+import dev.etcdj.server.transport.http.HttpServerHandler;
+import dev.etcdj.server.transport.http.HttpServerOptions;
+import dev.etcdj.server.transport.http.ListenPoint;
+import dev.etcdj.server.transport.http.Listener;
+import dev.etcdj.server.transport.http.Route;
+import dev.etcdj.server.transport.http.Router;
+import io.netty.channel.Channel;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// Guarantee: calls to a member share a few connections, which are kept, and no kind of call holds
+/// up another.
+///
+/// Method: a real HTTP server, which counts its connections and can hold the requests of one path.
+@Timeout(60)
+class PeerClientTest {
+  private final TestMember caller = new TestMember(1);
+  private final List<Channel> accepted = new CopyOnWriteArrayList<>();
+  private final CompletableFuture<HttpReply> release = new CompletableFuture<>();
+  private final Semaphore held = new Semaphore(0);
+  private final AtomicInteger probes = new AtomicInteger();
+  private final Listener server;
+  private PeerClient client = caller.transport.client();
+
+  PeerClientTest() throws IOException {
+    Router router = new Router();
+    CompletableFuture<HttpReply> atOnce = CompletableFuture.completedFuture(HttpReply.empty(200));
+    router.add("POST", "/quick", new Route.Buffered(0, _ -> atOnce));
+    router.add(
+        "POST",
+        "/held",
+        new Route.Buffered(
+            0,
+            _ -> {
+              held.release();
+              return release.copy();
+            }));
+    router.add(
+        "GET",
+        "/raft/probing",
+        new Route.Buffered(
+            0,
+            _ -> {
+              probes.incrementAndGet();
+              return atOnce;
+            }));
+    server =
+        Listener.open(
+            caller.loops,
+            ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))).getFirst(),
+            new ConnectionLimit("peer", 1_000, ConnectionCounts.NONE),
+            ctx -> {
+              accepted.add(ctx.channel());
+              HttpServerHandler.install(ctx, new HttpServerOptions(router, 0));
+            });
+  }
+
+  @AfterEach
+  void close() {
+    server.close();
+    caller.close();
+  }
+
+  private CompletableFuture<PeerClient.Response> post(String path, long timeoutMillis) {
+    URI url = URI.create("http://127.0.0.1:" + ((InetSocketAddress) server.address()).getPort());
+    return client.call(
+        url, "POST", path, new byte[0], "", TimeUnit.MILLISECONDS.toNanos(timeoutMillis), 0);
+  }
+
+  private List<CompletableFuture<PeerClient.Response>> burst(String path, int calls) {
+    return Stream.generate(() -> post(path, 0)).limit(calls).toList();
+  }
+
+  private static void assertServed(List<CompletableFuture<PeerClient.Response>> calls) {
+    calls.forEach(call -> assertEquals(200, call.join().status()));
+  }
+
+  @Test
+  void aBurstOpensAFewConnectionsAndMoreOnlyWhileItLasts() throws Exception {
+    long began = System.nanoTime();
+    var calls = burst("/held", 300);
+    held.acquire(CallQueues.FEW);
+    release.complete(HttpReply.empty(200));
+    assertServed(calls);
+    long steps = 1 + (System.nanoTime() - began) / CallQueues.GROWTH_NANOS;
+    assertTrue(accepted.size() <= steps * CallQueues.FEW, accepted.size() + " connections");
+  }
+
+  @Test
+  void aBacklogGrowsToItsLimitAndHoldsUpNoOtherKind() throws Exception {
+    var calls = burst("/held", 2 * CallQueues.MAX_IN_FLIGHT);
+    held.acquire(CallQueues.MAX_IN_FLIGHT);
+    assertEquals(200, post("/quick", 0).get().status());
+
+    var late = assertThrows(ExecutionException.class, post("/held", 600)::get);
+    assertInstanceOf(TimeoutException.class, late.getCause());
+    assertEquals(0, held.availablePermits());
+
+    release.complete(HttpReply.empty(200));
+    assertServed(calls);
+    assertEquals(CallQueues.MAX_IN_FLIGHT, held.availablePermits(), "the late call was not sent");
+    assertEquals(CallQueues.MAX_IN_FLIGHT + 1, accepted.size());
+  }
+
+  @Test
+  void anIdleConnectionIsProbedAndClosedInTheEnd() throws Exception {
+    client =
+        new PeerClient(
+            caller.transport.context().dialer(),
+            new IdleConnections(TimeUnit.MILLISECONDS.toNanos(10)));
+    assertServed(burst("/quick", 1));
+    accepted.getFirst().closeFuture().sync();
+    assertEquals(IdleConnections.MAX_PROBES, probes.get());
+    assertEquals(1, accepted.size());
+  }
+}
