@@ -1,9 +1,11 @@
 package launch
 
 import (
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -19,6 +21,7 @@ import (
 type CA struct {
 	folder string
 	own    tls.Certificate
+	newKey func() (crypto.Signer, error)
 }
 
 // Certificate serves both a server and a client.
@@ -32,11 +35,20 @@ type Certificate struct {
 const caName = "ca"
 
 // NewCA creates the folder if it is missing.
-func NewCA(folder string) (ca *CA, err error) {
+func NewCA(folder string) (*CA, error) {
+	return newCA(folder, func() (crypto.Signer, error) { return ecdsa.GenerateKey(elliptic.P256(), rand.Reader) })
+}
+
+// NewRSACA is NewCA with kubeadm's kind of key, whose handshakes cost more.
+func NewRSACA(folder string) (*CA, error) {
+	return newCA(folder, func() (crypto.Signer, error) { return rsa.GenerateKey(rand.Reader, 2048) })
+}
+
+func newCA(folder string, newKey func() (crypto.Signer, error)) (ca *CA, err error) {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return nil, err
 	}
-	ca = &CA{folder: folder}
+	ca = &CA{folder: folder, newKey: newKey}
 	ca.own, err = ca.sign(&x509.Certificate{Subject: pkix.Name{CommonName: caName},
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign})
 	return ca, err
@@ -69,7 +81,7 @@ func (ca *CA) certFile(name string) string { return filepath.Join(ca.folder, nam
 func (ca *CA) keyFile(name string) string  { return filepath.Join(ca.folder, name+".key") }
 
 func (ca *CA) sign(template *x509.Certificate) (tls.Certificate, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	key, err := ca.newKey()
 	if err != nil {
 		return tls.Certificate{}, err
 	}
@@ -79,12 +91,12 @@ func (ca *CA) sign(template *x509.Certificate) (tls.Certificate, error) {
 	}
 	// No clock jump of the nemesis leaves this period.
 	template.NotBefore, template.NotAfter = time.Now().AddDate(-2, 0, 0), time.Now().AddDate(2, 0, 0)
-	certDER, certErr := x509.CreateCertificate(rand.Reader, template, signer.Leaf, &key.PublicKey, signer.PrivateKey)
-	keyDER, keyErr := x509.MarshalECPrivateKey(key)
+	certDER, certErr := x509.CreateCertificate(rand.Reader, template, signer.Leaf, key.Public(), signer.PrivateKey)
+	keyDER, keyErr := x509.MarshalPKCS8PrivateKey(key)
 	certFile, keyFile := ca.certFile(template.Subject.CommonName), ca.keyFile(template.Subject.CommonName)
 	if err := errors.Join(certErr, keyErr,
 		os.WriteFile(certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certDER}), 0o600),
-		os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: keyDER}), 0o600)); err != nil {
+		os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}), 0o600)); err != nil {
 		return tls.Certificate{}, err
 	}
 	return tls.LoadX509KeyPair(certFile, keyFile)

@@ -57,14 +57,16 @@ type cluster struct {
 
 func newCluster(o *options, p *programs, logf func(string, ...any)) (*cluster, error) {
 	c := &cluster{options: o, programs: p, logf: logf, exits: map[string]int{}}
-	if o.usesTLS() {
-		var err error
-		if c.ca, err = launch.NewCA(filepath.Join(o.folder, "pki")); err != nil {
-			return nil, err
-		}
-		if c.clientCertificate, err = c.ca.Issue("client", "127.0.0.1"); err != nil {
-			return nil, err
-		}
+	newCA := launch.NewCA
+	if o.comparesHiccups() {
+		newCA = launch.NewRSACA
+	}
+	var err error
+	if c.ca, err = newCA(filepath.Join(o.folder, "pki", o.clusterName)); err != nil {
+		return nil, err
+	}
+	if c.clientCertificate, err = c.ca.Issue("client", "127.0.0.1"); err != nil {
+		return nil, err
 	}
 	c.http = &http.Client{Transport: &http.Transport{TLSClientConfig: c.clientTLS(), DisableKeepAlives: true}}
 	for number := 1; number <= o.members; number++ {
@@ -127,9 +129,7 @@ func (c *cluster) newMember(name string, number int) (*member, error) {
 	if m.address, err = addNamespace(name, number); err != nil {
 		return nil, err
 	}
-	if c.options.usesTLS() {
-		m.certificate, err = c.ca.Issue(name, m.address)
-	}
+	m.certificate, err = c.ca.Issue(name, m.address)
 	if err := errors.Join(err, os.MkdirAll(m.disk, 0o700), m.setClock(0),
 		syscall.Mount("tmpfs", m.disk, "tmpfs", 0, fmt.Sprint("size=", diskBytes))); err != nil {
 		return nil, err
@@ -143,14 +143,14 @@ func (c *cluster) newMember(name string, number int) (*member, error) {
 }
 
 func (c *cluster) clientTLS() *tls.Config {
-	if !c.options.usesTLS() {
+	if !c.options.clientsUseTLS() {
 		return nil
 	}
 	return c.clientCertificate.Client.Clone()
 }
 
-func (c *cluster) scheme() string {
-	if c.options.usesTLS() {
+func (c *cluster) clientScheme() string {
+	if c.options.clientsUseTLS() {
 		return "https://"
 	}
 	return "http://"
@@ -192,7 +192,7 @@ func (c *cluster) initialCluster(m *member) (all []launch.Member) {
 // flags returns the flags of a member, without those of its identity and its certificate. The caller holds m.mu.
 func (c *cluster) flags(m *member) []string {
 	if c.options.comparesHiccups() {
-		// Only the memory limit differs from the defaults.
+		// Beside the certificate, only the memory limit differs from the defaults.
 		if m.realEtcd {
 			return nil
 		}

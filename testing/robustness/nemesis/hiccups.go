@@ -24,6 +24,7 @@ const (
 	shortestAftermath, longestAftermath = 6 * time.Second, 30 * time.Second
 	// mostPrinted limits the findings in a verdict. The log has all.
 	mostPrinted = 12
+	mixedName   = "mixed"
 )
 
 // contestant is one of the clusters on which the hiccups play at the same time. The clusters share no link
@@ -41,6 +42,8 @@ type comparison struct {
 	contestants []*contestant
 	jvms        map[string]*hiccup.JVM
 	plays       hiccup.Plays
+	// mixed has the costs on the cluster in which only the follower runs the build.
+	mixed []hiccup.Costs
 }
 
 func (r *run) compareHiccups(p *programs) {
@@ -79,6 +82,9 @@ func (c *comparison) start(p *programs) error {
 	add("etcd", realEtcd, programs{Server: p.Etcd}, &c.plays.Etcd)
 	add("control", realEtcd, programs{Server: p.Etcd}, &c.plays.Etcd)
 	add("build", o.server, programs{Server: p.Server}, &c.plays.Build)
+	if o.server != realEtcd {
+		add(mixedName, o.server, programs{Server: p.Server, Etcd: p.Etcd}, &c.mixed)
+	}
 	if p.Release != "" {
 		add("release", filepath.Dir(filepath.Dir(p.Release)), programs{Server: p.Release, Release: p.Release}, &c.plays.Release)
 	}
@@ -94,6 +100,12 @@ func (c *comparison) add(o *options, p *programs, costs *[]hiccup.Costs) error {
 	cluster, err := newCluster(o, p, logf)
 	if err != nil {
 		return err
+	}
+	for position, m := range cluster.members {
+		// In the middle of a migration etcd leads, and the build forwards the keepalives to it.
+		if o.clusterName == mixedName && position != hiccup.Follower {
+			m.program, m.realEtcd = p.Etcd, true
+		}
 	}
 	checkout := o.server
 	if checkout == realEtcd {
@@ -132,14 +144,14 @@ func (c *comparison) onAll(f func(int, *contestant) error) error {
 
 // judge repeats the schedule while the build has been worse in every play.
 func (c *comparison) judge(s hiccup.Schedule) error {
-	c.plays = hiccup.Plays{}
+	c.plays, c.mixed = hiccup.Plays{}, nil
 	var worse, deliberate []hiccup.Finding
 	for len(c.plays.Build) == 0 || len(worse) > 0 && len(c.plays.Build) < c.options.plays {
 		c.logf("%v begins", s)
 		if err := c.play(s); err != nil {
 			return fmt.Errorf("%v: %w", s, err)
 		}
-		worse, deliberate = hiccup.Judge(s, c.plays)
+		worse, deliberate = c.findings(s)
 		for _, f := range slices.Concat(worse, deliberate) {
 			c.logf("after play %d of seed %d: %v; %s", len(c.plays.Build), s.Seed, f, cmp.Or(f.Reason, "not deliberate"))
 		}
@@ -161,6 +173,21 @@ func (c *comparison) judge(s hiccup.Schedule) error {
 	}
 	c.report(result)
 	return nil
+}
+
+// findings compares the build with both baselines, and the mixed cluster with etcd.
+func (c *comparison) findings(s hiccup.Schedule) (worse, deliberate []hiccup.Finding) {
+	worse, deliberate = hiccup.Judge(s, c.plays)
+	if len(c.mixed) == 0 {
+		return worse, deliberate
+	}
+	mixedWorse, mixedDeliberate := hiccup.Judge(s, hiccup.Plays{Build: c.mixed, Etcd: c.plays.Etcd})
+	for _, findings := range [][]hiccup.Finding{mixedWorse, mixedDeliberate} {
+		for i := range findings {
+			findings[i].Library = "in the mixed cluster, " + findings[i].Library
+		}
+	}
+	return append(worse, mixedWorse...), append(deliberate, mixedDeliberate...)
 }
 
 func (c *comparison) play(s hiccup.Schedule) error {

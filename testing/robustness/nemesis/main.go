@@ -198,8 +198,8 @@ func (o *options) takeHiccups(flags *flag.FlagSet, seeds string) (err error) {
 
 func (o *options) comparesHiccups() bool { return len(o.hiccups) > 0 }
 
-// usesTLS is false for hiccups, whose twelve members must leave most of a small machine idle.
-func (o *options) usesTLS() bool { return !o.comparesHiccups() }
+// clientsUseTLS is false for hiccups, whose many clients must leave a small machine some idle time. Peers always use TLS.
+func (o *options) clientsUseTLS() bool { return !o.comparesHiccups() }
 
 func isSet(flags *flag.FlagSet, name string) (set bool) {
 	flags.Visit(func(f *flag.Flag) { set = set || f.Name == name })

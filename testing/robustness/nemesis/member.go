@@ -67,8 +67,8 @@ func (p *process) running() bool {
 	}
 }
 
-func (m *member) clientURL() string { return m.cluster.scheme() + m.address + ":2379" }
-func (m *member) peerURL() string   { return m.cluster.scheme() + m.address + ":2380" }
+func (m *member) clientURL() string { return m.cluster.clientScheme() + m.address + ":2379" }
+func (m *member) peerURL() string   { return "https://" + m.address + ":2380" }
 func (m *member) dataDir() string   { return filepath.Join(m.disk, "data") }
 func (m *member) clockFile() string { return filepath.Join(m.folder, "clock") }
 

@@ -13,7 +13,9 @@ import (
 
 const (
 	leaseCount, leaseStreams = 750, 10
-	leaseTTL                 = 30 * time.Second
+	// waveLeases of them are due at the same moment, as those that one program has granted together.
+	waveLeases = 300
+	leaseTTL   = 30 * time.Second
 	// etcd's Go client looks for due leases, and repeats an unanswered keepalive, at this interval.
 	resendInterval = 500 * time.Millisecond
 	// mostSends bounds those repeats on one stream. etcd forwards each by itself, and the backlog of a long
@@ -23,7 +25,7 @@ const (
 
 // Leases are renewed through one member, as by the services of a host, and outlast the plays. Each has a
 // fixed moment in every third of the TTL. With etcd's client, a hiccup would gather the keepalives into
-// waves, and a play would depend on the one before.
+// other waves, and a play would depend on the one before.
 type Leases struct {
 	client pb.LeaseClient
 
@@ -42,7 +44,7 @@ type lease struct {
 func StartLeases(client pb.LeaseClient) *Leases {
 	l, now := &Leases{client: client}, time.Now()
 	for i := range l.all {
-		l.all[i].due = now.Add(leaseTTL / 3 * time.Duration(i) / leaseCount)
+		l.all[i].due = now.Add(leaseTTL / 3 * time.Duration(max(0, i-waveLeases)) / (leaseCount - waveLeases))
 	}
 	for first := range leaseStreams {
 		go func() {
