@@ -3,6 +3,8 @@ package dev.etcdj.server.transport.tls;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
+import java.util.Deque;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 
@@ -18,7 +20,14 @@ final class HandshakeOffload extends ChannelDuplexHandler implements Executor {
       Executors.newSingleThreadExecutor(
           Thread.ofPlatform().name("peer-handshake").daemon().factory());
 
+  /// A handshake that has begun goes before those that have not. Otherwise all of them would time
+  /// out on a member that is short of CPU, and be tried again.
+  private static final Deque<Runnable> WAITING = new ConcurrentLinkedDeque<>();
+
   private final Channel channel;
+
+  // Written by the handshake thread, and read by the event loop.
+  private volatile boolean begun;
 
   // Event loop only.
   private int tasks;
@@ -32,16 +41,23 @@ final class HandshakeOffload extends ChannelDuplexHandler implements Executor {
   @Override
   public void execute(Runnable task) {
     onLoop(() -> tasks++);
-    THREAD.execute(
-        () -> {
-          try {
-            if (channel.isOpen()) {
-              task.run();
-            }
-          } finally {
-            onLoop(this::ended);
-          }
-        });
+    if (begun) {
+      WAITING.addFirst(() -> run(task));
+    } else {
+      WAITING.addLast(() -> run(task));
+    }
+    THREAD.execute(() -> WAITING.removeFirst().run());
+  }
+
+  private void run(Runnable task) {
+    begun = true;
+    try {
+      if (channel.isOpen()) {
+        task.run();
+      }
+    } finally {
+      onLoop(this::ended);
+    }
   }
 
   private void onLoop(Runnable step) {
