@@ -1,5 +1,6 @@
 package dev.etcdj.server.cluster.lease;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -253,7 +254,7 @@ class LeaseRenewalsTest {
       grant(id, 60);
     }
     int before = machine.raft.log.size();
-    machine.advance(30 * Machine.SECOND);
+    machine.advance(40 * Machine.SECOND);
     machine.run();
     assertEquals(before + 1, machine.raft.log.size());
     for (int id = 1; id <= 100; id++) {
@@ -455,7 +456,7 @@ class LeaseRenewalsTest {
     for (int id = 1; id <= 1_000; id++) {
       keepAlive(id);
     }
-    passMillis(1);
+    assertArrayEquals(LeaseMessages.keepAliveRequest(1), open.getFirst().body());
     for (int left = 1_000; left > 0; left--) {
       assertEquals(Math.min(left, RemoteLeader.Route.ETCD.maxInFlight), open.size());
       open.removeFirst().answer().done(200, LeaseMessages.keepAliveResponse(1, 30));
