@@ -250,19 +250,15 @@ final class UtlUndoSource {
   /// operator has named are used.
   ///
   /// @return the last of them
-  private long ignoreDroppedWrites(UtlRoot root, KeyHistories keys, long chosen, long newest)
-      throws IOException {
-    if (backupUrl != null && timeline == 0 && !acceptsOtherCluster) {
-      throw new IOException(
-          "the cluster was restored or recovered after revision %d, which may have dropped that state. Choose a later one, or confirm this one with --timeline and the number above"
-              .formatted(chosen));
-    }
+  private long ignoreDroppedWrites(UtlRoot root, KeyHistories keys, long chosen, long newest) {
+    root.out.print(
+        "The cluster was restored or recovered since. If that went back further, this state has writes that it dropped.\n");
     long named = Math.clamp(throughRevision == null ? chosen : throughRevision, chosen, newest);
     if (named < newest) {
       keys.ignore(named, newest);
       root.out.printf(
-          "The cluster was restored or recovered since, which may have dropped the source's revisions %s to %s. The plan takes no values from them.\n",
-          named + 1, newest);
+          "It may have dropped the source's revisions %s to %s. The plan takes no values from them%s.\n",
+          named + 1, newest, takesLastValues ? ", unless --through-revision includes them" : "");
     }
     return named;
   }

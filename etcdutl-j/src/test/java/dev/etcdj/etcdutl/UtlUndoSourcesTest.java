@@ -165,20 +165,43 @@ class UtlUndoSourcesTest {
     long restored = revision;
     put("/a", "dropped");
     put("/b", "dropped");
+    String source = restore(restored);
+
+    assertHas(
+        undo(0, "/ --last-values --yes " + source + " --revision " + before),
+        "takes no values from them");
+    assertEquals(Map.of("/a", "kept"), stored());
+  }
+
+  @Test
+  void aRestoreThatDroppedNothingNeedsNoOption() throws Exception {
+    start("one", "backup");
+    long before = put("/a", "kept");
+    delete("/a");
+    String source = restore(put("/b", "later"));
+
+    assertHas(undo(0, "/a --yes " + source + " --revision " + before), "was restored or recovered");
+    assertEquals(Map.of("/a", "kept", "/b", "later"), stored());
+  }
+
+  /// Replaces the member by a restored one that continues the backup, and returns the backup's flag.
+  private String restore(long target) throws Exception {
     awaitBackup();
     stop();
     Path data = folder.resolve("restored");
-    String source = "--backup-url=" + folder.resolve("backup");
-    List<String> restore =
-        List.of("backup", "restore", source, "--data-dir=" + data, "--revision=" + restored);
+    String url = folder.resolve("backup").toString();
+    String source = "--backup-url=" + url;
+    List<String> line =
+        List.of("backup", "restore", source, "--data-dir=" + data, "--revision=" + target);
     PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream(), true, UTF_8);
-    assertEquals(0, new Etcdutl(nowhere, nowhere).run(restore));
-    server = EtcdServer.builder().dataDir(data).start();
+    assertEquals(0, new Etcdutl(nowhere, nowhere).run(line));
+    server =
+        EtcdServer.builder().dataDir(data).settings(all -> all.backup(at -> at.url(url))).start();
     client = Client.open(server.endpoint());
-
-    String line = "/ --last-values --other-cluster --yes " + source + " --revision " + before;
-    assertHas(undo(0, line), "takes no values from them");
-    assertEquals(Map.of("/a", "kept"), stored());
+    put("other", "");
+    awaitBackup();
+    delete("other");
+    return source;
   }
 
   /// Returns the flags of a source. A compaction leaves a snapshot or a backup as the only one.
