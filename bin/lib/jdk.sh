@@ -258,11 +258,13 @@ aot_cache_is_current() {
 # `environment_options`. The JVM says on the screen that it has picked them up, and a log that has to
 # be JSON has no room for that. What holds quotes is left to the JVM.
 # Sets $collector to the collector that the user has chosen, such as Serial; it is empty without a choice.
+# Sets $user_options to all of the user's options.
 take_jvm_environment() {
   environment_options=() collector=''
+  user_options="${JDK_JAVA_OPTIONS:-} ${JAVA_TOOL_OPTIONS:-} ${1:-} ${_JAVA_OPTIONS:-}"
   local name value choice='.*(-XX:[+]Use(Serial|Parallel|G1|Z|Shenandoah)GC)'
   # The JVM refuses two collectors, so the user's replaces the launcher's. The argument has further options of the user.
-  if [[ "${JDK_JAVA_OPTIONS:-} ${JAVA_TOOL_OPTIONS:-} ${1:-} ${_JAVA_OPTIONS:-}" =~ $choice ]]; then
+  if [[ $user_options =~ $choice ]]; then
     # shellcheck disable=SC2034 # the launcher reads it
     collector=${BASH_REMATCH[2]}
     environment_options=(-XX:-UseG1GC -XX:-UseSerialGC "${BASH_REMATCH[1]}")
@@ -275,6 +277,20 @@ take_jvm_environment() {
       *) environment_options+=($value); unset "$name" ;;
     esac
   done
+}
+
+# user_sets PATTERN: whether the user's options match it, including those in the files that they name.
+user_sets() {
+  local word file text=$user_options
+  for word in $user_options; do
+    case $word in
+      @*) file=${word#@} ;;
+      -XX:VMOptionsFile=* | -XX:Flags=*) file=${word#*=} ;;
+      *) continue ;;
+    esac
+    if [ -f "$file" ] && [ -r "$file" ]; then text+=" $(sed 's/#.*//' <"$file")"; fi
+  done
+  [[ $text =~ $1 ]]
 }
 
 # use_utf8_locale: exports an LC_ALL whose charset is UTF-8, where the system has such a locale. The JVM

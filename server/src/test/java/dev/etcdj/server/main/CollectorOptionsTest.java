@@ -6,15 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Guarantee: the options that tune one collector never reach another (ADR 2). Method: the real
-/// launcher, in an installation whose `java` prints its arguments.
+/// Guarantee: the options that tune one collector never reach another, and give way to the
+/// operator's (ADR 2). Method: the real launcher, in an installation whose `java` prints its
+/// arguments, and a real JVM that judges them.
 class CollectorOptionsTest {
   private static final String TUNING = "-XX:.*(G1(?!GC)|NewSize|Ratio|Pause|Occupancy|Explicit).*";
 
@@ -33,10 +36,14 @@ class CollectorOptionsTest {
     launcher.environment().keySet().retainAll(List.of("PATH"));
     launcher.environment().put("ETCDJ_START_CACHE", "off");
     launcher.environment().put("JAVA_TOOL_OPTIONS", options);
-    Process process = launcher.redirectErrorStream(true).start();
+    return List.of(run(launcher).strip().split(" "));
+  }
+
+  private static String run(ProcessBuilder program) throws Exception {
+    Process process = program.redirectErrorStream(true).start();
     String printed = new String(process.getInputStream().readAllBytes(), UTF_8);
     assertEquals(0, process.waitFor(), printed);
-    return List.of(printed.strip().split(" "));
+    return printed;
   }
 
   @ParameterizedTest
@@ -53,6 +60,28 @@ class CollectorOptionsTest {
         javaArguments(options, limit).stream()
             .filter(argument -> argument.matches(TUNING))
             .collect(Collectors.joining(" ")));
+  }
+
+  /// An earlier release has accepted each of these.
+  @ParameterizedTest
+  @CsvSource({
+    "-XX:G1NewSizePercent=20, 8GiB, G1NewSizePercent += 20",
+    "-XX:G1NewSizePercent=60, 1GiB, G1NewSizePercent += 60",
+    "@FILE, 8GiB, G1NewSizePercent += 30",
+    "-XX:VMOptionsFile=FILE, 8GiB, G1NewSizePercent += 30",
+    "-XX:GCPauseIntervalMillis=20, 8GiB, GCPauseIntervalMillis += 20",
+    "-XX:MaxHeapFreeRatio=20, 256MiB, MaxHeapFreeRatio += 20",
+    "-XX:+UseSerialGC -Xmaxf0.25, 8GiB, MaxHeapFreeRatio += 25"
+  })
+  void theJvmAcceptsAnOperatorsOptionBesideOurs(String options, String limit, String result)
+      throws Exception {
+    Path file = Files.writeString(root.resolve("options"), "-XX:G1NewSizePercent=30\n");
+    List<String> arguments = javaArguments(options.replace("FILE", file.toString()), limit);
+    List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
+    command.addAll(arguments.subList(0, arguments.indexOf(Main.class.getName())));
+    command.addAll(List.of("-XX:+PrintFlagsFinal", "-version"));
+    String printed = run(new ProcessBuilder(command));
+    assertTrue(Pattern.compile(" " + result + " ").matcher(printed).find(), printed);
   }
 
   @Test
