@@ -24,7 +24,7 @@ bytes() {
 # PREFIX: empty, or for a test a folder that stands for the root of the file system.
 cgroup_limit() {
   local controller=${2:-memory}
-  local prefix=$1 own='' mount=/sys/fs/cgroup file=$controller.max lowest='' controllers path root point value
+  local prefix=$1 own='' mount=/sys/fs/cgroup file=$controller.max lowest='' controllers path root point value name number
   if [ -r "$prefix/proc/self/cgroup" ]; then
     while IFS=: read -r _ controllers path; do
       case ,$controllers, in
@@ -47,6 +47,12 @@ cgroup_limit() {
   while :; do
     value=''
     { read -r value <"$prefix$mount$own/$file"; } 2>/dev/null || true
+    # Version 1 also tells the limit of ancestors that are not mounted, such as a container's pod.
+    if [ "$file" = memory.limit_in_bytes ] && [ -r "$prefix$mount$own/memory.stat" ]; then
+      while read -r name number; do
+        if [ "$name" = hierarchical_memory_limit ]; then value=$number; fi
+      done <"$prefix$mount$own/memory.stat"
+    fi
     case $value in
       '' | *[!0-9]* | ????????????????*) ;; # no limit: "max", or in version 1 a huge number
       *) if [ -z "$lowest" ] || [ "$value" -lt "$lowest" ]; then lowest=$value; fi ;;
