@@ -70,6 +70,8 @@ spec:
           resources:
             requests: {cpu: 500m, memory: 512Mi}
             limits: {memory: 1Gi}
+          # The JVM's heap is sized when it starts.
+          resizePolicy: [{resourceName: memory, restartPolicy: RestartContainer}]
           startupProbe:
             httpGet: {path: /livez, port: client}
             periodSeconds: 2

@@ -82,12 +82,12 @@ storage:
   # Empty: the default class.
   className: ""
 
-# A member sizes its heap and its queues by the memory limit.
+# A member sizes its heap and its queues by the memory limit. To resize a pod's memory in place restarts its member.
 resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 1Gi}
 
-# `required` leaves a pod pending instead of placing it beside another member.
+# `required` leaves a pod pending instead of placing it beside another member. Five members need only three zones.
 spread:
   zones: preferred
   nodes: preferred

@@ -12,6 +12,11 @@ from typing import Any
 
 PATIENCE_SECONDS = int(os.environ.get("CHART_PATIENCE", "180"))
 
+# The gates of 1.34 that are on by default in 1.37, and that change pods, Services or StatefulSets.
+GATES_OF_1_37 = "--feature-gates=" + ",".join(f"{gate}=true" for gate in (
+    "ContainerRestartRules", "DeploymentReplicaSetTerminatingReplicas", "EnvFiles", "HostnameOverride", "ImageVolume",
+    "MaxUnavailableStatefulSet", "PodTopologyLabelsAdmission", "RelaxedServiceNameValidation", "StrictIPCIDRValidation"))
+
 
 class Failure(Exception):
     pass
@@ -115,10 +120,24 @@ class ApiServer:
         with (self.folder.parent / f"{command[0]}.log").open("w") as log:
             self.processes.append(subprocess.Popen(command, stdout=log, stderr=log))
 
-    def start_controllers(self) -> None:
+    def stop(self, program: str) -> list[str]:
+        """Returns the command with which it ran."""
+        (process,) = (process for process in self.processes if process.args[0] == program)
+        self.processes.remove(process)
+        process.kill()
+        process.wait()
+        return list(process.args)
+
+    def restart(self, gates: str) -> None:
+        """The objects stay, as in an upgrade of Kubernetes."""
+        self.stop("kube-controller-manager")
+        self.spawn([*self.stop("kube-apiserver"), gates])
+        self.start_controllers(gates)
+
+    def start_controllers(self, *options: str) -> None:
         wait_for("the API server is ready", lambda: self.raw("/readyz"))
         self.spawn(["kube-controller-manager", f"--kubeconfig={self.folder}/kubeconfig",
-                    "--controllers=statefulset,job,deployment,replicaset", "--leader-elect=false", "--secure-port=0"])
+                    "--controllers=statefulset,job,deployment,replicaset", "--leader-elect=false", "--secure-port=0", *options])
 
     def send(self, method: str, path: str, body: object = None) -> None:
         """Changes an object. One that is gone, or has changed meanwhile, is no failure."""

@@ -15,7 +15,13 @@ spec:
   topologySpreadConstraints:
     - topologyKey: topology.kubernetes.io/zone
       maxSkew: 1
-      whenUnsatisfiable: {{ ternary "DoNotSchedule" "ScheduleAnyway" (eq .Values.spread.zones "required") }}
+      {{- if eq .Values.spread.zones "required" }}
+      whenUnsatisfiable: DoNotSchedule
+      # The skew counts only the zones that exist. With fewer than three, one of them would hold the quorum.
+      minDomains: 3
+      {{- else }}
+      whenUnsatisfiable: ScheduleAnyway
+      {{- end }}
       labelSelector:
         matchLabels: {{- include "etcd-j.selector" . | nindent 10 }}
   affinity:
@@ -36,6 +42,10 @@ spec:
   containers:
     - name: etcd-j
       {{- include "etcd-j.containerSettings" . | nindent 6 }}
+      {{- if semverCompare ">=1.33.0-0" .Capabilities.KubeVersion.Version }}
+      # The JVM's heap is sized when it starts.
+      resizePolicy: [{resourceName: memory, restartPolicy: RestartContainer}]
+      {{- end }}
       command:
         {{- range concat (include "etcd-j.command" . | splitList "\n") .Values.extraArgs }}
         - {{ quote . }}

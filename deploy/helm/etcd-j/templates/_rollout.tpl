@@ -1,6 +1,6 @@
 {{/*
 With podManagementPolicy Parallel, a rolling update replaces the last pod, waits until that one is ready, and goes on to
-the one before it. It does not look at the others. These templates look at them when Helm renders an upgrade.
+the one before it. Before Kubernetes 1.37 it does not look at the others. These templates look at them when Helm renders an upgrade.
 */}}
 
 {{- define "etcd-j.podChecksum" -}}
@@ -9,7 +9,8 @@ the one before it. It does not look at the others. These templates look at them 
 
 {{/*
 The installed StatefulSet as YAML. `down` and `ready` list the pods that are to stay. `isChanged` says that this upgrade
-changes the pods, and `isPending` that an earlier one has not reached them all.
+changes the pods, and `isPending` that an earlier one has not reached them all. `hasDefaults` says that the API server has
+added a field to `rollingUpdate`. Server-side apply cannot remove such a field, and OnDelete forbids it.
 */}}
 {{- define "etcd-j.installed" -}}
 {{- $name := include "etcd-j.name" . }}
@@ -30,6 +31,13 @@ changes the pods, and `isPending` that an earlier one has not reached them all.
     {{- $down = append $down $podName }}
   {{- end }}
 {{- end }}
+{{- $owned := dig "metadata" "managedFields" list $set | toJson }}
+{{- $hasDefaults := false }}
+{{- range $field, $_ := dig "spec" "updateStrategy" "rollingUpdate" dict $set }}
+  {{- $hasDefaults = or $hasDefaults (not (contains (printf "\"f:%s\"" $field) $owned)) }}
+{{- end }}
+exists: {{ not (empty $set) }}
+hasDefaults: {{ and $hasDefaults (contains `"operation":"Apply"` $owned) }}
 replicas: {{ $replicas }}
 ready: {{ toJson $ready }}
 down: {{ toJson $down }}
@@ -55,6 +63,27 @@ isPending: {{ lt (dig "status" "updatedReplicas" 0 $set | int) (dig "status" "re
     {{- else if gt (int .replicas) $wanted }}
       {{- print "surplus members are leaving" }}
     {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/*
+A hold uses OnDelete, under which a deleted pod gets the new values. Where that is forbidden, a partition above all pods
+holds them, and the upgrade takes the defaults over, so that the next one can use OnDelete.
+An older API server drops maxUnavailable. Argo CD would report that as a drift, so it does not get the field.
+*/}}
+{{- define "etcd-j.updateStrategy" -}}
+{{- $installed := include "etcd-j.installed" . | fromYaml }}
+{{- $hold := include "etcd-j.holdReason" . }}
+{{- if and $hold (not $installed.hasDefaults) -}}
+type: OnDelete
+rollingUpdate: null
+{{- else -}}
+type: RollingUpdate
+rollingUpdate:
+  partition: {{ ternary 0 5 (empty $hold) }}
+  {{- if or $installed.exists (semverCompare ">=1.37.0-0" .Capabilities.KubeVersion.Version) }}
+  maxUnavailable: 1
   {{- end }}
 {{- end }}
 {{- end }}

@@ -12,14 +12,7 @@ spec:
   serviceName: {{ include "etcd-j.name" . }}-members
   # A new cluster forms only when all its members run.
   podManagementPolicy: Parallel
-  updateStrategy:
-    {{- if include "etcd-j.holdReason" . }}
-    type: OnDelete
-    rollingUpdate: null
-    {{- else }}
-    type: RollingUpdate
-    rollingUpdate: {partition: 0}
-    {{- end }}
+  updateStrategy: {{- include "etcd-j.updateStrategy" . | nindent 4 }}
   selector:
     matchLabels: {{- include "etcd-j.selector" . | nindent 6 }}
   template: {{- include "etcd-j.memberPod" . | nindent 4 }}

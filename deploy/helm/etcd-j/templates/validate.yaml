@@ -39,11 +39,3 @@
 {{- if include "etcd-j.wouldDeadlock" . }}
   {{- fail (printf "no pod is ready, so Kubernetes would replace the last pod and then wait for it forever. Nothing was changed. Repeat this upgrade with `--set replicas=0`, which stops all pods and keeps their data, and then run `helm upgrade` with `--reuse-values --set replicas=%d`" (int .Values.replicas)) }}
 {{- end }}
-
-{{- /* Server-side apply cannot remove the default `rollingUpdate`, which chart 0.1.0 left to the API server. */}}
-{{- with include "etcd-j.holdReason" . }}
-  {{- $set := lookup "apps/v1" "StatefulSet" $.Release.Namespace (include "etcd-j.name" $) }}
-  {{- if not (dig "metadata" "annotations" "etcd-j/pod-checksum" "" $set) }}
-    {{- fail (printf "to restart the pods could cost the quorum, because %s. Nothing was changed. Upgrade when all pods are ready, and do not lower `replicas` with it" .) }}
-  {{- end }}
-{{- end }}
