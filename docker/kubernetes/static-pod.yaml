@@ -1,5 +1,5 @@
 # The member of a control plane, as kubeadm writes it to /etc/kubernetes/manifests/etcd.yaml, with our image
-# and 192.0.2.10 for the node. What kubeadm has written can stay as it is but for `image:` and the user.
+# and 192.0.2.10 for the node. With kubeadm, use the patch in deploy/kubeadm, which an upgrade keeps.
 apiVersion: v1
 kind: Pod
 metadata:
