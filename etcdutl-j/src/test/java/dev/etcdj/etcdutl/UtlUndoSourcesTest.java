@@ -184,7 +184,8 @@ class UtlUndoSourcesTest {
     assertEquals(Map.of("/a", "kept", "/b", "later"), stored());
   }
 
-  /// Replaces the member by a restored one that continues the backup, and returns the backup's flag.
+  /// Replaces the member by a restored one that continues the backup, and returns the backup's
+  // flag.
   private String restore(long target) throws Exception {
     awaitBackup();
     stop();
