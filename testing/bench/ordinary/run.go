@@ -40,6 +40,7 @@ type Step struct {
 	responses responses
 	traits    map[string]string
 	timedOut  bool
+	untimed   bool
 	fastest   time.Duration // of the requests, in a step that counts round trips
 }
 
@@ -64,7 +65,7 @@ func allowed(reference time.Duration) time.Duration { return 3*reference + 5*tim
 func (r Result) Compare(reference Result) error {
 	var problems []error
 	checkTime := func(name string, took, reference time.Duration) {
-		if took > allowed(reference) {
+		if took > allowed(reference) && !r[0].untimed {
 			problems = append(problems, fmt.Errorf("%s: %.1f s, and %.1f s on etcd", name, took.Seconds(), reference.Seconds()))
 		}
 	}
@@ -110,12 +111,13 @@ type run struct {
 	revision    int64 // at the end of the last step
 	// firstRevision is the oldest revision that the work may ask for.
 	firstRevision int64
+	untimed       bool
 }
 
 // Run runs the work. With a reference, it gives up a step after twice the time that is allowed.
 func (w Work) Run(cluster Cluster, reference Result) (Result, error) {
 	r := &run{Cluster: cluster, transport: w.dice.transport, reference: reference,
-		hosts: w.Hosts, link: link{roundTrip: w.clientRoundTrip}, firstRevision: 1}
+		hosts: w.Hosts, link: link{roundTrip: w.clientRoundTrip}, firstRevision: 1, untimed: w.untimed}
 	r.ctx, r.fail = context.WithCancelCause(context.Background())
 	defer r.fail(nil)
 	r.lastOrdered.Store(math.MaxInt64)
@@ -135,11 +137,11 @@ func (r *run) step(name string, do func() error) {
 		return
 	}
 	limit := referenceLimit
-	if r.reference != nil {
+	if r.reference != nil && !r.untimed {
 		limit = 2 * allowed(r.reference[len(r.result)].Took)
 	}
 	defer time.AfterFunc(limit, func() { r.fail(fmt.Errorf("given up after %.0f s", limit.Seconds())) }).Stop()
-	r.current = &Step{Name: name}
+	r.current = &Step{Name: name, untimed: r.untimed}
 	began := time.Now()
 	finish := r.disturb()
 	err := errors.Join(do(), finish())

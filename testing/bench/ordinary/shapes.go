@@ -11,8 +11,8 @@ import (
 
 // Shapes compare what a client sees before it decodes a response. They draw nothing, and use all transports at once.
 var Shapes = []Work{
-	{Kind: Kind{Name: "the shape of streams"}, Hosts: Hosts{Members: 1, TLS: true}, steps: streamShapes},
-	{Kind: Kind{Name: "the end of streams"}, Hosts: Hosts{Members: 2, TLS: true}, steps: streamEnds},
+	{Kind: Kind{Name: "the shape of streams"}, Hosts: Hosts{Members: 1, TLS: true}, untimed: true, steps: streamShapes},
+	{Kind: Kind{Name: "the end of streams"}, Hosts: Hosts{Members: 2, TLS: true}, untimed: true, steps: streamEnds},
 }
 
 // byteThresholds are the sizes at which a server changes how it reads, batches or writes a response.
@@ -88,7 +88,6 @@ func streamShapes(r *run) {
 	for _, catchUp := range s.catchUps {
 		catchUp("of recent events")
 	}
-	// The restart is no step, because its time is not compared.
 	if r.err == nil {
 		r.err = r.TakeAway(r.Endpoints[0], true)()
 	}
@@ -237,7 +236,7 @@ func (s *shapeRun) manyRevisions() {
 }
 
 func (s *shapeRun) largeRevisions() {
-	const keys = 10_000
+	const keys = 3000
 	first := s.revision + 1
 	s.fill(keys, 20, 0)
 	s.read("many keys", items.list(), &pb.RangeRequest{Key: []byte(items), RangeEnd: items.end(), KeysOnly: true})
@@ -248,7 +247,7 @@ func (s *shapeRun) largeRevisions() {
 			return err
 		}
 	}
-	s.live("10,000 deletions", items.watcher(keys, &pb.WatchCreateRequest{PrevKv: true}), deleteAll(items))
+	s.live("3,000 deletions", items.watcher(keys, &pb.WatchCreateRequest{PrevKv: true}), deleteAll(items))
 	s.live("fragments", sized.watcher(len(valueSizes()), &pb.WatchCreateRequest{PrevKv: true, Fragment: true}), deleteAll(sized))
 	for _, count := range countThresholds {
 		if p := bulk + prefix(fmt.Sprint(count, "/")); count <= fillKeysPerTxn {

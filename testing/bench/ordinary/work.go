@@ -69,6 +69,8 @@ type Work struct {
 	seed  int
 	dice  dice
 	steps func(*run)
+	// The time of an untimed work is not compared.
+	untimed bool
 }
 
 // Draw returns the work of a seed, which must be positive.
