@@ -185,7 +185,7 @@ class UtlUndoSourcesTest {
   }
 
   /// Replaces the member by a restored one that continues the backup, and returns the backup's
-  // flag.
+  /// flag.
   private String restore(long target) throws Exception {
     awaitBackup();
     stop();

@@ -22,7 +22,7 @@ public final class ClusterReader implements AutoCloseable {
 
   /// The IDs of the replicas, by their own word or that of other members, who tell only root. The
   /// member list shows a replica as a learner. Each member's reading adds to it from its own
-  // thread.
+  /// thread.
   private final Set<Long> replicas = ConcurrentHashMap.newKeySet();
 
   /// Creates a reader that ranks no prefixes, and so need not be closed.

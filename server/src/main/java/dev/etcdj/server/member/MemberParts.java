@@ -376,7 +376,6 @@ final class MemberParts {
         nanoClock);
   }
 
-  /// Returns the major and minor cluster version, or an empty string until it is decided.
   private List<Long> replicas(Membership membership) {
     return membership.members().stream()
         .filter(member -> member.learner() && core.health().isReplica(member.id()))
@@ -384,6 +383,7 @@ final class MemberParts {
         .toList();
   }
 
+  /// Returns the major and minor cluster version, or an empty string until it is decided.
   private static String clusterMinor(Membership membership) {
     String version = membership.clusterVersion();
     return version == null ? "" : version.substring(0, version.lastIndexOf('.'));

@@ -84,7 +84,7 @@ final class JsonSender {
 
   /// @param begin sends the head of the response; its argument has to run after each part
   /// @param progress runs after each piece that was measured, and each part that has reached the
-  // socket
+  ///     socket
   JsonSender(CallLoop loop, Function<Runnable, Route.Answer> begin, Runnable progress) {
     this.loop = loop;
     this.begin = begin;

@@ -62,7 +62,7 @@ final class WebSocketExchange extends ChannelInboundHandlerAdapter implements Ro
   private boolean paused;
 
   /// What is missing of the frame that is being sent in parts. No other frame may be sent
-  // meanwhile.
+  /// meanwhile.
   private long frameBytesLeft;
 
   private @Nullable Runnable afterFrame;

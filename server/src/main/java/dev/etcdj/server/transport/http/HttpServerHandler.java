@@ -515,8 +515,7 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
     }
 
     /// Netty makes a chunk of each part, so the bytes of a longer chunk bypass its encoder.
-    // HTTP/1.0
-    /// and HTTP/2 have no chunks.
+    /// HTTP/1.0 and HTTP/2 have no chunks.
     @Override
     public void beginUnit(long bytes) {
       if (knowsChunks && ctx.pipeline().context(HttpServerCodec.class) != null) {

@@ -46,8 +46,7 @@ final class FenceChecks {
 
   /// Whether a write through this process would be acknowledged beside the restored cluster's,
   /// although its site has had the proof. Only the replaced cluster itself may go on, and only
-  // while
-  /// the members without the proof are a majority.
+  /// while the members without the proof are a majority.
   boolean isSecondCluster(PodProcess process) {
     long revision = process.core.machine().state().revision();
     return process.world == watched

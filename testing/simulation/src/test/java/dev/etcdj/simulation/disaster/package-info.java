@@ -2,9 +2,8 @@
 /// StatefulSet. They are the product's classes, on one thread and on disks in memory.
 ///
 /// Read in this order: `DisasterScenario`, `SitesScenario`, `AdviceScenario` and `ScalingScenario`
-// (what happens),
-/// `Operator` and `Procedures`, `Pod` and `PodProcess` (a member), `Share` (an object store),
-/// `ClusterChecks`, `BackupChecks` and `FenceChecks`.
+/// (what happens), `Operator` and `Procedures`, `Pod` and `PodProcess` (a member), `Share` (an
+/// object store), `ClusterChecks`, `BackupChecks` and `FenceChecks`.
 ///
 /// The backup's code blocks. A call that takes time therefore runs the rest of the world on top of
 /// its own stack, in `PodProcess.runUntil`, and returns when the calls above it have returned.
