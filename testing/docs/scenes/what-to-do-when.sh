@@ -1,6 +1,8 @@
 # shellcheck shell=bash disable=SC2034  # the page reads the variables
 # The disasters of docs/operating/what-to-do-when.md, and the steps that the page gives in words.
 # Each scene first checks what the commands before it have done.
+# shellcheck source=testing/docs/scenes/waits.sh
+. "${BASH_SOURCE[0]%/*}/waits.sh"
 BACKUP_URL=file://$PWD/backup
 pids=() mode=() seen=0
 
@@ -64,6 +66,7 @@ start_the_first() {
 start_the_learner() {
   member 1 --initial-cluster-state existing --initial-cluster "m0=$(peer 0),m1=$(peer 1)"
   ID=$(etcdctl member list | grep "$(peer 1)" | cut -d, -f1)
+  caught_up "$(client 0)" "$(client 1)"
 }
 
 lose_the_quorum() {
