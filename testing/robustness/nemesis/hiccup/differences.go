@@ -1,6 +1,6 @@
 package hiccup
 
-// difference is a cost that the build may have beyond a baseline's. docs/testing.md lists them too.
+// difference is a cost that the build may have beyond a baseline's. ../README.md lists them too.
 type difference struct {
 	baseline, reason string
 	covers           func(Schedule, Item) bool

@@ -69,13 +69,13 @@ func TestAWaitingWatchIsExcusedOnlyAgainstTheReleaseAndInADiskStall(t *testing.T
 }
 
 func TestTheManualGivesTheReasonOfEachDifference(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/testing.md")
+	page, err := os.ReadFile("../README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, d := range differences {
 		if !strings.Contains(string(page), d.reason) {
-			t.Errorf("docs/testing.md lacks %q", d.reason)
+			t.Errorf("README.md lacks %q", d.reason)
 		}
 	}
 }

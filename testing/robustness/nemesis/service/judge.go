@@ -34,7 +34,7 @@ type promise struct {
 	limit     time.Duration
 }
 
-// The members' election timeout is 1 s. docs/testing.md has the waits that etcd needs.
+// The members' election timeout is 1 s. ../README.md has the waits that etcd needs.
 var (
 	someCalls = &promise{"a healthy quorum serves", BlocksWatches, 8 * time.Second}
 	watches   = &promise{"a watch delivers or ends", BlocksCalls, 12 * time.Second}
