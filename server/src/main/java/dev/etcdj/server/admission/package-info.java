@@ -15,6 +15,14 @@
 /// | a peer's loop | hands the backlogs of another member to the window       | nothing      |
 /// | big-reads     | resizes the reservation of a large read                  | the store    |
 ///
+/// `MemoryBudget` has each use's share of the memory. `BackgroundPacer` makes snapshots, hashes,
+/// compaction and defragmentation yield to writes. Four kinds of work do not pause:
+///
+/// - Work that holds up the next compaction, because the store could grow to its quota.
+/// - A `HashKV` that a compaction has restarted, because the next one could restart it again.
+/// - A hash for a corruption check, because the other member waits for only one request timeout.
+/// - The `Hash` RPC, because the file grows while its read transaction is open.
+///
 /// Invariants: a refusal comes before the proposal, so it means that nothing happened; a limiter
 /// calls back only after it has released its lock.
 @NullMarked
