@@ -29,6 +29,7 @@ class EmbeddingGuideTest {
   @Test
   void everySnippetIsRun() throws IOException {
     Snippets.assertRun("docs/embedding.md", getClass());
+    Snippets.assertRun("README.md", getClass());
     Snippets.assertRun("docs/java-projects.md", getClass());
   }
 

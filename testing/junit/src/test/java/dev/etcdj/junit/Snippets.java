@@ -18,7 +18,7 @@ final class Snippets {
 
   static void assertRun(String guide, Class<?> test) throws IOException {
     Path root = Path.of("").toAbsolutePath();
-    while (!Files.exists(root.resolve(guide))) {
+    while (!Files.exists(root.resolve("testing/sample"))) {
       root = root.getParent();
     }
     String source = "testing/junit/src/test/java/" + test.getName().replace('.', '/') + ".java";
