@@ -89,7 +89,8 @@ class CommandsTest {
         arguments -> {
           String help = here(arguments);
           String title = ("etcdctl-j " + String.join(" ", arguments)).replace(" --help", "");
-          sections.put(title, "\n## %s\n\n```text\n%s\n```\n".formatted(title, help.strip()));
+          String shown = title.equals("etcdctl-j") ? help : withoutCommonLines(help);
+          sections.put(title, "\n## %s\n\n```text\n%s\n```\n".formatted(title, shown.strip()));
           return help;
         });
     String page = PAGE_HEAD + String.join("", sections.values());
@@ -105,6 +106,12 @@ class CommandsTest {
     assertEquals("downgrade", CommandTree.find(List.of("do")).words());
     assertEquals("snapshot", CommandTree.find(List.of("s")).words());
     assertEquals("top", CommandTree.find(List.of("top")).words());
+  }
+
+  /// The page shows the hints only for the program itself, and leaves out the flag `--help`.
+  private static String withoutCommonLines(String help) {
+    return help.replaceAll("(?m)^(  -h, --help +help for |Use \"etcdctl ).*\n", "")
+        .replaceAll("(?m)^Flags:\n(?! )", "");
   }
 
   private static List<String> walk(Function<List<String>, String> program) {

@@ -27,6 +27,7 @@ class UtlReferenceTest {
       `bin/etcdutl-j` works on backups and on the data directories of stopped members; only
       `undo` calls a running cluster. It has the
       commands, flags, exit codes and help texts of etcdutl 3.7, and some additional commands.
+      The flags of the first section apply to all commands.
       [divergence.md](divergence.md#the-command-line) lists the differences.
       """;
 
@@ -49,7 +50,16 @@ class UtlReferenceTest {
     PrintStream out = new PrintStream(help, true, UTF_8);
     List<String> arguments = List.of((command + " --help").strip().split(" "));
     assertEquals(0, new Etcdutl(out, out).run(arguments), command);
+    String text = help.toString(UTF_8);
+    String shown = command.isEmpty() ? text : withoutCommonLines(text);
     return "\n## %s\n\n```text\n%s\n```\n"
-        .formatted(("etcdutl-j " + command).strip(), help.toString(UTF_8).strip());
+        .formatted(("etcdutl-j " + command).strip(), shown.strip());
+  }
+
+  /// The page shows the global flags and the hint only for the program itself.
+  private static String withoutCommonLines(String help) {
+    return help.replaceAll("(?m)^Global Flags:\n( .*\n)+", "")
+        .replaceAll("(?m)^(  -h, --help +help for |Use \"etcdutl ).*\n", "")
+        .replaceAll("(?m)^Flags:\n(?! )", "");
   }
 }
