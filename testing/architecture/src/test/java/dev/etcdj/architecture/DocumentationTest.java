@@ -3,8 +3,12 @@ package dev.etcdj.architecture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -29,13 +33,53 @@ class DocumentationTest {
 
   @Test
   void everyLinkLeadsToWhatItNames() throws IOException {
-    List<String> broken = new ArrayList<>();
-    List<Path> pages = new ArrayList<>(pages(DOCS));
-    pages.addAll(List.of(ROOT.resolve("README.md"), ROOT.resolve("CONTRIBUTING.md")));
-    for (Path page : pages) {
-      brokenLinks(page).forEach(link -> broken.add(ROOT.relativize(page) + ": " + link));
+    List<Path> pages = new ArrayList<>();
+    for (String name :
+        List.of(
+            "README.md",
+            "CHANGELOG.md",
+            "CONTRIBUTING.md",
+            "SECURITY.md",
+            "deploy",
+            "docker",
+            "docs",
+            "packaging",
+            "testing")) {
+      pages.addAll(pages(ROOT.resolve(name)));
     }
-    assertEquals(List.of(), broken);
+    assertEquals(List.of(), brokenLinks(ROOT, pages));
+  }
+
+  /// `bin/dist` takes all pages of an archive from `copy_manual`.
+  @Test
+  void theManualOfAReleaseHasNoDeadLink(@TempDir Path release) throws Exception {
+    String script = "set -e; ROOT=$PWD; . packaging/lib/manual.sh; copy_manual \"$0\"";
+    Process copy =
+        new ProcessBuilder("bash", "-c", script, release.toString())
+            .directory(ROOT.toFile())
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(copy.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertEquals(0, copy.waitFor(), output);
+
+    assertEquals(List.of(), brokenLinks(release, pages(release)));
+    assertEquals(pages(DOCS).size(), pages(release.resolve("docs")).size());
+    String linksOnlyToPages = "docs/operating/README.md";
+    assertEquals(
+        Files.readString(ROOT.resolve(linksOnlyToPages)),
+        Files.readString(release.resolve(linksOnlyToPages)));
+  }
+
+  /// A page has the commands that a person types. `testing/docs/documentation` does the waiting.
+  @Test
+  void noCommandWaitsInALoop() throws IOException {
+    Set<String> loops = new TreeSet<>();
+    for (Path page : pages(DOCS)) {
+      for (String block : find("(?s)```sh(.*?)```", Files.readString(page))) {
+        loops.addAll(find("(?m)^ *((?:until|while) .*)", block));
+      }
+    }
+    assertEquals(Set.of(), loops);
   }
 
   /// A folder's README is the index of its pages, and is itself in the index above it.
@@ -73,8 +117,9 @@ class DocumentationTest {
     String name = "(--[a-z][a-z-]+|\\betcdj?_[a-z_]+)";
     Set<String> unknown = new TreeSet<>();
     for (Path page : pages(DOCS.resolve("operating"))) {
-      // Shell blocks also have the flags of other programs.
-      String text = Files.readString(page).replaceAll("(?s)```sh.*?```|_bucket", "");
+      // Shell blocks and Prometheus' command have the flags of other programs.
+      String text =
+          Files.readString(page).replaceAll("(?s)```sh.*?```|`prometheus .*?`|_bucket", "");
       unknown.addAll(find(name, text));
     }
     for (String reference :
@@ -96,6 +141,14 @@ class DocumentationTest {
     assertEquals(
         find("alert: (\\w+)", Files.readString(DOCS.resolve("operating/monitoring/alerts.yaml"))),
         find("(?m)^\\| `(\\w+)`", Files.readString(DOCS.resolve("operating/monitoring.md"))));
+  }
+
+  private static List<String> brokenLinks(Path root, List<Path> pages) throws IOException {
+    List<String> broken = new ArrayList<>();
+    for (Path page : pages) {
+      brokenLinks(page).forEach(link -> broken.add(root.relativize(page) + ": " + link));
+    }
+    return broken;
   }
 
   /// The texts of the links that lead nowhere.
@@ -150,9 +203,27 @@ class DocumentationTest {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
+  /// Leaves out the folders that builds and other tests write to.
   private static List<Path> pages(Path folder) throws IOException {
-    try (Stream<Path> files = Files.walk(folder)) {
-      return files.filter(file -> file.toString().endsWith(".md")).sorted().toList();
-    }
+    Set<Path> pages = new TreeSet<>();
+    Files.walkFileTree(
+        folder,
+        new SimpleFileVisitor<>() {
+          @Override
+          public FileVisitResult preVisitDirectory(Path inner, BasicFileAttributes attributes) {
+            return Stream.of("target", "build", "node_modules").anyMatch(inner::endsWith)
+                ? FileVisitResult.SKIP_SUBTREE
+                : FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+            if (file.toString().endsWith(".md")) {
+              pages.add(file);
+            }
+            return FileVisitResult.CONTINUE;
+          }
+        });
+    return List.copyOf(pages);
   }
 }
