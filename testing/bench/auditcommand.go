@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"flag"
 	"fmt"
@@ -47,10 +49,16 @@ func auditCommand(args []string) error {
 	successor := flags.String("successor", "", "a `file` that by the end has the endpoint of a member that has taken over, and the revision\n"+
 		"that it had received. Only the writes up to that revision are checked then")
 	leaseTTL := flags.Int64("lease-ttl", 10, "of the lease that it keeps alive, in `seconds`")
+	authority := flags.String("cacert", "", "the `file` of the CA that has signed the members' certificates")
+	user := flags.String("user", "", "`name:password` of the clients")
 	flags.Parse(args)
+	config, err := auditConfig(*authority, *user)
+	if err != nil {
+		return err
+	}
 	running, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
-	clients, err := connect(1, strings.Split(*endpoints, ",")...)
+	clients, err := connectAs(config, 1, strings.Split(*endpoints, ",")...)
 	if err != nil {
 		return err
 	}
@@ -78,12 +86,29 @@ func auditCommand(args []string) error {
 	if _, err := fmt.Sscan(string(text), &endpoint, &revision); err != nil {
 		return err
 	}
-	next, err := connect(1, endpoint)
+	next, err := connectAs(config, 1, endpoint)
 	if err != nil {
 		return err
 	}
 	defer next.close()
 	return a.checkWrites(next[0], revision)
+}
+
+func auditConfig(authority, user string) (clientv3.Config, error) {
+	var config clientv3.Config
+	config.Username, config.Password, _ = strings.Cut(user, ":")
+	if authority == "" {
+		return config, nil
+	}
+	pem, err := os.ReadFile(authority)
+	if err != nil {
+		return config, err
+	}
+	config.TLS = &tls.Config{RootCAs: x509.NewCertPool()}
+	if !config.TLS.RootCAs.AppendCertsFromPEM(pem) {
+		return config, fmt.Errorf("%s holds no certificate", authority)
+	}
+	return config, nil
 }
 
 func (a *audit) begin(leaseTTL int64) error {

@@ -24,9 +24,14 @@ type connections []*clientv3.Client
 // connect spreads the connections over the endpoints, and returns when each has served a request. A single
 // client gets all endpoints, and uses them in turns.
 func connect(count int, endpoints ...string) (connections, error) {
+	return connectAs(clientv3.Config{}, count, endpoints...)
+}
+
+// connectAs is connect with the TLS settings and the user of config.
+func connectAs(config clientv3.Config, count int, endpoints ...string) (connections, error) {
 	var all connections
 	for i := range count {
-		config := clientv3.Config{Endpoints: endpoints, Logger: zap.NewNop()}
+		config.Endpoints, config.Logger = endpoints, zap.NewNop()
 		if count > 1 {
 			config.Endpoints = []string{endpoints[i%len(endpoints)]}
 		}
