@@ -12,10 +12,6 @@ var differences = []difference{
 			h := s.Hiccups[0]
 			return s.restarts() && (len(h.Members) > 1 || i.Route == onlyLeader && h.hits(Leader) || i.Route == onlyFollower && h.hits(Follower))
 		}},
-	{Release, "a member keeps its watches and connections through a stall that may pass, as etcd does, because it cannot know whether a client has another member",
-		func(s Schedule, i Item) bool {
-			return s.stallsDisk() && (i.Route == balanced || i.Route == allEndpoints && i.Work == busyWatch)
-		}},
 }
 
 func reasonFor(s Schedule, f Finding) string {

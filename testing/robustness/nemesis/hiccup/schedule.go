@@ -99,10 +99,6 @@ func (h Hiccup) hits(position int) bool { return slices.Contains(h.Members, posi
 
 func (s Schedule) restarts() bool { return slices.Contains(restartKinds, s.Hiccups[0].Kind) }
 
-func (s Schedule) stallsDisk() bool {
-	return slices.ContainsFunc(s.Hiccups, func(h Hiccup) bool { return strings.HasSuffix(h.Kind, "-disk") })
-}
-
 // home is the member on which the streams of a client with a choice begin, so that a hiccup meets them.
 func (s Schedule) home() int { return s.Hiccups[0].Members[0] }
 

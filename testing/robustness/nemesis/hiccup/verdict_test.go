@@ -57,17 +57,6 @@ func TestASlowStartIsExcusedOnlyAgainstEtcdAndForClientsThatNeedTheMember(t *tes
 	}
 }
 
-func TestAWaitingWatchIsExcusedOnlyAgainstTheReleaseAndInADiskStall(t *testing.T) {
-	item := Item{"Go", allEndpoints, busyWatch, timeToNormal}
-	for kind, excused := range map[string]int{"stalled-disk": 1, "pause": 0} {
-		s := Schedule{Hiccups: []Hiccup{{Kind: kind, Members: []int{Follower}}}}
-		worse, deliberate := Judge(s, Plays{playsOf(item, 9), playsOf(item, 1, 1), playsOf(item, 1)})
-		if len(deliberate) != excused || len(worse) != 2-excused || worse[0].Baseline != Etcd {
-			t.Errorf("%s: worse %v, deliberate %v", kind, worse, deliberate)
-		}
-	}
-}
-
 func TestTheManualGivesTheReasonOfEachDifference(t *testing.T) {
 	page, err := os.ReadFile("../README.md")
 	if err != nil {
