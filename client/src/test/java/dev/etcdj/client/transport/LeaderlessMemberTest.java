@@ -114,7 +114,11 @@ class LeaderlessMemberTest {
     try (FaultyServer server = start();
         Client client = Client.open(server.endpoint());
         Watcher watcher =
-            client.watch().start(dev.etcdj.client.watch.WatchRequest.of(KeyRange.all()))) {
+            client
+                .watch()
+                .start(
+                    dev.etcdj.client.watch.WatchRequest.of(KeyRange.all())
+                        .withProgressNotify(true))) {
       assertInstanceOf(dev.etcdj.client.watch.WatchResponse.Progress.class, watcher.take());
     }
   }
