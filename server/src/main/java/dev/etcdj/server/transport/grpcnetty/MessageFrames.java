@@ -3,6 +3,7 @@ package dev.etcdj.server.transport.grpcnetty;
 import dev.etcdj.proto.check.OwnedBy;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.Http2CodecUtil;
@@ -17,7 +18,7 @@ import java.util.Queue;
 
 /// The messages of one HTTP/2 stream that wait for flow control. It cuts them into DATA frames as
 /// etcd does: a message begins a frame, and is split only if it exceeds a frame or the client's
-/// window. Netty would join what waits, and some clients decode one message from each frame.
+/// window is short. Netty would join what waits, and some clients decode one message per frame.
 ///
 /// The sender bounds what waits here, by the promises of its writes.
 @OwnedBy("event-loop")
@@ -84,12 +85,12 @@ final class MessageFrames implements Http2RemoteFlowController.FlowControlled {
     return true;
   }
 
-  /// `allowedBytes` is the stream's share of this flush. A frame that the client has window for may
-  /// go beyond it, because the controller subtracts what was really written.
+  /// `allowedBytes` is the stream's share of this flush. The last frame may go beyond it, because
+  /// the controller subtracts what was really written.
   @Override
   public void write(ChannelHandlerContext ctx, int allowedBytes) {
     int sizeAtShare = Math.max(0, size - allowedBytes);
-    int sizeAtWindow = Math.max(0, size - window());
+    int sizeAtWindow = Math.max(0, size - Math.max(allowedBytes, spareWindow(ctx)));
     while (size > sizeAtShare) {
       writeNext(ctx, size - sizeAtShare, size - sizeAtWindow);
       if (size > sizeAtShare && position.prefixed && position.messageBytesLeft == 0) {
@@ -98,10 +99,18 @@ final class MessageFrames implements Http2RemoteFlowController.FlowControlled {
     }
   }
 
-  private int window() {
+  /// The window that this stream can use whatever its share is. The controller has promised shares
+  /// of the connection's window to the other streams, and would exceed that window to keep them.
+  /// All shares together are at most what the channel buffers.
+  private int spareWindow(ChannelHandlerContext ctx) {
     Http2RemoteFlowController windows = encoder.flowController();
     Http2Connection connection = encoder.connection();
-    return Math.min(windows.windowSize(stream), windows.windowSize(connection.connectionStream()));
+    int promised =
+        connection.numActiveStreams() == 1
+            ? 0
+            : ctx.channel().config().getWriteBufferHighWaterMark() + 1;
+    return Math.min(
+        windows.windowSize(stream), windows.windowSize(connection.connectionStream()) - promised);
   }
 
   /// Gives the next message, or whole frames of it, to Netty's frame writer.
@@ -112,7 +121,7 @@ final class MessageFrames implements Http2RemoteFlowController.FlowControlled {
     long wholeFrames = Math.ceilDiv(share, FRAME_BYTES) * (long) FRAME_BYTES;
     int bytes = (int) Math.min(Math.min(position.messageBytesLeft, wholeFrames), window);
     position.messageBytesLeft -= bytes;
-    ChannelPromise written = ctx.newPromise();
+    ChannelPromise written = newPromise(ctx);
     var _ =
         encoder.frameWriter().writeData(ctx, stream.id(), take(bytes, written), 0, false, written);
   }
@@ -152,9 +161,14 @@ final class MessageFrames implements Http2RemoteFlowController.FlowControlled {
       frames.writeInt(length << 8 | Http2FrameTypes.DATA).writeByte(0).writeInt(stream.id());
       frames.writeBytes(data, length);
     }
-    ChannelPromise written = ctx.newPromise();
+    ChannelPromise written = newPromise(ctx);
     consumed(bytes, written);
     var _ = ctx.write(frames, written);
+  }
+
+  /// After a frame that was lost, the client would take the next bytes for its content.
+  private static ChannelPromise newPromise(ChannelHandlerContext ctx) {
+    return ctx.newPromise().addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
   }
 
   /// Counts bytes that were read from the first write, and drops that write if they were its last.
@@ -172,6 +186,10 @@ final class MessageFrames implements Http2RemoteFlowController.FlowControlled {
     for (Write each = writes.poll(); each != null; each = writes.poll()) {
       each.data.release();
       each.promise.tryFailure(cause);
+    }
+    // The stream is open if a write has thrown. Its client must not wait for the rest.
+    if (stream.state().localSideOpen()) {
+      var _ = ctx.close();
     }
   }
 

@@ -9,14 +9,17 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http2.DefaultHttp2Connection;
 import io.netty.handler.codec.http2.DefaultHttp2ConnectionEncoder;
 import io.netty.handler.codec.http2.DefaultHttp2FrameWriter;
+import io.netty.handler.codec.http2.DefaultHttp2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionEncoder;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.handler.codec.http2.UniformStreamByteDistributor;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -32,7 +35,7 @@ class MessageFramesTest {
 
   private final EmbeddedChannel channel = new EmbeddedChannel(new ChannelOutboundHandlerAdapter());
   private final ChannelHandlerContext context = channel.pipeline().firstContext();
-  private final Http2Connection connection = new DefaultHttp2Connection(true);
+  private final Http2Connection connection = newConnection();
   private final Http2ConnectionEncoder encoder =
       new DefaultHttp2ConnectionEncoder(connection, new DefaultHttp2FrameWriter());
   private final MessageWrites writes = new MessageWrites(encoder);
@@ -42,6 +45,15 @@ class MessageFramesTest {
 
   private final Map<Integer, ByteBuf> received = new HashMap<>();
   private Http2Stream stream;
+
+  /// With the distributor that grpc-java chooses.
+  private static Http2Connection newConnection() {
+    Http2Connection made = new DefaultHttp2Connection(true);
+    var distributor = new UniformStreamByteDistributor(made);
+    distributor.minAllocationChunk(FRAME_BYTES);
+    made.remote().flowController(new DefaultHttp2RemoteFlowController(made, distributor));
+    return made;
+  }
 
   @BeforeEach
   void open() throws Http2Exception {
@@ -101,6 +113,23 @@ class MessageFramesTest {
     assertEquals(0, data.refCnt());
   }
 
+  @Test
+  void aFailedWriteClosesTheConnection() throws Http2Exception {
+    channel
+        .pipeline()
+        .addFirst(
+            new ChannelOutboundHandlerAdapter() {
+              @Override
+              public void write(ChannelHandlerContext ctx, Object bytes, ChannelPromise promise) {
+                ((ByteBuf) bytes).release();
+                promise.setFailure(new OutOfMemoryError("no buffers"));
+              }
+            });
+    write(stream, messages(10, 10));
+    flush();
+    assertFalse(channel.isOpen());
+  }
+
   /// The streams' shares of a flush end anywhere in a message.
   @Test
   void streamsThatShareAConnectionKeepTheirMessagesWhole() throws Http2Exception {
@@ -132,14 +161,24 @@ class MessageFramesTest {
   }
 
   @Test
-  void streamsTogetherStayWithinTheConnectionsWindow() throws Http2Exception {
-    for (int id = 3; id < 23; id += 2) {
-      write(connection.remote().createStream(id, false), messages(9_000, 9_000));
+  void streamsTogetherSendExactlyTheConnectionsWindow() throws Http2Exception {
+    Random random = new Random(1);
+    writes.initialWindowSize(1 << 30);
+    for (int id = 3; id < 9; id += 2) {
+      write(
+          connection.remote().createStream(id, false),
+          messages(random.ints(400, 5, 40_000).toArray()));
     }
-    flush();
-    flush();
-    assertEquals(65_535, received.values().stream().mapToInt(ByteBuf::readableBytes).sum());
-    assertEquals(0, writes.windowSize(connection.connectionStream()));
+    int granted = 65_535;
+    for (int round = 0; round < 100; round++) {
+      for (int flushes = 0; flushes < 10; flushes++) {
+        flush();
+      }
+      assertEquals(granted, received.values().stream().mapToInt(ByteBuf::readableBytes).sum());
+      int more = 1 + random.nextInt(150_000);
+      writes.incrementWindowSize(connection.connectionStream(), more);
+      granted += more;
+    }
   }
 
   /// @param lengths with the prefix
