@@ -22,7 +22,7 @@ import java.util.function.LongSupplier;
 final class RemoteLeader implements LeaseLeader {
   enum Route {
     BATCH(LeaseRoutes.BATCH, LeaseMessages.MAX_BATCH_LEASES, 4),
-    ETCD(LeaseRoutes.KEEP_ALIVE, 1, 64);
+    ETCD(LeaseRoutes.KEEP_ALIVE, 1, 256);
 
     final String path;
     final int maxLeases;

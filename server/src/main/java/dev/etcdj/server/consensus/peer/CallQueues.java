@@ -17,13 +17,13 @@ import java.util.concurrent.TimeUnit;
 ///
 /// Each path at a URL has a queue of its own, so that no kind of call holds up another. A call
 /// takes the first connection that is idle, even if it is dialing another. A queue dials until it
-/// has [#FEW] connections. A distant peer needs more for the same rate, so a lasting backlog adds a
-/// few at a time, up to [#MAX_IN_FLIGHT].
+/// has [#FEW] connections. A distant peer needs more for the same rate, so a lasting backlog adds
+/// more step by step, up to [#MAX_IN_FLIGHT].
 ///
 /// The callers bound the waiting calls, and each leaves at its timeout. All methods run on [#loop].
 final class CallQueues {
   static final int FEW = 4;
-  static final int MAX_IN_FLIGHT = 64;
+  static final int MAX_IN_FLIGHT = 256;
   static final long GROWTH_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /// The calls that share a queue.
@@ -135,7 +135,7 @@ final class CallQueues {
     private void grow() {
       growthScheduled = false;
       if (dialing.isEmpty()) {
-        target = Math.min(inFlight.size() + FEW, MAX_IN_FLIGHT);
+        target = Math.min(inFlight.size() + Math.max(FEW, inFlight.size() / 2), MAX_IN_FLIGHT);
       }
       dispatch();
     }

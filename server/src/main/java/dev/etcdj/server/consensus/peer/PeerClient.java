@@ -199,9 +199,11 @@ public final class PeerClient {
 
     @Override
     public boolean sendOnIdleConnection() {
-      ClientConnection kept = idle.take(kind.url());
+      // The first URL may have failed while this call was waiting.
+      URI best = order.sort(urls).getFirst();
+      ClientConnection kept = idle.take(best);
       if (kept != null) {
-        send(kept, true, kind.url(), urls);
+        send(kept, true, best, urls);
       }
       return kept != null;
     }
