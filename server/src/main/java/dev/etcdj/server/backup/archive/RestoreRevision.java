@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -36,6 +37,10 @@ public final class RestoreRevision {
 
   /// Two are needed, and one more for each other restore that runs at the same time.
   private static final int MAX_ROUNDS = 16;
+
+  /// When the restored cluster has run for this long, a member that was not restored has joined it
+  /// in another way. Its next restore is for a new disaster, and must get the newest state.
+  private static final long OPEN_MILLIS = Duration.ofDays(1).toMillis();
 
   private RestoreRevision() {}
 
@@ -84,7 +89,14 @@ public final class RestoreRevision {
   public static @Nullable RestoreTarget ofMajority(Backup backup, InitialCluster cluster) {
     try {
       Agreement last = cluster.members().size() == 1 ? null : Agreement.read(backup, cluster);
-      return last != null && last.hasMajority ? last.open : null;
+      if (last == null || !last.hasMajority) {
+        return null;
+      }
+      // A raised revision tells the time of its restore.
+      long newestMillis = backup.newest().map(BackupPoint::timeMillis).orElse(0L);
+      return RecoveryRevision.above(0, newestMillis - OPEN_MILLIS) > last.revision
+          ? null
+          : last.open;
     } catch (IOException _) {
       // `choose` meets the same failure, and reports it.
       return null;
