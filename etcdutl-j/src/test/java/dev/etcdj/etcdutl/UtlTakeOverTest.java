@@ -10,15 +10,22 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.etcdj.server.backup.archive.Backup;
+import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.archive.BackupRevisions;
+import dev.etcdj.server.backup.archive.RestoreRevision;
+import dev.etcdj.server.backup.archive.RestoreTarget;
 import dev.etcdj.server.backup.archive.TakeOver;
 import dev.etcdj.server.backup.store.DirectoryStore;
+import dev.etcdj.server.durable.InitialCluster;
+import dev.etcdj.server.membership.Member;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -73,6 +80,34 @@ class UtlTakeOverTest {
 
     restoreOneOfThree("c", "again");
     assertNotEquals(record, TakeOver.read(backup));
+  }
+
+  @Test
+  void aRestoreFollowsAMajorityOnlyForADay() throws IOException {
+    BackupPoint point = backup.newest().orElseThrow();
+    List<Member> members =
+        LongStream.rangeClosed(1, 3)
+            .mapToObj(id -> new Member(id, "m" + id, List.of(), List.of(), false))
+            .toList();
+    for (int hours : List.of(25, 23)) {
+      long then = point.timeMillis() - Duration.ofHours(hours).toMillis();
+      for (long id = 1; id <= 2; id++) {
+        RestoreRevision.choose(backup, new InitialCluster(id, 9, members), point, then, false);
+      }
+      assertEquals(
+          hours < 24 ? RestoreTarget.at(point) : null,
+          RestoreRevision.ofMajority(backup, new InitialCluster(3, 9, members)));
+    }
+  }
+
+  @Test
+  void aRemovedMemberStaysFencedThroughRepeatedSetAsides() throws IOException {
+    String toDir = "--data-dir=" + dataDir;
+    Path snap = Files.createDirectories(dataDir.resolve("member/snap"));
+    Files.writeString(snap.resolve("fence"), "1 removed 0\n");
+    run(0, "set-aside", toDir);
+    run(0, "set-aside", toDir);
+    assertHas("The fence is lifted", run(0, "unfence", toDir));
   }
 
   private String restoreOneOfThree(String name, String dir, String... more) {

@@ -77,7 +77,6 @@ public final class MemberRequests {
   /// @throws OfflineException if the member refuses, or does not answer
   public String setAside(boolean force) throws IOException, OfflineException, StartException {
     files.removeCutOffRestore();
-    files.forgetRemoval();
     if (!Files.isDirectory(dir.snap()) && !files.hasData()) {
       files.setAsideNothing();
       return dir.root()

@@ -19,7 +19,8 @@ public record Advice(Step step, List<String> members, String reason, String reme
     FIX_NETWORK,
     FIX_BACKUP,
     FINISH_RESTORE,
-    /// Add the members to the cluster that has taken over, or lift their fences if it is gone.
+    /// Add the members to the cluster that has gone on without them, or lift their fences if it is
+    /// gone.
     JOIN_OR_UNFENCE,
     /// [OperatorRequest#RECOVER_QUORUM] on the one member.
     RECOVER_QUORUM,

@@ -102,8 +102,8 @@ public final class AutoJoinFiles {
     return files.exists(removal) ? Exclusion.REMOVED : null;
   }
 
-  /// The member serves again, or the operator has said that its former cluster does not matter.
-  public void forgetRemoval() throws IOException {
+  /// The member serves again.
+  void forgetRemoval() throws IOException {
     var _ = take(removal);
   }
 

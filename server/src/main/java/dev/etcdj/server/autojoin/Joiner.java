@@ -165,11 +165,19 @@ final class Joiner {
     if (newest == null && !withData.isEmpty()) {
       pause(adviseWithoutLeader(round, withData));
     } else if (!replaced.isEmpty()) {
-      pause(adviseReplaced(replaced));
+      pause(
+          adviseFenced(
+              replaced,
+              "a restored cluster has taken over from %s, and does not run on the listed members"
+                  .formatted(replaced)));
     } else if (newest != null) {
       join(round, leader, newest);
     } else if (!removed.isEmpty() && peers.self() == JoinPeers.FOUNDER) {
-      pause(adviseRemoved(removed));
+      pause(
+          adviseFenced(
+              removed,
+              "a cluster has removed %s, and may run on members that are not listed"
+                  .formatted(removed)));
     } else if (peers.self() == JoinPeers.FOUNDER) {
       formIfAllEmpty(round, previous);
     } else {
@@ -193,26 +201,14 @@ final class Joiner {
         .toList();
   }
 
-  private Advice adviseReplaced(List<String> members) {
+  /// All listed members are empty also when the cluster has moved to others, as to another site.
+  private Advice adviseFenced(List<String> members, String reason) {
     return new Advice(
         Advice.Step.JOIN_OR_UNFENCE,
         members,
-        "a restored cluster has taken over from %s, and does not run on the listed members"
-            .formatted(members),
+        reason,
         "add this member to that cluster, without --auto-join; only if that cluster is gone for good, run `%s` on %s"
             .formatted(Fence.liftCommand(dir), String.join(", ", members)));
-  }
-
-  /// All listed members are empty also when the cluster has moved to others, as to another site.
-  private Advice adviseRemoved(List<String> members) {
-    return new Advice(
-        Advice.Step.SET_ASIDE,
-        members,
-        "a cluster has removed %s, and may run on members that are not listed".formatted(members),
-        "add this member to that cluster, without --auto-join; only if that cluster is gone for good, run `%s` on %s"
-            .formatted(
-                OperatorRequest.SET_ASIDE.command(dir.root().toString()),
-                String.join(", ", members)));
   }
 
   /// Members with data have responded, but no leader that admits members.

@@ -133,6 +133,7 @@ public final class Fence {
   /// @return why the member was out, or [Kind#LIFTED] if it was not
   public static Kind lift(FileStore files, DataDir dir) throws IOException {
     boolean wasKept = delete(files, keptPath(dir));
+    boolean wasRemoved = delete(files, dir.removed());
     Mark mark;
     try {
       mark = read(files, path(dir));
@@ -141,7 +142,7 @@ public final class Fence {
       return Kind.REPLACED;
     }
     if (mark == null || mark.kind() == Kind.LIFTED) {
-      return wasKept ? Kind.REPLACED : Kind.LIFTED;
+      return wasKept ? Kind.REPLACED : wasRemoved ? Kind.REMOVED : Kind.LIFTED;
     }
     if (mark.kind() == Kind.REPLACED) {
       // The record is still in the backup, and would raise the fence again.

@@ -17,8 +17,8 @@ public final class SecondClusterCheck {
 
   /// For a member without a WAL.
   ///
-  /// @throws StartException if it would bootstrap although its data was set aside: with others, or
-  ///     alone after it was replaced or removed
+  /// @throws StartException if it would bootstrap although it was replaced or removed, or with
+  ///     others although its data was set aside
   public static void requireNothingSetAside(ServerConfig config, FileStore files)
       throws StartException {
     if (config.cluster().state() != ClusterConfig.State.NEW) {
@@ -30,12 +30,12 @@ public final class SecondClusterCheck {
           "this member would form a second cluster: its cluster was replaced. %s. If that cluster is gone for good, run `%s`"
               .formatted(REMEDY, Fence.liftCommand(dir)));
     }
+    if (files.exists(dir.removed())) {
+      throw new StartException(
+          "this member would form a second cluster: a cluster has removed it. %s. For a new, empty cluster, use another --data-dir"
+              .formatted(REMEDY));
+    }
     if (config.cluster().initialMembers().size() == 1) {
-      if (files.exists(dir.removed())) {
-        throw new StartException(
-            "this member would form a second cluster: a cluster has removed it. %s. For a new, empty cluster, use another --data-dir"
-                .formatted(REMEDY));
-      }
       return;
     }
     List<String> names;

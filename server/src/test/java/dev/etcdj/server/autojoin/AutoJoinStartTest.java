@@ -132,9 +132,9 @@ class AutoJoinStartTest {
     files.setAsideRemoved(0xa, 12);
     var plan = start(JoinBackup.NONE);
     assertFalse(plan.isDone());
-    assertEquals(Advice.Step.SET_ASIDE, advice.getLast().step());
+    assertEquals(Advice.Step.JOIN_OR_UNFENCE, advice.getLast().step());
 
-    files.forgetRemoval();
+    assertEquals(Fence.Kind.REMOVED, Fence.lift(disk, DIR));
     runForAMinute();
     assertNotNull(plan.resultNow().cluster());
   }
@@ -143,7 +143,6 @@ class AutoJoinStartTest {
   void aReplacedFounderFormsNoClusterUntilItsFenceIsLifted() throws Exception {
     setAsideWith(new Fence.Mark(Fence.Kind.REPLACED, 12));
     // This is what a second `set-aside` does.
-    files.forgetRemoval();
     files.setAsideNothing();
     var plan = start(JoinBackup.NONE);
     assertFalse(plan.isDone());
@@ -158,7 +157,7 @@ class AutoJoinStartTest {
   void aFounderThatWasRemovedWithoutAutoJoinFormsNoCluster() throws Exception {
     setAsideWith(Fence.Mark.REMOVED);
     assertFalse(start(JoinBackup.NONE).isDone());
-    assertEquals(Advice.Step.SET_ASIDE, advice.getLast().step());
+    assertEquals(Advice.Step.JOIN_OR_UNFENCE, advice.getLast().step());
   }
 
   private void setAsideWith(Fence.Mark proof) throws Exception {

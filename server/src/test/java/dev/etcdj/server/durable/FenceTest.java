@@ -107,6 +107,13 @@ class FenceTest {
     Files.createFile(dir.removed());
     assertThrows(
         StartException.class, () -> SecondClusterCheck.requireNothingSetAside(alone, files));
+    ServerConfig withOthers =
+        ServerConfig.builder()
+            .storage(c -> c.dataDir(dir.root()))
+            .cluster(c -> c.initialMembers("default=http://localhost:2380,b=http://b:2380"))
+            .build();
+    assertThrows(
+        StartException.class, () -> SecondClusterCheck.requireNothingSetAside(withOthers, files));
   }
 
   private void save(Mark proof) throws StartException {

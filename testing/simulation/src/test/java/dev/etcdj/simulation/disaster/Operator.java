@@ -109,11 +109,6 @@ final class Operator {
   }
 
   private void setAside(Pod pod) {
-    try {
-      files(pod).forgetRemoval();
-    } catch (IOException failed) {
-      world.note(failed.getMessage());
-    }
     ask(pod, OperatorRequest.SET_ASIDE, "operator runs set-aside");
   }
 
@@ -187,7 +182,6 @@ final class Operator {
   void stopAndSetAside(Pod pod, String kind) {
     pod.exited();
     try {
-      files(pod).forgetRemoval();
       if (pod.data() == null) {
         files(pod).setAsideNothing();
       } else {
