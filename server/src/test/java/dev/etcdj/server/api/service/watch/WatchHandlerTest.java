@@ -45,6 +45,8 @@ import org.junit.jupiter.api.Test;
 /// and a real hub over a transport and an event loop that the test drives step by step.
 final class WatchHandlerTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("pod");
+  private static final WatchCreateRequest QUIET =
+      WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("quiet")).build();
   private static final int VALUE_BYTES = 1_000;
   private static final int BUFFER_BYTES = 4 << 20;
   private static final long SECOND = 1_000_000_000L;
@@ -546,8 +548,8 @@ final class WatchHandlerTest {
 
   @Test
   void onlyAWatchWithProgressNotifyLearnsItsRevisionBeforeItMoves() {
-    Client client = quietClient(true);
-    Client plain = quietClient(false);
+    Client client = new Client(QUIET.toBuilder().setProgressNotify(true));
+    Client plain = new Client(QUIET.toBuilder());
     writeBacklog();
     fixture.machine.memberChanges().add(List.of("http://other:2380"), false, _ -> {});
     fixture.machine.run();
@@ -563,8 +565,8 @@ final class WatchHandlerTest {
 
   @Test
   void onlyAWatchWithProgressNotifyLearnsItsRevisionBeforeItEndsWithoutALeader() {
-    Client client = quietClient(true);
-    Client plain = quietClient(false);
+    Client client = new Client(QUIET.toBuilder().setProgressNotify(true));
+    Client plain = new Client(QUIET.toBuilder());
     writeBacklog();
     fixture.raft.follow(0, 2);
     for (int check = 0; check < 3; check++) {
@@ -572,13 +574,6 @@ final class WatchHandlerTest {
     }
     assertEquals(List.of("revision " + store.revision(), "etcdserver: no leader"), client.ending);
     assertEquals(List.of("etcdserver: no leader"), plain.ending);
-  }
-
-  private Client quietClient(boolean progressNotify) {
-    return new Client(
-        WatchCreateRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8("quiet"))
-            .setProgressNotify(progressNotify));
   }
 
   /// Takes a sample, and says whether a write of the current revision would stay in the window.
