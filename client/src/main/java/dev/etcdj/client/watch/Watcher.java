@@ -66,6 +66,9 @@ public final class Watcher implements AutoCloseable {
   private final Queue<CompletableFuture<WatchResponse>> waiting = new ArrayDeque<>();
   private long nextRevision;
 
+  /// The revision behind the latest progress notification that the reader did not get.
+  private long resumeRevision;
+
   /// The header with the highest revision so far. It names the history that the reader knows.
   private ResponseHeader newest;
 
@@ -195,7 +198,7 @@ public final class Watcher implements AutoCloseable {
         WatchCreateRequest.newBuilder()
             .setKey(request.range().key())
             .setRangeEnd(request.range().end())
-            .setStartRevision(nextRevision)
+            .setStartRevision(Math.max(nextRevision, resumeRevision))
             .setPrevKv(request.prevKv())
             .setProgressNotify(true)
             .setFragment(true);
@@ -466,7 +469,7 @@ public final class Watcher implements AutoCloseable {
       }
       synchronized (Watcher.this) {
         if (stream == this) {
-          nextRevision = Math.max(nextRevision, header.revision() + 1);
+          resumeRevision = Math.max(resumeRevision, header.revision() + 1);
         }
       }
       request(1);
