@@ -82,7 +82,7 @@ func (c *comparison) start(p *programs) error {
 	add("etcd", realEtcd, programs{Server: p.Etcd}, &c.plays.Etcd)
 	add("control", realEtcd, programs{Server: p.Etcd}, &c.plays.Etcd)
 	add("build", o.server, programs{Server: p.Server}, &c.plays.Build)
-	if o.server != realEtcd {
+	if o.mixed && o.server != realEtcd {
 		add(mixedName, o.server, programs{Server: p.Server, Etcd: p.Etcd}, &c.mixed)
 	}
 	if p.Release != "" {

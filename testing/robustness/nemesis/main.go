@@ -42,6 +42,7 @@ type options struct {
 	// hiccups has the seeds of the comparison of hiccups, which takes the place of the rounds of faults.
 	hiccups []int64
 	plays   int
+	mixed   bool
 	// clusterName begins the names of a cluster's members. clusterNumber counts the clusters of a run, from 0.
 	clusterName   string
 	clusterNumber int
@@ -103,6 +104,7 @@ func parseOptions(arguments []string) (*options, error) {
 	flags.StringVar(&o.folder, "folder", filepath.Join(o.root, "target", "nemesis"), "where each run makes a folder for its logs")
 	flags.BoolVar(&o.keep, "keep", false, "keeps the folder of a run that passed too")
 	hiccups := flags.String("hiccups", "", "compares --server with etcd and --release through the short faults of these `seeds`, such as 1-20 or 3,7")
+	flags.BoolVar(&o.mixed, "mixed", false, "with --hiccups, also plays on a cluster of etcd in which one follower is the build")
 	flags.IntVar(&o.plays, "plays", 5, "with --hiccups, a seed fails if a cost is higher in each of this many plays")
 	if err := flags.Parse(arguments); err != nil {
 		return nil, err
@@ -167,7 +169,7 @@ func parseOptions(arguments []string) (*options, error) {
 }
 
 // hiccupFlags are the flags that apply to --hiccups.
-var hiccupFlags = []string{"hiccups", "plays", "server", "release", "memory-limit", "folder", "keep"}
+var hiccupFlags = []string{"hiccups", "plays", "mixed", "server", "release", "memory-limit", "folder", "keep"}
 
 func (o *options) takeHiccups(flags *flag.FlagSet, seeds string) (err error) {
 	flags.Visit(func(f *flag.Flag) {
