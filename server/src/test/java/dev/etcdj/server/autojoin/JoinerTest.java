@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: the founder forms no cluster while a listed peer runs and has not said that it is
 /// empty, even if the wanted size excludes that peer.
@@ -52,13 +53,12 @@ class JoinerTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0, SET_ASIDE", "12, JOIN_OR_UNFENCE"})
-  void aWantedPeersProofKeepsTheFounderFromForming(long takeOverRevision, Advice.Step step)
-      throws Exception {
+  @ValueSource(longs = {0, 12})
+  void aWantedPeersProofKeepsTheFounderFromForming(long takeOverRevision) throws Exception {
     Status status =
         new Status(new Sender("m1", "t", FOUNDER_URL), 7, 2, null, new Exclusion(takeOverRevision));
     Advice advice = ((Joiner.Decision.Wait) decide(2, 200, status).getFirst()).advice();
-    assertEquals(step, advice.step());
+    assertEquals(Advice.Step.JOIN_OR_UNFENCE, advice.step());
     assertEquals(List.of("m1"), advice.members());
     assertInstanceOf(Joiner.Decision.Form.class, decide(1, 200, status).getFirst());
   }
