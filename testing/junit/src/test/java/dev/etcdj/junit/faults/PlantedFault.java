@@ -22,7 +22,7 @@ enum PlantedFault {
   WATCH_RESUMES_AT_THE_PRESENT(
       "a watch gives each event once",
       "watch/Watcher",
-      ".setStartRevision(nextRevision)",
+      ".setStartRevision(Math.max(nextRevision, resumeRevision))",
       ".setStartRevision(nextRevision == request.startRevision() ? nextRevision : 0)"),
   SLOW_RENEWALS_DROPPED(
       "a renewed lease lives",
