@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 final class Leadership {
   private static final Outcome MALFORMED = new Dropped("malformed configuration change");
 
+  /// The full appends of entries from the disk that may be in flight to one follower.
+  private static final int LOADED_APPENDS = 8;
+
   private final Raft raft;
   private final RaftConfig config;
   private final RaftLog log;
@@ -392,7 +395,7 @@ final class Leadership {
       return sendSnapshot(to);
     }
     List<Entry> entries = List.of();
-    if (to.state() == ProgressState.PROBE || !to.inflights().isFull()) {
+    if (to.state() == ProgressState.PROBE || mayAddEntries(to)) {
       List<Entry> found = log.entries(to.next(), config.limits().maxSizePerMessage());
       if (found == null) {
         return sendSnapshot(to);
@@ -407,6 +410,30 @@ final class Leadership {
     to.sentEntries(entries.size(), payloadBytes(entries));
     to.sentCommit(log.committed());
     return true;
+  }
+
+  /// Entries from the disk have a smaller window. They are read faster than a follower takes them,
+  /// and would wait on the heap.
+  private boolean mayAddEntries(Progress to) {
+    return !to.inflights().isFull()
+        && (log.isInMemory(to.next())
+            || to.inflights().bytes() / LOADED_APPENDS <= config.limits().maxSizePerMessage());
+  }
+
+  void entriesLoaded() {
+    appendsDue = true;
+  }
+
+  /// See [RawNode#firstUnsent].
+  long firstUnsent() {
+    long first = Long.MAX_VALUE;
+    for (int i = 0; i < tracker.size(); i++) {
+      Progress to = tracker.at(i);
+      if (to.id() != id && to.state() == ProgressState.REPLICATE && log.isInMemory(to.next())) {
+        first = Math.min(first, to.next());
+      }
+    }
+    return first;
   }
 
   private long payloadBytes(List<Entry> entries) {

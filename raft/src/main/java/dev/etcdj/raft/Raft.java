@@ -444,11 +444,15 @@ final class Raft {
 
   // Configuration.
 
-  /// Whether the log holds a committed configuration change after `index`.
+  /// Whether the log holds a committed configuration change after `index`. Entries that a start
+  /// has left on disk count as one, until they are applied.
   boolean hasCommittedConfChangeAfter(long index) {
     long next = index + 1;
     long pageBytes = Math.max(1, config.limits().maxCommittedSizePerReady());
     while (next <= log.committed()) {
+      if (!log.isInMemory(next)) {
+        return true;
+      }
       List<Entry> page = log.slice(next, log.committed() + 1, pageBytes);
       if (page == null) {
         throw new RaftInvariantViolation("entry " + next + " is compacted before it was applied");

@@ -161,6 +161,21 @@ public final class RawNode {
     return raft.log.awaitsApply();
   }
 
+  /// Storage has loaded entries that it could not return before.
+  public void entriesLoaded() {
+    Leadership leadership = raft.leadership();
+    if (leadership != null) {
+      leadership.entriesLoaded();
+    }
+  }
+
+  /// The first entry in memory that this leader has yet to send to a follower that keeps up;
+  /// `Long.MAX_VALUE` if there is no such follower.
+  public long firstUnsent() {
+    Leadership leadership = raft.leadership();
+    return leadership == null ? Long.MAX_VALUE : leadership.firstUnsent();
+  }
+
   /// Applies a committed change (RAFT-91); call it before applying later entries. An entry that was
   /// handed out before a snapshot arrived may still be applied until the snapshot is installed, but
   /// not after. Such a change has an effect on what this returns, and none on the node, which has
@@ -395,7 +410,8 @@ public final class RawNode {
         of.next(),
         of.state().toString(),
         of.recentlyActive(),
-        raft.members().isLearner(of.id()));
+        raft.members().isLearner(of.id()),
+        of.silentTicks());
   }
 
   /// The state machine itself, for tests of this package.

@@ -25,9 +25,19 @@ public interface LogReader {
 
   /// Entries `lo` ≤ index < `hi`, cut after `maxBytes` but at least one; null when compacted.
   ///
-  /// Of applied entries, which only a leader reads, it may return fewer, and none while they are
-  /// being loaded. The leader asks again when the follower next responds.
+  /// Of entries that are not [in memory][#isInMemory] it may return fewer, and none while they are
+  /// being loaded. The owner then calls `RawNode.entriesLoaded` when they have arrived.
   @Nullable List<Entry> entries(long lo, long hi, long maxBytes);
+
+  /// Whether the entries from `index` on need no read of a disk. Uncommitted entries never do.
+  default boolean isInMemory(long index) {
+    return true;
+  }
+
+  /// Whether [#entries] would return the entry at `index` now. If not, this begins to load it.
+  default boolean load(long index) {
+    return true;
+  }
 
   /// The term of the entry at `index`, answerable for firstIndex-1 ≤ index ≤ lastIndex.
   Terms term(long index);

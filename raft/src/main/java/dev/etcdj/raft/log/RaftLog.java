@@ -149,6 +149,11 @@ public final class RaftLog {
     return joined;
   }
 
+  /// Whether the entries from `index` on need no read of a disk.
+  public boolean isInMemory(long index) {
+    return storage.isInMemory(index);
+  }
+
   /// Encoded size of `entries` together.
   public static long encodedSize(List<Entry> entries) {
     long bytes = 0;
@@ -262,7 +267,10 @@ public final class RaftLog {
 
   /// Whether [#nextCommitted] would give anything.
   public boolean hasNextCommitted() {
-    return !applyingPaused && unstable.snapshot() == null && applying < maxAppliable();
+    return !applyingPaused
+        && unstable.snapshot() == null
+        && applying < maxAppliable()
+        && storage.load(applying + 1);
   }
 
   /// Committed entries to apply next (RAFT-14..16), within the size limit.

@@ -2,7 +2,7 @@
 ///
 /// Read in this order: `Entry`, `HardState`, `Snapshot`, `LogReader` (values and the contract with
 /// storage), `RaftLog` (the whole as the state machine sees it), `UnstableLog`, `EntryBuffer`;
-/// `MemoryLog` is the reader that members use.
+/// `MemoryLog` is a reader that holds its entries in memory.
 ///
 /// Invariants: applied ≤ applying ≤ committed ≤ lastIndex; a slice that was given out never
 /// changes.

@@ -70,7 +70,7 @@ public final class Progress {
     silentTicks = active ? 0 : silentTicks;
   }
 
-  long silentTicks() {
+  public long silentTicks() {
     return silentTicks;
   }
 
