@@ -13,6 +13,7 @@ import dev.etcdj.wal.record.RecordEncoder;
 import dev.etcdj.wal.record.RunningCrc;
 import dev.etcdj.wal.record.WalMetadata;
 import dev.etcdj.wal.record.WalSnapshot;
+import dev.etcdj.wal.recovery.EntryIndex;
 import dev.etcdj.wal.recovery.LogOpener;
 import dev.etcdj.wal.recovery.ReplayLimits;
 import dev.etcdj.wal.segment.Segment;
@@ -22,7 +23,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -46,9 +46,9 @@ public final class Wal implements AutoCloseable {
   private final RecordEncoder encoder;
   private final SegmentPreparer preparer;
   private final TailSpace space;
-
-  /// Ascending by sequence; the last one is written to. Never empty.
-  private final ArrayDeque<Segment> segments;
+  private final Segments segments;
+  private final EntryIndex index;
+  private final WalReader reader;
 
   /// Offset in the last segment at which the encoder's pending bytes go.
   private long position;
@@ -73,12 +73,15 @@ public final class Wal implements AutoCloseable {
       WalConfig config,
       WalMetadata metadata,
       List<Segment> segments,
+      EntryIndex index,
       RunningCrc crc) {
     this.files = files;
     this.directory = directory;
     this.config = config;
     this.metadata = metadata;
-    this.segments = new ArrayDeque<>(segments);
+    this.segments = new Segments(files, directory, config, segments, index);
+    this.index = index;
+    this.reader = new WalReader(index);
     this.encoder = new RecordEncoder(crc);
     this.preparer = new SegmentPreparer(files, directory, config.segmentBytes());
     this.space = new TailSpace(files, directory, config.segmentBytes(), preparer);
@@ -181,7 +184,8 @@ public final class Wal implements AutoCloseable {
     }
     file.preallocate(config.segmentBytes());
     Segment first = new Segment(FIRST_SEGMENT, dir.resolve(FIRST_SEGMENT.fileName()), file);
-    Wal wal = new Wal(files, dir, config, metadata, List.of(first), new RunningCrc());
+    Wal wal =
+        new Wal(files, dir, config, metadata, List.of(first), new EntryIndex(), new RunningCrc());
     wal.encoder.checksum();
     wal.encoder.metadata(metadata);
     wal.encoder.snapshot(WalSnapshot.NONE);
@@ -227,12 +231,11 @@ public final class Wal implements AutoCloseable {
     return open(files, dir, config, ReplayLimits.all(maxIndex));
   }
 
-  /// Opens the log of a member whose store is at hand. Raft keeps the entries that the store holds
-  /// for followers only, so the oldest of them come without their data as soon as the data of all
-  /// is longer than `dataBytes`: a log of gigabytes is opened with little memory.
+  /// Opens the log of a member whose store is at hand, with little memory. Normal entries come
+  /// without their data if the store holds their effects. So do the oldest committed ones after
+  /// them, as soon as the data of all is longer than `dataBytes`. [#reader] has that data.
   ///
-  /// @param storedIndex last entry whose effects the store holds durably; later entries keep their
-  ///     data in any case
+  /// @param storedIndex last entry whose effects the store holds durably
   /// @throws StorageException on damage other than a torn tail, or when the log is locked
   public static WalRecovery open(
       FileStore files, Path dir, WalConfig config, long storedIndex, long dataBytes) {
@@ -243,7 +246,9 @@ public final class Wal implements AutoCloseable {
       FileStore files, Path dir, WalConfig config, ReplayLimits limits) {
     var opened = LogOpener.open(files, dir, config.segmentBytes(), config.unsafeNoFsync(), limits);
     var found = opened.outcome();
-    Wal wal = new Wal(files, dir, config, found.metadata(), opened.segments(), opened.crc());
+    Wal wal =
+        new Wal(
+            files, dir, config, found.metadata(), opened.segments(), opened.index(), opened.crc());
     wal.position = opened.end();
     wal.state = found.hardState();
     wal.lastIndex = found.lastIndex();
@@ -255,6 +260,7 @@ public final class Wal implements AutoCloseable {
         found.hardState(),
         found.entries(),
         found.emptiedThrough(),
+        opened.compactedIndex(),
         opened.repaired());
   }
 
@@ -282,6 +288,11 @@ public final class Wal implements AutoCloseable {
   /// The agent that keeps the next segment ready. The log also works when no thread runs it.
   public SegmentPreparer preparer() {
     return preparer;
+  }
+
+  /// Reads back what was appended and synced.
+  public WalReader reader() {
+    return reader;
   }
 
   /// Buffers records in the order snapshot, entries, hard state; nothing is promised until
@@ -354,6 +365,7 @@ public final class Wal implements AutoCloseable {
                 + term
                 + " or later belongs");
       }
+      index.add(entry, tail(), position + encoder.pendingBytes(), encoder.crc());
       encoder.entry(entry);
       writeWhenFull();
       expected++;
@@ -475,7 +487,7 @@ public final class Wal implements AutoCloseable {
       SegmentPreparer.Prepared next = preparer.take();
       SegmentName name = new SegmentName(tail().name().sequence() + 1, firstIndex);
       Path path = directory.resolve(name.fileName());
-      segments.addLast(new Segment(name, path, next.file()));
+      segments.add(new Segment(name, path, next.file()));
       position = 0;
       encoder.checksum();
       encoder.metadata(metadata);
@@ -507,32 +519,15 @@ public final class Wal implements AutoCloseable {
   /// entries that follow the newest durable snapshot record, so a higher `index` is taken for the
   /// index of that record.
   public void releaseTo(long index) {
-    checkUsable();
-    long bound = Math.min(index, durableSnapshotIndex);
-    long neededFrom = segments.getFirst().name().sequence();
-    for (Segment segment : segments) {
-      if (segment.name().firstIndex() < bound) {
-        neededFrom = segment.name().sequence();
-      }
-    }
-    while (config.maxSegments() > 0
-        && segments.size() > config.maxSegments()
-        && segments.getFirst().name().sequence() < neededFrom) {
-      delete(segments.removeFirst());
+    while (releaseOne(index, Retention.NONE)) {
+      // Each call deletes one segment.
     }
   }
 
-  /// Each deletion is durable before the next one begins, because a crash must not leave a gap in
-  /// the sequence.
-  private void delete(Segment released) {
-    try {
-      released.file().close();
-      files.delete(released.path());
-      syncNames(directory);
-    } catch (IOException failure) {
-      throw new StorageException(
-          released.path(), -1, "cannot be deleted: " + failure.getMessage(), failure);
-    }
+  /// As [#releaseTo], but deletes one segment at most, and returns whether it did.
+  boolean releaseOne(long index, Retention retention) {
+    checkUsable();
+    return segments.deleteOldest(Math.min(index, durableSnapshotIndex), retention);
   }
 
   /// Closes the log and deletes it: for one from which nothing was ever promised.
@@ -569,26 +564,21 @@ public final class Wal implements AutoCloseable {
   }
 
   private void closeFiles() {
-    IOException first = null;
     try {
-      preparer.close();
-    } catch (IOException failure) {
-      first = failure;
-    }
-    for (Segment segment : segments) {
       try {
-        segment.file().close();
-      } catch (IOException failure) {
-        first = failure;
+        preparer.close();
+      } finally {
+        segments.close();
       }
-    }
-    if (first != null && broken == null) {
-      throw new StorageException(directory, -1, "cannot be closed", first);
+    } catch (IOException failure) {
+      if (broken == null) {
+        throw new StorageException(directory, -1, "cannot be closed", failure);
+      }
     }
   }
 
   private Segment tail() {
-    return segments.getLast();
+    return segments.last();
   }
 
   private void checkUsable() {

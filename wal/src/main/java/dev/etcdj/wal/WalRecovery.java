@@ -11,6 +11,8 @@ import java.util.List;
 /// @param snapshot where reading began
 /// @param entries all entries above `snapshot.index()`, contiguous
 /// @param emptiedThrough normal entries up to this index came without their data, 0 for none
+/// @param compactedIndex the entries above it may be sent to a follower, and [WalReader] has them.
+///     It is the snapshot's index, or a lower one whose term the reader knows
 /// @param repaired whether a torn tail, or a snapshot that was not finished, was cut off a segment
 ///     that is still there, now or at an earlier start
 public record WalRecovery(
@@ -20,4 +22,5 @@ public record WalRecovery(
     HardState hardState,
     List<Entry> entries,
     long emptiedThrough,
+    long compactedIndex,
     boolean repaired) {}

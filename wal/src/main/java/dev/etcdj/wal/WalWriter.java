@@ -10,9 +10,9 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// Group commit: merges whatever appends are queued into one write and one fdatasync.
 ///
-/// An agent: any thread may call `submit`, `flush` and `release`; [#doWork] belongs to the thread
-/// `wal-sync`, or to a thread that does its work while it sleeps. After a failure the writer
-/// accepts nothing, and it has called `onFailure` once.
+/// An agent: any thread may call `submit`, `flush`, `release` and `retain`; [#doWork] belongs to
+/// the thread `wal-sync`, or to a thread that does its work while it sleeps. After a failure the
+/// writer accepts nothing, and it has called `onFailure` once.
 ///
 /// A full disk is no failure: the appends stay queued, and each [#flush] tries them again.
 ///
@@ -33,6 +33,12 @@ public final class WalWriter implements AutoCloseable {
 
   /// Highest index to release up to. Written by the raft loop, read by the writer's thread.
   private final AtomicLong releaseIndex = new AtomicLong();
+
+  /// What a follower needs. Written by the raft loop, read by the writer's thread.
+  private volatile Retention retention = Retention.NONE;
+
+  /// Whether `retention` was set since the writer's thread last applied it.
+  private final AtomicBoolean retentionDue = new AtomicBoolean();
 
   /// Set once, by the writer's thread or by [#close]; read by every thread that submits.
   private final AtomicBoolean stopped = new AtomicBoolean();
@@ -111,6 +117,13 @@ public final class WalWriter implements AutoCloseable {
     wake.run();
   }
 
+  /// Sets which released segments stay for followers. Each call checks the free disk space again.
+  public void retain(Retention needed) {
+    retention = needed;
+    retentionDue.set(true);
+    wake.run();
+  }
+
   /// Takes what is queued, writes it, syncs once if any of it must be synced, and calls `done` of
   /// each append.
   ///
@@ -132,9 +145,13 @@ public final class WalWriter implements AutoCloseable {
       boolean any = writeRound();
       // Under steady load the queue is never empty, so nothing here may wait for that.
       long release = Math.min(releaseIndex.get(), wal.durableSnapshotIndex());
-      if (release > releasedIndex) {
-        wal.releaseTo(release);
+      if (release > releasedIndex || retentionDue.get()) {
         releasedIndex = release;
+        retentionDue.set(false);
+        // One segment in each turn, so that no append waits for many deletions.
+        if (wal.releaseOne(release, retention)) {
+          retentionDue.set(true);
+        }
         return true;
       }
       return any;

@@ -100,10 +100,9 @@ class WalTest {
     assertEquals(List.of(entry(1, 1, 10), entry(2, 2, 20), entry(2, 3, 5)), found.entries());
   }
 
-  /// A log of large entries must be readable with little memory, and the member must get whatever
-  /// its store does not hold.
+  /// A log of large entries must be readable with little memory. Raft needs the uncommitted ones.
   @Test
-  void whatTheStoreHoldsComesWithoutDataWhenItIsMuch() {
+  void storedEntriesAndExcessCommittedOnesComeWithoutData() {
     try (Wal wal = Wal.create(files, dir(), METADATA, SMALL)) {
       for (long index = 1; index <= 20; index++) {
         wal.append(
@@ -113,10 +112,11 @@ class WalTest {
       wal.append(null, List.of(entry(2, 18, 1_000)), new HardState(2, 2, 17));
       wal.sync();
     }
-    assertEquals(0, emptied(18, 20_000));
+    assertEquals(0, emptied(0, 20_000));
+    assertEquals(10, emptied(10, 20_000));
     // The replaced ones counted while they were the end.
-    assertEquals(15, emptied(18, 5_000));
-    assertEquals(10, emptied(10, 5_000));
+    assertEquals(15, emptied(10, 5_000));
+    assertEquals(17, emptied(10, 0));
     assertEquals(18, emptied(18, 0));
   }
 

@@ -493,6 +493,9 @@ class WalWriterTest {
             new WalSnapshot(10, 1, members), List.of(), null, WalAppend.Promise.NONE, () -> {}));
     writer.release(23);
     writer.doWork();
+    assertEquals(6, files.list(DIR).size(), "a turn deletes one segment");
+    writer.doWork();
+    writer.doWork();
     // Segments begin at 0, 5, 9, 13, …: the one that holds 9 to 12 is the first that is needed.
     assertEquals("0000000000000002-0000000000000009.wal", files.list(DIR).getFirst());
     files.crash(new Survival.Nothing());

@@ -4,7 +4,7 @@ import dev.etcdj.raft.check.RaftInvariantViolation;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The durable part of the log, held in memory so that raft never waits for a disk (RAFT-5,
+/// The newest durable entries, held in memory so that raft never waits for a disk (RAFT-5,
 /// RAFT-6). This class makes nothing durable: the owner writes a batch to its write-ahead log
 /// first and then adds it to this one.
 ///
@@ -124,18 +124,6 @@ public final class MemoryLog implements LogReader {
     return ENTRY_OVERHEAD_BYTES + entry.data().length();
   }
 
-  /// Index through which entries would have to go for the rest to take at most `maxBytes`; below
-  /// `firstIndex` when none have to.
-  public long excessThrough(long maxBytes) {
-    long left = bytes;
-    long index = entries.first();
-    while (left > maxBytes && index < entries.end()) {
-      left -= heapBytesOf(entries.get(index));
-      index++;
-    }
-    return index - 1;
-  }
-
   /// The hard state last set.
   public HardState hardState() {
     return hardState;
@@ -211,8 +199,8 @@ public final class MemoryLog implements LogReader {
     return Change.DONE;
   }
 
-  /// Drops entries up to and including `index`, whose term stays known. The caller must not compact
-  /// above the newest snapshot, because a lagging member could not be brought up to date then.
+  /// Drops entries up to and including `index`, whose term stays known. For a lagging member the
+  /// caller must have these entries elsewhere, or a snapshot that covers them.
   ///
   /// @throws RaftInvariantViolation when `index` lies above the last entry
   public Change compact(long index) {

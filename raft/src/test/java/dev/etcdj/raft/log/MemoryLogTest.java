@@ -82,20 +82,6 @@ class MemoryLogTest {
   }
 
   @Test
-  void whatMustGoForTheRestToFitIsKnown() {
-    MemoryLog log = new MemoryLog();
-    assertEquals(0, log.excessThrough(0));
-    log.append(run(1, 5, 1));
-    // Weights: 65, 66, 67, 68.
-    assertEquals(0, log.excessThrough(266));
-    assertEquals(1, log.excessThrough(265));
-    assertEquals(2, log.excessThrough(135));
-    assertEquals(4, log.excessThrough(0));
-    log.compact(2);
-    assertEquals(2, log.excessThrough(135));
-  }
-
-  @Test
   void termsAreKnownFromTheCompactedIndexOn() {
     MemoryLog log = new MemoryLog();
     log.append(run(1, 6, 3));

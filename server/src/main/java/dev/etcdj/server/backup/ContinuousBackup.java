@@ -21,7 +21,6 @@ import dev.etcdj.server.statemachine.state.ReplicatedState;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -44,6 +43,7 @@ public final class ContinuousBackup implements AutoCloseable {
 
   private static final Duration FLUSH_DEADLINE = Duration.ofSeconds(3);
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long MIN_RECOVERED_BYTES = 8 << 20;
 
   private final Backup backup;
   private final BackupSource member;
@@ -106,7 +106,8 @@ public final class ContinuousBackup implements AutoCloseable {
     ContinuousBackup running = new ContinuousBackup(config, backup, member, memoryBytes, seams);
     running.checked =
         running.uploader.obeyTakeOvers(host.fence(), host.state().membership().clusterId());
-    follow(running.uploader, host.log(), host.applyLoop(), member::revision);
+    long storeBytes = host.state().backend().sizeInUseBytes();
+    follow(running.uploader, host.log(), storeBytes, host.applyLoop(), member::revision);
     var _ = host.timers().every(BackupUploader.TICK_NANOS, running.uploader::tick);
     return running;
   }
@@ -125,16 +126,16 @@ public final class ContinuousBackup implements AutoCloseable {
             new BackupUploader.Seams(nanoClock, seams.wallClock(), seams.random(), tasks));
   }
 
-  /// Gives `uploader` the entries that the WAL holds and the store has applied, and from now on
-  /// those that are applied.
+  /// Gives `uploader` the newest entries that the store has applied, and from now on those that are
+  /// applied. The larger the store, the more of them are worth reading to save a new snapshot.
   public static void follow(
-      BackupUploader uploader, MemberLog log, ApplyLoop applyLoop, LongSupplier revision) {
-    long first = log.memory().firstIndex();
-    List<Entry> applied =
-        first > log.applied()
-            ? null
-            : log.memory().entries(first, log.applied() + 1, Long.MAX_VALUE);
-    for (Entry entry : applied == null ? List.<Entry>of() : applied) {
+      BackupUploader uploader,
+      MemberLog log,
+      long storeBytes,
+      ApplyLoop applyLoop,
+      LongSupplier revision) {
+    long wanted = Math.max(MIN_RECOVERED_BYTES, storeBytes / 8);
+    for (Entry entry : log.readApplied(Math.min(wanted, uploader.maxBufferedBytes()))) {
       uploader.recovered(entry, entry.index() == log.applied() ? revision.getAsLong() : 0);
     }
     applyLoop.onEntry(entry -> uploader.applied(entry, revision.getAsLong()));

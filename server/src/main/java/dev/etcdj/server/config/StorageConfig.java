@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// @param walSegmentBytes size of a file of the log
 /// @param walFiles files of the log that are kept behind what a restart needs, all in all; 0: all
 /// @param snapshotCount applied entries between two raft snapshots
-/// @param snapshotCatchupEntries entries kept in memory for followers that are a little behind
+/// @param snapshotCatchupEntries applied entries that a follower can get instead of a snapshot
 /// @param backendBatchLimit most buffered writes before a commit
 /// @param backendBatchNanos longest wait before buffered writes are committed
 /// @param defragThresholdBytes the store is defragmented at the start if that frees as much; 0:

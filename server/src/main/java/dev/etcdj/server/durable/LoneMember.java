@@ -136,6 +136,7 @@ final class LoneMember {
         state,
         List.copyOf(entries),
         log.emptiedThrough(),
+        log.compactedIndex(),
         log.repaired());
   }
 }

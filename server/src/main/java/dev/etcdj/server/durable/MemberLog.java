@@ -4,6 +4,7 @@ import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
+import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.HardState;
 import dev.etcdj.raft.log.MemoryLog;
 import dev.etcdj.raft.log.Snapshot;
@@ -17,15 +18,19 @@ import java.util.regex.Pattern;
 
 /// The log as raft continues it.
 ///
+/// @param memory has the newest snapshot record of the WAL, and the entries after `applied` as far
+///     as they were loaded
 /// @param applied index up to which the store already holds the effects
-/// @param snapshotIndex index of the newest snapshot mark in the log
+/// @param compactedIndex the WAL holds the entries above it, and may send them to followers
+/// @param appliedChanges the configuration changes after the snapshot record, up to `applied`
 /// @param promised whether a term was ever made durable; without one, nobody was promised anything
 public record MemberLog(
     Wal wal,
     WalMetadata metadata,
     MemoryLog memory,
     long applied,
-    long snapshotIndex,
+    long compactedIndex,
+    List<Entry> appliedChanges,
     boolean promised) {
 
   /// A log that was just made, with what it begins with.
@@ -33,7 +38,7 @@ public record MemberLog(
     MemoryLog memory = new MemoryLog();
     memory.append(entries);
     memory.setHardState(state);
-    return new MemberLog(wal, metadata, memory, 0, 0, !state.isEmpty());
+    return new MemberLog(wal, metadata, memory, 0, 0, List.of(), !state.isEmpty());
   }
 
   /// What to do with a member that has lost a part of its log.
@@ -92,16 +97,27 @@ public record MemberLog(
     if (consistentIndex > 0) {
       memory.setConfState(confState);
     }
-    if (recovery.emptiedThrough() > 0) {
-      // A follower that needs them is sent what the store holds.
-      memory.createSnapshot(consistentIndex, confState, Bytes.EMPTY);
-      memory.compact(recovery.emptiedThrough());
-    }
+    memory.compact(Math.max(consistentIndex, recovery.emptiedThrough()));
+    List<Entry> changes =
+        recovery.entries().stream()
+            .filter(entry -> entry.type() != EntryType.NORMAL && entry.index() <= consistentIndex)
+            .toList();
     HardState hard = recovery.hardState();
     memory.setHardState(
         new HardState(hard.term(), hard.vote(), Math.max(hard.commit(), consistentIndex)));
     boolean promised = !hard.isEmpty() || consistentIndex > 0;
+    long compacted = recovery.compactedIndex();
     return new MemberLog(
-        recovery.wal(), recovery.metadata(), memory, consistentIndex, mark.index(), promised);
+        recovery.wal(), recovery.metadata(), memory, consistentIndex, compacted, changes, promised);
+  }
+
+  /// Reads the newest applied entries after the snapshot record, about `maxBytes` of them. Call it
+  /// before the member runs. It blocks.
+  ///
+  /// @throws StorageException if the WAL cannot be read
+  public List<Entry> readApplied(long maxBytes) {
+    long from =
+        Math.max(memory.snapshot().index() + 1, wal.reader().firstWithin(applied, maxBytes));
+    return wal.reader().read(from, applied + 1, Long.MAX_VALUE);
   }
 }

@@ -53,8 +53,6 @@ public record MemberStorage(
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberStorage.class);
 
-  private static final long MIN_REPLAYED_BYTES = 8 << 20;
-
   /// Chooses the revision of a member that recovers the quorum. It may block.
   @FunctionalInterface
   public interface Revisions {
@@ -83,7 +81,7 @@ public record MemberStorage(
     }
   }
 
-  /// @param logBytes data that the log may take in memory, beyond what the store does not hold yet
+  /// @param logBytes how much of the entries that the store lacks is loaded at once
   /// @throws StartException with one line for the operator
   public static MemberStorage open(
       ServerConfig config, BackendOptions backendOptions, long logBytes, Joining joining)
@@ -201,7 +199,9 @@ public record MemberStorage(
     }
     boolean recovers = config.cluster().forceNew() || new RecoveryMark(files, dir).exists();
     Fence fence = Fence.open(files, dir, recovers);
-    MemberLog log = recover(config, files, walConfig, logBytes, backend, install, revisions);
+    // A recovery applies the rest of the log before the member runs.
+    long loadedBytes = recovers ? Long.MAX_VALUE : logBytes;
+    MemberLog log = recover(config, files, walConfig, loadedBytes, backend, install, revisions);
     if (log.promised() || config.cluster().state() == ClusterConfig.State.EXISTING) {
       Watermarks watermarks = Watermarks.read(files, dir.snap());
       return new MemberStorage(backend, log, install, watermarks, fence, null);
@@ -290,11 +290,7 @@ public record MemberStorage(
     try (ReadView view = backend.read()) {
       stored = Meta.consistentIndex(view);
     }
-    // Only a follower that lags needs entries that the store holds. The larger the store, the more
-    // of them are worth reading to save it a snapshot.
-    long wanted = Math.max(MIN_REPLAYED_BYTES, backend.sizeInUseBytes() / 8);
-    WalRecovery recovery =
-        Wal.open(files, dir.wal(), walConfig, stored, Math.min(logBytes, wanted));
+    WalRecovery recovery = Wal.open(files, dir.wal(), walConfig, stored, logBytes);
     try {
       if (!install.finish(recovery.snapshot().index(), recovery.snapshot().term())) {
         throw missing(dir.snap(), recovery.snapshot().index(), backend);

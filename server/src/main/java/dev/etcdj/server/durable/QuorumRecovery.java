@@ -126,7 +126,14 @@ final class QuorumRecovery {
     }
     mark.remove();
     return new WalRecovery(
-        log.wal(), log.metadata(), begin, log.hardState(), List.of(), 0, log.repaired());
+        log.wal(),
+        log.metadata(),
+        begin,
+        log.hardState(),
+        List.of(),
+        0,
+        begin.index(),
+        log.repaired());
   }
 
   /// Applies the entries above `applied`, and returns the revision that they lead to.

@@ -397,8 +397,7 @@ final class MemberParts {
         random::nextInt,
         new RaftTraceLog(),
         transport,
-        PeerCalls.by(transport.client()),
-        snapshots::entryFile);
+        PeerCalls.by(transport.client()));
   }
 
   private static Credentials credentials(

@@ -1,6 +1,5 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.server.durable.snapshot.EntryFile;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
@@ -44,11 +43,6 @@ record SnapshotTransfers(
 
   private static void startWalk(Runnable walk) {
     Thread.ofPlatform().daemon().name("snapshot-out").start(walk);
-  }
-
-  /// Makes a file for the entries that follow a snapshot.
-  EntryFile entryFile() {
-    return new EntryFile(folder, task -> Thread.ofVirtual().name("catch-up-log").start(task));
   }
 
   /// Stores a snapshot from the leader. It is durable on return.

@@ -53,6 +53,8 @@ class SimulationTest {
     assertTrue(stats.watchEvents > 0 && stats.replayedWatches > 0, all);
     assertTrue(stats.conversions > 0 && stats.compressedStarts > 0, all);
     assertTrue(stats.leaseReads > 0 && stats.followerReads > 0 && stats.replicas > 0, all);
+    assertTrue(
+        stats.readsAfterRelease > 0 && stats.failedReads > 0 && stats.backlogStarts > 0, all);
     assertTrue(stats.expiries > 0 && stats.renewals > 0 && stats.audits > 0, all);
   }
 

@@ -3,7 +3,8 @@ package dev.etcdj.wal.io;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/// One open file. Positions are bytes from its start. One thread at a time.
+/// One open file. Positions are bytes from its start. One thread at a time, except that any
+/// thread may call [#size] and [#read].
 public interface StoredFile extends AutoCloseable {
 
   /// Length in bytes.

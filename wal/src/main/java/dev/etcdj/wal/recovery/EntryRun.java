@@ -57,7 +57,9 @@ final class EntryRun {
   }
 
   /// Replaces everything from the entry's index on; false when that would leave a gap.
-  boolean put(Entry entry) {
+  ///
+  /// @param commit the commit index that was logged last
+  boolean put(Entry entry, long commit) {
     if (entries.isEmpty() ? base != null && entry.index() > first() : entry.index() > last() + 1) {
       return false;
     }
@@ -67,7 +69,7 @@ final class EntryRun {
       }
       entries.add(entry);
       dataBytes += entry.data().length();
-      emptyOldest();
+      emptyOldest(commit);
     }
     return true;
   }
@@ -82,11 +84,12 @@ final class EntryRun {
     emptiedThrough = Math.min(emptiedThrough, index - 1);
   }
 
-  private void emptyOldest() {
-    while (dataBytes > limits.dataBytes()) {
+  private void emptyOldest(long commit) {
+    while (true) {
       long oldest = Math.max(first(), emptiedThrough + 1);
       Entry entry = at(oldest);
-      if (entry == null || oldest > limits.storedIndex()) {
+      boolean isExcess = oldest <= commit && dataBytes > limits.dataBytes();
+      if (entry == null || !(oldest <= limits.storedIndex() || isExcess)) {
         return;
       }
       if (entry.type() == EntryType.NORMAL) {

@@ -3,6 +3,7 @@ package dev.etcdj.wal.recovery;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Entry;
+import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.io.FullDisk;
 import dev.etcdj.wal.io.StoredFile;
@@ -16,6 +17,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +37,10 @@ public final class LogOpener {
   private final boolean unsafeNoFsync;
   private final RunningCrc crc = new RunningCrc();
   private final List<Segment> segments = new ArrayList<>();
+  private final EntryIndex index = new EntryIndex();
+
+  /// The indexes of all configuration changes, and of the snapshots that have replaced the log.
+  private final NavigableSet<Long> barriers = new TreeSet<>();
 
   private Predicate<Entry> needsData = _ -> true;
 
@@ -60,6 +67,7 @@ public final class LogOpener {
   /// What was found.
   ///
   /// @param segments all segments, ascending, locked
+  /// @param compactedIndex see [dev.etcdj.wal.WalRecovery]
   /// @param crc the checksum up to the last record
   /// @param end offset behind the last record of the last segment; zeros follow
   /// @param repaired whether a torn tail, or a snapshot that was not finished, was cut off, now or
@@ -67,6 +75,8 @@ public final class LogOpener {
   public record Opened(
       LogReplay.Outcome outcome,
       List<Segment> segments,
+      EntryIndex index,
+      long compactedIndex,
       RunningCrc crc,
       long end,
       boolean repaired) {}
@@ -146,7 +156,19 @@ public final class LogOpener {
     Replayed found = replay(limits);
     makeReady(segments.getLast(), found.end(), found.torn());
     boolean repaired = segments.stream().anyMatch(segment -> files.exists(aside(segment)));
-    return new Opened(found.outcome(), List.copyOf(segments), crc, found.end(), repaired);
+    long compacted = compactedIndex(found.outcome().snapshot().index());
+    return new Opened(
+        found.outcome(), List.copyOf(segments), index, compacted, crc, found.end(), repaired);
+  }
+
+  /// The log reaches back beyond its snapshot record, but not beyond a barrier. What precedes a
+  /// leader's snapshot may never have been committed. What precedes a configuration change may not
+  /// lead to the store's contents, because a restore or a recovery has changed them at that point.
+  /// The entry after the barrier is given up too, so that the term before the first one is known.
+  private long compactedIndex(long snapshotIndex) {
+    Long barrier = barriers.floor(snapshotIndex);
+    long oldest = Math.max(index.firstIndex(), barrier == null ? 0 : barrier + 1);
+    return oldest < snapshotIndex && index.term(oldest) >= 0 ? oldest : snapshotIndex;
   }
 
   /// @param end offset behind the last valid record of the last segment
@@ -159,7 +181,7 @@ public final class LogOpener {
     long end = 0;
     boolean torn = false;
     for (Segment segment : segments) {
-      SegmentReader reader = new SegmentReader(segment.path(), segment.file(), crc);
+      SegmentReader reader = new SegmentReader(segment.path(), segment.file(), crc, 0);
       Step stop = readAll(segment, reader, replay);
       end = reader.position();
       switch (stop) {
@@ -265,15 +287,29 @@ public final class LogOpener {
       switch (record) {
         case WalRecord.Checksum(int value) -> chain(value, path, offset);
         case WalRecord.Metadata(var metadata) -> replay.metadata(metadata, path, offset);
-        case WalRecord.LogEntry(var entry) -> replay.entry(trimmed(entry), path, offset);
+        case WalRecord.LogEntry(var entry) -> {
+          replay.entry(trimmed(entry), path, offset);
+          index.add(entry, segment, offset, crcBefore);
+          if (entry.type() != EntryType.NORMAL) {
+            barriers.add(entry.index());
+          }
+        }
         case WalRecord.State(var state) -> replay.state(state);
-        case WalRecord.Snapshot(var snapshot) -> replay.snapshot(snapshot, path, offset);
+        case WalRecord.Snapshot(var snapshot) -> {
+          replay.snapshot(snapshot, path, offset);
+          if (index.term(snapshot.index()) != snapshot.term()) {
+            barriers.add(snapshot.index());
+          }
+        }
       }
       crcBefore = crc.value();
     }
     if (records < 2) {
       throw new StorageException(
-          path, reader.position(), "a checksum and a metadata record", describe(step));
+          path,
+          reader.position(),
+          "a checksum and a metadata record",
+          SegmentReader.describe(step));
     }
     return step;
   }
@@ -282,15 +318,6 @@ public final class LogOpener {
     return needsData.test(entry)
         ? entry
         : new Entry(entry.term(), entry.index(), entry.type(), Bytes.EMPTY);
-  }
-
-  private static String describe(Step stop) {
-    return switch (stop) {
-      case Step.Good(WalRecord record) -> record.toString();
-      case Step.End() -> "the end of the segment";
-      case Step.Torn(String expected, String found, boolean _) -> found;
-      case Step.Damaged(String expected, String found) -> found;
-    };
   }
 
   /// The oldest segment that is left may begin with any checksum; each other one begins with the

@@ -48,7 +48,7 @@ public final class LogReplay {
   void entry(Entry entry, Path file, long offset) {
     EntryRun following = ahead;
     if (following != null && entry.index() >= following.first()) {
-      if (!following.put(entry)) {
+      if (!following.put(entry, hardState.commit())) {
         throw gap(following, entry, file, offset);
       }
       if (following.entries().size() == 1) {
@@ -63,7 +63,7 @@ public final class LogReplay {
     if (log.entries().isEmpty() && isBeforeTheBeginning(log.base()) && followsDeleted) {
       log = new EntryRun(null, limits);
     }
-    if (!log.put(entry)) {
+    if (!log.put(entry, hardState.commit())) {
       throw gap(log, entry, file, offset);
     }
   }

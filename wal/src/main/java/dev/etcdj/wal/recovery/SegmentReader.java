@@ -52,8 +52,11 @@ final class SegmentReader {
   private long frameStart;
   private boolean brokenWithZeroSector;
 
-  /// @param crc the checksum up to this segment; each record continues it
-  SegmentReader(Path path, StoredFile file, RunningCrc crc) {
+  /// @param crc the checksum up to `offset`; each record continues it
+  /// @param offset where a frame begins
+  SegmentReader(Path path, StoredFile file, RunningCrc crc, long offset) {
+    this.position = offset;
+    this.windowStart = offset;
     this.path = path;
     this.file = file;
     this.crc = crc;
@@ -62,6 +65,16 @@ final class SegmentReader {
     } catch (IOException failure) {
       throw new StorageException(path, -1, "cannot be measured", failure);
     }
+  }
+
+  /// Says what was found, for an error message.
+  static String describe(Step step) {
+    return switch (step) {
+      case Step.Good(WalRecord record) -> record.toString();
+      case Step.End() -> "the end of the segment";
+      case Step.Torn(String expected, String found, boolean _) -> found;
+      case Step.Damaged(String expected, String found) -> found;
+    };
   }
 
   /// Offset behind the last good record.
@@ -279,6 +292,8 @@ final class SegmentReader {
     }
     windowStart = position;
     while (window.position() < bytes) {
+      // The JDK reads through a direct buffer of the same size, which the thread then keeps.
+      window.limit(Math.min(window.capacity(), window.position() + WINDOW_BYTES));
       read(window, windowStart + window.position());
     }
     window.flip();

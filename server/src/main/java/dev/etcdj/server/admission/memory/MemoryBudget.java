@@ -57,7 +57,7 @@ public final class MemoryBudget {
     return proposalBytes() / 8;
   }
 
-  /// The reserve for the raft log in memory.
+  /// The reserve for entries that are not applied yet.
   public long raftLogBytes() {
     return Math.min(heapPercent(5), 128L << 20);
   }

@@ -104,6 +104,10 @@ final class BackupBuffer {
     bytes -= entries.removeFirst().bytes() + OVERHEAD_BYTES;
   }
 
+  long maxBytes() {
+    return maxBytes;
+  }
+
   /// The memory that the entries take.
   synchronized long bytes() {
     return bytes;

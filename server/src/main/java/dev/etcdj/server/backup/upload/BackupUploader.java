@@ -615,6 +615,11 @@ public final class BackupUploader {
     return buffer.bytes();
   }
 
+  /// The most memory that the buffered entries take.
+  public long maxBufferedBytes() {
+    return buffer.maxBytes();
+  }
+
   /// The failed steps, snapshots, checks and expiries.
   public long failures() {
     return report.failures();

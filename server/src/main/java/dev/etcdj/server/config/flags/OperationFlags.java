@@ -215,8 +215,7 @@ final class OperationFlags {
                   "snapshot-catchup-entries",
                   LONG_COUNT,
                   "5000",
-                  "Number of entries kept in memory after a snapshot, so that slow followers"
-                      + " can catch up.",
+                  "Number of applied entries that a slow follower can get instead of a snapshot.",
                   (all, v) -> all.storage(c -> c.snapshotCatchupEntries(v)))
               .defaultFor(0L));
 

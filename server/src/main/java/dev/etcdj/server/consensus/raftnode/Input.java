@@ -62,6 +62,9 @@ sealed interface Input {
   /// The apply loop is done with `work`.
   record Applied(Message.StorageApply work) implements Input {}
 
+  /// A read of entries from the WAL has ended.
+  record EntriesLoaded() implements Input {}
+
   /// A committed configuration change to put into force.
   record ChangeConfiguration(ConfChange change, CompletableFuture<ConfState> inForce)
       implements Input {}

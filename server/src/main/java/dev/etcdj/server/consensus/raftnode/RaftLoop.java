@@ -20,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 
 /// Drives the consensus state machine: ticks it, feeds it what came in, and hands on what is
 /// ready. See the package for what it owns.
@@ -130,8 +129,7 @@ public final class RaftLoop implements Agent, RaftHandle {
             status.hardState().commit(),
             0);
     pump.connect(guard, this::answer, node::step, this::snapshotLeaves);
-    logCompactor.connect(
-        guard, this::answer, () -> node.status().confState(), this::matches, this::replicating);
+    logCompactor.connect(this::answer);
   }
 
   @Override
@@ -222,7 +220,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     leaderLoss.tick();
     snapshotRetries.tick();
     pump.tick();
-    logCompactor.tick(now);
+    logCompactor.tick();
     syncStallNanos = pump.syncStallNanos(now);
     return true;
   }
@@ -323,6 +321,7 @@ public final class RaftLoop implements Agent, RaftHandle {
       case Input.Written(Message.StorageAppend work, boolean durable) ->
           pump.written(work, durable);
       case Input.Applied(Message.StorageApply work) -> applied(work);
+      case Input.EntriesLoaded() -> node.entriesLoaded();
       case Input.ChangeConfiguration(ConfChange change, CompletableFuture<ConfState> inForce) -> {
         ConfState confState = node.applyConfChange(change);
         change.changes().stream()
@@ -341,16 +340,17 @@ public final class RaftLoop implements Agent, RaftHandle {
   }
 
   private void snapshotLeaves(long to) {
-    logCompactor.snapshotLeaves(to, nanoClock.getAsLong());
+    logCompactor.snapshotLeaves(to);
     snapshotRetries.sending(to);
   }
 
   /// A member of etcd counts entries as applied, but not a snapshot. Until an entry follows it, the
   /// member seems to itself far behind and refuses every write, also the one by which it joins.
   private void snapshotSent(long to, boolean failed) {
-    logCompactor.snapshotSent(to, failed, nanoClock.getAsLong());
     snapshotRetries.sent(to, failed);
-    if (!failed && node.status().softState().role() == Role.LEADER) {
+    if (failed) {
+      logCompactor.snapshotFailed(to);
+    } else if (node.status().softState().role() == Role.LEADER) {
       // Refused only in a hand-over or with a full log, and either brings entries of its own.
       var _ = node.propose(List.of(Bytes.EMPTY));
     }
@@ -360,12 +360,6 @@ public final class RaftLoop implements Agent, RaftHandle {
     Map<Long, Long> matches = new HashMap<>();
     node.status().progress().forEach((id, member) -> matches.put(id, member.match()));
     return matches;
-  }
-
-  private Map<Long, Long> replicating() {
-    return node.status().progress().entrySet().stream()
-        .filter(member -> member.getValue().isReplicating())
-        .collect(Collectors.toMap(Map.Entry::getKey, member -> member.getValue().match()));
   }
 
   /// A leader refuses proposals while it hands over, and changes of the members that come too soon,
@@ -402,7 +396,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     }
     return !append.entries().isEmpty()
         && (node.awaitsApply() || pump.unwrittenBytes() > 0)
-        && !logCompactor.makeRoomAsFollower(pump.unwrittenBytes());
+        && logCompactor.isFullAsFollower(pump.unwrittenBytes());
   }
 
   private void applied(Message.StorageApply work) {
@@ -410,7 +404,7 @@ public final class RaftLoop implements Agent, RaftHandle {
       node.step(response);
     }
     if (!work.entries().isEmpty()) {
-      logCompactor.applied(work.entries(), nanoClock.getAsLong());
+      logCompactor.applied(work.entries());
     }
   }
 
@@ -486,6 +480,7 @@ public final class RaftLoop implements Agent, RaftHandle {
               Input.AskMatchIndexes _,
               Input.AdvanceTicks _,
               Input.Campaign _,
+              Input.EntriesLoaded _,
               Input.ChangeConfiguration _,
               Input.Checkpointed _,
               Input.CheckpointFailed _ ->

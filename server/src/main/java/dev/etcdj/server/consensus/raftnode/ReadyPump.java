@@ -31,7 +31,7 @@ public final class ReadyPump {
   private static final int MAX_WAITING = 1024;
 
   private final long self;
-  private final MemoryLog log;
+  private final WalLog log;
   private final Predicate<WalAppend> walWriter;
   private final Runnable flushLog;
   private final Predicate<ApplyTask> applyLoop;
@@ -67,7 +67,7 @@ public final class ReadyPump {
   /// @param applyLoop takes a task, or refuses it while its queue is full
   public ReadyPump(
       long self,
-      MemoryLog log,
+      WalLog log,
       Predicate<WalAppend> walWriter,
       Runnable flushLog,
       Predicate<ApplyTask> applyLoop,
@@ -211,9 +211,9 @@ public final class ReadyPump {
       hand(new ApplyTask.Install(snapshot, () -> {}));
     }
     if (work.hardState() != null) {
-      log.setHardState(work.hardState());
+      log.memory().setHardState(work.hardState());
     }
-    log.append(work.entries());
+    log.memory().append(work.entries());
     if (!work.entries().isEmpty()) {
       times.durable(work.entries().getLast().index(), turnNanos);
     }

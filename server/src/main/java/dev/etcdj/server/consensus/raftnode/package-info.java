@@ -1,12 +1,12 @@
 /// Runs the Raft state machine of the module `raft` in a loop, and passes its output on.
 ///
 /// Read in this order: [RaftHandle] (the interface for other threads), [RaftLoop], [ReadyPump]
-/// (distributes a `Ready`), [LogCompactor] (writes snapshot records and compacts the log),
-/// `LeadershipTransfer`.
+/// (distributes a `Ready`), [WalLog] (the durable log), [LogCompactor] (writes snapshot records
+/// and compacts the log), `LeadershipTransfer`.
 ///
 /// | thread | owns | receives | passes work to |
 /// |---|---|---|---|
-/// | raft-loop | RawNode, MemoryLog, ticks | bounded queues | wal-sync, apply-loop, peers |
+/// | raft-loop | RawNode, WalLog, ticks | bounded queues | wal-sync, wal-read, apply-loop, peers |
 ///
 /// The inbox holds 4096 messages. The queue of storage responses is bounded by the work that the
 /// loop has handed out. One thread at a time runs the loop; see `AgentRunner` for which one.

@@ -124,7 +124,8 @@ public final class DirectoryExport {
       if (etcd.damagedWalEnd()) {
         EtcdDirectory.repairWal(dir, walConfig.segmentBytes());
       }
-      WalRecovery log = Wal.open(files, dir.wal(), walConfig, etcd.rows().consistentIndex(), 0);
+      WalRecovery log =
+          Wal.open(files, dir.wal(), walConfig, etcd.rows().consistentIndex(), Long.MAX_VALUE);
       try (Wal _ = log.wal()) {
         convert(etcd.rows(), log);
       }
@@ -157,7 +158,7 @@ public final class DirectoryExport {
   private @Nullable WalRecovery openWal(Backend backend) throws StartException, IOException {
     if (Wal.exists(files, dir.wal())) {
       try (ReadView view = backend.read()) {
-        return Wal.open(files, dir.wal(), walConfig, Meta.consistentIndex(view), 0);
+        return Wal.open(files, dir.wal(), walConfig, Meta.consistentIndex(view), Long.MAX_VALUE);
       }
     }
     boolean received = files.list(dir.snap()).stream().anyMatch(name -> name.endsWith(".snap.db"));

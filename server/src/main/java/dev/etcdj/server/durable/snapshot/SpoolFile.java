@@ -16,8 +16,8 @@ import java.nio.file.Path;
 /// An unnamed file for bytes that wait for a slow receiver. It is gone after [#close] or a crash.
 ///
 /// The WAL may share the disk, so the file is synced and freed in slices ([BulkIo]). Its users
-/// decide when they need it and how large it may grow: [Spool] for snapshots, [ListSpool] for
-/// responses and [EntryFile] for log entries.
+/// decide when they need it and how large it may grow: [Spool] for snapshots, and [ListSpool]
+/// for responses.
 ///
 /// One thread at a time writes. Any thread may read what has been written. All methods block.
 final class SpoolFile extends OutputStream {

@@ -91,10 +91,10 @@ public record Limits(
 
   /// Of the log; see [dev.etcdj.server.consensus.raftnode.LogCompactor.Limits].
   ///
-  /// @param memoryCutInterval applied entries between two cuts of the log in memory (LIM-30)
-  /// @param memoryBytes that it takes in memory
+  /// @param compactionInterval applied entries between two compactions of the log (LIM-30)
+  /// @param memoryBytes the reserve for entries that wait to be applied
   /// @param checkpointBytes written between two checkpoints
-  public record Log(long memoryCutInterval, long memoryBytes, long checkpointBytes) {}
+  public record Log(long compactionInterval, long memoryBytes, long checkpointBytes) {}
 
   /// Of the recent events that watchers share.
   ///

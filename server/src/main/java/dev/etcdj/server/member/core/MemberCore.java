@@ -34,15 +34,15 @@ import dev.etcdj.server.consensus.peer.MemberCalls;
 import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.consensus.peer.PeerTransport;
-import dev.etcdj.server.consensus.raftnode.CatchUpLog;
 import dev.etcdj.server.consensus.raftnode.LogCompactor;
 import dev.etcdj.server.consensus.raftnode.RaftLoop;
 import dev.etcdj.server.consensus.raftnode.ReadyPump;
+import dev.etcdj.server.consensus.raftnode.WalLog;
 import dev.etcdj.server.consensus.read.ReadLeases;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.Fence;
+import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.MemberStorage;
-import dev.etcdj.server.durable.snapshot.EntryFile;
 import dev.etcdj.server.durable.snapshot.StoreInstaller;
 import dev.etcdj.server.membership.MemberReplacedException;
 import dev.etcdj.server.statemachine.apply.ApplyLoop;
@@ -59,8 +59,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.IntUnaryOperator;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// A member without ports and threads: Raft, the WAL, the state machine and the periodic tasks.
 ///
@@ -88,7 +86,6 @@ public final class MemberCore implements AutoCloseable {
   private final WatchHub watches;
   private final CoreDirectory directory;
   private final WalWriter walWriter;
-  private final CatchUpLog catchUpLog;
   private final CoreRaftEvents events;
   private final RaftLoop raft;
   private final StateMachine machine;
@@ -109,24 +106,12 @@ public final class MemberCore implements AutoCloseable {
   /// @param randomInt a number from 0 to below its argument
   /// @param peers sends to other members, who are told of it through [#start]
   /// @param calls what is asked of other members beside raft
-  /// @param entryFiles makes files for the entries that a slow follower needs; null for none
   public record Seams(
       LongSupplier nanoClock,
       IntUnaryOperator randomInt,
       TraceSink trace,
       PeerTransport peers,
-      PeerCalls calls,
-      @Nullable Supplier<EntryFile> entryFiles) {
-    /// For a core that has no real files.
-    public Seams(
-        LongSupplier nanoClock,
-        IntUnaryOperator randomInt,
-        TraceSink trace,
-        PeerTransport peers,
-        PeerCalls calls) {
-      this(nanoClock, randomInt, trace, peers, calls, null);
-    }
-  }
+      PeerCalls calls) {}
 
   /// An agent and what wakes it.
   public record Driven(Agent agent, Wakeup wakeup) {}
@@ -160,12 +145,6 @@ public final class MemberCore implements AutoCloseable {
         new WalWriter(
             storage.log().wal(), limits.queues().wal(), wakeups.wal(), syncs, listener::failed);
     this.events = new CoreRaftEvents(seams.trace(), this::machine, this::leaseTasks, this::health);
-    this.catchUpLog =
-        new CatchUpLog(
-            storage.log().memory(),
-            seams.entryFiles(),
-            storage.backend()::sizeInUseBytes,
-            limits.raft().log().memoryBytes());
     this.raft = raftLoop(self);
     this.machine =
         new StateMachine(
@@ -276,35 +255,42 @@ public final class MemberCore implements AutoCloseable {
   }
 
   private RaftLoop raftLoop(long self) {
-    RawNode node = new RawNode(raftConfig(self));
+    MemberLog opened = storage.log();
+    Limits.Log logLimits = limits.raft().log();
+    WalLog log =
+        new WalLog(
+            opened.memory(),
+            opened.wal().reader(),
+            opened.compactedIndex(),
+            opened.applied(),
+            Math.min(limits.raft().messageBytes(), logLimits.memoryBytes() / 4));
+    RawNode node = new RawNode(raftConfig(self, log));
     ReadyPump pump =
-        new ReadyPump(
-            self,
-            storage.log().memory(),
-            walWriter::submit,
-            walWriter::flush,
-            this::apply,
-            seams.peers());
+        new ReadyPump(self, log, walWriter::submit, walWriter::flush, this::apply, seams.peers());
+    StoreCheckpoint checkpointer =
+        new StoreCheckpoint(
+            this::applyLoop,
+            storage.backend(),
+            storage.install(),
+            this::membership,
+            listener,
+            seams.nanoClock());
     LogCompactor logCompactor =
         new LogCompactor(
-            catchUpLog,
-            new StoreCheckpoint(
-                this::applyLoop,
-                storage.backend(),
-                storage.install(),
-                this::membership,
-                listener,
-                seams.nanoClock()),
-            walWriter::release,
+            node,
+            log,
+            new LogCompactor.Storage(
+                checkpointer,
+                storage.backend()::sizeInUseBytes,
+                walWriter::release,
+                walWriter::retain),
             new LogCompactor.Limits(
                 config.storage().snapshotCount(),
-                limits.raft().log().checkpointBytes(),
+                logLimits.checkpointBytes(),
                 config.storage().snapshotCatchupEntries(),
-                limits.raft().log().memoryCutInterval(),
-                limits.raft().log().memoryBytes(),
-                limits.admission().pool()::cacheBytes),
-            storage.log().snapshotIndex(),
-            storage.log().applied());
+                logLimits.compactionInterval(),
+                logLimits.memoryBytes()),
+            opened.appliedChanges());
     return new RaftLoop(
         node,
         pump,
@@ -316,9 +302,9 @@ public final class MemberCore implements AutoCloseable {
         new RaftLoop.Capacity(limits.queues().raft(), limits.queues().proposalBytes()));
   }
 
-  private RaftConfig raftConfig(long self) {
+  private RaftConfig raftConfig(long self, WalLog log) {
     boolean breaksTies = config.timing().leaderPriority() == MemberHealth.TIE_BREAKER;
-    return RaftConfig.builder(self, catchUpLog, new RaftpbConfChangeCodec(), seams.randomInt())
+    return RaftConfig.builder(self, log, new RaftpbConfChangeCodec(), seams.randomInt())
         .applied(storage.log().applied())
         .trace(seams.trace())
         .timing(config.timing().electionTicks(), 1)
@@ -340,6 +326,8 @@ public final class MemberCore implements AutoCloseable {
   public List<Driven> agents() {
     var preparer = storage.log().wal().preparer();
     preparer.wakeWith(wakeups.segments());
+    var reader = storage.log().wal().reader();
+    reader.wakeWith(wakeups.walRead());
     return List.of(
         new Driven(
             new FunctionAgent(
@@ -362,6 +350,8 @@ public final class MemberCore implements AutoCloseable {
                 walWriter::isLightlyLoaded,
                 List.of(wakeups.raft(), wakeups.apply())),
             wakeups.wal()),
+        new Driven(
+            new FunctionAgent("wal-read", reader::doWork, MemberCore::never), wakeups.walRead()),
         new Driven(
             new FunctionAgent("wal-segments", preparer::doWork, MemberCore::never),
             wakeups.segments()),
@@ -582,7 +572,6 @@ public final class MemberCore implements AutoCloseable {
     var _ = storage.fence().save();
     var _ = storage.watermarks().save();
     walWriter.close();
-    catchUpLog.close();
     machine.state().kv().close();
     storage.backend().close();
   }

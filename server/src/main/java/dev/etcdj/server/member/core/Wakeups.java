@@ -9,6 +9,7 @@ public record Wakeups(
     Wakeup compaction,
     Wakeup watch,
     Wakeup wal,
+    Wakeup walRead,
     Wakeup segments,
     Wakeup watermarks,
     Wakeup apply,
@@ -24,13 +25,15 @@ public record Wakeups(
         new Wakeup(),
         new Wakeup(),
         new Wakeup(),
+        new Wakeup(),
         new Wakeup());
   }
 
   /// Wakes all agents.
   public void all() {
     for (Wakeup each :
-        List.of(backend, compaction, watch, wal, segments, watermarks, apply, timers, raft)) {
+        List.of(
+            backend, compaction, watch, wal, walRead, segments, watermarks, apply, timers, raft)) {
       each.run();
     }
   }

@@ -6,13 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.Bytes;
-import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.server.agent.AgentGuard;
 import dev.etcdj.server.membership.Member;
 import dev.etcdj.server.membership.MemberJson;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -108,7 +105,7 @@ class LearnerAdditionsTest {
     addLearner(5, 3);
     acknowledge(3);
     node.tick(1);
-    assertEquals(snapshotIndex + 1, node.catchUp.firstIndex());
+    assertEquals(snapshotIndex + 1, node.walLog.firstIndex());
   }
 
   /// Release 0.5.0 has left such entries in the log.
@@ -116,20 +113,13 @@ class LearnerAdditionsTest {
   void theyAreAlsoFoundAtTheStart() {
     addLearner(4, 2);
     long applied = node.log.lastIndex();
-    CatchUpLog log = new CatchUpLog(node.log, null, () -> 0, 1 << 20);
+    WalLog log = new WalLog(node.log, node.wal.reader(), 0, applied, 1 << 20);
     new LogCompactor(
-            log,
-            CompletableFuture::new,
-            _ -> {},
-            new LogCompactor.Limits(100, 1 << 20, 100, 100, 1 << 20, () -> 0),
-            0,
-            applied)
-        .connect(
-            new AgentGuard("test"),
-            _ -> {},
-            () -> ConfState.ofVoters(List.of(1L)),
-            Map::of,
-            Map::of);
+        new LoopHarness(1L).node,
+        log,
+        new LogCompactor.Storage(CompletableFuture::new, () -> 0, _ -> {}, _ -> {}),
+        new LogCompactor.Limits(100, 1 << 20, 100, 100, 1 << 20),
+        node.wal.reader().read(applied, applied + 1, 0));
     assertEquals(applied + 1, log.firstIndex());
   }
 }

@@ -26,75 +26,51 @@ class LogMemoryTest {
   }
 
   @Test
-  void appliedEntriesGoWhenTheyWeighTooMuch() {
+  void aLeadersEntryLeavesWhenItIsApplied() {
     LoopHarness node = node(1L);
     node.lead();
-    for (int i = 0; i < 50; i++) {
-      node.propose(KILOBYTE);
-      node.sync();
-      node.apply();
-      assertTrue(node.log.bytes() <= LIMIT, () -> node.log.bytes() + " bytes");
-    }
-    assertTrue(node.log.lastIndex() - node.log.firstIndex() >= 8, "more was cut than had to be");
+    node.propose(KILOBYTE);
+    node.sync();
+    assertTrue(node.log.bytes() > 1_000);
+    node.apply();
+    assertEquals(0, node.log.bytes());
+    assertEquals(1, node.walLog.firstIndex());
   }
 
-  /// Member 1 leads and has applied eight entries, which member 2 has acknowledged.
-  private static LoopHarness leaderWithEightEntries() {
+  @Test
+  void aFollowersEntryLeavesWhenItIsApplied() {
+    LoopHarness node = node(1L, 2L, 3L);
+    node.loop.step(append(1, 1));
+    node.settle();
+    node.sync();
+    node.apply();
+    assertEquals(0, node.log.bytes());
+    assertEquals(1, node.walLog.firstIndex());
+  }
+
+  /// Member 3 stops responding, and 512 appends fill its window.
+  @Test
+  void unsentEntriesWaitOnlyUpToTheLimit() {
     LoopHarness node = node(1L, 2L, 3L);
     RaftLoopTest.electAgainstTwo(node);
-    for (int i = 0; i < 8; i++) {
+    node.sync();
+    acknowledge(node, 3);
+    long most = 0;
+    for (int i = 0; i < 540; i++) {
       node.propose(KILOBYTE);
       node.sync();
-      acknowledge(node, 2, node.log.lastIndex());
+      acknowledge(node, 2);
       node.apply();
+      most = Math.max(most, node.log.bytes());
     }
-    node.tick(1);
-    return node;
+    assertTrue(most > LIMIT / 2 && most <= LIMIT, most + " bytes");
+    assertEquals(0, node.log.bytes(), "the follower reads the WAL from now on");
   }
 
-  private static void acknowledge(LoopHarness node, long from, long index) {
-    node.loop.step(
-        new Message.AppendResponse(from, 1, node.loop.view().term(), index, false, 0, 0));
+  private static void acknowledge(LoopHarness node, long from) {
+    long term = node.loop.view().term();
+    node.loop.step(new Message.AppendResponse(from, 1, term, node.log.lastIndex(), false, 0, 0));
     node.settle();
-  }
-
-  private static void passSeconds(LoopHarness node, int seconds) {
-    node.nanos += seconds * 1_000_000_000L;
-    node.settle();
-  }
-
-  @Test
-  void entriesThatAllFollowersHaveGoAfterSomeSeconds() {
-    LoopHarness node = leaderWithEightEntries();
-    acknowledge(node, 3, node.log.lastIndex());
-    passSeconds(node, 2);
-    assertEquals(1, node.log.firstIndex());
-    passSeconds(node, 1);
-    assertEquals(node.log.lastIndex() - 1, node.log.firstIndex(), "a quarter of the limit stays");
-  }
-
-  @Test
-  void entriesThatAFollowerLacksStay() {
-    LoopHarness node = leaderWithEightEntries();
-    acknowledge(node, 3, 3);
-    passSeconds(node, 3);
-    passSeconds(node, 3);
-    assertEquals(4, node.log.firstIndex());
-  }
-
-  @Test
-  void aFollowerKeepsAnEighthOfTheStoresSize() {
-    LoopHarness node = node(1L, 2L, 3L);
-    node.storeBytes = 8 * 5_500;
-    for (long index = 1; index <= 8; index++) {
-      node.loop.step(append(index, index));
-      node.settle();
-      node.sync();
-      node.apply();
-    }
-    node.tick(1);
-    passSeconds(node, 3);
-    assertEquals(4, node.log.firstIndex());
   }
 
   @Test

@@ -11,11 +11,16 @@ import dev.etcdj.raft.log.LogReader;
 import dev.etcdj.raft.log.MemoryLog;
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.consensus.peer.PeerTransport;
-import dev.etcdj.server.durable.snapshot.EntryFile;
 import dev.etcdj.server.statemachine.apply.ApplyTask;
 import dev.etcdj.server.statemachine.apply.EntryTimes;
 import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
+import dev.etcdj.wal.FaultyFileStore;
+import dev.etcdj.wal.Retention;
+import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalAppend;
+import dev.etcdj.wal.WalConfig;
+import dev.etcdj.wal.record.WalMetadata;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -23,8 +28,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// The raft loop of node 1 with its seams in the test's hands: the log writer keeps what it was
 /// given until the test says it is durable, the network keeps what was sent, the clock stands.
@@ -32,8 +35,16 @@ final class LoopHarness {
   static final long TICK = 100;
 
   long storeBytes;
-  long cacheBytes;
-  final CatchUpLog catchUp;
+  final FaultyFileStore files = new FaultyFileStore();
+  final Wal wal =
+      Wal.create(files, Path.of("/wal"), new WalMetadata(1, 1), new WalConfig(16_384, false, 2));
+  final WalLog walLog;
+  final RawNode node;
+  final List<Retention> retentions = new ArrayList<>();
+
+  /// Whether reads of the WAL wait.
+  boolean readsStall;
+
   final MemoryLog log = new MemoryLog();
   final Deque<WalAppend> unsynced = new ArrayDeque<>();
   final Deque<ApplyTask> toApply = new ArrayDeque<>();
@@ -65,51 +76,33 @@ final class LoopHarness {
     this(snapshotCount, 1 << 30, voters);
   }
 
-  /// @param memoryBytes most that the log takes in memory
+  /// @param memoryBytes see [LogCompactor.Limits]
   LoopHarness(long snapshotCount, long memoryBytes, List<Long> voters) {
-    this(snapshotCount, memoryBytes, voters, null);
+    this(snapshotCount, memoryBytes, voters, 10);
   }
 
-  /// @param files for the entries that a slow follower needs
-  LoopHarness(
-      long snapshotCount,
-      long memoryBytes,
-      List<Long> voters,
-      @Nullable Supplier<EntryFile> files) {
-    this(snapshotCount, memoryBytes, voters, files, 10);
-  }
-
-  LoopHarness(
-      long snapshotCount,
-      long memoryBytes,
-      List<Long> voters,
-      @Nullable Supplier<EntryFile> files,
-      long catchupEntries) {
+  LoopHarness(long snapshotCount, long memoryBytes, List<Long> voters, long catchupEntries) {
     log.setConfState(ConfState.ofVoters(voters));
-    catchUp = new CatchUpLog(log, files, () -> storeBytes, memoryBytes);
-    RawNode node = new RawNode(config(catchUp));
+    walLog = new WalLog(log, wal.reader(), 0, 0, memoryBytes / 4);
+    node = new RawNode(config(walLog));
     PeerTransport network = new Network();
     ReadyPump pump =
         new ReadyPump(
             1,
-            log,
+            walLog,
             append -> unsynced.size() < logCapacity && unsynced.add(append),
             () -> {},
             task -> toApply.size() < applyCapacity && toApply.add(task),
             network);
     LogCompactor compactor =
         new LogCompactor(
-            catchUp,
-            () -> {
-              CompletableFuture<Checkpoint> checkpoint = new CompletableFuture<>();
-              checkpoints.add(checkpoint);
-              return checkpoint;
-            },
-            released::add,
+            node,
+            walLog,
+            new LogCompactor.Storage(
+                this::checkpoint, () -> storeBytes, released::add, retentions::add),
             new LogCompactor.Limits(
-                snapshotCount, Long.MAX_VALUE, catchupEntries, 100, memoryBytes, () -> cacheBytes),
-            0,
-            0);
+                snapshotCount, Long.MAX_VALUE, catchupEntries, 100, memoryBytes),
+            List.of());
     loop =
         new RaftLoop(
             node,
@@ -122,15 +115,21 @@ final class LoopHarness {
             new RaftLoop.Capacity(64, 100_000));
   }
 
+  private CompletableFuture<Checkpoint> checkpoint() {
+    checkpoints.add(new CompletableFuture<>());
+    return checkpoints.getLast();
+  }
+
   private RaftConfig config(LogReader log) {
     return RaftConfig.builder(1, log, new RaftpbConfChangeCodec(), _ -> 0)
+        .maxInflight(512, 1 << 30)
         .lease(new RaftConfig.Lease(() -> nanos, 3 * TICK, 0))
         .build();
   }
 
   /// Runs the loop until it has nothing to do.
   void settle() {
-    while (loop.doWork()) {
+    while (loop.doWork() || (!readsStall && wal.reader().doWork())) {
       // Each turn is bounded.
     }
   }
@@ -145,7 +144,10 @@ final class LoopHarness {
   /// The log writer has made everything durable.
   void sync() {
     while (!unsynced.isEmpty()) {
-      unsynced.removeFirst().done().run();
+      WalAppend append = unsynced.removeFirst();
+      wal.append(append.snapshot(), append.entries(), append.hardState());
+      wal.sync();
+      append.done().run();
       settle();
     }
   }

@@ -3,7 +3,6 @@ package dev.etcdj.server.consensus.raftnode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.etcdj.raft.log.Bytes;
-import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.message.Message;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,8 +20,7 @@ class SnapshotRetriesTest {
     node.loop.step(new Message.AppendResponse(2, 1, term, 1, false, 0, 0));
     node.settle();
     node.apply();
-    node.log.createSnapshot(1, ConfState.ofVoters(List.of(1L, 2L, 3L)), Bytes.EMPTY);
-    node.log.compact(1);
+    node.walLog.compact(1);
 
     List<Integer> offeredAtTicks = new ArrayList<>();
     for (int tick = 0; tick < 210; tick++) {

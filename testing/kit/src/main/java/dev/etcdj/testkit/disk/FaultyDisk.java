@@ -104,6 +104,11 @@ public abstract class FaultyDisk {
     cancelFailures();
   }
 
+  /// Whether the failure that [#failNext] has set for `call` is still to come.
+  public synchronized boolean willFail(Call call) {
+    return failures.containsKey(call);
+  }
+
   private void cancelFailures() {
     failures.clear();
     syncsUntilFailure = -1;

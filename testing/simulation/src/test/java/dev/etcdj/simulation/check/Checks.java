@@ -14,6 +14,7 @@ public final class Checks {
   private final Truth truth;
   private final Leases leases;
   private final StaleReads staleReads;
+  private final WalReads walReads;
 
   /// @param members at the beginning
   /// @param places members that there ever are
@@ -24,6 +25,7 @@ public final class Checks {
     this.leases = new Leases(world);
     this.staleReads = new StaleReads(world);
     this.truth = new Truth(world, places, leases);
+    this.walReads = new WalReads(truth, world.stats());
   }
 
   public Truth truth() {
@@ -38,6 +40,7 @@ public final class Checks {
   public void started(Member member) {
     durability.started(member);
     truth.started(member);
+    walReads.started(member);
     elections.started(member);
   }
 
@@ -67,10 +70,11 @@ public final class Checks {
   public void sent(Member member, Message message) {
     elections.sent(member, message);
     durability.sent(member, message);
+    walReads.sent(member, message);
   }
 
   /// A member has made a step.
-  public void stepped(Member member, String agent) {
+  public void stepped(Member member, String agent, boolean worked) {
     world.stats().steps++;
     switch (agent) {
       case "raft-loop" -> {
@@ -79,6 +83,11 @@ public final class Checks {
         durability.stepped(member, elections.committed());
       }
       case "apply-loop" -> truth.applied(member);
+      case "wal-read" -> {
+        if (worked) {
+          walReads.read(member);
+        }
+      }
       default -> {}
     }
   }

@@ -11,7 +11,6 @@ import dev.etcdj.proto.mvccpb.KeyValue;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
-import dev.etcdj.raft.log.MemoryLog;
 import dev.etcdj.server.statemachine.state.ClusterMembership;
 import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.World;
@@ -44,6 +43,10 @@ public final class Truth {
   private final Map<ByteString, List<Version>> versions = new HashMap<>();
   private final Map<Long, Long> digests = new HashMap<>();
   private final Map<Long, ConfState> configurations = new HashMap<>();
+
+  /// By member, the entries that it has applied in its current step.
+  private final Map<Integer, List<Entry>> unobserved = new HashMap<>();
+
   private final long[] applied;
   private final long[] revision;
   private long compacted;
@@ -69,6 +72,9 @@ public final class Truth {
     KvStore kv = member.machine().state().kv();
     long index = member.machine().applier().appliedIndex();
     applied[member.number()] = index;
+    List<Entry> entries = new ArrayList<>();
+    unobserved.put(member.number(), entries);
+    member.machine().applyLoop().onEntry(entries::add);
     revision[member.number()] = kv.revision();
     long own = kv.revision();
     Supplier<String> found =
@@ -136,20 +142,13 @@ public final class Truth {
         !member.machine().state().alarms().corrupt(),
         SAME_EFFECTS,
         () -> "alarms " + member.machine().state().alarms().all());
-    MemoryLog entries = member.storage().log().memory();
-    if (known + 1 < entries.firstIndex()) {
+    List<Entry> entries = unobserved.get(member.number());
+    if (entries.size() < index - known) {
       world.stats().installs++;
       world.trace().note("installed", member.number(), index, 0);
     }
-    for (long i = Math.max(known + 1, entries.firstIndex()); i <= index; i++) {
-      long entry = i;
-      List<Entry> one = entries.entries(i, i + 1, 1);
-      Broken.unless(
-          one != null && !one.isEmpty(),
-          SAME_LOG,
-          () -> "entry " + entry + " is applied and not stable");
-      observe(member, one.getFirst());
-    }
+    entries.forEach(entry -> observe(member, entry));
+    entries.clear();
     applied[member.number()] = index;
     revision[member.number()] = member.machine().state().kv().revision();
     // While more is committed, a change may be in the records and still wait for raft.
@@ -168,6 +167,12 @@ public final class Truth {
         own.equals(first),
         "members at the same index know the same voters and learners",
         () -> "member " + member.number() + " has " + own + " at " + index + ", not " + first);
+  }
+
+  /// Whether a member has applied another entry at the index of `entry`.
+  boolean contradicts(Entry entry) {
+    Entry known = entry.index() < log.size() ? log.get((int) entry.index()) : null;
+    return known != null && !known.equals(entry);
   }
 
   private void observe(Member member, Entry entry) {

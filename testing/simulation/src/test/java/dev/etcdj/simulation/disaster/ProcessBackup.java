@@ -43,7 +43,8 @@ final class ProcessBackup implements BackupSource {
                 process.random::nextLong,
                 process::execute));
     this.checked = uploader.obeyTakeOvers(process.core.fence(), process.data.clusterId);
-    ContinuousBackup.follow(uploader, log, machine.applyLoop(), this::revision);
+    long storeBytes = machine.state().backend().sizeInUseBytes();
+    ContinuousBackup.follow(uploader, log, storeBytes, machine.applyLoop(), this::revision);
     var _ = machine.timers().every(BackupUploader.TICK_NANOS, uploader::tick);
   }
 

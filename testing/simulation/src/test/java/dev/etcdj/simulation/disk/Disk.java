@@ -4,6 +4,7 @@ import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.BackendSpace;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.testkit.disk.FaultyDevice;
+import dev.etcdj.testkit.disk.FaultyDisk;
 import dev.etcdj.wal.FaultyFileStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,6 +21,7 @@ public final class Disk {
   private final MemorySnapshotStore snapshots = new MemorySnapshotStore();
   private final RandomGenerator random;
   private MemoryBackend backend;
+  private boolean readFails;
 
   public Disk(RandomGenerator random) {
     this(random, new FaultyFileStore());
@@ -80,6 +82,19 @@ public final class Disk {
     files.crash(new FaultyFileStore.Survival.Everything());
   }
 
+  /// The next read of the WAL fails.
+  public void failNextRead() {
+    files.failNext(FaultyDisk.Call.READ, false);
+    readFails = true;
+  }
+
+  /// Whether that read has happened since the last call.
+  public boolean hasFailedARead() {
+    boolean failed = readFails && !files.willFail(FaultyDisk.Call.READ);
+    readFails &= !failed;
+    return failed;
+  }
+
   /// Whether the last commit of the store found no room.
   public boolean isStoreFull() {
     BackendSpace.Shortage shortage = backend.space().shortage();
@@ -89,6 +104,7 @@ public final class Disk {
   /// Ends all faults of the disk.
   public void heal() {
     files.heal();
+    readFails = false;
     snapshots.failNextCall(false);
     device.failNextCommit(FaultyDevice.Fault.NONE);
     freeStore();

@@ -41,8 +41,8 @@ final class Mutants {
               "appliedIndex = Meta.consistentIndex(view);",
               "appliedIndex = Math.max(0, Meta.consistentIndex(view) - 1);",
               SERVER + "durable/MemberLog.java",
-              "memory, consistentIndex, mark.index(), promised);",
-              "memory, Math.max(mark.index(), consistentIndex - 1), mark.index(), promised);"),
+              "memory, consistentIndex, compacted,",
+              "memory, Math.max(mark.index(), consistentIndex - 1), compacted,"),
           Mutant.of(
               "skip an entry after a restart",
               SERVER + "statemachine/apply/Applier.java",
@@ -97,8 +97,14 @@ final class Mutants {
           Mutant.of(
               "release a WAL segment too early",
               WAL + "Wal.java",
-              "if (segment.name().firstIndex() < bound) {",
-              "if (segment.name().firstIndex() <= lastIndex) {"),
+              "deleteOldest(Math.min(index, durableSnapshotIndex), retention);",
+              "deleteOldest(lastIndex + 1, retention);"),
+          Mutant.of(
+              "read an entry that was overwritten",
+              WAL + "recovery/EntryIndex.java",
+              "if (index != lastIndex + 1) {",
+              "if (index <= lastIndex) {\n open = null;\n return;\n }\n"
+                  + "if (index != lastIndex + 1) {"),
           Mutant.of(
               "propose again what an earlier leader decided",
               SERVER + "consensus/propose/Proposal.java",

@@ -75,6 +75,7 @@ public final class Member {
   private long upSince;
   private long pausedUntil;
   private boolean mayFail;
+  private boolean startedWithBacklog;
   private boolean left;
   private boolean crashDue;
   private Throwable failure;
@@ -137,6 +138,7 @@ public final class Member {
       }
       throw new Broken("a member restarts on what its disk holds", refused);
     }
+    startedWithBacklog = storage.log().memory().firstIndex() > storage.log().applied() + 1;
     core =
         new MemberCore(
             config,
@@ -221,7 +223,8 @@ public final class Member {
         known ? null : cluster,
         disk.files(),
         walConfig,
-        world.scenario().limits().raft().log().memoryBytes(),
+        // Every second start loads only the entries that it must.
+        life % 2 == 0 ? 0 : world.scenario().limits().raft().log().memoryBytes(),
         backend,
         new SnapshotInstall(backend, disk.snapshots(), () -> driveWhileInstalling(backend)));
   }
@@ -257,7 +260,7 @@ public final class Member {
       case "wal-sync" -> walPace;
       case "backend" -> backendPace;
       case "apply-loop" -> applyPace;
-      case "timers", "compaction", "wal-segments", "watermarks" ->
+      case "timers", "compaction", "wal-read", "wal-segments", "watermarks" ->
           new Pace(random.split(), 1_000, 100, 100);
       default -> new Pace(random.split(), 60, 20, 200);
     };
@@ -382,6 +385,11 @@ public final class Member {
             });
   }
 
+  /// Whether its start has left entries in the WAL that it had yet to apply.
+  public boolean startedWithBacklog() {
+    return startedWithBacklog;
+  }
+
   /// From now on the member may stop, because its disk may fail.
   void expectFailure() {
     mayFail = true;
@@ -444,7 +452,7 @@ public final class Member {
       stopFailed();
       return;
     }
-    world.checks().stepped(this, agent);
+    world.checks().stepped(this, agent, worked);
   }
 
   /// A member stops when it cannot keep its promises. The simulation must have given it a reason.

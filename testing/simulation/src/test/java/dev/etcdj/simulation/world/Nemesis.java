@@ -27,6 +27,9 @@ final class Nemesis {
       return;
     }
     Member victim = victim();
+    if (random.nextInt(4) == 0) {
+      failRead(victim());
+    }
     switch (random.nextInt(17)) {
       case 0, 1 -> crash(victim);
       case 2 -> kill(victim);
@@ -171,6 +174,16 @@ final class Nemesis {
   private void lose() {
     world.network().lossy(true);
     world.time().after(aWhile(), () -> world.network().lossy(false));
+  }
+
+  /// It stops only a member that has yet to apply entries which its start has left in the WAL.
+  private void failRead(Member victim) {
+    if (world.scenario().diskFaults() && victim.isUp()) {
+      victim.disk().failNextRead();
+      if (victim.startedWithBacklog()) {
+        victim.expectFailure();
+      }
+    }
   }
 
   private void breakDisk(Member victim) {

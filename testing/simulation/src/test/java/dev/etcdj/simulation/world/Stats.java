@@ -40,6 +40,10 @@ public final class Stats {
   public long leaseReads;
   public long followerReads;
   public long replicas;
+  public long walReads;
+  public long readsAfterRelease;
+  public long failedReads;
+  public long backlogStarts;
 
   /// Adds the counts of another run.
   public synchronized void add(Stats other) {
@@ -81,6 +85,10 @@ public final class Stats {
     leaseReads += other.leaseReads;
     followerReads += other.followerReads;
     replicas += other.replicas;
+    walReads += other.walReads;
+    readsAfterRelease += other.readsAfterRelease;
+    failedReads += other.failedReads;
+    backlogStarts += other.backlogStarts;
   }
 
   @Override
@@ -95,7 +103,8 @@ public final class Stats {
             + " disks that lied %d, starts from older data %d, refetches %d, streams ended %d,"
             + " members removed before another was added %d, stores converted %d,"
             + " starts with compressed values %d, reads by lease %d and by a follower's request %d,"
-            + " replicas %d")
+            + " replicas %d, reads of the WAL %d, after a release %d, failed %d,"
+            + " starts that left unapplied entries in it %d")
         .formatted(
             steps,
             crashes,
@@ -134,6 +143,10 @@ public final class Stats {
             compressedStarts,
             leaseReads,
             followerReads,
-            replicas);
+            replicas,
+            walReads,
+            readsAfterRelease,
+            failedReads,
+            backlogStarts);
   }
 }
