@@ -187,7 +187,7 @@ final class MemberParts {
               Limits.within(memory),
               storage,
               wakeups,
-              coreSeams(transport, snapshots, nanoClock),
+              coreSeams(transport, nanoClock),
               events);
     } catch (StorageException damaged) {
       storage.log().wal().close();
@@ -389,8 +389,7 @@ final class MemberParts {
     return version == null ? "" : version.substring(0, version.lastIndexOf('.'));
   }
 
-  private static MemberCore.Seams coreSeams(
-      HttpPeerTransport transport, SnapshotTransfers snapshots, LongSupplier nanoClock) {
+  private static MemberCore.Seams coreSeams(HttpPeerTransport transport, LongSupplier nanoClock) {
     Random random = new Random(new SecureRandom().nextLong());
     return new MemberCore.Seams(
         nanoClock,
