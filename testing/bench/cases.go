@@ -117,6 +117,7 @@ var cases = []Case{
 		"RSS growth at peak": {Max: 50}, "CPU after the puts by without watchers": {Max: 1.2}}},
 	{Name: "failover", About: "the leader of three fails, in four ways", Run: failover, Page: failoverPage, Restarts: true, Rounds: failoverRounds, Wanted: failoverBounds(),
 		Headline: anyPut + ".*, median|puts failed .*"},
+	{Name: "follower", About: "a restarted follower lacks 2,000 entries of 100 KB", Run: followerCatchUp, Restarts: true, Rounds: 5, Headline: "from the follower.*"},
 	{Name: "idle", About: "a member without clients", Run: idle, Page: idlePage, Fresh: true, Wanted: map[string]Bound{
 		"ready after": {1.2, true}, "CPU until ready, per member": {Max: 1}, "idle CPU, per member": {Max: 0.6}}},
 	{Name: "million", About: "1 million keys (40 B key, 256 B value)", Run: million, Fresh: true, Wanted: map[string]Bound{
